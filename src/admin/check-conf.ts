@@ -1,9 +1,11 @@
 // Checks settings by running `etcd --check-config=json`, with the etcd that is installed with this etcdctl.
+
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Finding } from "../platform/base/index.ts";
-import { CliError, type CliIo, exitCodes } from "../platform/cli/index.ts";
+import { AdminError } from "./error.ts";
+import type { Environment } from "./run-child.ts";
 
 export interface Checked {
   readonly startable: boolean;
@@ -15,9 +17,9 @@ const responseBytesMax = 1024 * 1024;
 
 /**
  * @param args - In addition to --check-config; none for the settings of the service.
- * @throws {CliError} if etcd cannot be run
+ * @throws {AdminError} if etcd cannot be run
  */
-export async function checkConf(args: readonly string[], { env }: CliIo): Promise<Checked> {
+export async function checkConf(args: readonly string[], env: Environment): Promise<Checked> {
   const [program, ...before] = etcdProgram();
   const child = spawn(program, [...before, "--check-config=json", ...args], {
     env: Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith("ETCD_"))),
@@ -41,9 +43,9 @@ export async function checkConf(args: readonly string[], { env }: CliIo): Promis
   }
 }
 
-function checkFailure(reason: string): CliError {
+function checkFailure(reason: string): AdminError {
   const advice = "; --skip-check writes without looking";
-  return new CliError(exitCodes.error, `cannot run etcd --check-config: ${reason}${advice}`);
+  return new AdminError(`cannot run etcd --check-config: ${reason}${advice}`);
 }
 
 /** Next to this program, built or as source; otherwise from the PATH. */

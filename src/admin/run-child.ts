@@ -1,6 +1,8 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
-import type { CliIo } from "../platform/cli/index.ts";
+
+/** The environment variables of a process. */
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** How a program started by etcdctl ended; `text` is Go's description. */
 type ChildEnd =
@@ -12,12 +14,9 @@ type ChildEnd =
 const signaledExitCode = 255;
 
 /** Runs a program with etcdctl's output and without input. */
-export function runChild(
-  [program, ...args]: readonly [string, ...string[]],
-  { io, env }: { io: CliIo; env: Readonly<Record<string, string>> },
-): Promise<ChildEnd> {
+export function runChild([program, ...args]: readonly [string, ...string[]], env: Environment): Promise<ChildEnd> {
   return new Promise((resolve) => {
-    const child = spawn(program, args, { env: { ...io.env, ...env }, stdio: ["ignore", "inherit", "inherit"] });
+    const child = spawn(program, args, { env, stdio: ["ignore", "inherit", "inherit"] });
     child.once("error", (error: NodeJS.ErrnoException) => {
       resolve({ kind: "not started", text: startFailure(program, error) });
     });

@@ -5,10 +5,10 @@
 //
 // While the authority is being replaced there are two. First the new one is `next`: trusted, but it does not sign yet.
 // Then it is `signing`, and the old one is `former`: trusted until none of its certificates is in use.
+
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { CliError, exitCodes } from "../../platform/cli/index.ts";
 import { makeDurableDirectory, replaceFile, tryLock } from "../../platform/host/index.ts";
 import {
   type CertificateRequest,
@@ -16,6 +16,7 @@ import {
   issueRevocationList,
   type SubjectParts,
 } from "../../platform/tls/index.ts";
+import { AdminError, ioFailure } from "../error.ts";
 
 /**
  * A host name in the certificates of all members, and of no client. The peer port accepts only certificates that have
@@ -95,13 +96,13 @@ export class Ca {
   readonly #lock: { release(): void };
   #content: Content;
 
-  /** Locks the authority until `close`. @throws {CliError} */
+  /** Locks the authority until `close`. @throws {AdminError} */
   static async open(directory: string, { now, mayMake = false }: OpenOptions): Promise<Ca> {
     const path = join(directory, "authority.json");
     let found = await readContent(path);
     if (found === undefined && !mayMake) {
       const advice = "create one with etcdctl certs init, or use --ca-dir";
-      throw new CliError(exitCodes.error, `there is no authority in ${directory}: ${advice}`);
+      throw new AdminError(`there is no authority in ${directory}: ${advice}`);
     }
     const isNew = found === undefined;
     try {
@@ -113,7 +114,7 @@ export class Ca {
       if (isNew) await ca.#save(found);
       return ca;
     } catch (error) {
-      if (error instanceof CliError) throw error;
+      if (error instanceof AdminError) throw error;
       throw ioError(`cannot use ${directory}`, error);
     }
   }
@@ -297,7 +298,7 @@ async function readContent(path: string): Promise<Content | undefined> {
     return content;
   } catch (cause) {
     const advice = "it is damaged; restore it from a backup";
-    throw new CliError(exitCodes.io, `cannot use ${path}: ${advice}`, { cause });
+    throw ioFailure(`cannot use ${path}: ${advice}`, { cause });
   }
 }
 
@@ -351,6 +352,6 @@ function pemOf(privateKey: KeyObject): string {
   return privateKey.export({ type: "pkcs8", format: "pem" }).toString();
 }
 
-function ioError(what: string, cause: unknown): CliError {
-  return new CliError(exitCodes.io, `${what}: ${(cause as Error).message}`, { cause });
+function ioError(what: string, cause: unknown): AdminError {
+  return ioFailure(`${what}: ${(cause as Error).message}`, { cause });
 }

@@ -3,10 +3,10 @@
 //
 //   <ca-dir>/members/m2/pki/   to be copied next to the settings file of m2
 //   <ca-dir>/clients/alice/    to be copied to alice
-import { X509Certificate } from "node:crypto";
+
+import type { X509Certificate } from "node:crypto";
 import { lchown, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { CliError, exitCodes } from "../../platform/cli/index.ts";
 import {
   type Account,
   accountOf,
@@ -17,7 +17,8 @@ import {
   replaceFile,
 } from "../../platform/host/index.ts";
 import { isRevocationListOf, readCertificates } from "../../platform/tls/index.ts";
-import type { Ca, HolderRequest, Issued, MadeCertificate } from "./ca.ts";
+import { AdminError, ioFailure } from "../error.ts";
+import type { Ca, Issued, MadeCertificate } from "./ca.ts";
 import { certificateDirectory, filesIn, type HostSettings, type MemberFiles } from "./host-settings.ts";
 
 type OwnMember = Pick<HostSettings, "name" | "files">;
@@ -62,7 +63,7 @@ export class Deliveries {
     return join(this.#ca.directory, `${kind}s`, name);
   }
 
-  /** Call it before changing anything. @throws {CliError} if a file of the holder may not be replaced */
+  /** Call it before changing anything. @throws {AdminError} if a file of the holder may not be replaced */
   async check(holder: Pick<Holder, "name" | "kind">): Promise<void> {
     await checkFiles(this.filesOf(holder), this.#ca.known);
   }
@@ -101,7 +102,7 @@ interface WriteOptions {
   readonly owner: Account | undefined;
 }
 
-/** @throws {CliError} if a file exists and is not from this authority */
+/** @throws {AdminError} if a file exists and is not from this authority */
 async function checkFiles({ pairs, caBundle, revoked }: MemberFiles, known: readonly X509Certificate[]): Promise<void> {
   for (const path of caBundle) await mustBeOurs(path, (bytes) => areAmong(known, bytes));
   for (const path of revoked) await mustBeOurs(path, (bytes) => isRevocationListOf(known, bytes));
@@ -114,7 +115,7 @@ async function checkFiles({ pairs, caBundle, revoked }: MemberFiles, known: read
 /**
  * Writes all files of a holder; without `made`, only authorities and revocation list.
  * @returns the paths of changed files
- * @throws {CliError}
+ * @throws {AdminError}
  */
 async function writeFiles(
   { pairs, caBundle, revoked }: MemberFiles,
@@ -143,7 +144,7 @@ async function writeFiles(
         await replaceFile(path, content, { mode, owner: owner && ownership(owner) });
       });
     } catch (error) {
-      throw new CliError(exitCodes.io, `cannot write ${path}: ${(error as Error).message}`);
+      throw ioFailure(`cannot write ${path}: ${(error as Error).message}`);
     }
     written.push(path);
   }
@@ -164,7 +165,7 @@ async function makeDirectory(path: string, owner: Account | undefined): Promise<
 async function mustBeOurs(path: string, isOurs: (bytes: Buffer) => boolean): Promise<void> {
   if (!(await isThere(path)) || isOurs(await readFile(path))) return;
   const advice = "move it away, or configure another path";
-  throw new CliError(exitCodes.error, `${path} was not issued by this authority and is not replaced: ${advice}`);
+  throw new AdminError(`${path} was not issued by this authority and is not replaced: ${advice}`);
 }
 
 function certificatesIn(bytes: Buffer): readonly X509Certificate[] {
@@ -184,62 +185,4 @@ function areAmong(known: readonly X509Certificate[], bytes: Buffer): boolean {
 function isSignedBy(known: readonly X509Certificate[], bytes: Buffer): boolean {
   const [first] = certificatesIn(bytes);
   return first !== undefined && known.some(({ publicKey }) => first.verify(publicKey));
-}
-
-// Issues certificates where they are missing, outdated or about to expire.
-
-export interface Outcome {
-  /** One line. */
-  readonly text: string;
-  readonly written: readonly string[];
-}
-
-interface IssueOptions {
-  readonly ca: Ca;
-  readonly deliveries: Deliveries;
-  readonly now: Date;
-  /** Replaces valid certificates, too. */
-  readonly isForced?: boolean;
-}
-
-/** Keeps a certificate that is in place, has the right names and is not due for renewal. */
-export async function provide(request: HolderRequest, options: IssueOptions): Promise<Outcome> {
-  const { ca, deliveries, now, isForced = false } = options;
-  const holder = ca.holders.find(({ name }) => name === request.name);
-  const isKept =
-    !isForced &&
-    holder !== undefined &&
-    holder.isPending !== true &&
-    holder.hosts.join() === request.hosts.join() &&
-    !isDue(holder, now) &&
-    (await isInPlace(holder, deliveries));
-  await deliveries.check(request);
-  const made = isKept ? undefined : await ca.issue(request);
-  const written = await deliveries.give(request, made);
-  if (made !== undefined) await ca.settle(request.name);
-  const end = made === undefined ? holder!.to : new X509Certificate(made.certificate).validToDate;
-  const action = made === undefined ? "Kept the" : "Issued a";
-  const names = request.hosts.length === 0 ? "" : ` (${request.hosts.join(", ")})`;
-  const day = new Date(end).toISOString().slice(0, 10);
-  const text = `${action} certificate for ${request.name}, valid until ${day}${names}`;
-  return { text, written };
-}
-
-/** A certificate is due for renewal after two thirds of its lifetime. */
-export function isDue({ from, to }: Issued, now: Date): boolean {
-  const [fromMs, toMs] = [new Date(from).getTime(), new Date(to).getTime()];
-  return now.getTime() - fromMs > ((toMs - fromMs) * 2) / 3;
-}
-
-async function isInPlace(holder: Issued, deliveries: Deliveries): Promise<boolean> {
-  for (const { cert, key } of deliveries.filesOf(holder).pairs) {
-    try {
-      const certificate = new X509Certificate(await readFile(cert));
-      if (certificate.serialNumber !== holder.serialNumber) return false;
-      await readFile(key);
-    } catch {
-      return false;
-    }
-  }
-  return true;
 }

@@ -1,7 +1,7 @@
 // What the settings of this machine's member imply for its certificates: host names and file paths.
+
 import { readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { CliError, exitCodes } from "../../platform/cli/index.ts";
 import {
   checkSettings,
   decodeFileText,
@@ -12,6 +12,7 @@ import {
   serviceFiles,
 } from "../../platform/config/index.ts";
 import { isThere } from "../../platform/host/index.ts";
+import { AdminError } from "../error.ts";
 import { memberMark } from "./ca.ts";
 
 interface MemberHosts {
@@ -71,7 +72,7 @@ export function tlsSettings({ pairs, caBundle, revoked }: MemberFiles): [string,
   ]);
 }
 
-/** Undefined if the file does not exist. @throws {CliError} for invalid settings */
+/** Undefined if the file does not exist. @throws {AdminError} for invalid settings */
 export async function readHostSettings(file: string): Promise<HostSettings | undefined> {
   if (!(await isThere(file))) return undefined;
   const settings = await readMemberSettings(file);
@@ -97,10 +98,10 @@ export async function readHostSettings(file: string): Promise<HostSettings | und
   };
 }
 
-/** Everything that a member with this settings file uses. @throws {CliError} for invalid settings */
+/** Everything that a member with this settings file uses. @throws {AdminError} for invalid settings */
 export async function readMemberSettings(file: string): Promise<Settings> {
   const { mistakes, resolution } = await settle(file);
-  if (resolution === undefined) throw new CliError(exitCodes.error, mistakes[0]!.message);
+  if (resolution === undefined) throw new AdminError(mistakes[0]!.message);
   return resolution.settings;
 }
 

@@ -1,10 +1,12 @@
 // Adds a member as a learner, and promotes it once it has caught up. Each step is idempotent.
+
 import { setTimeout as pause } from "node:timers/promises";
 import { ClientError, upstreamText } from "../../client/light/index.ts";
-import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { changed } from "../durable-changes.ts";
-import { type ClusterAccess, type MemberReport, pollUntil } from "./cluster-access.ts";
+import { AdminError } from "../error.ts";
+import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
+import { pollUntil } from "./poll.ts";
 import type { Step } from "./steps.ts";
 
 const { MemberAdd, MemberPromote, MemberRemove, MemberUpdate } = services["etcdserverpb.Cluster"];
@@ -34,7 +36,7 @@ export async function findByPeerUrl(access: ClusterAccess, peerUrl: string): Pro
   return (await access.members()).find(({ peerUrls }) => peerUrls.includes(peerUrl));
 }
 
-/** Updates the member's peer URLs in the cluster. @throws {CliError} */
+/** Updates the member's peer URLs in the cluster. @throws {AdminError} */
 export async function recordPeerUrls(
   access: ClusterAccess,
   { id }: Pick<MemberReport, "id">,
@@ -49,7 +51,7 @@ export function hasStarted({ clientUrls, status }: MemberReport): boolean {
   return clientUrls.length > 0 || status !== undefined;
 }
 
-/** Waits until the learner has started and caught up, then promotes it. @throws {CliError} */
+/** Waits until the learner has started and caught up, then promotes it. @throws {AdminError} */
 export async function promoted(access: ClusterAccess, id: bigint, withinMs: number): Promise<undefined> {
   const deadlineMs = performance.now() + withinMs;
   // It can catch up before it is listed as started. A repeated command would then take a voter for a new member, and
@@ -73,11 +75,11 @@ export async function promoted(access: ClusterAccess, id: bigint, withinMs: numb
       const text = upstreamText(error);
       if (!notYet.test(text)) {
         if (/can only promote a learner/.test(text)) return;
-        throw new CliError(exitCodes.error, text, { cause: error });
+        throw new AdminError(text, { cause: error });
       }
       if (performance.now() > deadlineMs) {
         const seconds = Math.round(withinMs / 1_000);
-        throw new CliError(exitCodes.error, `it did not catch up within ${seconds} s: ${text}`);
+        throw new AdminError(`it did not catch up within ${seconds} s: ${text}`);
       }
     }
     await pause(betweenAttemptsMs);
@@ -93,19 +95,15 @@ export interface Newcomer {
 }
 
 /** The step that adds and promotes a learner while the operator sets up its machine. */
-export function bringInStep(
-  { flags, io }: CliInvocation,
-  access: ClusterAccess,
-  { name, address, peerUrl, advice }: Newcomer,
-): Step {
+export function bringInStep(access: ClusterAccess, { name, address, peerUrl, advice }: Newcomer, waitMs: number): Step {
   return {
     text: `add ${name} (${address}) as a learner, and let it vote when it has caught up`,
-    async run() {
+    async run(reporter) {
       const id = await addLearner(access, peerUrl);
       const isStarted = (await findByPeerUrl(access, peerUrl))?.status !== undefined;
-      if (!isStarted) for (const line of advice) io.stdout.write(`      ${line}\n`);
-      await promoted(access, id, flags.durationMs("wait"));
-      await access.settled(flags.durationMs("wait"));
+      if (!isStarted) for (const line of advice) reporter.info(line);
+      await promoted(access, id, waitMs);
+      await access.settled(waitMs);
       return `${name} votes`;
     },
     undo: () => removeUnstarted(access, peerUrl, name),

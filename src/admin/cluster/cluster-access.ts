@@ -1,18 +1,17 @@
 // The cluster as seen from this machine: its members, their reachable endpoints and their status.
-import { setTimeout as pause } from "node:timers/promises";
-import { type Setting, settingOf } from "../../bin/etcdctl/connection.ts";
-import { ClientError, Status as StatusCode, type UnaryCaller, upstreamText } from "../../client/light/index.ts";
-import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
+
+import { ClientError, type UnaryCaller, upstreamText } from "../../client/light/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
-import { withEndpoint } from "../connection.ts";
+import { type ConnectOptions, withEndpoint } from "../connection.ts";
 import { changed } from "../durable-changes.ts";
+import { AdminError } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
 import { readMetrics } from "../server-metrics.ts";
+import { pollUntil } from "./poll.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
 const { Alarm, HashKV, MoveLeader, Status } = services["etcdserverpb.Maintenance"];
 
-const betweenLooksMs = 200;
 /** Transient errors: an election, or members connected for less than five seconds. */
 const passingRejection =
   /unhealthy cluster|not enough started members|leader changed|timed out|no leader|stopped|leadership/;
@@ -43,20 +42,16 @@ export interface ProcessFacts {
 }
 
 export class ClusterAccess {
-  readonly #setting: Setting;
+  readonly #connect: ConnectOptions;
   /** Endpoints from the command line come first: advertised ones may be on other networks. */
   readonly #endpoints: Set<string>;
 
-  constructor(setting: Setting) {
-    const { clientOptions } = setting;
+  constructor(connect: ConnectOptions) {
+    const { clientOptions } = connect;
     // Members that are down are expected here, and need no log lines.
     const quiet = { whenUnreachable: "fail", onFailedAttempt: () => {} } as const;
-    this.#setting = { ...setting, clientOptions: { ...clientOptions, ...quiet } };
+    this.#connect = { ...connect, clientOptions: { ...clientOptions, ...quiet } };
     this.#endpoints = new Set(clientOptions.endpoints);
-  }
-
-  static async open(invocation: CliInvocation): Promise<ClusterAccess> {
-    return new ClusterAccess(await settingOf(invocation));
   }
 
   get endpoints(): readonly string[] {
@@ -85,11 +80,11 @@ export class ClusterAccess {
     method: MethodDescriptor<Request, Response>,
     request: Request,
   ): Promise<Response> {
-    const work = (caller: UnaryCaller) => caller.unary(method, request, this.#setting.options);
-    return withEndpoint(this.#setting, endpoint, work);
+    const work = (caller: UnaryCaller) => caller.unary(method, request, this.#connect.options);
+    return withEndpoint(this.#connect, endpoint, work);
   }
 
-  /** Like `ask`, but retries transient errors. @throws {CliError} */
+  /** Like `ask`, but retries transient errors. @throws {AdminError} */
   async change<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Response> {
     const outcome = await pollUntil({
       what: "the cluster to accept the change",
@@ -107,16 +102,16 @@ export class ClusterAccess {
       },
     });
     if (outcome.answer !== undefined) return outcome.answer;
-    throw new CliError(exitCodes.error, upstreamText(outcome.refusal!));
+    throw new AdminError(upstreamText(outcome.refusal!));
   }
 
-  /** @param isAgreed - false also works without a quorum. @throws {CliError} if no endpoint responds */
+  /** @param isAgreed - false also works without a quorum. @throws {AdminError} if no endpoint responds */
   async members(isAgreed = true): Promise<readonly MemberReport[]> {
     const request = etcdserverpb.MemberListRequest.create({ linearizable: isAgreed });
     const list = await this.ask(MemberList, request).catch((error: unknown) => {
       if (!(error instanceof ClientError)) throw error;
       const text = `cannot get the members from ${this.endpoints.join(", ")}: ${upstreamText(error)}`;
-      throw new CliError(exitCodes.badConnection, text, { cause: error });
+      throw new AdminError(text, { kind: "unreachable", cause: error });
     });
     const given = await Promise.all(this.endpoints.map((endpoint) => this.#look(endpoint)));
     const byId = new Map(
@@ -142,7 +137,7 @@ export class ClusterAccess {
     return { endpoint: undefined, status: undefined, failure };
   }
 
-  /** Waits until the member responds at `endpoint`. @throws {CliError} */
+  /** Waits until the member responds at `endpoint`. @throws {AdminError} */
   answersAt(endpoint: string, { id, shown }: MemberReport, withinMs: number): Promise<true> {
     return pollUntil({
       what: `${shown} to answer at ${endpoint}`,
@@ -190,7 +185,7 @@ export class ClusterAccess {
   }
 
   #http(endpoint: string): Parameters<typeof readMetrics> {
-    const { clientOptions, options } = this.#setting;
+    const { clientOptions, options } = this.#connect;
     return [{ ...clientOptions, endpoints: [endpoint] }, options.timeoutMs || 5_000];
   }
 
@@ -216,7 +211,7 @@ export class ClusterAccess {
   /**
    * Waits until all members are healthy and caught up.
    * @param except - Members that need not be healthy.
-   * @throws {CliError} on timeout, with the remaining problems
+   * @throws {AdminError} on timeout, with the remaining problems
    */
   async settled(
     withinMs: number,
@@ -234,7 +229,7 @@ export class ClusterAccess {
     });
   }
 
-  /** Waits until the start time of the member's process differs from `startedAtSeconds`. @throws {CliError} */
+  /** Waits until the start time of the member's process differs from `startedAtSeconds`. @throws {AdminError} */
   restarted(member: MemberReport, startedAtSeconds: number, withinMs: number): Promise<ProcessFacts> {
     return pollUntil({
       what: `${member.shown} to come back`,
@@ -250,7 +245,7 @@ export class ClusterAccess {
   async handOver(from: MemberReport, members: readonly MemberReport[]): Promise<MemberReport> {
     const others = members.filter(({ id, isLearner }) => id !== from.id && !isLearner);
     const [to] = others.toSorted((a, b) => appliedOf(b) - appliedOf(a));
-    if (to === undefined) throw new CliError(exitCodes.error, "there is no other voter");
+    if (to === undefined) throw new AdminError("there is no other voter");
     return pollUntil({
       what: `another member than ${from.shown} to lead`,
       withinMs: 30_000,
@@ -265,7 +260,7 @@ export class ClusterAccess {
     });
   }
 
-  /** Compares two members at one revision. @throws {CliError} if their data differ */
+  /** Compares two members at one revision. @throws {AdminError} if their data differ */
   async sameData(one: MemberReport, other: MemberReport): Promise<number> {
     const revisionOf = ({ status }: MemberReport) => status!.header!.revision;
     const revision = Math.min(revisionOf(one), revisionOf(other));
@@ -281,7 +276,7 @@ export class ClusterAccess {
     });
     if (hashes[0] === hashes[1]) return revision;
     const text = `${one.shown} and ${other.shown} have different data at revision ${revision}`;
-    throw new CliError(exitCodes.error, `${text}: see etcdctl doctor`);
+    throw new AdminError(`${text}: see etcdctl doctor`);
   }
 }
 
@@ -314,35 +309,4 @@ export function shownAs({
 /** Without the brackets of IPv6. */
 function hostOf(url: string): string {
   return new URL(url.replace(/^[a-z]+:/, "http:")).hostname.replace(/^\[|\]$/g, "");
-}
-
-interface Patience<T> {
-  /** Completes the timeout message "waited N s for ...". */
-  readonly what: string;
-  readonly withinMs: number;
-  /**
-   * Retried if it returns undefined or throws. Permission errors, and any `CliError` but a connection failure, end the
-   * wait.
-   */
-  look(): Promise<T | undefined>;
-}
-
-/** Polls until `look` returns a value. @throws {CliError} on timeout, with the last error */
-export async function pollUntil<T>({ what, withinMs, look }: Patience<T>): Promise<T> {
-  const deadlineMs = performance.now() + withinMs;
-  for (let reason = ""; ; ) {
-    try {
-      const found = await look();
-      if (found !== undefined) return found;
-    } catch (error) {
-      if (error instanceof CliError && error.exitCode !== exitCodes.badConnection) throw error;
-      if (error instanceof ClientError && error.code === StatusCode.permissionDenied) throw error;
-      reason = `: ${error instanceof ClientError ? upstreamText(error) : (error as Error).message}`;
-    }
-    if (performance.now() > deadlineMs) {
-      const seconds = Math.round(withinMs / 1_000);
-      throw new CliError(exitCodes.error, `waited ${seconds} s for ${what}${reason}`);
-    }
-    await pause(betweenLooksMs);
-  }
 }

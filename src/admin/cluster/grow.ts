@@ -1,47 +1,56 @@
 // etcdctl cluster grow: adds machines to a running cluster, with one file for each of them.
+
 import { createSocket } from "node:dgram";
 import { isIP } from "node:net";
-import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { certificateDirectory } from "../certs/host-settings.ts";
-import { type Host, parseHosts, readPorts } from "../init/plan.ts";
+import { AdminError, invalidArgument } from "../error.ts";
+import type { Host, Ports } from "../init/plan.ts";
+import { checkPorts } from "../init/validate.ts";
 import { bringInStep, recordPeerUrls } from "./add-member.ts";
-import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
+import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
 import { type JoinFile, peerUrlOf, urlAt } from "./join-file.ts";
 import { filesStep, newcomerOf } from "./machine-files.ts";
+import type { JoinFileOptions } from "./options.ts";
 import { addressSettings, changeSettings, type Own, ownMember, portOf, putText } from "./own-member.ts";
-import { restarterOf } from "./restart.ts";
-import { carryOut, type Step } from "./steps.ts";
+import { type RestarterOptions, restarterOf } from "./restarter.ts";
+import type { Step, Task } from "./steps.ts";
 
 const firstLookMs = 15_000;
 const loopbackHosts: ReadonlySet<string> = new Set(["localhost", "127.0.0.1", "::1"]);
 
-export async function growCluster(invocation: CliInvocation): Promise<void> {
-  const { args } = invocation;
-  if (args.length !== 1) {
-    throw badArguments("cluster grow command needs the machines: m2=10.0.0.2,m3=10.0.0.3");
-  }
-  const hosts = parseHosts(args[0]!, "the list of machines");
-  const access = await ClusterAccess.open(invocation);
+interface GrowOptions extends JoinFileOptions, RestarterOptions {
+  /** The machines to add. */
+  readonly hosts: readonly Host[];
+  /** The ports and the data directory of the new members. */
+  readonly ports: Ports;
+  readonly dataDir: string;
+  /** The new address of this machine's member if it listens only on loopback; empty to detect it. */
+  readonly address: string;
+}
+
+/** @throws {AdminError} */
+export async function planGrow(access: ClusterAccess, options: GrowOptions): Promise<Task> {
+  const { hosts } = options;
   // An interrupted run may have added a machine that is not set up yet.
   const isAwaited = ({ clientUrls, host, isLearner }: MemberReport) =>
     isLearner && clientUrls.length === 0 && hosts.some(({ address }) => address === host);
   const listed = await access.settled(firstLookMs, isAwaited);
   const members = listed.filter((member) => !isAwaited(member));
-  const own = await ownMember(invocation, members);
-  const grown = await plannedCluster(invocation, { hosts, members, own });
+  const own = await ownMember(options.settingsFile, members);
+  const grown = await plannedCluster(options, { members, own });
   const { files } = grown;
-  await carryOut(invocation, {
+  return {
     title: `Grow the cluster of ${names(members)} by ${names(hosts)}`,
     notes: notesOn(grown),
     steps: [
-      ...(own === undefined ? [] : [ownSettingsStep(invocation, access, { grown, own })]),
-      filesStep(invocation, files, own !== undefined),
+      ...(own === undefined ? [] : [ownSettingsStep(options, access, { grown, own })]),
+      filesStep(options, files, own !== undefined),
       ...(own !== undefined && grown.ownAddress !== undefined
-        ? [await reachableStep(invocation, access, { grown, own })]
+        ? [await reachableStep(options, access, { grown, own })]
         : []),
-      ...files.map((file) => bringInStep(invocation, access, newcomerOf(invocation, file))),
+      ...files.map((file) => bringInStep(access, newcomerOf(options, file), options.waitMs)),
     ],
-  });
+  };
 }
 
 const names = (all: readonly { readonly name: string }[]) => all.map(({ name }) => name).join(", ");
@@ -63,19 +72,19 @@ interface Grown {
 }
 
 async function plannedCluster(
-  { flags }: CliInvocation,
-  { hosts, members, own }: Pick<Grown, "members" | "own"> & { readonly hosts: readonly Host[] },
+  { address: givenAddress, dataDir, hosts, ports }: GrowOptions,
+  { members, own }: Pick<Grown, "members" | "own">,
 ): Promise<Grown> {
   const isSecure = members.every(({ peerUrls }) => peerUrls[0]!.startsWith("https:"));
-  const ports = readPorts(flags);
+  checkPorts(ports);
   const hidden = members.find(
     ({ peerUrls }) => loopbackHosts.has(new URL(peerUrls[0]!).hostname) && !areAllLocal(hosts),
   );
   if (hidden !== undefined && (members.length > 1 || own === undefined)) {
     const text = `${hidden.name} has the peer address ${hidden.peerUrls[0]}, which other machines cannot reach`;
-    throw new CliError(exitCodes.error, `${text}: run this command on its machine`);
+    throw new AdminError(`${text}: run this command on its machine`);
   }
-  const ownAddress = hidden && (flags.text("address") || (await sourceAddress(hosts[0]!.address)));
+  const ownAddress = hidden && (givenAddress || (await sourceAddress(hosts[0]!.address)));
   const urlsOf = (member: MemberReport) =>
     member === hidden ? [urlAt(ownAddress!, portOf(member.peerUrls[0]!), isSecure)] : member.peerUrls;
   const peerUrls = members.flatMap(urlsOf);
@@ -84,7 +93,7 @@ async function plannedCluster(
       format: 1,
       name,
       address,
-      dataDir: flags.text("data-dir"),
+      dataDir,
       ports,
       isSecure,
       peerUrls,
@@ -111,7 +120,7 @@ function rejectTaken({ name }: JoinFile, members: readonly MemberReport[], peerU
   const taken = members.find((member) => member.name === name);
   if (taken === undefined || taken.peerUrls.includes(peerUrl)) return;
   const text = `${name} is a member already, at ${taken.peerUrls.join(", ")}`;
-  throw new CliError(exitCodes.error, `${text}: to replace it, run etcdctl init --replace ${name} on the machine`);
+  throw new AdminError(`${text}: to replace it, run etcdctl init --replace ${name} on the machine`);
 }
 
 /** The local address that this machine uses to reach `host`. No packet is sent. */
@@ -121,7 +130,7 @@ function sourceAddress(host: string): Promise<string> {
     const fail = ({ message }: Error) => {
       socket.close();
       const text = `cannot find the address of this machine for ${host}: ${message}`;
-      reject(badArguments(`${text}; --address names it`));
+      reject(invalidArgument(`${text}; --address names it`));
     };
     socket.once("error", fail);
     socket.connect(1, host, () => {
@@ -147,8 +156,11 @@ function notesOn({ initialCluster, members, own, ownAddress }: Grown): string[] 
  * Writes the grown cluster to the local member's settings, so that it does not bootstrap a new cluster after losing its
  * data.
  */
-function ownSettingsStep({ flags }: CliInvocation, access: ClusterAccess, { grown, own: { member } }: OwnGrown): Step {
-  const file = flags.text("file");
+function ownSettingsStep(
+  { settingsFile: file }: GrowOptions,
+  access: ClusterAccess,
+  { grown, own: { member } }: OwnGrown,
+): Step {
   let before: string | undefined;
   return {
     text: `write the grown cluster to ${file}, the settings of ${member.name}`,
@@ -191,21 +203,20 @@ function ownSettings(
 
 /** Restarts a member that listened on localhost on a reachable address, and updates its peer URL in the cluster. */
 async function reachableStep(
-  invocation: CliInvocation,
+  options: GrowOptions,
   access: ClusterAccess,
   { grown, own: { member } }: OwnGrown,
 ): Promise<Step> {
-  const { flags } = invocation;
   const { isSecure, ownAddress } = grown;
-  const restarter = await restarterOf(invocation);
+  const restarter = await restarterOf(options);
   const [peerUrl, clientUrl] = [member.peerUrls[0]!, member.clientUrls[0]!].map((former) =>
     urlAt(ownAddress!, portOf(former), isSecure),
   ) as [string, string];
   return {
     text: `restart ${member.name}, which then listens at ${ownAddress}`,
-    async run() {
-      await restarter.restart(member);
-      await access.answersAt(clientUrl, member, flags.durationMs("wait"));
+    async run(reporter) {
+      await restarter.restart(member, reporter);
+      await access.answersAt(clientUrl, member, options.waitMs);
       await recordPeerUrls(access, member, [peerUrl]);
       return `the others reach it at ${peerUrl}`;
     },

@@ -1,11 +1,13 @@
 // The file that `etcdctl cluster grow` writes for a machine, and `etcdctl init --from` reads there: the cluster's
 // addresses and the certificates of the member.
+
 import { readFile } from "node:fs/promises";
-import { badArguments, CliError, exitCodes } from "../../platform/cli/index.ts";
 import { type MovedPeers, replaceFile } from "../../platform/host/index.ts";
 import { certificateDirectory, filesIn } from "../certs/host-settings.ts";
 import { changed } from "../durable-changes.ts";
-import { type JoinPlan, type Ports, parseHosts, url } from "../init/plan.ts";
+import { invalidArgument, ioFailure } from "../error.ts";
+import { type JoinPlan, type Ports, url } from "../init/plan.ts";
+import { parseHosts } from "../init/validate.ts";
 import type { MemberReport } from "./cluster-access.ts";
 import { portOf } from "./own-member.ts";
 
@@ -37,16 +39,17 @@ export async function writeJoinFile(path: string, file: JoinFile): Promise<void>
     await replaceFile(path, `${JSON.stringify(file, undefined, 2)}\n`, { mode: fileMode });
     changed(`${path} is written`);
   } catch (error) {
-    throw new CliError(exitCodes.io, `cannot write ${path}: ${(error as Error).message}`);
+    throw ioFailure(`cannot write ${path}: ${(error as Error).message}`);
   }
 }
 
-/** @throws {CliError} */
+/** @throws {AdminError} */
 export async function readJoinFile(path: string): Promise<JoinFile> {
   const text = await readFile(path, "utf8").catch((error: Error) => {
-    throw new CliError(exitCodes.io, `cannot read ${path}: ${error.message}`);
+    throw ioFailure(`cannot read ${path}: ${error.message}`);
   });
-  const wrong = (reason: string) => badArguments(`${path} is not a file that etcdctl cluster has written: ${reason}`);
+  const wrong = (reason: string) =>
+    invalidArgument(`${path} is not a file that etcdctl cluster has written: ${reason}`);
   let file: JoinFile;
   try {
     file = JSON.parse(text) as JoinFile;

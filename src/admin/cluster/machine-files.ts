@@ -2,25 +2,25 @@
 
 import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import type { CliInvocation } from "../../platform/cli/index.ts";
-import { isThere } from "../../platform/host/index.ts";
 import { Ca } from "../certs/ca.ts";
-import { caDirectory } from "../certs/certs.ts";
-import { Deliveries, provide } from "../certs/deliveries.ts";
+import { Deliveries } from "../certs/deliveries.ts";
+import { provide } from "../certs/ensure-certificate.ts";
 import { readHostSettings, withOwnHosts } from "../certs/host-settings.ts";
+import { hasCaIn } from "../certs/paths.ts";
 import { changed } from "../durable-changes.ts";
 import type { Newcomer } from "./add-member.ts";
 import { type JoinFile, peerUrlOf, writeJoinFile } from "./join-file.ts";
+import type { JoinFileOptions, LocalOptions } from "./options.ts";
 import type { Step } from "./steps.ts";
 
 /** @param hasOwn - Whether the settings of this machine are those of a member of the cluster. */
-export function filesStep(invocation: CliInvocation, files: readonly JoinFile[], hasOwn: boolean): Step {
-  const paths = files.map((file) => pathOf(invocation, file));
+export function filesStep(options: JoinFileOptions, files: readonly JoinFile[], hasOwn: boolean): Step {
+  const paths = files.map((file) => pathOf(options, file));
   const isSecure = files.some((file) => file.isSecure);
   return {
     text: `write ${paths.join(", ")}${isSecure ? ", with the certificates" : ""}`,
     async run() {
-      const issued = isSecure ? await issueForMachines(invocation, files, hasOwn) : undefined;
+      const issued = isSecure ? await issueForMachines(options, files, hasOwn) : undefined;
       for (const [at, file] of files.entries()) {
         const certificates = issued?.get(file.name) ?? {};
         await writeJoinFile(paths[at]!, { ...file, certificates });
@@ -31,21 +31,21 @@ export function filesStep(invocation: CliInvocation, files: readonly JoinFile[],
   };
 }
 
-function pathOf({ flags }: CliInvocation, { name }: Pick<JoinFile, "name">): string {
-  return join(flags.text("out"), `${name}.join`);
+function pathOf({ outDirectory }: JoinFileOptions, { name }: Pick<JoinFile, "name">): string {
+  return join(outDirectory, `${name}.join`);
 }
 
 /** What to do on the machine. */
-export function adviceFor(invocation: CliInvocation, file: JoinFile): readonly string[] {
+export function adviceFor(options: JoinFileOptions, file: JoinFile): readonly string[] {
   return [
-    `now run: scp ${pathOf(invocation, file)} root@${file.address}:`,
+    `now run: scp ${pathOf(options, file)} root@${file.address}:`,
     `and on ${file.name}: etcdctl init --from ${file.name}.join`,
   ];
 }
 
-export function newcomerOf(invocation: CliInvocation, file: JoinFile): Newcomer {
+export function newcomerOf(options: JoinFileOptions, file: JoinFile): Newcomer {
   const { address, name } = file;
-  return { name, address, peerUrl: peerUrlOf(file), advice: adviceFor(invocation, file) };
+  return { name, address, peerUrl: peerUrlOf(file), advice: adviceFor(options, file) };
 }
 
 // Certificates for machines that get a file, if the authority is on this machine.
@@ -61,16 +61,14 @@ type Files = Readonly<Record<string, string>>;
  * @returns the files by the name of the member; undefined without an authority
  */
 export async function issueForMachines(
-  invocation: CliInvocation,
+  { caDirectory, settingsFile: file, now: clock }: LocalOptions,
   machines: readonly Machine[],
   hasOwn: boolean,
 ): Promise<ReadonlyMap<string, Files> | undefined> {
-  const directory = caDirectory(invocation);
-  if (!(await isThere(join(directory, "authority.json")))) return undefined;
-  const now = invocation.io.date();
-  const file = invocation.flags.text("file");
+  if (!(await hasCaIn(caDirectory))) return undefined;
+  const now = clock();
   const host = hasOwn ? await readHostSettings(file) : undefined;
-  const ca = await Ca.open(directory, { now });
+  const ca = await Ca.open(caDirectory, { now });
   try {
     const deliveries = await Deliveries.begin(ca, file, host);
     const options = { ca, deliveries, now };

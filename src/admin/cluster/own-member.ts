@@ -1,50 +1,52 @@
 // The member of this machine while a cluster command sets it up: its settings, its data directory and its service.
+
 import { access, readFile, rename } from "node:fs/promises";
 import { join } from "node:path";
-import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { actAs, asOwnerOfName, dataDirLockName, tryLock } from "../../platform/host/index.ts";
 import { type HostSettings, readHostSettings } from "../certs/host-settings.ts";
 import { changed } from "../durable-changes.ts";
-import { checkStaged, existingConf, fillConf, quotedValue, StagedConf } from "../init/conf-file.ts";
+import { AdminError } from "../error.ts";
+import { checkStaged } from "../init/check-staged.ts";
+import { existingConf, fillConf, quotedValue, StagedConf } from "../init/conf-file.ts";
 import { type ConfValues, type JoinPlan, joinSettings } from "../init/plan.ts";
-import { runChild } from "../run-child.ts";
+import type { Reporter } from "../reporter.ts";
+import { type Environment, runChild } from "../run-child.ts";
 import { serviceOf } from "../service.ts";
 import type { MemberReport } from "./cluster-access.ts";
+import type { LocalOptions, SetupOptions } from "./options.ts";
 
 /**
  * Writes the settings of a joining member. A file for another member is only replaced with --force.
- * @throws {CliError}
+ * @throws {AdminError}
  */
 export async function writeJoinSettings(
-  invocation: CliInvocation,
   plan: JoinPlan,
   initialCluster: string,
+  options: SetupOptions & { readonly reporter: Reporter },
 ): Promise<string> {
-  const { flags, io } = invocation;
-  const file = flags.text("file");
+  const { now, settingsFile: file } = options;
   const { kind } = await existingConf(file);
-  const day = io.date().toISOString().slice(0, 10);
+  const day = now().toISOString().slice(0, 10);
   const title = `Written by etcdctl init on ${day}: a joining member, ${plan.name}.`;
   const staged = await StagedConf.write(file, fillConf(joinSettings(plan, initialCluster), title));
   try {
-    if (!flags.bool("skip-check")) await checkStaged(invocation, { staged, file, told: new Set() });
+    if (!options.skipCheck) await checkStaged(staged, options);
   } catch (error) {
     await staged.discard();
     throw error;
   }
-  const kept = await staged.putInPlace(kind === "changed", io.date());
+  const kept = await staged.putInPlace(kind === "changed", now());
   changed(`${file} is written`);
   return kept === undefined ? `wrote ${file}` : `wrote ${file}; the old file is kept as ${kept}`;
 }
 
-/** @throws {CliError} if the settings are those of another member, and --force is not given */
-export async function rejectOtherMember({ flags }: CliInvocation, name: string): Promise<void> {
-  const file = flags.text("file");
-  if (flags.bool("force") || (await existingConf(file)).kind !== "changed") return;
+/** @throws {AdminError} if the settings are those of another member, and --force is not given */
+export async function rejectOtherMember({ force, settingsFile: file }: SetupOptions, name: string): Promise<void> {
+  if (force || (await existingConf(file)).kind !== "changed") return;
   const host = await readHostSettings(file);
   if (host === undefined || host.name === name) return;
   const text = `${file} has the settings of another member, ${host.name}: --force replaces it and keeps a copy`;
-  throw new CliError(exitCodes.error, text);
+  throw new AdminError(text);
 }
 
 export async function hasData(dataDir: string): Promise<boolean> {
@@ -54,19 +56,17 @@ export async function hasData(dataDir: string): Promise<boolean> {
   );
 }
 
-/** Stops the service, and moves its data aside. @throws {CliError} if another process uses them */
-export async function clearData(invocation: CliInvocation, dataDir: string): Promise<string> {
-  const { flags, io } = invocation;
-  const unit = serviceOf(flags.text("file"));
-  if (unit !== undefined) await systemctl(io, "stop", unit);
+/** Stops the service, and moves its data aside. @throws {AdminError} if another process uses them */
+export async function clearData({ env, now, settingsFile }: LocalOptions, dataDir: string): Promise<string> {
+  const unit = serviceOf(settingsFile);
+  if (unit !== undefined) await systemctl(env, "stop", unit);
   const { findDataOwner } = await import("../../store/datadir/index.ts");
   const lock = await actAs(await findDataOwner(dataDir), async () => tryLock(join(dataDir, dataDirLockName)));
   if (lock === undefined) {
-    throw new CliError(exitCodes.error, `a running member uses ${dataDir}: stop it first`);
+    throw new AdminError(`a running member uses ${dataDir}: stop it first`);
   }
   lock.release();
-  const time = io
-    .date()
+  const time = now()
     .toISOString()
     .replace(/[-:]|\.\d+/g, "");
   const aside = `${dataDir}.before-${time}`;
@@ -105,21 +105,20 @@ export async function putText(file: string, text: string): Promise<void> {
 /**
  * Restarts the service, or says how to start a member with another file.
  * @param how - systemd waits until a member serves, for which it may need others.
- * @throws {CliError}
+ * @throws {AdminError}
  */
-export async function startOwn({ flags, io }: CliInvocation, how?: "without waiting"): Promise<string> {
-  const file = flags.text("file");
+export async function startOwn({ env, settingsFile: file }: LocalOptions, how?: "without waiting"): Promise<string> {
   const unit = serviceOf(file);
   if (unit === undefined) return `start it: etcd --config-file ${file}`;
-  await systemctl(io, "enable", unit);
-  await systemctl(io, "restart", ...(how === undefined ? [] : ["--no-block"]), unit);
+  await systemctl(env, "enable", unit);
+  await systemctl(env, "restart", ...(how === undefined ? [] : ["--no-block"]), unit);
   return how === undefined ? `${unit} runs` : `${unit} starts`;
 }
 
-async function systemctl(io: CliInvocation["io"], ...args: string[]): Promise<void> {
-  const end = await runChild(["systemctl", ...args], { io, env: {} });
+async function systemctl(env: Environment, ...args: string[]): Promise<void> {
+  const end = await runChild(["systemctl", ...args], env);
   if (end.kind === "succeeded") return changed(`systemctl ${args.join(" ")}`);
-  throw new CliError(exitCodes.error, `systemctl ${args.join(" ")}: ${end.text}`);
+  throw new AdminError(`systemctl ${args.join(" ")}: ${end.text}`);
 }
 
 // Which member the settings of this machine belong to.
@@ -130,8 +129,8 @@ export interface Own {
 }
 
 /** The member that the settings of this machine belong to. Another cluster may have a member with the same name. */
-export async function ownMember({ flags }: CliInvocation, members: readonly MemberReport[]): Promise<Own | undefined> {
-  const settings = await readHostSettings(flags.text("file"));
+export async function ownMember(settingsFile: string, members: readonly MemberReport[]): Promise<Own | undefined> {
+  const settings = await readHostSettings(settingsFile);
   const member = members.find(({ name }) => name === settings?.name);
   if (settings === undefined || member === undefined) return undefined;
   const isListed = member.clientUrls.some((one) => settings.clientUrls.includes(one));

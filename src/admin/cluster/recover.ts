@@ -1,30 +1,23 @@
 // etcdctl cluster recover: the majority is lost for good, and the survivor with the most data continues the cluster.
+
 import { readFile, rm } from "node:fs/promises";
-import { setTimeout as pause } from "node:timers/promises";
-import { settingOf } from "../../bin/etcdctl/connection.ts";
-import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
-import { etcdVersion, type Settings } from "../../platform/config/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
 import { replaceFile } from "../../platform/host/index.ts";
-import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { readMemberSettings } from "../certs/host-settings.ts";
+import type { ConnectOptions } from "../connection.ts";
 import { changed } from "../durable-changes.ts";
-import {
-  type ListedMember,
-  membersAt,
-  ownPeerUrls,
-  type PeerState,
-  type PeerTls,
-  peerTlsOf,
-  stateAt,
-  upstreamVersionAt,
-} from "../peer-queries.ts";
+import { AdminError } from "../error.ts";
+import { membersAt, ownPeerUrls, peerTlsOf } from "../peer-queries.ts";
 import { bringInStep } from "./add-member.ts";
-import { ClusterAccess, type MemberReport, pollUntil, shownAs } from "./cluster-access.ts";
+import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
 import { type JoinFile, movedFile, peerUrlOf } from "./join-file.ts";
 import { filesStep, newcomerOf } from "./machine-files.ts";
+import type { JoinFileOptions } from "./options.ts";
 import { changeSettings } from "./own-member.ts";
-import { minorOf, restarterOf } from "./restart.ts";
-import { carryOut, type Step } from "./steps.ts";
+import { pollUntil } from "./poll.ts";
+import { returnUpstreamSteps, type UpstreamMember } from "./recover-upstream.ts";
+import { type RestarterOptions, restarterOf } from "./restarter.ts";
+import type { Step, Task } from "./steps.ts";
+import { heardOut, isAhead, type LogEnd, type Survey, type Survivor, surveyFrom } from "./survey.ts";
 
 const forcing = "ETCD_FORCE_NEW_CLUSTER";
 
@@ -35,10 +28,18 @@ interface Note {
   readonly upstream?: readonly UpstreamMember[];
 }
 
-interface Work {
-  readonly invocation: CliInvocation;
-  readonly access: ClusterAccess;
+interface RecoverOptions extends JoinFileOptions, RestarterOptions {
+  /** The contents of the settings file. */
   readonly settings: Settings;
+  /** The data directory of the survivors that rejoin. */
+  readonly dataDir: string;
+  /** Names of survivors to remove without comparing their logs. */
+  readonly without: readonly string[];
+}
+
+interface Work {
+  readonly options: RecoverOptions;
+  readonly access: ClusterAccess;
   readonly own: Survivor;
   readonly notePath: string;
   readonly note: Note;
@@ -46,38 +47,34 @@ interface Work {
   readonly appliances: readonly string[];
 }
 
-export async function recoverCluster(invocation: CliInvocation): Promise<void> {
-  const { args, flags } = invocation;
-  if (args.length > 0) throw badArguments("cluster recover command accepts no arguments");
-  const file = flags.text("file");
-  const settings = await readMemberSettings(file);
-  const setting = await settingOf(invocation);
+/** @throws {AdminError} */
+export async function planRecovery(connect: ConnectOptions, options: RecoverOptions): Promise<Task> {
+  const { dataDir, settings, settingsFile: file, waitMs, without } = options;
   const survey = await surveyFrom(settings);
   const { members, own, state } = survey;
   const notePath = `${file}.recovering`;
   const begun = await readNote(notePath);
   // After its restart, this member is either the only member or in a cluster that has a leader again.
   const isBegun = begun !== undefined && (members.length === 1 || state.leader !== "0");
-  const without = flags.list("without");
   const isKept = ({ has, name }: Survivor) => has !== "lost" && !without.includes(name);
   if (!isBegun) {
     rejectNeedless(members);
-    const patience = { isAwaited: isKept, withinMs: flags.durationMs("wait") };
+    const patience = { isAwaited: isKept, withinMs: waitMs };
     rejectBehind(await heardOut(survey, settings, patience), isKept);
   }
   const kept = members.filter((member) => member.id !== own.id && isKept(member));
-  const note = isBegun ? begun : noteOf(kept, own, flags.text("data-dir"));
+  const note = isBegun ? begun : noteOf(kept, own, dataDir);
   const lost = members.filter((member) => !isKept(member)).map(({ shown }) => shown);
   // The other survivors still have the old membership.
-  const alone = { ...setting.clientOptions, endpoints: own.clientUrls };
-  const access = new ClusterAccess({ ...setting, clientOptions: alone });
+  const alone = { ...connect.clientOptions, endpoints: own.clientUrls };
+  const access = new ClusterAccess({ ...connect, clientOptions: alone });
   const appliances = [
     ...own.peerUrls.map((peerUrl) => `${own.name}=${peerUrl}`),
     ...note.others.map((other) => `${other.name}=${peerUrlOf(other)}`),
   ];
-  const work = { invocation, access, settings, own, notePath, note, appliances };
+  const work = { options, access, own, notePath, note, appliances };
   const { others, upstream = [] } = note;
-  await carryOut(invocation, {
+  return {
     title: `Recover the cluster from ${own.shown}, which has revision ${state.revision}`,
     notes: isBegun
       ? ["this continues an interrupted recovery"]
@@ -85,12 +82,12 @@ export async function recoverCluster(invocation: CliInvocation): Promise<void> {
     steps: [
       ...(isBegun ? [] : [await aloneStep(work)]),
       settleStep(work),
-      ...(others.length === 0 ? [] : [filesStep(invocation, others, true)]),
-      ...others.map((one) => bringInStep(invocation, access, newcomerOf(invocation, one))),
-      ...returnUpstreamSteps(invocation, { access, members: upstream, present: appliances }),
+      ...(others.length === 0 ? [] : [filesStep(options, others, true)]),
+      ...others.map((one) => bringInStep(access, newcomerOf(options, one), waitMs)),
+      ...returnUpstreamSteps(access, { members: upstream, present: appliances, withinMs: waitMs }),
     ],
-  });
-  if (!flags.bool("dry-run")) await rm(notePath, { force: true });
+    cleanUp: () => rm(notePath, { force: true }),
+  };
 }
 
 function noteOf(kept: readonly Survivor[], own: Survivor, dataDir: string): Note {
@@ -111,19 +108,19 @@ async function readNote(path: string): Promise<Note | undefined> {
   }
 }
 
-/** @throws {CliError} if a majority of the voters is alive */
+/** @throws {AdminError} if a majority of the voters is alive */
 function rejectNeedless(members: readonly Survivor[]): void {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const alive = voters.filter(({ has }) => has !== "lost");
   if (alive.length * 2 <= voters.length) return;
   const names = alive.map(({ name }) => name).join(", ");
   const text = `the majority is not lost: ${names} answer; see etcdctl doctor`;
-  throw new CliError(exitCodes.error, text);
+  throw new AdminError(text);
 }
 
-/** @throws {CliError} if the log of another kept survivor is ahead, or may be */
+/** @throws {AdminError} if the log of another kept survivor is ahead, or may be */
 function rejectBehind({ members, own }: Survey, isKept: (member: Survivor) => boolean): void {
-  const refuse = (text: string) => new CliError(exitCodes.error, text);
+  const refuse = (text: string) => new AdminError(text);
   const compared = members.filter(isKept);
   const mute = compared.find(({ has }) => has === "mute");
   if (mute !== undefined) {
@@ -151,23 +148,22 @@ function joinFileOf(member: Survivor, own: Survivor, dataDir: string): JoinFile 
  * members.
  */
 async function aloneStep(work: Work): Promise<Step> {
-  const { access, invocation, note, notePath, own, settings } = work;
-  const { flags } = invocation;
-  const restarter = await restarterOf(invocation);
-  const file = flags.text("file");
+  const { access, options, note, notePath, own } = work;
+  const restarter = await restarterOf(options);
+  const file = options.settingsFile;
   return {
     text: `restart ${own.shown} as the only member, with all its data`,
-    async run() {
+    async run(reporter) {
       await replaceFile(notePath, JSON.stringify(note), { mode: 0o600 });
       changed(`${notePath} is written`);
       await changeSettings(file, new Map([[forcing, "true"]]));
-      await restarter.restart(own);
+      await restarter.restart(own, reporter);
       await pollUntil({
         what: `${own.shown} to come back`,
-        withinMs: flags.durationMs("wait"),
-        look: async () => (await isAlone(settings)) || undefined,
+        withinMs: options.waitMs,
+        look: async () => (await isAlone(options.settings)) || undefined,
       });
-      const [member] = await access.settled(flags.durationMs("wait"));
+      const [member] = await access.settled(options.waitMs);
       return `it leads, at revision ${member!.status!.header!.revision}`;
     },
     async undo() {
@@ -186,8 +182,8 @@ async function isAlone(settings: Settings): Promise<boolean> {
   return false;
 }
 
-function settleStep({ access, appliances, invocation }: Work): Step {
-  const file = invocation.flags.text("file");
+function settleStep({ access, appliances, options }: Work): Step {
+  const file = options.settingsFile;
   const settings = new Map([
     [forcing, "false"],
     ["ETCD_INITIAL_CLUSTER", appliances.join(",")],
@@ -198,198 +194,9 @@ function settleStep({ access, appliances, invocation }: Work): Step {
     async run() {
       // An interrupted run may have added a survivor that has not started yet.
       const isAwaited = ({ clientUrls }: MemberReport) => clientUrls.length === 0;
-      await access.settled(invocation.flags.durationMs("wait"), isAwaited);
+      await access.settled(options.waitMs, isAwaited);
       await changeSettings(file, settings);
       return undefined;
     },
   };
-}
-
-// Rejoins upstream etcd members. The recovered cluster has only appliances, so its version is newer than theirs.
-
-const { Downgrade } = services["etcdserverpb.Maintenance"];
-const { DowngradeAction, DowngradeRequest } = etcdserverpb;
-
-interface UpstreamMember {
-  readonly name: string;
-  readonly address: string;
-  readonly peerUrls: readonly string[];
-  /** `3.5.35` */
-  readonly version: string;
-}
-
-interface Return {
-  readonly access: ClusterAccess;
-  readonly members: readonly UpstreamMember[];
-  /** `m1=http://10.0.0.1:2380`, for each member that the cluster has by then. */
-  readonly present: readonly string[];
-}
-
-function returnUpstreamSteps(invocation: CliInvocation, { access, members, present }: Return): Step[] {
-  if (members.length === 0) return [];
-  const lowest = Math.min(...members.map(({ version }) => minorOf(version)));
-  const withinMs = invocation.flags.durationMs("wait");
-  const isOlder = lowest < minorOf(etcdVersion);
-  const cluster = [...present];
-  return [
-    ...(isOlder ? [lowerStep(access, lowest, withinMs)] : []),
-    ...members.map(({ address, name, peerUrls }) => {
-      cluster.push(...peerUrls.map((peerUrl) => `${name}=${peerUrl}`));
-      const advice = [
-        `now stop etcd on ${name}, and move its data away; then start it with`,
-        `ETCD_INITIAL_CLUSTER_STATE=existing ETCD_INITIAL_CLUSTER=${cluster.join(",")}`,
-      ];
-      return bringInStep(invocation, access, { name, address, peerUrl: peerUrls[0]!, advice });
-    }),
-  ];
-}
-
-/** Downgrades the cluster one minor version at a time. */
-function lowerStep(access: ClusterAccess, wanted: number, withinMs: number): Step {
-  const look = async () => {
-    const members = await access.members();
-    const { endpoint, status } = members.find((member) => member.status !== undefined)!;
-    const current = minorOf(await access.clusterVersion(endpoint!));
-    const { enabled = false, targetVersion = "" } = status!.downgradeInfo ?? {};
-    const isLowering = enabled && minorOf(targetVersion) < current;
-    if (current > wanted && !isLowering) {
-      const version = `3.${current - 1}`;
-      const request = DowngradeRequest.create({ action: DowngradeAction.ENABLE, version });
-      await access.change(Downgrade, request);
-    }
-    // Without a downgrade or a member of that version, the cluster version is about to rise to that of the appliances.
-    const isHeld = enabled || members.some((one) => minorOf(one.status?.version ?? "") === wanted);
-    return current === wanted && isHeld ? `the cluster has version 3.${wanted}` : undefined;
-  };
-  return {
-    text: `lower the version of the cluster to 3.${wanted}, for upstream etcd`,
-    run: () => pollUntil({ what: `the cluster to have version 3.${wanted}`, withinMs, look }),
-  };
-}
-
-// Finds the survivors of a cluster without a quorum, and their log positions. Members started after the loss serve no
-// clients, but respond at their peer addresses. Upstream etcd members do not report their position there, but their
-// vote requests contain it.
-
-/** The end of a member's log. */
-interface LogEnd {
-  readonly term: number;
-  readonly index: number;
-}
-
-interface Survivor extends ListedMember {
-  /** "m1 (10.0.0.1)" */
-  readonly shown: string;
-  readonly host: string;
-  /** "lost": no response. "mute": the member runs, but has not reported its log position. */
-  readonly has: LogEnd | "lost" | "mute";
-  /** `3.5.35`; undefined for an appliance. */
-  readonly upstreamVersion: string | undefined;
-}
-
-interface Survey {
-  readonly own: Survivor & { readonly has: LogEnd };
-  readonly state: PeerState;
-  /** Including this machine's member. */
-  readonly members: readonly Survivor[];
-  /** Where this machine's member answers. */
-  readonly peerUrl: string;
-}
-
-/** A member that has just been started answers within this time. */
-const startMs = 15_000;
-/**
- * A member without a leader asks for votes after one to two election timeouts; another candidate may delay that a few
- * times.
- */
-const candidacyMs = 30_000;
-const betweenLooksMs = 200;
-
-/** @throws {CliError} unless a member runs on this machine */
-function surveyFrom(settings: Settings): Promise<Survey> {
-  return pollUntil({
-    what: `${settings.name}, the member of this machine, to answer`,
-    withinMs: startMs,
-    look: () => lookFrom(settings),
-  });
-}
-
-async function lookFrom(settings: Settings): Promise<Survey> {
-  const tls = peerTlsOf(settings);
-  for (const peerUrl of ownPeerUrls(settings)) {
-    const state = await stateAt(tls, peerUrl);
-    if (typeof state === "string") continue;
-    const listed = await membersAt(tls, peerUrl);
-    const members = await Promise.all(
-      listed.map(async (member): Promise<Survivor> => {
-        const isOwn = member.id.toString(16) === state.member;
-        const found = isOwn ? toldBy(state) : await lookAt(member, tls);
-        return { ...member, ...shownAs(member), ...found };
-      }),
-    );
-    const own = members.find(({ id }) => id.toString(16) === state.member);
-    if (own !== undefined) return { own: { ...own, has: endOf(state) }, state, members, peerUrl };
-  }
-  throw new Error("if it does not run, start it");
-}
-
-function endOf({ lastIndex, lastTerm }: Pick<PeerState, "lastIndex" | "lastTerm">): LogEnd {
-  return { term: lastTerm, index: lastIndex };
-}
-
-type Found = Pick<Survivor, "has" | "upstreamVersion">;
-
-function toldBy(state: PeerState): Found {
-  return { has: endOf(state), upstreamVersion: undefined };
-}
-
-async function lookAt({ id, peerUrls }: ListedMember, tls: PeerTls): Promise<Found> {
-  let found: Found = { has: "lost", upstreamVersion: undefined };
-  for (const peerUrl of peerUrls) {
-    const state = await stateAt(tls, peerUrl);
-    if (state === "silent") continue;
-    if (state === "unknown") {
-      found = { has: "mute", upstreamVersion: await upstreamVersionAt(tls, peerUrl) };
-    } else if (state.member === id.toString(16)) {
-      return toldBy(state);
-    }
-  }
-  return found;
-}
-
-interface Patience {
-  readonly isAwaited: (member: Survivor) => boolean;
-  readonly withinMs: number;
-}
-
-/** Waits for vote requests from the "mute" survivors. Those that send none before the timeout stay "mute". */
-async function heardOut(
-  { members: surveyed, ...survey }: Survey,
-  settings: Settings,
-  { isAwaited, withinMs }: Patience,
-): Promise<Survey> {
-  const tls = peerTlsOf(settings);
-  const isMissing = (member: Survivor) => member.has === "mute" && isAwaited(member);
-  const startedMs = performance.now();
-  let members = surveyed;
-  const endMs = startedMs + Math.min(withinMs, candidacyMs);
-  while (members.some(isMissing) && performance.now() < endMs) {
-    await pause(betweenLooksMs);
-    const askedMs = performance.now();
-    const state = await stateAt(tls, survey.peerUrl);
-    const candidates = typeof state === "string" ? [] : (state.candidates ?? []);
-    // Ignore earlier vote requests: the candidate's log may have grown since.
-    const fresh = candidates.filter(({ agoMs }) => askedMs - agoMs > startedMs);
-    members = members.map((member) => {
-      const candidate = fresh.find((one) => one.member === member.id.toString(16));
-      const isHeard = candidate !== undefined && isMissing(member);
-      return isHeard ? { ...member, has: endOf(candidate) } : member;
-    });
-  }
-  return { ...survey, members };
-}
-
-function isAhead(one: Survivor["has"], other: LogEnd): boolean {
-  if (typeof one === "string") return false;
-  return one.term === other.term ? one.index > other.index : one.term > other.term;
 }

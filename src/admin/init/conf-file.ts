@@ -1,8 +1,8 @@
 // The settings file on disk: replaced atomically, and never silently if it was edited.
+
 import { link, readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { assert, findingText, worstFirst } from "../../platform/base/index.ts";
-import { CliError, type CliInvocation, exitCodes, QuietExit } from "../../platform/cli/index.ts";
+import { assert } from "../../platform/base/index.ts";
 import {
   type FileOptions,
   hostDisk,
@@ -11,7 +11,7 @@ import {
   StagedFile,
   writeNewFile,
 } from "../../platform/host/index.ts";
-import { type Checked, checkConf } from "../check-conf.ts";
+import { type AdminError, ioFailure } from "../error.ts";
 import type { ConfValues } from "./plan.ts";
 import { shippedConf } from "./shipped-conf.ts";
 
@@ -44,7 +44,7 @@ export class StagedConf {
     this.#file = file;
   }
 
-  /** @throws {CliError} */
+  /** @throws {AdminError} */
   static async write(target: string, text: string): Promise<StagedConf> {
     try {
       await makeDurableDirectory(dirname(target));
@@ -67,7 +67,7 @@ export class StagedConf {
    * Replaces the file durably.
    * @param keep - Whether to keep a copy of the old file.
    * @returns the path of the copy
-   * @throws {CliError}
+   * @throws {AdminError}
    */
   async putInPlace(keep: boolean, now: Date): Promise<string | undefined> {
     const time = now.toISOString().replace(/[-:]|\.\d+/g, "");
@@ -109,7 +109,7 @@ async function ownerFor(target: string): Promise<FileOptions["owner"]> {
   return old ?? { uid: 0, gid: (await stat(dirname(target))).gid };
 }
 
-/** Writes the files of other machines. @throws {CliError} if one of them exists */
+/** Writes the files of other machines. @throws {AdminError} if one of them exists */
 export async function writeOther(directory: string, name: string, text: string): Promise<string> {
   const path = join(directory, `${name}.conf`);
   try {
@@ -121,8 +121,8 @@ export async function writeOther(directory: string, name: string, text: string):
   }
 }
 
-function failure(what: string, path: string, cause: unknown): CliError {
-  return new CliError(exitCodes.io, `${what} ${path}: ${(cause as Error).message}`, { cause });
+function failure(what: string, path: string, cause: unknown): AdminError {
+  return ioFailure(`${what} ${path}: ${(cause as Error).message}`, { cause });
 }
 
 /** The installed file with these settings enabled; all others stay in their comments. Pure function. */
@@ -140,36 +140,4 @@ export function fillConf(settings: ConfValues, title: string): string {
 export function quotedValue(value: string): string {
   if (/^[\w@%+=:,./[\]-]+$/.test(value)) return value;
   return `"${value.replace(/["\\`$]/g, "\\$&")}"`;
-}
-
-// Checks settings before they are installed.
-
-/** The findings worth knowing, the worst first. */
-export function troubles({ findings }: Checked): string[] {
-  return worstFirst(findings)
-    .filter(({ severity }) => severity !== "fine")
-    .map(findingText);
-}
-
-interface Checking {
-  readonly staged: StagedConf;
-  /** The final path of the settings file. */
-  readonly file: string;
-  /** Collects the findings that were printed. */
-  readonly told: Set<string>;
-}
-
-/** Prints the findings. @throws {QuietExit} if no member could start */
-export async function checkStaged({ flags, io }: CliInvocation, { staged, file, told }: Checking): Promise<void> {
-  const checked = await checkConf(["--config-file", staged.path], io);
-  for (const trouble of troubles(checked)) {
-    const line = trouble.replaceAll(staged.path, file);
-    told.add(line);
-    io.stderr.write(`${line}\n`);
-  }
-  if (checked.startable) return;
-  io.stderr.write(
-    `${flags.bool("tls") ? "Only certificates were" : "Nothing was"} written: no member could start so. --skip-check writes all the same, as for another machine.\n`,
-  );
-  throw new QuietExit(exitCodes.error);
 }

@@ -1,28 +1,24 @@
 // Gets the members from the running cluster, and adds this one if requested.
 
-import { clientOptions, endpointsOf } from "../../bin/etcdctl/connection.ts";
-import type { Output } from "../../bin/etcdctl/print.ts";
-import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { withCaller } from "../connection.ts";
+import { type ConnectOptions, withCaller } from "../connection.ts";
+import { AdminError } from "../error.ts";
 import { type JoinPlan, url } from "./plan.ts";
 
 const { MemberAdd, MemberList } = services["etcdserverpb.Cluster"];
 
-interface Joined {
+export interface Joined {
   /** `name=URL,name=URL`, including this member. */
   readonly initialCluster: string;
   /** As lower-case hex; undefined: not added to the cluster yet. */
   readonly memberId: string | undefined;
 }
 
-/** @throws {CliError} if the cluster does not answer or refuses */
-export async function joinCluster(invocation: CliInvocation, plan: JoinPlan, output: Output): Promise<Joined> {
+/** @throws {AdminError} if the cluster does not answer or refuses */
+export async function joinCluster(connect: ConnectOptions, plan: JoinPlan): Promise<Joined> {
   const peerUrl = url(plan, { host: plan.address, port: plan.ports.peer });
-  const endpoints = await endpointsOf(invocation);
-  const options = { timeoutMs: invocation.flags.durationMs("command-timeout") };
-  const setting = { output, options, clientOptions: await clientOptions(invocation, endpoints) };
-  return withCaller(setting, endpoints, async (caller) => {
+  const { options } = connect;
+  return withCaller(connect, connect.clientOptions.endpoints, async (caller) => {
     const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
     const { members } = await caller.unary(MemberList, request, options);
     rejectUnreachable(plan, members);
@@ -35,7 +31,7 @@ export async function joinCluster(invocation: CliInvocation, plan: JoinPlan, out
   });
 }
 
-/** @throws {CliError} if a member can be reached only on its own machine, and this is another one */
+/** @throws {AdminError} if a member can be reached only on its own machine, and this is another one */
 export function rejectUnreachable(
   { address }: Pick<JoinPlan, "address">,
   members: readonly etcdserverpb.Member[],
@@ -46,8 +42,7 @@ export function rejectUnreachable(
   );
   if (hidden === undefined) return;
   const { name, id, peerUrls } = hidden;
-  throw new CliError(
-    exitCodes.error,
+  throw new AdminError(
     `member ${name || id.toString(16)} can be reached only on its own machine, as its peer URL is ${peerUrls.join(", ")}. Give it one that others reach: there, set ETCD_LISTEN_PEER_URLS, restart it, and run etcdctl member update ${id.toString(16)} --peer-urls http://<its address>:2380`,
   );
 }

@@ -1,12 +1,15 @@
 // Certificates for members set up by init. For a new cluster it issues them for all machines and the operator; a
 // joining member must already have its own.
+
 import { basename, join } from "node:path";
-import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { isThere, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
 import { Ca } from "../certs/ca.ts";
-import { caDirectory } from "../certs/certs.ts";
-import { Deliveries, provide } from "../certs/deliveries.ts";
+import { Deliveries } from "../certs/deliveries.ts";
+import { provide } from "../certs/ensure-certificate.ts";
 import { filesIn, readHostSettings } from "../certs/host-settings.ts";
+import type { CertPaths } from "../certs/paths.ts";
+import { invalidArgument, ioFailure } from "../error.ts";
+import type { PeerTls } from "../peer-queries.ts";
 import type { StagedConf } from "./conf-file.ts";
 import type { JoinPlan, Plan } from "./plan.ts";
 
@@ -22,21 +25,19 @@ export interface Secured {
   readonly caPath: string | undefined;
 }
 
-interface NewCluster {
-  readonly file: string;
-  readonly staged: StagedConf;
+interface NewCluster extends CertPaths {
+  readonly now: Date;
   /** Settings files to copy along with the certificates, by name. */
   readonly otherConfs: ReadonlyMap<string, string>;
 }
 
-/** @throws {CliError} */
+/** @throws {AdminError} */
 export async function secureNewCluster(
-  invocation: CliInvocation,
-  { file, staged, otherConfs }: NewCluster,
+  staged: StagedConf,
+  { settingsFile: file, caDirectory, now, otherConfs }: NewCluster,
 ): Promise<Secured> {
-  const now = invocation.io.date();
   const host = (await readHostSettings(staged.path))!;
-  const ca = await Ca.open(caDirectory(invocation), { now, mayMake: true });
+  const ca = await Ca.open(caDirectory, { now, mayMake: true });
   try {
     const deliveries = await Deliveries.begin(ca, file, host);
     const copyCommands = new Map<string, string>();
@@ -63,32 +64,31 @@ async function writeConf(path: string, text: string): Promise<void> {
     await makeDurableDirectory(join(path, ".."), { mode: 0o700 });
     await replaceFile(path, text, { mode: 0o640 });
   } catch (error) {
-    throw new CliError(exitCodes.io, `cannot write ${path}: ${(error as Error).message}`);
+    throw ioFailure(`cannot write ${path}: ${(error as Error).message}`);
   }
 }
 
 /**
- * By default, the member's own certificate is used to connect to the cluster.
- * @throws {CliError} if there is none yet
+ * Finds the certificate of a joining member, with which it can connect to the cluster.
+ * @returns undefined without TLS
+ * @throws {AdminError} if there is none yet
  */
-export async function secureJoining(
-  { flags }: CliInvocation,
-  { name, address, certificates }: JoinPlan,
-): Promise<Secured | undefined> {
+export async function secureJoining({
+  name,
+  address,
+  certificates,
+}: JoinPlan): Promise<(Secured & { readonly tls: PeerTls }) | undefined> {
   if (certificates === undefined) return undefined;
   const files = filesIn(certificates, name);
   const { cert, key } = files.pairs[0]!;
   if (!(await isThere(cert))) {
     const command = `etcdctl certs issue member ${name}=${address}`;
-    throw badArguments(
+    throw invalidArgument(
       `there is no ${cert} yet: run "${command}" on the machine with the authority, then the command that it prints`,
     );
   }
-  const own = { cacert: files.caBundle[0]!, cert, key };
-  if (!flags.isGiven("cert")) {
-    for (const [flag, path] of Object.entries(own)) if (!flags.isGiven(flag)) flags.set(flag, path);
-  }
-  return { credentials: credentialsOf(files), copyCommands: new Map(), caPath: undefined };
+  const tls = { caFile: files.caBundle[0]!, certFile: cert, keyFile: key };
+  return { credentials: credentialsOf(files), copyCommands: new Map(), caPath: undefined, tls };
 }
 
 function credentialsOf({ caBundle, pairs }: ReturnType<typeof filesIn>): string {

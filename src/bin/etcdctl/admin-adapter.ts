@@ -7,6 +7,8 @@ const exitCodeByKind: Readonly<Record<AdminErrorKind, number>> = {
   "invalid-argument": exitCodes.badArguments,
   // Upstream etcdctl gets its token while connecting, and reports a failure as a connection error.
   authentication: exitCodes.badConnection,
+  unreachable: exitCodes.badConnection,
+  io: exitCodes.io,
   failed: exitCodes.error,
 };
 

@@ -44,7 +44,7 @@ export async function lock(invocation: CliInvocation): Promise<void> {
     });
     if (program !== undefined) {
       const env = { ETCD_LOCK_KEY: mutex.key, ETCD_LOCK_REV: String(mutex.header?.revision ?? 0) };
-      const end = await runChild([program, ...programArgs], { io, env });
+      const end = await runChild([program, ...programArgs], { ...io.env, ...env });
       await mutex.unlock().catch((error: unknown) => {
         if (end.kind === "succeeded") throw error;
       });

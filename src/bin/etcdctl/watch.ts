@@ -146,7 +146,7 @@ async function runForEvent(
     ETCD_WATCH_KEY: goQuote(key),
     ETCD_WATCH_VALUE: goQuote(value),
   };
-  const end = await runChild([program, ...args], { io, env });
+  const end = await runChild([program, ...args], { ...io.env, ...env });
   if (end.kind === "succeeded") return;
   const words = [program, ...args].map(goQuoteText).join(" ");
   io.stderr.write(`command [${words}] error (${end.text})\n`);

@@ -341,5 +341,5 @@ Without --single, --cluster, --join or --proxy it asks at the terminal. --force 
       help: "with --from and --replace: how long to wait for the cluster",
     },
   ],
-  load: async () => (await import("../../../admin/cluster/init.ts")).chooseInit,
+  load: async () => (await import("../init/init.ts")).init,
 };

@@ -17,10 +17,7 @@ export const caFlag: Flag = {
   help: "directory of the certificate authority (default: ca, next to the settings file)",
 };
 
-const deps = {
-  certs: () => import("../../../admin/certs/certs.ts"),
-  show: () => import("../../../admin/certs/show.ts"),
-};
+const loadCerts = () => import("../certs.ts");
 
 export const certs: Command = {
   name: "certs",
@@ -38,7 +35,7 @@ printed. Commands can be repeated. Files of other authorities are never replaced
     {
       name: "init",
       short: "Creates the certificate authority of the cluster",
-      load: async () => (await deps.certs()).makeCa,
+      load: async () => (await loadCerts()).initCa,
     },
     {
       name: "issue",
@@ -51,18 +48,18 @@ printed. Commands can be repeated. Files of other authorities are never replaced
           operands: "[NAME=ADDRESS,...]...",
           short: "Issues certificates for members, by default for all in the settings file",
           long: "A certificate is valid for all addresses and names of the member in the settings.\n",
-          load: async () => (await deps.certs()).issueMembers,
+          load: async () => (await loadCerts()).issueMembers,
         },
         {
           name: "client",
           operands: "<name>...",
           short: "Issues certificates for clients; with authentication, the name is that of the user",
-          load: async () => (await deps.certs()).issueClients,
+          load: async () => (await loadCerts()).issueClients,
         },
         {
           name: "prometheus",
           short: "Issues a certificate for Prometheus, and prints how to use it",
-          load: async () => (await deps.certs()).issuePrometheus,
+          load: async () => (await loadCerts()).issuePrometheus,
         },
       ],
     },
@@ -71,13 +68,13 @@ printed. Commands can be repeated. Files of other authorities are never replaced
       operands: "[name]...",
       short: "Renews certificates, by default those with less than a third of their lifetime left",
       flags: [daysFlag, { name: "all", kind: "bool", help: "renews all of them" }],
-      load: async () => (await deps.certs()).renew,
+      load: async () => (await loadCerts()).renew,
     },
     {
       name: "revoke",
       operands: "<name>...",
       short: "Revokes all certificates of a member or client",
-      load: async () => (await deps.certs()).revoke,
+      load: async () => (await loadCerts()).revoke,
     },
     {
       name: "rotate-ca",
@@ -87,12 +84,12 @@ the old authority. After each call, copy the files to all machines and clients. 
 them.
 `,
       flags: [daysFlag, { name: "force", kind: "bool", help: "does not check whether the members are ready" }],
-      load: async () => (await deps.certs()).rotateCa,
+      load: async () => (await loadCerts()).rotateCa,
     },
     {
       name: "show",
       short: "Shows all certificates, how long they are valid, and problems",
-      load: async () => (await deps.show()).show,
+      load: async () => (await loadCerts()).show,
     },
   ],
 };
@@ -150,7 +147,7 @@ systemctl, the others with --restart-command. Without that, the command waits un
         },
         waitFlag,
       ],
-      load: async () => (await import("../../../admin/cluster/restart.ts")).restartCluster,
+      load: async () => (await import("../cluster.ts")).restart,
     },
     {
       name: "grow",
@@ -172,7 +169,7 @@ empty one if it loses its data. With the authority of "etcdctl certs" on this ma
         restartCommandFlag,
         { ...waitFlag, initial: "1h" },
       ],
-      load: async () => (await import("../../../admin/cluster/grow.ts")).growCluster,
+      load: async () => (await import("../cluster.ts")).grow,
     },
     {
       name: "recover",
@@ -190,7 +187,7 @@ a file for "etcdctl init --from", which moves its old data aside. The lost membe
         restartCommandFlag,
         { ...waitFlag, initial: "1h" },
       ],
-      load: async () => (await import("../../../admin/cluster/recover.ts")).recoverCluster,
+      load: async () => (await import("../cluster.ts")).recover,
     },
     {
       name: "move",
@@ -211,7 +208,7 @@ the others; or run the same command on each.
         restartCommandFlag,
         { ...waitFlag, initial: "1h" },
       ],
-      load: async () => (await import("../../../admin/cluster/move.ts")).moveCluster,
+      load: async () => (await import("../cluster.ts")).move,
     },
   ],
 };

@@ -5,10 +5,10 @@ import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { runEtcdctl } from "../../bin/etcdctl/commands.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { namesOf, readCertificates, readRevocationList } from "../../platform/tls/index.ts";
 import { TestCa } from "../../platform/tls/testing/test-ca.ts";
+import { runEtcdctl } from "./commands.ts";
 
 const dayMs = 24 * 3_600_000;
 const conf = `ETCD_NAME=m1

@@ -7,8 +7,8 @@ import { type AddressInfo, createServer as createListener } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { runEtcdctl } from "../../bin/etcdctl/commands.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
+import { runEtcdctl } from "./commands.ts";
 
 /** Breaks every connection. */
 async function lostUrl(t: TestContext): Promise<string> {

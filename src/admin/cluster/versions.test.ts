@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { versionMistake } from "./restart.ts";
+import { versionMistake } from "./versions.ts";
 
 test("upstream members rise by one minor version, appliances by any, and nobody falls below the cluster", () => {
   const upstream = { from: "3.5.35", cluster: "3.5.0", isAppliance: false };

@@ -5,16 +5,16 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { runEtcdctl } from "../../bin/etcdctl/commands.ts";
-import { answering, FakeServer } from "../../client/core/testing/fake-server.ts";
-import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
-import { PowerCut } from "../../platform/host/testing/power-cut.ts";
-import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { fillConf, quotedValue, StagedConf } from "./conf-file.ts";
-import { startCommand } from "./init.ts";
-import { rejectUnreachable } from "./join-cluster.ts";
-import { parseHosts } from "./plan.ts";
-import { shippedConf } from "./shipped-conf.ts";
+import { fillConf, quotedValue, StagedConf } from "../../../admin/init/conf-file.ts";
+import { rejectUnreachable } from "../../../admin/init/join-cluster.ts";
+import { startCommand } from "../../../admin/init/next-steps.ts";
+import { shippedConf } from "../../../admin/init/shipped-conf.ts";
+import { parseHosts } from "../../../admin/init/validate.ts";
+import { answering, FakeServer } from "../../../client/core/testing/fake-server.ts";
+import { fakeIo } from "../../../platform/cli/testing/fake-io.ts";
+import { PowerCut } from "../../../platform/host/testing/power-cut.ts";
+import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
+import { runEtcdctl } from "../commands.ts";
 
 const { MemberAdd, MemberList } = services["etcdserverpb.Cluster"];
 
@@ -311,7 +311,7 @@ test("a member whose peer URL is on localhost is named before anybody joins it",
   const members = [Member.create({ id: 10n, name: "m1", peerUrls: ["http://localhost:2380"] })];
   assert.throws(
     () => rejectUnreachable({ address: "10.0.0.2" }, members),
-    /^CliError: member m1 can be reached only on its own machine, .* etcdctl member update a --peer-urls /,
+    /^AdminError: member m1 can be reached only on its own machine, .* etcdctl member update a --peer-urls /,
   );
   rejectUnreachable({ address: "127.0.0.1" }, members);
   rejectUnreachable({ address: "10.0.0.2" }, [Member.create({ name: "m1", peerUrls: ["http://10.0.0.1:2380"] })]);

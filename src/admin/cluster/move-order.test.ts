@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { movesTo, orderOf, roomMakers } from "./move.ts";
+import { movesTo, orderOf, roomMakers } from "./move-order.ts";
 
 /** m1 to m5, at 10.0.0.1 to 10.0.0.5. */
 const members = [1, 2, 3, 4, 5].map((n) => ({

@@ -1,0 +1,148 @@
+// etcdctl init --from: sets up this machine with the join file that `etcdctl cluster` wrote for it, and starts its
+// member.
+
+import { join } from "node:path";
+import { accountOf, isThere, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
+import { changed } from "../durable-changes.ts";
+import { AdminError, invalidArgument } from "../error.ts";
+import { joinedAs } from "../init/join-cluster.ts";
+import { type JoinPlan, url } from "../init/plan.ts";
+import { type ListedMember, membersAt } from "../peer-queries.ts";
+import type { Reporter } from "../reporter.ts";
+import { type JoinFile, joinPlanOf, tlsOfMember } from "./join-file.ts";
+import { returnSteps } from "./move-offline.ts";
+import type { SetupOptions } from "./options.ts";
+import {
+  addressSettings,
+  changeSettings,
+  clearData,
+  hasData,
+  putText,
+  rejectOtherMember,
+  startOwn,
+  writeJoinSettings,
+} from "./own-member.ts";
+import { pollUntil } from "./poll.ts";
+import type { Step, Task } from "./steps.ts";
+
+/** @throws {AdminError} */
+export async function planFromFile(file: JoinFile, options: SetupOptions): Promise<Task> {
+  const { settingsFile } = options;
+  const plan = joinPlanOf(file, settingsFile);
+  await rejectOtherMember(options, plan.name);
+  const files = Object.entries(file.certificates);
+  const tls = tlsOfMember(plan);
+  if (files.length === 0 && tls !== undefined && !(await isThere(tls.certFile))) {
+    const command = `etcdctl certs issue member ${plan.name}=${plan.address}`;
+    throw invalidArgument(`there is no ${tls.certFile} yet: run "${command}" on the machine with the authority`);
+  }
+  const directory = plan.certificates!;
+  const certificates: Step = {
+    text: `write the certificate of ${plan.name} to ${directory}`,
+    run: () => writeCertificates(directory, files),
+  };
+  const written = files.length > 0 ? [certificates] : [];
+  if (file.moved !== undefined) {
+    return {
+      title: `Bring ${plan.name} back at ${plan.address}`,
+      notes: [],
+      steps: [...written, ...returnSteps(options, file, [])],
+    };
+  }
+  if (file.movedCluster !== undefined) {
+    return {
+      title: `Give ${plan.name} the address ${plan.address}`,
+      notes: ["it restarts"],
+      steps: [...written, ...moveSteps(options, plan, file.movedCluster)],
+    };
+  }
+  return {
+    title: `Set up this machine as ${plan.name} (${plan.address})`,
+    notes: [],
+    steps: [
+      ...written,
+      {
+        text: `wait until the cluster has added ${plan.name}, and write ${settingsFile}`,
+        run: (reporter) => joinWhenAdded(file, plan, { ...options, reporter }),
+      },
+      { text: `start ${plan.name}`, run: () => startOwn(options) },
+    ],
+  };
+}
+
+function moveSteps(options: SetupOptions, plan: JoinPlan, initialCluster: string): Step[] {
+  const file = options.settingsFile;
+  let before: string | undefined;
+  return [
+    {
+      text: `write the addresses to ${file}`,
+      async run() {
+        before = await changeSettings(file, addressSettings(plan, initialCluster));
+        return undefined;
+      },
+      async undo() {
+        if (before === undefined) return undefined;
+        await putText(file, before);
+        await startOwn(options);
+        return `${file} is as it was`;
+      },
+    },
+    { text: `restart ${plan.name}`, run: () => startOwn(options) },
+  ];
+}
+
+async function writeCertificates(
+  directory: string,
+  files: readonly (readonly [name: string, base64: string])[],
+): Promise<undefined> {
+  const account = process.getuid!() === 0 ? await accountOf({ isService: true }) : undefined;
+  const owner = account && { uid: account.uid, gid: account.gids[0]! };
+  await makeDurableDirectory(directory);
+  for (const [name, base64] of files) {
+    const mode = name.endsWith(".key") ? 0o600 : 0o644;
+    await replaceFile(join(directory, name), Buffer.from(base64, "base64"), { mode, owner });
+  }
+  changed(`the files in ${directory} are written`);
+}
+
+/** Members are added one after the other, as a cluster has only one learner at a time. */
+async function joinWhenAdded(
+  file: JoinFile,
+  plan: JoinPlan,
+  options: SetupOptions & { readonly reporter: Reporter },
+): Promise<string> {
+  const peerUrl = url(plan, { host: plan.address, port: plan.ports.peer });
+  const members = await pollUntil({
+    what: `the cluster to add ${plan.name}`,
+    withinMs: options.waitMs,
+    look: async () => {
+      const listed = await membersAtAny(file.peerUrls, plan);
+      if (listed.some(({ peerUrls }) => peerUrls.includes(peerUrl))) return listed;
+      throw new Error("etcdctl cluster grow has to run there until it is done");
+    },
+  });
+  const own = members.find(({ peerUrls }) => peerUrls.includes(peerUrl))!;
+  let moved = "";
+  if (own.name === "" && (await hasData(plan.dataDir))) {
+    if (!file.replacesData) {
+      const advice = "move it away, or name another directory with --data-dir";
+      throw new AdminError(`${plan.dataDir} has data of another member: ${advice}`);
+    }
+    moved = await clearData(options, plan.dataDir);
+  }
+  const { initialCluster } = joinedAs(plan, { members, peerUrl });
+  return `${await writeJoinSettings(plan, initialCluster, options)}${moved}`;
+}
+
+/** @throws {Error} the last failure */
+async function membersAtAny(peerUrls: readonly string[], plan: JoinPlan): Promise<readonly ListedMember[]> {
+  let last = new Error("the file names no member");
+  for (const peerUrl of peerUrls) {
+    try {
+      return await membersAt(tlsOfMember(plan), peerUrl);
+    } catch (error) {
+      last = error as Error;
+    }
+  }
+  throw last;
+}

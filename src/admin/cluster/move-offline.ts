@@ -1,0 +1,189 @@
+// etcdctl cluster move --offline: the addresses changed while all members were down. Each member is given the new
+// addresses, and the cluster records them once it has a quorum again. The voters stay the same, so a minority cannot
+// form a cluster of its own.
+
+import { stat } from "node:fs/promises";
+import { isIP } from "node:net";
+import { join } from "node:path";
+import type { Settings } from "../../platform/config/index.ts";
+import { actAs, isRoot, type MovedPeers, movedPeersPath, replaceFile } from "../../platform/host/index.ts";
+import { readMemberSettings } from "../certs/host-settings.ts";
+import { changed } from "../durable-changes.ts";
+import { AdminError, invalidArgument } from "../error.ts";
+import type { Host } from "../init/plan.ts";
+import { type ListedMember, membersAt, ownPeerUrls, type PeerTls, peerTlsOf, stateAt } from "../peer-queries.ts";
+import { type JoinFile, joinPlanOf, peerUrlOf, tlsOfMember } from "./join-file.ts";
+import { adviceFor, filesStep, issueForMachines } from "./machine-files.ts";
+import { movesTo, roomMakers } from "./move-order.ts";
+import type { JoinFileOptions, LocalOptions } from "./options.ts";
+import { addressSettings, changeSettings, startOwn } from "./own-member.ts";
+import { pollUntil } from "./poll.ts";
+import { isThisMachine } from "./restarter.ts";
+import type { Step, Task } from "./steps.ts";
+
+/** How long to wait for a process that holds the data directory to respond at its peer address. */
+const startMs = 30_000;
+
+interface OfflineMoveOptions extends JoinFileOptions {
+  /** The members that have moved, with their new addresses. */
+  readonly hosts: readonly Host[];
+}
+
+/** @throws {AdminError} */
+export async function planOfflineMove(options: OfflineMoveOptions): Promise<Task> {
+  const { hosts, settingsFile } = options;
+  const settings = await readMemberSettings(settingsFile);
+  const members = await recordedMembers(settings, hosts);
+  const files = filesFor(members, hosts);
+  const own = files.find(({ name }) => name === settings.name);
+  if (own === undefined) {
+    const text = `the list has no address for ${settings.name}, the member of this machine`;
+    throw invalidArgument(`${text}: give the same list on all machines`);
+  }
+  rejectElsewhere(own);
+  await rejectRunning(settings, own);
+  const others = files.filter((file) => file !== own);
+  return {
+    title: `Bring ${settings.name} back at ${own.address}`,
+    notes: stayingNotes(members, hosts),
+    steps: [
+      ...(others.length === 0 ? [] : [filesStep(options, others, false)]),
+      ...returnSteps(options, own, adviceOf(options, others)),
+    ],
+  };
+}
+
+function adviceOf(options: JoinFileOptions, others: readonly JoinFile[]): string[] {
+  if (others.length === 0) return [];
+  return ["on the other machines:", ...others.flatMap((file) => adviceFor(options, file))];
+}
+
+/** The member list according to this machine's member, running or stopped. @throws {AdminError} */
+async function recordedMembers(settings: Settings, hosts: readonly Host[]): Promise<readonly ListedMember[]> {
+  const tls = peerTlsOf(settings);
+  const address = hosts.find(({ name }) => name === settings.name)?.address;
+  const { DataInUseError, stoppedMembers } = await import("../../store/datadir/index.ts");
+  return pollUntil({
+    what: "the member of this machine to tell the others",
+    withinMs: startMs,
+    async look() {
+      for (const peerUrl of ownPeerUrls(settings, address)) {
+        const running = await membersAt(tls, peerUrl).catch(() => undefined);
+        if (running?.some(({ name }) => name === settings.name)) return running;
+      }
+      try {
+        return await stoppedMembers(settings.dataDir);
+      } catch (error) {
+        // The member may be starting: retry.
+        if (error instanceof DataInUseError) throw error;
+        const text = `cannot read the members of the cluster: ${(error as Error).message}`;
+        throw new AdminError(text, { cause: error });
+      }
+    },
+  });
+}
+
+/** One file for each member in the list. @throws {AdminError} if the list is invalid */
+function filesFor(members: readonly ListedMember[], hosts: readonly Host[]): readonly JoinFile[] {
+  const moves = movesTo(members, hosts);
+  const makingRoom = roomMakers(moves);
+  const moved: MovedPeers = Object.fromEntries(
+    moves.map((move) => {
+      const { member, to } = move;
+      // The same address under a URL that the cluster treats as different: port 02380 is 2380.
+      const via = to.map((peerUrl) => peerUrl.replace(/:(\d+)$/, ":0$1"));
+      const passing = makingRoom.includes(move) ? { via } : {};
+      return [member.id.toString(16), { from: member.peerUrls, to, ...passing }];
+    }),
+  );
+  return moves.map(({ file }) => ({ ...file, moved }));
+}
+
+function rejectElsewhere({ address, name }: JoinFile): void {
+  if (isIP(address) === 0 || isThisMachine(address)) return;
+  throw invalidArgument(`this machine, that of ${name}, does not have the address ${address}`);
+}
+
+/** @throws {AdminError} if the cluster has a quorum, in which case members must move one at a time */
+async function rejectRunning(settings: Settings, own: JoinFile): Promise<void> {
+  const advertised = settings.initialAdvertisePeerUrls.map(({ href }) => href);
+  if (advertised.includes(peerUrlOf(own))) return;
+  for (const peerUrl of ownPeerUrls(settings)) {
+    const state = await stateAt(peerTlsOf(settings), peerUrl);
+    if (typeof state === "string" || state.leader === "0") continue;
+    const text = "the cluster has a leader: leave out --offline, and members move while it runs";
+    throw new AdminError(text);
+  }
+}
+
+function stayingNotes(members: readonly ListedMember[], hosts: readonly Host[]): string[] {
+  const staying = members.filter(({ name }) => !hosts.some((host) => host.name === name));
+  if (staying.length === 0) return [];
+  return [`at their former addresses: ${staying.map(({ name }) => name).join(", ")}`];
+}
+
+/** The steps to run on the machine that the file is for. */
+export function returnSteps(options: LocalOptions, file: JoinFile, advice: readonly string[]): Step[] {
+  const { settingsFile, waitMs } = options;
+  const plan = joinPlanOf(file, settingsFile);
+  return [
+    {
+      text: `write the addresses to ${settingsFile}`,
+      async run() {
+        const { dataDir } = await readMemberSettings(settingsFile);
+        // Written first: with only its settings changed, the member would dial the others at their old addresses.
+        await writeMoved(dataDir, file.moved!);
+        await changeSettings(settingsFile, addressSettings(plan, file.movedCluster!));
+        if (file.isSecure) await issueForMachines(options, [], true);
+        return undefined;
+      },
+    },
+    { text: `start ${file.name}`, run: () => startOwn(options, "without waiting") },
+    {
+      text: "wait for a majority, which records the addresses",
+      async run(reporter) {
+        for (const line of advice) reporter.info(line);
+        return majority(file, tlsOfMember(plan), waitMs);
+      },
+    },
+  ];
+}
+
+async function writeMoved(dataDir: string, moved: MovedPeers): Promise<void> {
+  const path = movedPeersPath(dataDir);
+  const { gid, uid } = await stat(join(dataDir, "member")).catch((error: Error) => {
+    throw new AdminError(`there is no member: ${error.message}`);
+  });
+  const { findDataOwner } = await import("../../store/datadir/index.ts");
+  await actAs(await findDataOwner(dataDir), () => {
+    const owner = isRoot() ? { gid, uid } : undefined;
+    return replaceFile(path, JSON.stringify(moved), { mode: 0o600, owner });
+  });
+  changed("the member is told where the others are");
+}
+
+/** Resolves when the cluster has recorded all addresses. @throws {AdminError} */
+function majority(file: JoinFile, tls: PeerTls | undefined, withinMs: number): Promise<string> {
+  const moved = new Map(Object.entries(file.moved!));
+  const peerUrl = peerUrlOf(file);
+  return pollUntil({
+    what: "a majority of the members",
+    withinMs,
+    async look() {
+      const state = await stateAt(tls, peerUrl);
+      if (state === "silent") throw new Error(`${file.name} does not answer at ${peerUrl}`);
+      if (state === "unknown" || state.leader === "0") throw new Error("there is no leader yet");
+      const members = await membersAt(tls, peerUrl);
+      const isAt = ({ id, peerUrls }: ListedMember, place: "from" | "via" | "to") =>
+        moved.get(id.toString(16))?.[place]?.join() === peerUrls.join();
+      const isLeft = (member: ListedMember) => isAt(member, "from") || isAt(member, "via");
+      if (members.some((member) => isLeft(member) && !isAt(member, "to"))) {
+        throw new Error("the cluster has not recorded the addresses yet");
+      }
+      const elsewhere = members
+        .filter((member) => moved.has(member.id.toString(16)) && !isAt(member, "to"))
+        .map(({ name, peerUrls }) => `${name} is at ${peerUrls.join(", ")}, as its machine says`);
+      return ["the cluster has a leader, and the new addresses", ...elsewhere].join("; ");
+    },
+  });
+}

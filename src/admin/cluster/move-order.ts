@@ -1,0 +1,69 @@
+// Assigns the new addresses, for `etcdctl cluster move` with and without --offline.
+
+import { invalidArgument } from "../error.ts";
+import type { Host } from "../init/plan.ts";
+import type { ListedMember } from "../peer-queries.ts";
+import { type JoinFile, movedFile, peerUrlOf, urlAt } from "./join-file.ts";
+
+export interface Move<MemberReport extends ListedMember> {
+  readonly member: MemberReport;
+  readonly file: JoinFile;
+  /** Its new peer URLs. */
+  readonly to: readonly string[];
+  /** Its new client URL. */
+  readonly clientUrl: string;
+}
+
+/** The moves in list order. @throws {AdminError} if the list is invalid */
+export function movesTo<MemberReport extends ListedMember>(
+  members: readonly MemberReport[],
+  hosts: readonly Host[],
+): readonly Move<MemberReport>[] {
+  const moves = hosts.map(({ address, name }) => {
+    const member = members.find((one) => one.name === name);
+    if (member !== undefined) {
+      const file = movedFile(member, address);
+      const isSecure = member.clientUrls[0]!.startsWith("https:");
+      const clientUrl = urlAt(address, file.ports.client, isSecure);
+      return { member, file, to: [peerUrlOf(file)], clientUrl };
+    }
+    const names = members.map((one) => one.name).join(", ");
+    throw invalidArgument(`there is no member ${name}: the members are ${names}`);
+  });
+  const after = members.flatMap((member) => {
+    const name = member.name || `member-${member.id.toString(16)}`;
+    const peerUrls = moves.find((one) => one.member === member)?.to ?? member.peerUrls;
+    return peerUrls.map((peerUrl) => ({ name, peerUrl }));
+  });
+  const all = after.map(({ peerUrl }) => peerUrl);
+  const twice = all.find((peerUrl, at) => all.indexOf(peerUrl) !== at);
+  if (twice !== undefined) throw invalidArgument(`two members would be at ${twice}`);
+  const movedCluster = after.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
+  return moves.map((move) => ({ ...move, file: { ...move.file, movedCluster } }));
+}
+
+interface Order<One> {
+  /** Ordered so that each move's new addresses are free once the earlier moves are done. */
+  readonly ordered: readonly One[];
+  /** Moves that form cycles: the members swap addresses. */
+  readonly circular: readonly One[];
+}
+
+export function orderOf<One extends Move<ListedMember>>(moves: readonly One[]): Order<One> {
+  const ordered: One[] = [];
+  let waiting = moves;
+  for (;;) {
+    const isFree = (move: One) =>
+      !waiting.some((other) => other !== move && other.member.peerUrls.some((url) => move.to.includes(url)));
+    const free = waiting.filter(isFree);
+    if (free.length === 0) return { ordered, circular: waiting };
+    ordered.push(...free);
+    waiting = waiting.filter((move) => !free.includes(move));
+  }
+}
+
+/** One member of each cycle. Once it releases its address, the others can move. */
+export function roomMakers<One extends Move<ListedMember>>(moves: readonly One[]): readonly One[] {
+  const [first, ...others] = orderOf(moves).circular;
+  return first === undefined ? [] : [first, ...roomMakers(others)];
+}

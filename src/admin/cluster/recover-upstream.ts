@@ -1,0 +1,66 @@
+import { etcdVersion } from "../../platform/config/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { bringInStep } from "./add-member.ts";
+import type { ClusterAccess } from "./cluster-access.ts";
+import { pollUntil } from "./poll.ts";
+import type { Step } from "./steps.ts";
+import { minorOf } from "./versions.ts";
+
+const { Downgrade } = services["etcdserverpb.Maintenance"];
+const { DowngradeAction, DowngradeRequest } = etcdserverpb;
+
+export interface UpstreamMember {
+  readonly name: string;
+  readonly address: string;
+  readonly peerUrls: readonly string[];
+  /** `3.5.35` */
+  readonly version: string;
+}
+
+interface Return {
+  readonly withinMs: number;
+  readonly members: readonly UpstreamMember[];
+  /** `m1=http://10.0.0.1:2380`, for each member that the cluster has by then. */
+  readonly present: readonly string[];
+}
+
+export function returnUpstreamSteps(access: ClusterAccess, { members, present, withinMs }: Return): Step[] {
+  if (members.length === 0) return [];
+  const lowest = Math.min(...members.map(({ version }) => minorOf(version)));
+  const isOlder = lowest < minorOf(etcdVersion);
+  const cluster = [...present];
+  return [
+    ...(isOlder ? [lowerStep(access, lowest, withinMs)] : []),
+    ...members.map(({ address, name, peerUrls }) => {
+      cluster.push(...peerUrls.map((peerUrl) => `${name}=${peerUrl}`));
+      const advice = [
+        `now stop etcd on ${name}, and move its data away; then start it with`,
+        `ETCD_INITIAL_CLUSTER_STATE=existing ETCD_INITIAL_CLUSTER=${cluster.join(",")}`,
+      ];
+      return bringInStep(access, { name, address, peerUrl: peerUrls[0]!, advice }, withinMs);
+    }),
+  ];
+}
+
+/** Downgrades the cluster one minor version at a time. */
+function lowerStep(access: ClusterAccess, wanted: number, withinMs: number): Step {
+  const look = async () => {
+    const members = await access.members();
+    const { endpoint, status } = members.find((member) => member.status !== undefined)!;
+    const current = minorOf(await access.clusterVersion(endpoint!));
+    const { enabled = false, targetVersion = "" } = status!.downgradeInfo ?? {};
+    const isLowering = enabled && minorOf(targetVersion) < current;
+    if (current > wanted && !isLowering) {
+      const version = `3.${current - 1}`;
+      const request = DowngradeRequest.create({ action: DowngradeAction.ENABLE, version });
+      await access.change(Downgrade, request);
+    }
+    // Without a downgrade or a member of that version, the cluster version is about to rise to that of the appliances.
+    const isHeld = enabled || members.some((one) => minorOf(one.status?.version ?? "") === wanted);
+    return current === wanted && isHeld ? `the cluster has version 3.${wanted}` : undefined;
+  };
+  return {
+    text: `lower the version of the cluster to 3.${wanted}, for upstream etcd`,
+    run: () => pollUntil({ what: `the cluster to have version 3.${wanted}`, withinMs, look }),
+  };
+}

@@ -1,0 +1,86 @@
+// How a member's process is restarted: by systemd on this machine, by the operator's command on others, or by the
+// operator.
+
+import { readdir } from "node:fs/promises";
+import { networkInterfaces } from "node:os";
+import { dirname, join } from "node:path";
+import { readHostSettings } from "../certs/host-settings.ts";
+import { changed } from "../durable-changes.ts";
+import { AdminError } from "../error.ts";
+import { serviceFile } from "../init/plan.ts";
+import type { Reporter } from "../reporter.ts";
+import { type Environment, runChild } from "../run-child.ts";
+import { serviceOf } from "../service.ts";
+import type { MemberReport } from "./cluster-access.ts";
+
+/** Only matching values are substituted into a command: names and URLs come from the members and are untrusted. */
+const plainWord = /^[A-Za-z0-9][A-Za-z0-9._:-]*$/;
+
+type Place = Pick<MemberReport, "name" | "host" | "shown">;
+
+export interface RestarterOptions {
+  /** A shell command that restarts a remote member, with `{host}` and `{name}`; empty if the operator does it. */
+  readonly restartCommand: string;
+  readonly env: Environment;
+}
+
+export interface Restarter {
+  /** "systemctl restart etcd", for the list of steps; undefined: the operator does it. */
+  commandFor(member: Place): string | undefined;
+  /** @throws {AdminError} if the command fails */
+  restart(member: Place, reporter: Reporter): Promise<void>;
+}
+
+export async function restarterOf({ restartCommand: given, env }: RestarterOptions): Promise<Restarter> {
+  const units = await ownUnits();
+  const commandFor = (member: Place) => {
+    const unit = isThisMachine(member.host) ? units.get(member.name) : undefined;
+    if (unit !== undefined) return `systemctl restart ${unit}`;
+    return given === "" ? undefined : filled(given, member);
+  };
+  return {
+    commandFor,
+    async restart(member, reporter) {
+      const command = commandFor(member);
+      if (command === undefined) {
+        reporter.info("restart it there, for example with: systemctl restart etcd");
+        return;
+      }
+      const end = await runChild(["/bin/sh", "-c", command], env);
+      if (end.kind === "succeeded") return changed(`${member.name} is restarted`);
+      throw new AdminError(`"${command}" failed: ${end.text}`);
+    },
+  };
+}
+
+/** `{host}` and `{name}` are replaced. */
+function filled(command: string, { host, name, shown }: Place): string {
+  return command.replace(/\{(host|name)\}/g, (_, what: "host" | "name") => {
+    const word = { host, name }[what];
+    if (plainWord.test(word)) return word;
+    const text = `the ${what} of ${shown} has characters that a shell would interpret`;
+    throw new AdminError(`${text}: ${JSON.stringify(word)}`);
+  });
+}
+
+/** The units of this machine's members, by the name of the member. */
+async function ownUnits(): Promise<ReadonlyMap<string, string>> {
+  const directory = dirname(serviceFile);
+  const files = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith(".conf"));
+  const units = new Map<string, string>();
+  for (const file of files.map((name) => join(directory, name))) {
+    const unit = serviceOf(file)!;
+    // The unit names the member after the file, unless the file has a name.
+    const settings = await readHostSettings(file).catch(() => undefined);
+    const isNamed = settings?.name !== undefined && settings.name !== "default";
+    const name = isNamed || unit === "etcd" ? settings?.name : unit.replace("etcd@", "");
+    if (name !== undefined) units.set(name, unit);
+  }
+  return units;
+}
+
+export function isThisMachine(host: string): boolean {
+  if (host === "localhost" || host.startsWith("127.")) return true;
+  const own = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses);
+  return own.some(({ address }) => address === host);
+}

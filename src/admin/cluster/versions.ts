@@ -1,0 +1,29 @@
+// Allowed version changes of a member. Pure functions.
+
+interface VersionStep {
+  /** `3.6.16` */
+  readonly from: string;
+  readonly to: string;
+  /** The version that all members have in common, `3.6.0`. */
+  readonly cluster: string;
+  /** Appliances work at every cluster version from 3.4 on, so they may skip minor versions. */
+  readonly isAppliance: boolean;
+}
+
+/** Why a member must not take this step; undefined if it may. */
+export function versionMistake({ from, to, cluster, isAppliance }: VersionStep): string | undefined {
+  const [fromMinor, toMinor, clusterMinor] = [from, to, cluster].map(minorOf) as [number, number, number];
+  if (toMinor < clusterMinor) {
+    const advice = `first run etcdctl downgrade enable 3.${clusterMinor - 1}`;
+    return `${to} cannot be in a cluster of version ${cluster}: ${advice}`;
+  }
+  if (!isAppliance && toMinor - fromMinor > 1) {
+    return `${from} to ${to} is more than one minor version: install 3.${fromMinor + 1} first`;
+  }
+  return undefined;
+}
+
+/** All releases with this API are 3.x. */
+export function minorOf(version: string): number {
+  return Number(version.split(".")[1]);
+}

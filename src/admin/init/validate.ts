@@ -1,0 +1,58 @@
+// Validates member names, addresses and ports. `where` names the source of a value in error messages.
+
+import { isIP } from "node:net";
+import { invalidArgument } from "../error.ts";
+import type { Host, Ports } from "./plan.ts";
+
+const namePattern = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
+const hostPattern = /^(?!-)[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*\.?$/;
+/** More members make every write slower without more safety (etcd's FAQ recommends at most 7). */
+const hostsMax = 15;
+const portMax = 65_535;
+
+export function checkMemberName(where: string, name: string): string {
+  if (namePattern.test(name)) return name;
+  const allowed = "letters, digits, dots, dashes and underscores";
+  throw invalidArgument(`${where} must be a name of ${allowed}: ${JSON.stringify(name)}`);
+}
+
+export function checkAddress(where: string, address: string): void {
+  if (isIP(address) !== 0) {
+    if (address !== "0.0.0.0" && address !== "::") return;
+    throw invalidArgument(`${where} must be one machine's address, not that of all: ${address}`);
+  }
+  if (hostPattern.test(address) && !/^[\d.]+$/.test(address)) return;
+  const allowed = "an IP address or a host name, without a port";
+  throw invalidArgument(`${where} must be ${allowed}: ${JSON.stringify(address)}`);
+}
+
+/** `m1=10.0.0.1,m2=10.0.0.2` @throws {AdminError} */
+export function parseHosts(text: string, where = "--cluster"): Host[] {
+  const hosts = text.split(",").map((pair): Host => {
+    const [name = "", address = "", ...more] = pair.trim().split("=");
+    if (name === "" || address === "" || more.length > 0) {
+      throw invalidArgument(`${where} must be NAME=ADDRESS,...: ${JSON.stringify(pair)}`);
+    }
+    checkAddress(`the address of ${name} in ${where}`, address);
+    return { name: checkMemberName(`a name in ${where}`, name), address };
+  });
+  for (const key of ["name", "address"] as const) {
+    const twice = hosts.find((host, at) => hosts.findIndex((o) => o[key] === host[key]) !== at);
+    if (twice !== undefined) throw invalidArgument(`${where} has ${twice[key]} twice`);
+  }
+  if (hosts.length > hostsMax) {
+    throw invalidArgument(`${where} has ${hosts.length} members, at most ${hostsMax} are allowed`);
+  }
+  return hosts;
+}
+
+/** @throws {AdminError} */
+export function checkPorts({ client, peer }: Ports): void {
+  for (const [where, port] of [
+    ["--client-port", client],
+    ["--peer-port", peer],
+  ] as const) {
+    if (port < 1 || port > portMax) throw invalidArgument(`${where} must be from 1 to ${portMax}: ${port}`);
+  }
+  if (client === peer) throw invalidArgument(`--client-port and --peer-port must differ: ${client}`);
+}

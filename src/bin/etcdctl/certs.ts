@@ -1,0 +1,184 @@
+// etcdctl certs
+
+import type { HolderRequest } from "../../admin/certs/ca.ts";
+import { tlsSettings, withOwnHosts } from "../../admin/certs/host-settings.ts";
+import { CertManager } from "../../admin/certs/manager.ts";
+import { inspectCertificates, type Shown } from "../../admin/certs/show.ts";
+import { findingText } from "../../platform/base/index.ts";
+import {
+  badArguments,
+  type CliInvocation,
+  exitCodes,
+  type FlagValues,
+  QuietExit,
+  type TextOutput,
+  unsupported,
+} from "../../platform/cli/index.ts";
+import { createReporter } from "./admin-adapter.ts";
+import { readCertPaths } from "./cert-paths.ts";
+import { prepare } from "./connection.ts";
+
+/** Opens the CA, runs `work`, and prints the next steps: the files to copy, then those that `work` returns. */
+async function withManager(
+  invocation: CliInvocation,
+  work: (manager: CertManager, text: TextOutput) => Promise<readonly string[]>,
+  { mayMake = false }: { readonly mayMake?: boolean } = {},
+): Promise<void> {
+  const { format, text } = prepare(invocation);
+  if (format !== "simple") throw unsupported(format);
+  const { flags, io } = invocation;
+  const reporter = { ...createReporter(io), info: (line: string) => text.line(line) };
+  const manager = await CertManager.open({ ...readCertPaths(flags), now: io.date(), reporter, mayMake });
+  try {
+    const last = await work(manager, text);
+    const steps = [...manager.pendingCopies(), ...last];
+    if (steps.length > 0) text.line("Next:");
+    for (const step of steps) text.line(`  ${step}`);
+    text.flush();
+  } finally {
+    manager.close();
+  }
+}
+
+/** The prefix of a suggested follow-up command that uses the same files. */
+function commandPrefix(flags: FlagValues): string {
+  const given = ["file", "ca-dir"].filter((flag) => flags.isGiven(flag));
+  return ["etcdctl certs", ...given.map((flag) => `--${flag} ${flags.text(flag)}`)].join(" ");
+}
+
+export async function initCa(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  if (args.length > 0) throw badArguments("certs init command accepts no arguments");
+  const run = async ({ ca: { certificate, isNew, path } }: CertManager, text: TextOutput) => {
+    const name = certificate.subject.slice("CN=".length);
+    const expiry = certificate.validToDate.toISOString().slice(0, 10);
+    text.line(`${isNew ? "Created" : "Found"} the CA "${name}": ${path}, valid until ${expiry}`);
+    text.line("Anyone with this file can issue certificates: keep it secret, and back it up");
+    return [`${commandPrefix(flags)} issue member`, `${commandPrefix(flags)} issue client NAME`];
+  };
+  await withManager(invocation, run, { mayMake: true });
+}
+
+export async function issueMembers(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  await withManager(invocation, async (manager) => {
+    const { host } = manager;
+    const members = args.length > 0 ? args.map(givenMember) : host?.members;
+    if (members === undefined) {
+      const advice = "create it with etcdctl init, or list the members: m1=10.0.0.1 m2=10.0.0.2";
+      throw badArguments(`${flags.text("file")} does not exist: ${advice}`);
+    }
+    for (const { name, hosts } of members) {
+      await manager.issue({ name, kind: "member", hosts, days: flags.number("days") });
+    }
+    const isUsed = host === undefined || host.isSecure || !members.some((m) => m.name === host.name);
+    if (isUsed) return [];
+    const lines = tlsSettings(host.files).map(([variable, value]) => `${variable}=${value}`);
+    const where = `set these in ${flags.text("file")}, and use https:// in its URLs (see tls.md for a running cluster). Do the same on the other machines, with their own names:`;
+    return [[where, ...lines].join("\n      ")];
+  });
+}
+
+/** `m4=10.0.0.4`, or with all its names: `m4=10.0.0.4,m4.example.com` */
+function givenMember(text: string): Pick<HolderRequest, "name" | "hosts"> {
+  const [name = "", list = "", ...more] = text.split("=");
+  const hosts = list.split(",").filter((host) => host !== "");
+  if (name !== "" && hosts.length > 0 && more.length === 0) {
+    return { name, hosts: withOwnHosts(hosts) };
+  }
+  throw badArguments(`members must be given as NAME=ADDRESS,...: ${JSON.stringify(text)}`);
+}
+
+export async function issueClients(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  if (args.length === 0) throw badArguments("certs issue client command needs names");
+  await withManager(invocation, async (manager) => {
+    for (const name of args) await manager.issue({ name, kind: "client", hosts: [], days: flags.number("days") });
+    return [];
+  });
+}
+
+export async function issuePrometheus(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  if (args.length > 0) throw badArguments("certs issue prometheus command accepts no arguments");
+  await withManager(invocation, async (manager) => {
+    await manager.issue({ name: "prometheus", kind: "client", hosts: [], days: flags.number("days") });
+    const lines = [
+      "add to prometheus.yml, with the paths where Prometheus can read the files:",
+      "- job_name: etcd",
+      "  scheme: https",
+      "  tls_config: { ca_file: ca.crt, cert_file: prometheus.crt, key_file: prometheus.key }",
+      `  static_configs: [{ targets: [${scrapeTargets(manager).join(", ")}] }]`,
+    ];
+    return [lines.join("\n      ")];
+  });
+}
+
+function scrapeTargets({ host, ca }: CertManager): string[] {
+  const port = new URL(host?.clientUrls[0] ?? "https://localhost:2379").port;
+  const members = ca.holders.filter(({ kind }) => kind === "member");
+  return members.map(({ hosts }) => `"${hosts[0]!.includes(":") ? `[${hosts[0]}]` : hosts[0]}:${port}"`);
+}
+
+export async function renew(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  await withManager(invocation, async (manager) => {
+    await manager.renew({ names: args, all: flags.bool("all"), days: flags.number("days") });
+    return [];
+  });
+}
+
+export async function revoke(invocation: CliInvocation): Promise<void> {
+  const { args } = invocation;
+  if (args.length === 0) throw badArguments("certs revoke command needs names");
+  await withManager(invocation, async (manager) => {
+    await manager.revoke(args);
+    return [];
+  });
+}
+
+export async function rotateCa(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  if (args.length > 0) throw badArguments("certs rotate-ca command accepts no arguments");
+  await withManager(invocation, async (manager) => {
+    const endpoints = flags.isGiven("endpoints") ? flags.list("endpoints") : undefined;
+    const state = await manager.rotateCa({ days: flags.number("days"), force: flags.bool("force"), endpoints });
+    if (state === "finished") return [];
+    return [`${commandPrefix(flags)} rotate-ca    (when the files are in place everywhere)`];
+  });
+}
+
+export async function show(invocation: CliInvocation): Promise<void> {
+  const { args, flags, io } = invocation;
+  if (args.length > 0) throw badArguments("certs show command accepts no arguments");
+  const { format, text } = prepare(invocation);
+  if (format !== "simple" && format !== "json") throw unsupported(format);
+  const now = io.date();
+  const paths = readCertPaths(flags);
+  const { hasCa, certificates, findings } = await inspectCertificates({ ...paths, now, env: io.env });
+  if (format === "json") {
+    const listed = certificates.map((one) => ({ ...one, daysLeft: daysLeft(one, now) }));
+    text.line(JSON.stringify({ certificates: listed, findings }));
+  } else {
+    if (!hasCa) {
+      const rest = certificates.length === 0 ? "and no certificate" : "only the certificate";
+      text.line(`Found no CA in ${paths.caDirectory}, ${rest} of this machine's member`);
+    }
+    const width = Math.max(0, ...certificates.map(({ name }) => name.length));
+    for (const one of certificates) text.line(`${one.name.padEnd(width)}  ${factsOf(one, now)}`);
+    for (const finding of findings) text.line(findingText(finding));
+  }
+  text.flush();
+  if (findings.some(({ severity }) => severity === "problem")) throw new QuietExit(exitCodes.error);
+}
+
+function factsOf(one: Shown, now: Date): string {
+  const { kind, hosts, end, isRevoked } = one;
+  const state = isRevoked ? "revoked" : `${daysLeft(one, now)} days left`;
+  const names = hosts.length === 0 ? "" : `, for ${hosts.join(", ")}`;
+  return `${kind.padEnd("authority".length)}  until ${end.toISOString().slice(0, 10)}, ${state}${names}`;
+}
+
+function daysLeft({ end }: Shown, now: Date): number {
+  return Math.floor((end.getTime() - now.getTime()) / (24 * 3_600_000));
+}

@@ -1,0 +1,82 @@
+// etcdctl cluster
+
+import { readMemberSettings } from "../../admin/certs/host-settings.ts";
+import { ClusterAccess } from "../../admin/cluster/cluster-access.ts";
+import { planGrow } from "../../admin/cluster/grow.ts";
+import { planMove } from "../../admin/cluster/move.ts";
+import { planOfflineMove } from "../../admin/cluster/move-offline.ts";
+import type { JoinFileOptions } from "../../admin/cluster/options.ts";
+import { planRecovery } from "../../admin/cluster/recover.ts";
+import { planRestart } from "../../admin/cluster/restart.ts";
+import type { RestarterOptions } from "../../admin/cluster/restarter.ts";
+import { parseHosts } from "../../admin/init/validate.ts";
+import { badArguments, type CliInvocation } from "../../platform/cli/index.ts";
+import { readCertPaths } from "./cert-paths.ts";
+import { settingOf } from "./connection.ts";
+import { readPorts } from "./init/plan-flags.ts";
+import { confirmAndRun, readTaskOptions } from "./run-task.ts";
+
+export async function restart(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  if (args.length > 0) throw badArguments("cluster restart command accepts no arguments");
+  if (!flags.bool("when-safe")) {
+    throw badArguments("--when-safe is needed: a member is restarted only while the others are healthy");
+  }
+  const access = new ClusterAccess(await settingOf(invocation));
+  const task = await planRestart(access, {
+    ...readTaskOptions(invocation),
+    restartCommand: flags.text("restart-command"),
+    targetVersion: flags.text("target-version"),
+  });
+  await confirmAndRun(invocation, task);
+}
+
+export async function grow(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  if (args.length !== 1) throw badArguments("cluster grow command needs the machines: m2=10.0.0.2,m3=10.0.0.3");
+  const hosts = parseHosts(args[0]!, "the list of machines");
+  const access = new ClusterAccess(await settingOf(invocation));
+  const task = await planGrow(access, {
+    ...readSharedOptions(invocation),
+    hosts,
+    ports: readPorts(flags),
+    dataDir: flags.text("data-dir"),
+    address: flags.text("address"),
+  });
+  await confirmAndRun(invocation, task);
+}
+
+export async function move(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  if (args.length !== 1) throw badArguments("cluster move command needs the new addresses: m1=10.1.0.1,m2=10.1.0.2");
+  const hosts = parseHosts(args[0]!, "the list of addresses");
+  const options = { ...readSharedOptions(invocation), hosts };
+  const task = flags.bool("offline")
+    ? await planOfflineMove(options)
+    : await planMove(new ClusterAccess(await settingOf(invocation)), options);
+  await confirmAndRun(invocation, task);
+}
+
+export async function recover(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  if (args.length > 0) throw badArguments("cluster recover command accepts no arguments");
+  const settings = await readMemberSettings(flags.text("file"));
+  const task = await planRecovery(await settingOf(invocation), {
+    ...readSharedOptions(invocation),
+    settings,
+    dataDir: flags.text("data-dir"),
+    without: flags.list("without"),
+  });
+  await confirmAndRun(invocation, task);
+}
+
+/** The flags of grow, move and recover. */
+function readSharedOptions(invocation: CliInvocation): JoinFileOptions & RestarterOptions {
+  const { flags } = invocation;
+  return {
+    ...readTaskOptions(invocation),
+    ...readCertPaths(flags),
+    outDirectory: flags.text("out"),
+    restartCommand: flags.text("restart-command"),
+  };
+}
