@@ -7,19 +7,19 @@ import type { Finding } from "../platform/base/index.ts";
 import { AdminError } from "./error.ts";
 import type { Environment } from "./run-child.ts";
 
-export interface Checked {
+export interface CheckResult {
   readonly startable: boolean;
   readonly findings: readonly Finding[];
 }
 
-/** Its output is a few lines; more is an error. */
-const responseBytesMax = 1024 * 1024;
+/** The output is a few lines. Anything beyond this limit is dropped. */
+const outputBytesMax = 1024 * 1024;
 
 /**
  * @param args - In addition to --check-config; none for the settings of the service.
  * @throws {AdminError} if etcd cannot be run
  */
-export async function checkConf(args: readonly string[], env: Environment): Promise<Checked> {
+export async function checkConf(args: readonly string[], env: Environment): Promise<CheckResult> {
   const [program, ...before] = etcdProgram();
   const child = spawn(program, [...before, "--check-config=json", ...args], {
     env: Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith("ETCD_"))),
@@ -28,7 +28,7 @@ export async function checkConf(args: readonly string[], env: Environment): Prom
   const [stdout, stderr] = [child.stdout, child.stderr].map((stream) => {
     let text = "";
     stream.setEncoding("utf8").on("data", (piece: string) => {
-      if (text.length < responseBytesMax) text += piece;
+      if (text.length < outputBytesMax) text += piece;
     });
     return () => text;
   }) as [() => string, () => string];
@@ -37,14 +37,14 @@ export async function checkConf(args: readonly string[], env: Environment): Prom
     child.once("close", () => resolve());
   });
   try {
-    return JSON.parse(stdout()) as Checked;
+    return JSON.parse(stdout()) as CheckResult;
   } catch {
-    throw checkFailure(stderr().trim() || "it said nothing");
+    throw checkFailure(stderr().trim() || "it printed nothing");
   }
 }
 
 function checkFailure(reason: string): AdminError {
-  const advice = "; --skip-check writes without looking";
+  const advice = "; use --skip-check to skip the check";
   return new AdminError(`cannot run etcd --check-config: ${reason}${advice}`);
 }
 

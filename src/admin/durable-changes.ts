@@ -1,6 +1,6 @@
 // A multi-machine command may be interrupted at any point, and its next run resumes. To cover every such point, each
 // change that outlives the process is reported here, and tests interrupt the command after each one: see
-// test/admin/cluster/ended-etcdctl.ts.
+// test/admin/cluster/killed-etcdctl.ts.
 
 type Listener = (change: string) => void;
 

@@ -4,8 +4,8 @@ import { constants } from "node:os";
 /** The environment variables of a process. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** How a program started by etcdctl ended; `text` is Go's description. */
-type ChildEnd =
+/** How a child process exited; `text` is Go's description. */
+type ChildExit =
   | { readonly kind: "succeeded" }
   | { readonly kind: "failed"; readonly exitCode: number; readonly text: string }
   | { readonly kind: "not started"; readonly text: string };
@@ -14,7 +14,7 @@ type ChildEnd =
 const signaledExitCode = 255;
 
 /** Runs a program with etcdctl's output and without input. */
-export function runChild([program, ...args]: readonly [string, ...string[]], env: Environment): Promise<ChildEnd> {
+export function runChild([program, ...args]: readonly [string, ...string[]], env: Environment): Promise<ChildExit> {
   return new Promise((resolve) => {
     const child = spawn(program, args, { env, stdio: ["ignore", "inherit", "inherit"] });
     child.once("error", (error: NodeJS.ErrnoException) => {
@@ -25,7 +25,7 @@ export function runChild([program, ...args]: readonly [string, ...string[]], env
       else if (code !== null) {
         resolve({ kind: "failed", exitCode: code, text: `exit status ${code}` });
       } else {
-        const text = `signal: ${signalWords[signal!] ?? `signal ${constants.signals[signal!]}`}`;
+        const text = `signal: ${signalNames[signal!] ?? `signal ${constants.signals[signal!]}`}`;
         resolve({ kind: "failed", exitCode: signaledExitCode, text });
       }
     });
@@ -39,7 +39,7 @@ function startFailure(program: string, error: NodeJS.ErrnoException): string {
 }
 
 /** Go's names for signals. */
-const signalWords: Partial<Readonly<Record<NodeJS.Signals, string>>> = {
+const signalNames: Partial<Readonly<Record<NodeJS.Signals, string>>> = {
   SIGABRT: "aborted",
   SIGHUP: "hangup",
   SIGINT: "interrupt",

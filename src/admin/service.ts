@@ -1,4 +1,4 @@
-// The service of a member, as systemd knows it.
+// The systemd service of a member.
 import { spawn } from "node:child_process";
 import { basename, dirname } from "node:path";
 import { serviceFiles } from "../platform/config/index.ts";
@@ -31,30 +31,30 @@ export async function findService(name: string): Promise<Service | undefined> {
       return (await systemctl(["is-failed", "--quiet", name])).exitCode === 0;
     },
     async stop() {
-      await orComplain(["stop", name]);
+      await runSystemctl(["stop", name]);
     },
     async start() {
       // The unit may have hit its start limit.
       await systemctl(["reset-failed", name]);
-      await orComplain(["start", "--no-block", name]);
+      await runSystemctl(["start", "--no-block", name]);
     },
   };
 }
 
-async function orComplain(args: readonly string[]): Promise<void> {
+async function runSystemctl(args: readonly string[]): Promise<void> {
   const { exitCode, stderr } = await systemctl(args);
   if (exitCode === 0) return changed(`systemctl ${args.join(" ")}`);
   throw new Error(`systemctl ${args.join(" ")}: ${stderr.trim() || `exit status ${exitCode}`}`);
 }
 
-interface Response {
+interface SystemctlResult {
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
 /** Exit code 127 if there is no such program. */
-function systemctl(args: readonly string[]): Promise<Response> {
+function systemctl(args: readonly string[]): Promise<SystemctlResult> {
   return new Promise((resolve) => {
     const child = spawn("systemctl", args, { stdio: ["ignore", "pipe", "pipe"] });
     const texts = { stdout: "", stderr: "" };

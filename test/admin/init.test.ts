@@ -1,5 +1,5 @@
-// `etcdctl init` as a program with the etcd beside it: what it writes a member starts with, and what no member could
-// start with is not written.
+// `etcdctl init` as a process, with the real `etcd --check-config`: a member starts with the written settings, and
+// settings that could not start a member are not written.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -49,7 +49,7 @@ async function ports(): Promise<{ client: number; flags: string[] }> {
   return { client, flags: ["--client-port", String(client), "--peer-port", String(peer)] };
 }
 
-test("a single member starts with what was written, and another one joins it", async (t) => {
+test("a single member starts with the written settings, and another one joins it", async (t) => {
   const path = await temporaryDirectory(t);
   const one = await ports();
   const file = join(path, "one.conf");
@@ -76,7 +76,7 @@ test("a single member starts with what was written, and another one joins it", a
   }
 });
 
-test("a proxy starts with what was written, and keeps to its cluster", async (t) => {
+test("a proxy starts with the written settings, and serves its cluster", async (t) => {
   const path = await temporaryDirectory(t);
   const [member, proxy] = [await ports(), await ports()];
   const place = (name: string) => ["--data-dir", join(path, name), "--file", join(path, `${name}.conf`)];
@@ -92,7 +92,7 @@ test("a proxy starts with what was written, and keeps to its cluster", async (t)
   await healthy(`127.0.0.1:${proxy.client}`);
 });
 
-test("what no member could start with is said, and not written", async (t) => {
+test("settings that cannot start a member are reported, and not written", async (t) => {
   const path = await temporaryDirectory(t);
   const file = join(path, "etcd.conf");
   const args = ["--single", "--address", "192.0.2.1", "--data-dir", join(path, "data")];

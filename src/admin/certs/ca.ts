@@ -1,9 +1,9 @@
-// The cluster's certificate authority: its keys, and the certificates that it has issued and revoked. All of it is in
+// The cluster's CA: its keys, and the certificates that it has issued and revoked. All of it is in
 // one file that is replaced atomically, so a crash leaves the state before or after a command.
 //
 //   <ca-dir>/authority.json   { signing, next, former, past, issued, list }
 //
-// While the authority is being replaced there are two. First the new one is `next`: trusted, but it does not sign yet.
+// During a rotation there are two CAs. First the new one is `next`: trusted, but it does not sign yet.
 // Then it is `signing`, and the old one is `former`: trusted until none of its certificates is in use.
 
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, X509Certificate } from "node:crypto";
@@ -19,10 +19,10 @@ import {
 import { AdminError, ioFailure } from "../error.ts";
 
 /**
- * A host name in the certificates of all members, and of no client. The peer port accepts only certificates that have
+ * A SAN in all member certificates and in no client certificate. The peer port accepts only certificates that have
  * it.
  */
-export const memberMark = "etcd-member";
+export const memberSan = "etcd-member";
 
 const dayMs = 24 * 3_600_000;
 /** For machines whose clock is behind. */
@@ -34,7 +34,7 @@ export interface Issued {
   readonly kind: "member" | "client";
   readonly hosts: readonly string[];
   readonly serialNumber: string;
-  /** Serial number of the authority's certificate. */
+  /** Serial number of the CA's certificate. */
   readonly issuer: string;
   readonly from: string;
   readonly to: string;
@@ -53,7 +53,7 @@ interface Content {
   readonly signing: Signer;
   readonly next?: Signer;
   readonly former?: string;
-  /** Certificates of earlier authorities: files that they signed may be replaced. */
+  /** Certificates of earlier CAs: files that they signed may be replaced. */
   readonly past: readonly string[];
   readonly issued: readonly Issued[];
   readonly list: RevocationList;
@@ -65,11 +65,11 @@ interface RevocationList {
   readonly der: string;
 }
 
-/** Progress in replacing the authority. */
+/** Progress of a CA rotation. */
 type Rotation = "none" | "introduced" | "replaced";
 
 /** Certificate and key, as PEM. */
-export interface MadeCertificate {
+export interface KeyPair {
   readonly certificate: string;
   readonly key: string;
 }
@@ -83,8 +83,8 @@ export interface HolderRequest {
 
 interface OpenOptions {
   readonly now: Date;
-  /** Whether to create the authority if there is none. */
-  readonly mayMake?: boolean;
+  /** Whether to create the CA if there is none. */
+  readonly mayCreate?: boolean;
 }
 
 export class Ca {
@@ -96,13 +96,13 @@ export class Ca {
   readonly #lock: { release(): void };
   #content: Content;
 
-  /** Locks the authority until `close`. @throws {AdminError} */
-  static async open(directory: string, { now, mayMake = false }: OpenOptions): Promise<Ca> {
+  /** Locks the CA until `close`. @throws {AdminError} */
+  static async open(directory: string, { now, mayCreate = false }: OpenOptions): Promise<Ca> {
     const path = join(directory, "authority.json");
     let found = await readContent(path);
-    if (found === undefined && !mayMake) {
+    if (found === undefined && !mayCreate) {
       const advice = "create one with etcdctl certs init, or use --ca-dir";
-      throw new AdminError(`there is no authority in ${directory}: ${advice}`);
+      throw new AdminError(`there is no CA in ${directory}: ${advice}`);
     }
     const isNew = found === undefined;
     try {
@@ -145,13 +145,13 @@ export class Ca {
     return this.#content.former === undefined ? "none" : "replaced";
   }
 
-  /** The authorities that members and clients have to trust, as PEM. */
+  /** The CAs that members and clients have to trust, as PEM. */
   get trusted(): string {
     const { signing, next, former = "" } = this.#content;
     return signing.certificate + (next?.certificate ?? "") + former;
   }
 
-  /** All authorities, including earlier ones. */
+  /** All CAs, including earlier ones. */
   get known(): readonly X509Certificate[] {
     const { signing, next, former, past } = this.#content;
     const all = [signing.certificate, next?.certificate, former, ...past];
@@ -173,10 +173,10 @@ export class Ca {
   }
 
   /**
-   * Recorded before it is written anywhere, as only recorded certificates can be revoked. Call `settle` when its files
-   * are written.
+   * Recorded before it is written anywhere, as only recorded certificates can be revoked. Call `markWritten` when its
+   * files are written.
    */
-  async issue({ name, kind, hosts, days }: HolderRequest): Promise<MadeCertificate> {
+  async issue({ name, kind, hosts, days }: HolderRequest): Promise<KeyPair> {
     const to = new Date(this.#now.getTime() + days * dayMs);
     const isMember = kind === "member";
     const { certificate, key } = await this.#sign(this.#content.signing, {
@@ -184,7 +184,7 @@ export class Ca {
         ["O", "etcd"],
         ["CN", name],
       ],
-      hosts: isMember ? [...hosts, memberMark] : hosts,
+      hosts: isMember ? [...hosts, memberSan] : hosts,
       to,
       usages: isMember ? ["serverAuth", "clientAuth"] : ["clientAuth"],
     });
@@ -203,20 +203,20 @@ export class Ca {
   }
 
   /** Records that the files of the holder are written. */
-  async settle(name: string): Promise<void> {
+  async markWritten(name: string): Promise<void> {
     const issued = this.issued.map(({ isPending, ...one }) =>
       isPending === true && one.name !== name ? { ...one, isPending } : one,
     );
     await this.#save({ ...this.#content, issued });
   }
 
-  /** A certificate valid for a few minutes, to test whether members trust the newest authority. It is not recorded. */
-  async issueProbe(name: string): Promise<MadeCertificate & { readonly authority: string }> {
+  /** A certificate valid for a few minutes, to test whether members trust the newest CA. It is not recorded. */
+  async issueProbe(name: string): Promise<KeyPair & { readonly caCertificate: string }> {
     const signer = this.#content.next ?? this.#content.signing;
     const to = new Date(this.#now.getTime() + probeMs);
     const request = { subject: [["CN", name]] as const, to, usages: ["clientAuth"] as const };
     const { certificate, key } = await this.#sign(signer, request);
-    return { certificate: certificate.toString(), key, authority: signer.certificate };
+    return { certificate: certificate.toString(), key, caCertificate: signer.certificate };
   }
 
   /** Revokes all certificates of the holder. @returns false if there is none left to revoke */
@@ -229,24 +229,24 @@ export class Ca {
     return true;
   }
 
-  /** The certificate revocation list, as DER. */
+  /** The CRL, as DER. */
   get revocationList(): Buffer {
     return Buffer.from(this.#content.list.der, "base64");
   }
 
-  /** Creates a second authority, which does not sign yet. */
+  /** Creates a second CA, which does not sign yet. */
   async introduceNext(): Promise<void> {
     await this.#save({ ...this.#content, next: await makeSigner(this.#now) });
   }
 
-  /** From now on the second authority signs. */
+  /** From now on the second CA signs. */
   async useNext(): Promise<void> {
     const { next, signing, ...rest } = this.#content;
     const replaced = { ...rest, signing: next!, former: signing.certificate };
     await this.#save(withNewList(replaced, this.#now));
   }
 
-  /** Ends the trust in the old authority. */
+  /** Stops trusting the old CA. */
   async dropFormer(): Promise<void> {
     const { former, past, ...rest } = this.#content;
     await this.#save({ ...rest, past: [former!, ...past] });
@@ -307,7 +307,7 @@ async function newContent(now: Date): Promise<Content> {
   return withNewList({ signing, past: [], issued: [], list: { number: 0, der: "" } }, now);
 }
 
-/** A revocation list is valid until it is replaced, so it expires with the authority. */
+/** A CRL is valid until it is replaced, so it expires with the CA. */
 function withNewList(content: Content, now: Date): Content {
   const { signing, issued, list } = content;
   const certificate = new X509Certificate(signing.certificate);
@@ -322,7 +322,7 @@ function withNewList(content: Content, now: Date): Content {
   return { ...content, list: { number, der: der.toString("base64") } };
 }
 
-/** Each authority has its own name, so that the issuer of a certificate is unambiguous. */
+/** Each CA has its own name, so that the issuer of a certificate is unambiguous. */
 async function makeSigner(now: Date): Promise<Signer> {
   const name = `etcd CA ${now.toISOString().slice(0, 10)} ${randomBytes(3).toString("hex")}`;
   const subject: SubjectParts = [["CN", name]];

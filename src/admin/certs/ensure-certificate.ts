@@ -3,7 +3,7 @@
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { Ca, HolderRequest, Issued } from "./ca.ts";
-import type { Deliveries } from "./deliveries.ts";
+import type { Distributor } from "./distributor.ts";
 
 export interface Outcome {
   /** One line. */
@@ -13,15 +13,15 @@ export interface Outcome {
 
 interface IssueOptions {
   readonly ca: Ca;
-  readonly deliveries: Deliveries;
+  readonly distributor: Distributor;
   readonly now: Date;
   /** Replaces valid certificates, too. */
   readonly isForced?: boolean;
 }
 
-/** Keeps a certificate that is in place, has the right names and is not due for renewal. */
-export async function provide(request: HolderRequest, options: IssueOptions): Promise<Outcome> {
-  const { ca, deliveries, now, isForced = false } = options;
+/** Keeps a certificate that is in place, has the right SANs and is not due for renewal. */
+export async function ensureCertificate(request: HolderRequest, options: IssueOptions): Promise<Outcome> {
+  const { ca, distributor, now, isForced = false } = options;
   const holder = ca.holders.find(({ name }) => name === request.name);
   const isKept =
     !isForced &&
@@ -29,11 +29,11 @@ export async function provide(request: HolderRequest, options: IssueOptions): Pr
     holder.isPending !== true &&
     holder.hosts.join() === request.hosts.join() &&
     !isDue(holder, now) &&
-    (await isInPlace(holder, deliveries));
-  await deliveries.check(request);
+    (await isInPlace(holder, distributor));
+  await distributor.check(request);
   const made = isKept ? undefined : await ca.issue(request);
-  const written = await deliveries.give(request, made);
-  if (made !== undefined) await ca.settle(request.name);
+  const written = await distributor.write(request, made);
+  if (made !== undefined) await ca.markWritten(request.name);
   const end = made === undefined ? holder!.to : new X509Certificate(made.certificate).validToDate;
   const action = made === undefined ? "Kept the" : "Issued a";
   const names = request.hosts.length === 0 ? "" : ` (${request.hosts.join(", ")})`;
@@ -48,8 +48,8 @@ export function isDue({ from, to }: Issued, now: Date): boolean {
   return now.getTime() - fromMs > ((toMs - fromMs) * 2) / 3;
 }
 
-async function isInPlace(holder: Issued, deliveries: Deliveries): Promise<boolean> {
-  for (const { cert, key } of deliveries.filesOf(holder).pairs) {
+async function isInPlace(holder: Issued, distributor: Distributor): Promise<boolean> {
+  for (const { cert, key } of distributor.filesOf(holder).pairs) {
     try {
       const certificate = new X509Certificate(await readFile(cert));
       if (certificate.serialNumber !== holder.serialNumber) return false;

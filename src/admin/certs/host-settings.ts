@@ -13,7 +13,7 @@ import {
 } from "../../platform/config/index.ts";
 import { isThere } from "../../platform/host/index.ts";
 import { AdminError } from "../error.ts";
-import { memberMark } from "./ca.ts";
+import { memberSan } from "./ca.ts";
 
 interface MemberHosts {
   readonly name: string;
@@ -38,14 +38,14 @@ export interface HostSettings extends MemberHosts {
   readonly clientUrls: readonly string[];
 }
 
-const ownHosts = ["localhost", "127.0.0.1", "::1"];
+const loopbackHosts = ["localhost", "127.0.0.1", "::1"];
 
 /** Adds the names by which clients on the same machine connect. */
-export function withOwnHosts(hosts: readonly string[]): readonly string[] {
-  return [...new Set([...hosts.filter((host) => !ownHosts.includes(host)), ...ownHosts])];
+export function withLoopbackHosts(hosts: readonly string[]): readonly string[] {
+  return [...new Set([...hosts.filter((host) => !loopbackHosts.includes(host)), ...loopbackHosts])];
 }
 
-/** The folder for certificates beside a settings file, the same on all machines. */
+/** The directory for certificates beside a settings file, the same on all machines. */
 export function certificateDirectory(settingsFile: string): string {
   return join(dirname(resolve(settingsFile)), "pki");
 }
@@ -68,7 +68,7 @@ export function tlsSettings({ pairs, caBundle, revoked }: MemberFiles): [string,
     [`ETCD_${side}TRUSTED_CA_FILE`, caBundle[0]!],
     [`ETCD_${side}CLIENT_CERT_AUTH`, "true"],
     side === "" ? ["ETCD_CLIENT_CRL_FILE", revoked[0]!] : ["ETCD_PEER_CRL_FILE", revoked[0]!],
-    ...(side === "" ? [] : [["ETCD_PEER_CERT_ALLOWED_HOSTNAME", memberMark] as [string, string]]),
+    ...(side === "" ? [] : [["ETCD_PEER_CERT_ALLOWED_HOSTNAME", memberSan] as [string, string]]),
   ]);
 }
 
@@ -83,15 +83,15 @@ export async function readHostSettings(file: string): Promise<HostSettings | und
     ...settings.listenClientUrls,
     ...settings.listenPeerUrls,
   ];
-  // Members found through DNS may be asked for a certificate for the domain.
+  // With DNS discovery, peers may require the domain as a SAN.
   const domain = settings.discoverySrv === "" ? [] : [settings.discoverySrv];
-  const own: MemberHosts = { name, hosts: withOwnHosts([...hostsOf(urls), ...domain]) };
+  const own: MemberHosts = { name, hosts: withLoopbackHosts([...hostsOf(urls), ...domain]) };
   const others = initialCluster
     .filter((member) => member.name !== name)
-    .map((member) => ({ name: member.name, hosts: withOwnHosts(hostsOf(member.peerUrls)) }));
+    .map((member) => ({ name: member.name, hosts: withLoopbackHosts(hostsOf(member.peerUrls)) }));
   return {
     ...own,
-    files: filesNamed(settings, filesIn(certificateDirectory(file), name)),
+    files: configuredFiles(settings, filesIn(certificateDirectory(file), name)),
     isSecure: settings.certFile !== "",
     members: [own, ...others],
     clientUrls: advertiseClientUrls.map(({ href }) => href),
@@ -100,13 +100,13 @@ export async function readHostSettings(file: string): Promise<HostSettings | und
 
 /** Everything that a member with this settings file uses. @throws {AdminError} for invalid settings */
 export async function readMemberSettings(file: string): Promise<Settings> {
-  const { mistakes, resolution } = await settle(file);
+  const { mistakes, resolution } = await resolveSettings(file);
   if (resolution === undefined) throw new AdminError(mistakes[0]!.message);
   return resolution.settings;
 }
 
 /** The service reads a second file, and flags that either file may contain. */
-async function settle(file: string): Promise<SettingsCheck> {
+async function resolveSettings(file: string): Promise<SettingsCheck> {
   if (file !== serviceFiles[0]) {
     return checkSettings({ argv: ["--config-file", file], env: {}, readFile });
   }
@@ -132,7 +132,7 @@ function isOwn(path: string): boolean {
   return path !== "" && !path.startsWith("/run/credentials/");
 }
 
-function filesNamed(settings: Settings, usual: MemberFiles): MemberFiles {
+function configuredFiles(settings: Settings, usual: MemberFiles): MemberFiles {
   const pairs = [
     { cert: settings.certFile, key: settings.keyFile },
     { cert: settings.peerCertFile, key: settings.peerKeyFile },

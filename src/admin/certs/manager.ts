@@ -1,17 +1,18 @@
+// Issues, renews and revokes certificates, rotates the CA, and writes the resulting files.
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
 import { Ca, type HolderRequest, type Issued } from "./ca.ts";
-import { Deliveries } from "./deliveries.ts";
-import { isDue, provide } from "./ensure-certificate.ts";
+import { Distributor } from "./distributor.ts";
+import { ensureCertificate, isDue } from "./ensure-certificate.ts";
 import { type HostSettings, readHostSettings } from "./host-settings.ts";
 import type { CertPaths } from "./paths.ts";
-import { askMembers } from "./rotation-check.ts";
+import { checkMembersReady } from "./rotation-check.ts";
 
 interface ManagerOptions extends CertPaths {
   readonly now: Date;
   readonly reporter: Reporter;
   /** Whether to create the CA if there is none. */
-  readonly mayMake: boolean;
+  readonly mayCreate: boolean;
 }
 
 interface RenewOptions {
@@ -34,17 +35,17 @@ export class CertManager {
   readonly ca: Ca;
   /** Undefined if the settings file does not exist. */
   readonly host: HostSettings | undefined;
-  readonly #deliveries: Deliveries;
+  readonly #distributor: Distributor;
   readonly #now: Date;
   readonly #reporter: Reporter;
 
   /** Locks the CA until `close`. */
   static async open(options: ManagerOptions): Promise<CertManager> {
-    const { caDirectory, mayMake, now, settingsFile } = options;
+    const { caDirectory, mayCreate, now, settingsFile } = options;
     const host = await readHostSettings(settingsFile);
-    const ca = await Ca.open(caDirectory, { now, mayMake });
+    const ca = await Ca.open(caDirectory, { now, mayCreate });
     try {
-      return new CertManager({ ca, host, deliveries: await Deliveries.begin(ca, settingsFile, host) }, options);
+      return new CertManager({ ca, host, distributor: await Distributor.begin(ca, settingsFile, host) }, options);
     } catch (error) {
       ca.close();
       throw error;
@@ -52,12 +53,12 @@ export class CertManager {
   }
 
   private constructor(
-    { ca, host, deliveries }: Pick<CertManager, "ca" | "host"> & { readonly deliveries: Deliveries },
+    { ca, host, distributor }: Pick<CertManager, "ca" | "host"> & { readonly distributor: Distributor },
     { now, reporter }: ManagerOptions,
   ) {
     this.ca = ca;
     this.host = host;
-    this.#deliveries = deliveries;
+    this.#distributor = distributor;
     this.#now = now;
     this.#reporter = reporter;
   }
@@ -68,7 +69,7 @@ export class CertManager {
 
   /** Instructions for copying the changed files to other machines and to clients. */
   pendingCopies(): string[] {
-    return this.#deliveries.steps();
+    return this.#distributor.steps();
   }
 
   /** Keeps an existing certificate that is in place, has the same SANs and is not due for renewal. */
@@ -105,14 +106,14 @@ export class CertManager {
     const { ca } = this;
     switch (ca.rotation) {
       case "none":
-        for (const holder of ca.holders) await this.#deliveries.check(holder);
+        for (const holder of ca.holders) await this.#distributor.check(holder);
         await ca.introduceNext();
         this.#reporter.info("Step 1 of 3: created a new CA, trusted together with the old one");
         await this.#distributeTrust(["member", "client"]);
         return "unfinished";
       case "introduced":
-        for (const holder of ca.holders) await this.#deliveries.check(holder);
-        await this.#checkMembers(options, { mustShowIt: false });
+        for (const holder of ca.holders) await this.#distributor.check(holder);
+        await this.#checkMembers(options, { mustUseNewCa: false });
         await ca.useNext();
         this.#reporter.info("Step 2 of 3: the new CA issues new certificates");
         for (const holder of ca.holders) await this.#renew(holder, options.days);
@@ -126,7 +127,7 @@ export class CertManager {
           for (const holder of left) await this.#renew(holder, options.days);
           return "unfinished";
         }
-        await this.#checkMembers(options, { mustShowIt: true });
+        await this.#checkMembers(options, { mustUseNewCa: true });
         await ca.dropFormer();
         this.#reporter.info("Step 3 of 3: the old CA is no longer trusted");
         await this.#distributeTrust(["member", "client"]);
@@ -142,14 +143,19 @@ export class CertManager {
       throw invalidArgument(`${request.name} is already a ${other.kind}: choose another name`);
     }
     if (request.days < 1) throw invalidArgument(`--days must be at least 1: ${request.days}`);
-    const { text, written } = await provide(request, { ca, deliveries: this.#deliveries, now: this.#now, isForced });
+    const { text, written } = await ensureCertificate(request, {
+      ca,
+      distributor: this.#distributor,
+      now: this.#now,
+      isForced,
+    });
     this.#reporter.info(text);
     this.#reportWritten(written);
   }
 
   /** Also adds the host names that were configured since the certificate was issued. */
   async #renew(holder: Issued, days: number): Promise<void> {
-    const isLocal = this.#deliveries.isHere(holder);
+    const isLocal = this.#distributor.isLocal(holder);
     const hosts = isLocal ? [...new Set([...this.host!.hosts, ...holder.hosts])] : holder.hosts;
     await this.#issue({ name: holder.name, kind: holder.kind, hosts, days }, { isForced: true });
   }
@@ -163,25 +169,25 @@ export class CertManager {
 
   /** Writes the CA bundle and the CRL for all holders of these kinds. */
   async #distributeTrust(kinds: readonly Issued["kind"][]): Promise<void> {
-    const deliveries = this.#deliveries;
+    const distributor = this.#distributor;
     const holders = this.ca.holders.filter(({ kind }) => kinds.includes(kind));
     // This machine's member needs the CRL even if its own certificate is revoked.
-    const own = this.host !== undefined && this.ca.issued.find((one) => deliveries.isHere(one));
-    const all = own && !holders.some((one) => deliveries.isHere(one)) ? [...holders, own] : holders;
-    for (const holder of all) this.#reportWritten(await deliveries.give(holder));
+    const own = this.host !== undefined && this.ca.issued.find((one) => distributor.isLocal(one));
+    const all = own && !holders.some((one) => distributor.isLocal(one)) ? [...holders, own] : holders;
+    for (const holder of all) this.#reportWritten(await distributor.write(holder));
   }
 
   #reportWritten(paths: readonly string[]): void {
     for (const path of paths) this.#reporter.info(`  wrote ${path}`);
   }
 
-  async #checkMembers(options: RotateOptions, { mustShowIt }: { readonly mustShowIt: boolean }): Promise<void> {
+  async #checkMembers(options: RotateOptions, { mustUseNewCa }: { readonly mustUseNewCa: boolean }): Promise<void> {
     if (options.force) return;
     const endpoints = options.endpoints ?? this.host?.clientUrls;
     if (endpoints === undefined) {
       throw new AdminError("this machine has no member to query: use --endpoints, or --force to skip the check");
     }
-    await askMembers(this.ca, { endpoints, mustShowIt });
+    await checkMembersReady(this.ca, { endpoints, mustUseNewCa });
   }
 }
 
@@ -191,5 +197,5 @@ const namePattern = /^[A-Za-z0-9][A-Za-z0-9._@-]*$/;
 function checkedName(name: string): string {
   if (namePattern.test(name)) return name;
   const allowed = "letters, digits, dots, dashes, underscores and @";
-  throw invalidArgument(`a name must be of ${allowed}: ${JSON.stringify(name)}`);
+  throw invalidArgument(`a name may contain only ${allowed}: ${JSON.stringify(name)}`);
 }

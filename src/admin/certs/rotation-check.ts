@@ -1,5 +1,4 @@
-// Checks whether all members are ready for the next step in replacing the authority, with a certificate that the new
-// one has signed.
+// Checks whether all members are ready for the next step of a CA rotation, with a certificate signed by the new CA.
 
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -13,19 +12,19 @@ import type { Ca } from "./ca.ts";
 const { MemberList } = services["etcdserverpb.Cluster"];
 
 /** Members read new files within a second. */
-const patienceMs = 5_000;
-const betweenMs = 200;
-const responseMs = 2_000;
+const reloadTimeoutMs = 5_000;
+const pollIntervalMs = 200;
+const requestTimeoutMs = 2_000;
 
-interface Question {
+interface ReadinessOptions {
   /** Client URLs of any members. */
   readonly endpoints: readonly string[];
-  /** Whether members must already use certificates of the newest authority. */
-  readonly mustShowIt: boolean;
+  /** Whether members must already use certificates of the newest CA. */
+  readonly mustUseNewCa: boolean;
 }
 
 /** @throws {AdminError} with all members that are not ready, and the reasons */
-export async function askMembers(ca: Ca, { endpoints, mustShowIt }: Question): Promise<void> {
+export async function checkMembersReady(ca: Ca, { endpoints, mustUseNewCa }: ReadinessOptions): Promise<void> {
   const directory = await mkdtemp(join(ca.directory, "probe-"));
   try {
     // With authentication, only a known user may list the members.
@@ -35,33 +34,33 @@ export async function askMembers(ca: Ca, { endpoints, mustShowIt }: Question): P
       certFile: join(directory, "probe.crt"),
       keyFile: join(directory, "probe.key"),
     };
-    await writeFile(tls.caFile, mustShowIt ? probe.authority : ca.trusted);
+    await writeFile(tls.caFile, mustUseNewCa ? probe.caCertificate : ca.trusted);
     await writeFile(tls.certFile, probe.certificate);
     await writeFile(tls.keyFile, probe.key, { mode: 0o600 });
     const options: ClientOptions = { endpoints, tls, whenUnreachable: "fail" };
-    const members = await membersOf(options);
-    const ask = ({ name, url }: Asked) =>
-      untilAnswered({ ...options, endpoints: [url] }).catch(({ message }: Error) => {
+    const members = await listMembers(options);
+    const probeMember = ({ name, url }: MemberEndpoint) =>
+      waitForResponse({ ...options, endpoints: [url] }).catch(({ message }: Error) => {
         return `${name} (${url}): ${message}`;
       });
-    const failures = (await Promise.all(members.map(ask))).filter((text) => text !== undefined);
+    const failures = (await Promise.all(members.map(probeMember))).filter((text) => text !== undefined);
     if (failures.length > 0) throw notReady(failures.sort().join(", "));
   } finally {
     await rm(directory, { recursive: true, force: true });
   }
 }
 
-interface Asked {
+interface MemberEndpoint {
   readonly name: string;
   readonly url: string;
 }
 
-async function membersOf(options: ClientOptions): Promise<Asked[]> {
+async function listMembers(options: ClientOptions): Promise<MemberEndpoint[]> {
   const list = async () => {
     const client = new LightClient(options);
     try {
       const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
-      return await client.unary(MemberList, request, { timeoutMs: responseMs });
+      return await client.unary(MemberList, request, { timeoutMs: requestTimeoutMs });
     } finally {
       client.close();
     }
@@ -76,23 +75,23 @@ async function membersOf(options: ClientOptions): Promise<Asked[]> {
   });
 }
 
-async function untilAnswered(options: ClientOptions): Promise<undefined> {
-  await pollUntil(() => fetchPage(options, { path: "/version", timeoutMs: responseMs }));
+async function waitForResponse(options: ClientOptions): Promise<undefined> {
+  await pollUntil(() => fetchPage(options, { path: "/version", timeoutMs: requestTimeoutMs }));
 }
 
-async function pollUntil<T>(ask: () => Promise<T>): Promise<T> {
-  const deadlineMs = performance.now() + patienceMs;
+async function pollUntil<T>(attempt: () => Promise<T>): Promise<T> {
+  const deadlineMs = performance.now() + reloadTimeoutMs;
   for (;;) {
     try {
-      return await ask();
+      return await attempt();
     } catch (error) {
       if (performance.now() > deadlineMs) throw error;
-      await pause(betweenMs);
+      await pause(pollIntervalMs);
     }
   }
 }
 
 function notReady(reason: string): AdminError {
-  const advice = "copy the files of the last step there, or use --force to continue without asking";
+  const advice = "copy the files from the previous step to them, or use --force to skip the check";
   return new AdminError(`not all members are ready: ${reason}; ${advice}`);
 }

@@ -8,11 +8,11 @@ import { namesOf } from "../../platform/tls/index.ts";
 import { checkConf } from "../check-conf.ts";
 import { AdminError } from "../error.ts";
 import type { Environment } from "../run-child.ts";
-import { Ca, type Issued, memberMark } from "./ca.ts";
+import { Ca, type Issued, memberSan } from "./ca.ts";
 import { type HostSettings, readHostSettings } from "./host-settings.ts";
 import { type CertPaths, hasCaIn } from "./paths.ts";
 
-export interface Shown {
+export interface CertificateInfo {
   readonly name: string;
   readonly kind: Issued["kind"] | "authority";
   readonly hosts: readonly string[];
@@ -26,7 +26,7 @@ interface ListOptions extends CertPaths {
 
 interface CertificateReport {
   readonly hasCa: boolean;
-  readonly certificates: readonly Shown[];
+  readonly certificates: readonly CertificateInfo[];
   /** Sorted by severity, without those that are "fine". */
   readonly findings: readonly Finding[];
 }
@@ -38,7 +38,7 @@ export async function inspectCertificates(
   const { caDirectory, now, settingsFile } = options;
   const host = await readHostSettings(settingsFile);
   const hasCa = await hasCaIn(caDirectory);
-  const certificates = hasCa ? await allIssued(caDirectory, now) : await ownAlone(host);
+  const certificates = hasCa ? await listIssued(caDirectory, now) : await readLocalCertificate(host);
   const findings = worstFirst([
     ...certificates.flatMap((one) => examine(one, now)),
     ...(host === undefined ? [] : await examineHost(host, options)),
@@ -46,14 +46,14 @@ export async function inspectCertificates(
   return { hasCa, certificates, findings };
 }
 
-/** The certificates issued by this machine's CA or, without a CA, the certificate of its member. @throws {AdminError} */
-export async function certificatesHere({ caDirectory, now, settingsFile }: ListOptions): Promise<Shown[]> {
-  if (await hasCaIn(caDirectory)) return allIssued(caDirectory, now);
-  return ownAlone(await readHostSettings(settingsFile));
+/** The certificates issued by this machine's CA or, without a CA, its member's certificate. @throws {AdminError} */
+export async function certificatesHere({ caDirectory, now, settingsFile }: ListOptions): Promise<CertificateInfo[]> {
+  if (await hasCaIn(caDirectory)) return listIssued(caDirectory, now);
+  return readLocalCertificate(await readHostSettings(settingsFile));
 }
 
-/** The authority, the newest certificate of each holder, and holders whose certificates are all revoked. */
-async function allIssued(directory: string, now: Date): Promise<Shown[]> {
+/** The CA, the newest certificate of each holder, and holders whose certificates are all revoked. */
+async function listIssued(directory: string, now: Date): Promise<CertificateInfo[]> {
   const ca = await Ca.open(directory, { now });
   try {
     const { certificate, holders, issued } = ca;
@@ -77,25 +77,25 @@ async function allIssued(directory: string, now: Date): Promise<Shown[]> {
 }
 
 /** The certificate of this machine's member. `etcd --check-config` reports unusable files. */
-async function ownAlone(host: HostSettings | undefined): Promise<Shown[]> {
+async function readLocalCertificate(host: HostSettings | undefined): Promise<CertificateInfo[]> {
   const path = host?.files.pairs[0]?.cert;
   const bytes = path === undefined ? undefined : await readFile(path).catch(() => undefined);
   if (bytes === undefined) return [];
   const certificate = new X509Certificate(bytes);
   const { dns, ip } = namesOf(certificate);
-  const hosts = [...ip, ...dns].filter((name) => name !== memberMark);
+  const hosts = [...ip, ...dns].filter((name) => name !== memberSan);
   const end = certificate.validToDate;
   return [{ name: host!.name, kind: "member", hosts, end, isRevoked: false }];
 }
 
-function examine({ name, kind, end, isRevoked }: Shown, now: Date): Finding[] {
+function examine({ name, kind, end, isRevoked }: CertificateInfo, now: Date): Finding[] {
   if (isRevoked) return [];
   const finding = examineEnd(name, { what: "the certificate", end, now });
   if (finding.severity === "fine") return [];
   return [{ ...finding, remedy: `etcdctl certs ${kind === "authority" ? "rotate-ca" : `renew ${name}`}` }];
 }
 
-/** Settings of certificates, keys and lists. */
+/** Flags for certificates, keys and CRLs. */
 const tlsFlag = /^--(peer-|client-)*(cert|key|trusted-ca|crl)-file$/;
 
 /** Problems with the certificates of this machine's member. */
@@ -104,8 +104,8 @@ async function examineHost(
   { settingsFile: file, env }: { readonly settingsFile: string; readonly env: Environment },
 ): Promise<Finding[]> {
   if (!isSecure) {
-    const text = `${file} names no certificate: connections are in plain text`;
-    const remedy = "etcdctl init for a new cluster, tls.md for a running one";
+    const text = `${file} configures no certificate: connections are not encrypted`;
+    const remedy = "use etcdctl init for a new cluster, or see tls.md for a running one";
     return [found("note", name, { text, remedy })];
   }
   const args = file === serviceFiles[0] ? [] : ["--config-file", file];

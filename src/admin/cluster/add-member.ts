@@ -11,9 +11,9 @@ import type { Step } from "./steps.ts";
 
 const { MemberAdd, MemberPromote, MemberRemove, MemberUpdate } = services["etcdserverpb.Cluster"];
 
-const betweenAttemptsMs = 300;
+const retryIntervalMs = 300;
 /** The learner has not started, or not caught up; or the cluster is changing. */
-const notYet =
+const retryableError =
   /in sync with leader|unhealthy cluster|not enough started|timed out|no leader|leader changed|stopped|connect|deadline|transport|EOF/i;
 
 /** @returns the member ID, whether the member is new or was already added */
@@ -25,7 +25,7 @@ export async function addLearner(access: ClusterAccess, peerUrl: string): Promis
     const { member } = await access.change(MemberAdd, request);
     return member!.id;
   } catch (error) {
-    // The answer to the first attempt may have been lost.
+    // The response to the first attempt may have been lost.
     const added = await findByPeerUrl(access, peerUrl);
     if (added !== undefined) return added.id;
     throw error;
@@ -52,14 +52,14 @@ export function hasStarted({ clientUrls, status }: MemberReport): boolean {
 }
 
 /** Waits until the learner has started and caught up, then promotes it. @throws {AdminError} */
-export async function promoted(access: ClusterAccess, id: bigint, withinMs: number): Promise<undefined> {
-  const deadlineMs = performance.now() + withinMs;
-  // It can catch up before it is listed as started. A repeated command would then take a voter for a new member, and
+export async function promoteLearner(access: ClusterAccess, id: bigint, timeoutMs: number): Promise<undefined> {
+  const deadlineMs = performance.now() + timeoutMs;
+  // It can catch up before it is listed as started. A repeated command would then problem a voter for a new member, and
   // set its data aside.
   await pollUntil({
     what: "the new member to start",
-    withinMs,
-    async look() {
+    timeoutMs,
+    async poll() {
       const member = (await access.members()).find((listed) => listed.id === id);
       return member === undefined || member.clientUrls.length > 0 ? true : undefined;
     },
@@ -67,26 +67,26 @@ export async function promoted(access: ClusterAccess, id: bigint, withinMs: numb
   const request = etcdserverpb.MemberPromoteRequest.create({ id });
   for (;;) {
     try {
-      await access.ask(MemberPromote, request);
+      await access.call(MemberPromote, request);
       changed(`member ${id.toString(16)} votes`);
       return;
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       const text = upstreamText(error);
-      if (!notYet.test(text)) {
+      if (!retryableError.test(text)) {
         if (/can only promote a learner/.test(text)) return;
         throw new AdminError(text, { cause: error });
       }
       if (performance.now() > deadlineMs) {
-        const seconds = Math.round(withinMs / 1_000);
+        const seconds = Math.round(timeoutMs / 1_000);
         throw new AdminError(`it did not catch up within ${seconds} s: ${text}`);
       }
     }
-    await pause(betweenAttemptsMs);
+    await pause(retryIntervalMs);
   }
 }
 
-export interface Newcomer {
+export interface NewMember {
   readonly name: string;
   readonly address: string;
   readonly peerUrl: string;
@@ -95,16 +95,20 @@ export interface Newcomer {
 }
 
 /** The step that adds and promotes a learner while the operator sets up its machine. */
-export function bringInStep(access: ClusterAccess, { name, address, peerUrl, advice }: Newcomer, waitMs: number): Step {
+export function addMemberStep(
+  access: ClusterAccess,
+  { name, address, peerUrl, advice }: NewMember,
+  waitMs: number,
+): Step {
   return {
-    text: `add ${name} (${address}) as a learner, and let it vote when it has caught up`,
+    text: `add ${name} (${address}) as a learner, and promote it when it has caught up`,
     async run(reporter) {
       const id = await addLearner(access, peerUrl);
       const isStarted = (await findByPeerUrl(access, peerUrl))?.status !== undefined;
       if (!isStarted) for (const line of advice) reporter.info(line);
-      await promoted(access, id, waitMs);
-      await access.settled(waitMs);
-      return `${name} votes`;
+      await promoteLearner(access, id, waitMs);
+      await access.waitUntilHealthy(waitMs);
+      return `${name} is a voting member`;
     },
     undo: () => removeUnstarted(access, peerUrl, name),
   };
@@ -119,5 +123,5 @@ export async function removeUnstarted(
   const member = await findByPeerUrl(access, peerUrl);
   if (member === undefined || !member.isLearner || hasStarted(member)) return undefined;
   await access.change(MemberRemove, etcdserverpb.MemberRemoveRequest.create({ id: member.id }));
-  return `${name} never started, and is removed from the cluster`;
+  return `${name} never started, and was removed from the cluster`;
 }

@@ -13,7 +13,7 @@ const { MemberList } = services["etcdserverpb.Cluster"];
 const { Alarm, HashKV, MoveLeader, Status } = services["etcdserverpb.Maintenance"];
 
 /** Transient errors: an election, or members connected for less than five seconds. */
-const passingRejection =
+const transientError =
   /unhealthy cluster|not enough started members|leader changed|timed out|no leader|stopped|leadership/;
 /** A member within this many entries of the leader counts as caught up. Under load the lag is never zero. */
 const entriesBehindMax = 500;
@@ -35,7 +35,7 @@ export interface MemberReport {
   readonly failure: string | undefined;
 }
 
-export interface ProcessFacts {
+export interface ProcessInfo {
   /** Differs after each restart. */
   readonly startedAtSeconds: number;
   readonly isAppliance: boolean;
@@ -62,11 +62,11 @@ export class ClusterAccess {
    * Tries each endpoint in turn until one responds.
    * @throws {ClientError} the last error, preferring one from a server that was reached
    */
-  async ask<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Response> {
+  async call<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Response> {
     let last: ClientError | undefined;
     for (const endpoint of this.#endpoints) {
       try {
-        return await this.askAt(endpoint, method, request);
+        return await this.callAt(endpoint, method, request);
       } catch (error) {
         if (!(error instanceof ClientError && error.isPassing)) throw error;
         if (last?.endpoint === undefined || error.endpoint !== undefined) last = error;
@@ -75,7 +75,7 @@ export class ClusterAccess {
     throw last;
   }
 
-  askAt<Request, Response>(
+  callAt<Request, Response>(
     endpoint: string,
     method: MethodDescriptor<Request, Response>,
     request: Request,
@@ -84,36 +84,36 @@ export class ClusterAccess {
     return withEndpoint(this.#connect, endpoint, work);
   }
 
-  /** Like `ask`, but retries transient errors. @throws {AdminError} */
+  /** Like `call`, but retries transient errors. @throws {AdminError} */
   async change<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Response> {
     const outcome = await pollUntil({
       what: "the cluster to accept the change",
-      withinMs: 30_000,
-      look: async () => {
+      timeoutMs: 30_000,
+      poll: async () => {
         try {
-          const response = await this.ask(method, request);
-          changed(`the cluster took ${method.name} ${plainText(request)}`);
-          return { answer: response };
+          const response = await this.call(method, request);
+          changed(`the cluster accepted ${method.name} ${formatRequest(request)}`);
+          return { response: response };
         } catch (error) {
           if (!(error instanceof ClientError)) throw error;
-          if (error.isPassing || passingRejection.test(error.message)) throw error;
-          return { refusal: error };
+          if (error.isPassing || transientError.test(error.message)) throw error;
+          return { rejection: error };
         }
       },
     });
-    if (outcome.answer !== undefined) return outcome.answer;
-    throw new AdminError(upstreamText(outcome.refusal!));
+    if (outcome.response !== undefined) return outcome.response;
+    throw new AdminError(upstreamText(outcome.rejection!));
   }
 
-  /** @param isAgreed - false also works without a quorum. @throws {AdminError} if no endpoint responds */
-  async members(isAgreed = true): Promise<readonly MemberReport[]> {
-    const request = etcdserverpb.MemberListRequest.create({ linearizable: isAgreed });
-    const list = await this.ask(MemberList, request).catch((error: unknown) => {
+  /** @param linearizable - false also works without a quorum. @throws {AdminError} if no endpoint responds */
+  async members(linearizable = true): Promise<readonly MemberReport[]> {
+    const request = etcdserverpb.MemberListRequest.create({ linearizable });
+    const list = await this.call(MemberList, request).catch((error: unknown) => {
       if (!(error instanceof ClientError)) throw error;
       const text = `cannot get the members from ${this.endpoints.join(", ")}: ${upstreamText(error)}`;
       throw new AdminError(text, { kind: "unreachable", cause: error });
     });
-    const given = await Promise.all(this.endpoints.map((endpoint) => this.#look(endpoint)));
+    const given = await Promise.all(this.endpoints.map((endpoint) => this.#getStatus(endpoint)));
     const byId = new Map(
       given.flatMap((seen) => (seen.status === undefined ? [] : [[seen.status.header!.memberId, seen] as const])),
     );
@@ -121,41 +121,41 @@ export class ClusterAccess {
       list.members.map(async (member): Promise<MemberReport> => {
         const seen = byId.get(member.id) ?? (await this.#find(member));
         if (seen.endpoint !== undefined) this.#endpoints.add(seen.endpoint);
-        return { ...member, ...seen, ...shownAs(member) };
+        return { ...member, ...seen, ...describeMember(member) };
       }),
     );
   }
 
   /** A member may advertise an address that leads elsewhere from here, such as localhost. */
   async #find({ id, clientUrls }: etcdserverpb.Member): Promise<Seen> {
-    let failure = clientUrls.length === 0 ? "it has not started yet" : "it does not answer";
+    let failure = clientUrls.length === 0 ? "it has not started yet" : "it does not respond";
     for (const url of clientUrls) {
-      const seen = await this.#look(url);
+      const seen = await this.#getStatus(url);
       if (seen.status?.header?.memberId === id) return seen;
-      failure = seen.failure ?? `another server answers at ${url}`;
+      failure = seen.failure ?? `another server responds at ${url}`;
     }
     return { endpoint: undefined, status: undefined, failure };
   }
 
   /** Waits until the member responds at `endpoint`. @throws {AdminError} */
-  answersAt(endpoint: string, { id, shown }: MemberReport, withinMs: number): Promise<true> {
+  waitForEndpoint(endpoint: string, { id, shown }: MemberReport, timeoutMs: number): Promise<true> {
     return pollUntil({
-      what: `${shown} to answer at ${endpoint}`,
-      withinMs,
-      look: async () => {
-        const { failure, status } = await this.#look(endpoint);
+      what: `${shown} to respond at ${endpoint}`,
+      timeoutMs,
+      poll: async () => {
+        const { failure, status } = await this.#getStatus(endpoint);
         if (status === undefined) throw new Error(failure);
-        if (status.header!.memberId !== id) throw new Error("another member answers");
+        if (status.header!.memberId !== id) throw new Error("another member responds");
         this.#endpoints.add(endpoint);
         return true as const;
       },
     });
   }
 
-  async #look(endpoint: string): Promise<Seen> {
+  async #getStatus(endpoint: string): Promise<Seen> {
     try {
       const request = etcdserverpb.StatusRequest.create();
-      const status = await this.askAt(endpoint, Status, request);
+      const status = await this.callAt(endpoint, Status, request);
       return { endpoint, status, failure: undefined };
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
@@ -164,8 +164,8 @@ export class ClusterAccess {
   }
 
   /** @throws {Error} if the member does not report these facts */
-  async processOf({ endpoint, shown }: Pick<MemberReport, "endpoint" | "shown">): Promise<ProcessFacts> {
-    if (endpoint === undefined) throw new Error(`${shown} does not answer`);
+  async getProcessInfo({ endpoint, shown }: Pick<MemberReport, "endpoint" | "shown">): Promise<ProcessInfo> {
+    if (endpoint === undefined) throw new Error(`${shown} does not respond`);
     const metrics = await readMetrics(...this.#http(endpoint));
     const startedAtSeconds = metrics.get("process_start_time_seconds");
     if (startedAtSeconds === undefined) throw new Error(`${shown} has no start time at /metrics`);
@@ -180,7 +180,7 @@ export class ClusterAccess {
   }
 
   /** Metrics of the member by name, with their labels. @throws {Error} */
-  metricsOf(endpoint: string): ReturnType<typeof readMetrics> {
+  getMetrics(endpoint: string): ReturnType<typeof readMetrics> {
     return readMetrics(...this.#http(endpoint));
   }
 
@@ -190,15 +190,15 @@ export class ClusterAccess {
   }
 
   /** Reasons why changing the cluster is unsafe, one line each; empty if it is healthy. */
-  async troubles(members: readonly MemberReport[]): Promise<string[]> {
+  async findProblems(members: readonly MemberReport[]): Promise<string[]> {
     const silent = members.filter(({ status }) => status === undefined);
     if (silent.length > 0) return silent.map(({ shown, failure }) => `${shown}: ${failure}`);
-    const leader = leaderOf(members);
+    const leader = findLeader(members);
     if (leader === undefined) return ["the members do not agree on a leader"];
     // This request also appends a log entry. Upstream 3.6, started from a snapshot, reports nothing as applied until it
     // applies one.
     const request = etcdserverpb.AlarmRequest.create({ action: etcdserverpb.AlarmAction.GET });
-    const { alarms } = await this.ask(Alarm, request);
+    const { alarms } = await this.call(Alarm, request);
     const corrupt = alarms.filter(({ alarm }) => alarm === etcdserverpb.AlarmType.CORRUPT);
     if (corrupt.length > 0) return ["there is a CORRUPT alarm: see etcdctl doctor"];
     const target = leader.status!.raftAppliedIndex;
@@ -213,63 +213,63 @@ export class ClusterAccess {
    * @param except - Members that need not be healthy.
    * @throws {AdminError} on timeout, with the remaining problems
    */
-  async settled(
-    withinMs: number,
+  async waitUntilHealthy(
+    timeoutMs: number,
     except: (member: MemberReport) => boolean = () => false,
   ): Promise<readonly MemberReport[]> {
     return pollUntil({
       what: "all members to be healthy and caught up",
-      withinMs,
-      look: async () => {
+      timeoutMs,
+      poll: async () => {
         const members = await this.members();
-        const troubles = await this.troubles(members.filter((member) => !except(member)));
-        if (troubles.length > 0) throw new Error(troubles.join("; "));
+        const problems = await this.findProblems(members.filter((member) => !except(member)));
+        if (problems.length > 0) throw new Error(problems.join("; "));
         return members;
       },
     });
   }
 
   /** Waits until the start time of the member's process differs from `startedAtSeconds`. @throws {AdminError} */
-  restarted(member: MemberReport, startedAtSeconds: number, withinMs: number): Promise<ProcessFacts> {
+  waitForRestart(member: MemberReport, startedAtSeconds: number, timeoutMs: number): Promise<ProcessInfo> {
     return pollUntil({
       what: `${member.shown} to come back`,
-      withinMs,
-      look: async () => {
-        const facts = await this.processOf(member);
+      timeoutMs,
+      poll: async () => {
+        const facts = await this.getProcessInfo(member);
         return facts.startedAtSeconds === startedAtSeconds ? undefined : facts;
       },
     });
   }
 
   /** Transfers leadership to another voter. @returns the new leader */
-  async handOver(from: MemberReport, members: readonly MemberReport[]): Promise<MemberReport> {
+  async transferLeadership(from: MemberReport, members: readonly MemberReport[]): Promise<MemberReport> {
     const others = members.filter(({ id, isLearner }) => id !== from.id && !isLearner);
     const [to] = others.toSorted((a, b) => appliedOf(b) - appliedOf(a));
     if (to === undefined) throw new AdminError("there is no other voter");
     return pollUntil({
-      what: `another member than ${from.shown} to lead`,
-      withinMs: 30_000,
-      look: async () => {
+      what: `leadership to move away from ${from.shown}`,
+      timeoutMs: 30_000,
+      poll: async () => {
         const present = await this.members();
-        const leader = leaderOf(present);
+        const leader = findLeader(present);
         if (leader !== undefined && leader.id !== from.id) return leader;
         const request = etcdserverpb.MoveLeaderRequest.create({ targetId: to.id });
-        await this.askAt(from.endpoint!, MoveLeader, request);
+        await this.callAt(from.endpoint!, MoveLeader, request);
         return undefined;
       },
     });
   }
 
   /** Compares two members at one revision. @throws {AdminError} if their data differ */
-  async sameData(one: MemberReport, other: MemberReport): Promise<number> {
+  async compareHashes(one: MemberReport, other: MemberReport): Promise<number> {
     const revisionOf = ({ status }: MemberReport) => status!.header!.revision;
     const revision = Math.min(revisionOf(one), revisionOf(other));
     const request = etcdserverpb.HashKVRequest.create({ revision: BigInt(revision) });
     const hashes = await pollUntil({
-      what: `${one.shown} and ${other.shown} to tell their hashes`,
-      withinMs: 60_000,
-      look: async () => {
-        const [a, b] = await Promise.all([one, other].map(({ endpoint }) => this.askAt(endpoint!, HashKV, request)));
+      what: `${one.shown} and ${other.shown} to report their hashes`,
+      timeoutMs: 60_000,
+      poll: async () => {
+        const [a, b] = await Promise.all([one, other].map(({ endpoint }) => this.callAt(endpoint!, HashKV, request)));
         // A compaction is under way: it changes the hash.
         return a!.compactRevision === b!.compactRevision ? [a!.hash, b!.hash] : undefined;
       },
@@ -280,7 +280,7 @@ export class ClusterAccess {
   }
 }
 
-function plainText(request: unknown): string {
+function formatRequest(request: unknown): string {
   return JSON.stringify(request, (_, value: unknown) => (typeof value === "bigint" ? value.toString(16) : value));
 }
 
@@ -289,13 +289,13 @@ type Seen = Pick<MemberReport, "endpoint" | "status" | "failure">;
 const appliedOf = ({ status }: MemberReport) => status?.raftAppliedIndex ?? 0;
 
 /** Undefined unless all responding members agree on the leader. */
-export function leaderOf(members: readonly MemberReport[]): MemberReport | undefined {
+export function findLeader(members: readonly MemberReport[]): MemberReport | undefined {
   const ids = new Set(members.flatMap(({ status }) => (status ? [status.leader] : [])));
   return ids.size === 1 ? members.find(({ id }) => ids.has(id)) : undefined;
 }
 
 /** How messages name a member. */
-export function shownAs({
+export function describeMember({
   clientUrls,
   id,
   name: given,

@@ -5,36 +5,36 @@ import { join } from "node:path";
 import { accountOf, isThere, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
 import { changed } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
-import { joinedAs } from "../init/join-cluster.ts";
+import { buildInitialCluster } from "../init/join-cluster.ts";
 import { type JoinPlan, url } from "../init/plan.ts";
 import { type ListedMember, membersAt } from "../peer-queries.ts";
 import type { Reporter } from "../reporter.ts";
-import { type JoinFile, joinPlanOf, tlsOfMember } from "./join-file.ts";
-import { returnSteps } from "./move-offline.ts";
-import type { SetupOptions } from "./options.ts";
+import { type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import {
   addressSettings,
   changeSettings,
   clearData,
   hasData,
-  putText,
   rejectOtherMember,
-  startOwn,
+  startLocalMember,
   writeJoinSettings,
-} from "./own-member.ts";
+  writeSettings,
+} from "./local-member.ts";
+import { offlineMoveSteps } from "./move-offline.ts";
+import type { SetupOptions } from "./options.ts";
 import { pollUntil } from "./poll.ts";
 import type { Step, Task } from "./steps.ts";
 
 /** @throws {AdminError} */
 export async function planFromFile(file: JoinFile, options: SetupOptions): Promise<Task> {
   const { settingsFile } = options;
-  const plan = joinPlanOf(file, settingsFile);
+  const plan = toJoinPlan(file, settingsFile);
   await rejectOtherMember(options, plan.name);
   const files = Object.entries(file.certificates);
   const tls = tlsOfMember(plan);
   if (files.length === 0 && tls !== undefined && !(await isThere(tls.certFile))) {
     const command = `etcdctl certs issue member ${plan.name}=${plan.address}`;
-    throw invalidArgument(`there is no ${tls.certFile} yet: run "${command}" on the machine with the authority`);
+    throw invalidArgument(`there is no ${tls.certFile} yet: run "${command}" on the machine with the CA`);
   }
   const directory = plan.certificates!;
   const certificates: Step = {
@@ -46,13 +46,13 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
     return {
       title: `Bring ${plan.name} back at ${plan.address}`,
       notes: [],
-      steps: [...written, ...returnSteps(options, file, [])],
+      steps: [...written, ...offlineMoveSteps(options, file, [])],
     };
   }
   if (file.movedCluster !== undefined) {
     return {
-      title: `Give ${plan.name} the address ${plan.address}`,
-      notes: ["it restarts"],
+      title: `Move ${plan.name} to ${plan.address}`,
+      notes: ["the member will be restarted"],
       steps: [...written, ...moveSteps(options, plan, file.movedCluster)],
     };
   }
@@ -65,7 +65,7 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
         text: `wait until the cluster has added ${plan.name}, and write ${settingsFile}`,
         run: (reporter) => joinWhenAdded(file, plan, { ...options, reporter }),
       },
-      { text: `start ${plan.name}`, run: () => startOwn(options) },
+      { text: `start ${plan.name}`, run: () => startLocalMember(options) },
     ],
   };
 }
@@ -82,12 +82,12 @@ function moveSteps(options: SetupOptions, plan: JoinPlan, initialCluster: string
       },
       async undo() {
         if (before === undefined) return undefined;
-        await putText(file, before);
-        await startOwn(options);
-        return `${file} is as it was`;
+        await writeSettings(file, before);
+        await startLocalMember(options);
+        return `restored ${file}`;
       },
     },
-    { text: `restart ${plan.name}`, run: () => startOwn(options) },
+    { text: `restart ${plan.name}`, run: () => startLocalMember(options) },
   ];
 }
 
@@ -114,29 +114,29 @@ async function joinWhenAdded(
   const peerUrl = url(plan, { host: plan.address, port: plan.ports.peer });
   const members = await pollUntil({
     what: `the cluster to add ${plan.name}`,
-    withinMs: options.waitMs,
-    look: async () => {
+    timeoutMs: options.waitMs,
+    poll: async () => {
       const listed = await membersAtAny(file.peerUrls, plan);
       if (listed.some(({ peerUrls }) => peerUrls.includes(peerUrl))) return listed;
-      throw new Error("etcdctl cluster grow has to run there until it is done");
+      throw new Error("etcdctl cluster grow must keep running on the other machine until it finishes");
     },
   });
   const own = members.find(({ peerUrls }) => peerUrls.includes(peerUrl))!;
   let moved = "";
   if (own.name === "" && (await hasData(plan.dataDir))) {
     if (!file.replacesData) {
-      const advice = "move it away, or name another directory with --data-dir";
+      const advice = "move it away, or choose another directory with --data-dir";
       throw new AdminError(`${plan.dataDir} has data of another member: ${advice}`);
     }
     moved = await clearData(options, plan.dataDir);
   }
-  const { initialCluster } = joinedAs(plan, { members, peerUrl });
+  const { initialCluster } = buildInitialCluster(plan, { members, peerUrl });
   return `${await writeJoinSettings(plan, initialCluster, options)}${moved}`;
 }
 
 /** @throws {Error} the last failure */
 async function membersAtAny(peerUrls: readonly string[], plan: JoinPlan): Promise<readonly ListedMember[]> {
-  let last = new Error("the file names no member");
+  let last = new Error("the join file lists no member");
   for (const peerUrl of peerUrls) {
     try {
       return await membersAt(tlsOfMember(plan), peerUrl);

@@ -6,16 +6,16 @@ import { certificateDirectory } from "../certs/host-settings.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host, Ports } from "../init/plan.ts";
 import { checkPorts } from "../init/validate.ts";
-import { bringInStep, recordPeerUrls } from "./add-member.ts";
+import { addMemberStep, recordPeerUrls } from "./add-member.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
 import { type JoinFile, peerUrlOf, urlAt } from "./join-file.ts";
-import { filesStep, newcomerOf } from "./machine-files.ts";
+import { addressSettings, changeSettings, findLocalMember, type Own, portOf, writeSettings } from "./local-member.ts";
+import { filesStep, toNewMember } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
-import { addressSettings, changeSettings, type Own, ownMember, portOf, putText } from "./own-member.ts";
-import { type RestarterOptions, restarterOf } from "./restarter.ts";
+import { createRestarter, type RestarterOptions } from "./restarter.ts";
 import type { Step, Task } from "./steps.ts";
 
-const firstLookMs = 15_000;
+const initialCheckMs = 15_000;
 const loopbackHosts: ReadonlySet<string> = new Set(["localhost", "127.0.0.1", "::1"]);
 
 interface GrowOptions extends JoinFileOptions, RestarterOptions {
@@ -34,21 +34,21 @@ export async function planGrow(access: ClusterAccess, options: GrowOptions): Pro
   // An interrupted run may have added a machine that is not set up yet.
   const isAwaited = ({ clientUrls, host, isLearner }: MemberReport) =>
     isLearner && clientUrls.length === 0 && hosts.some(({ address }) => address === host);
-  const listed = await access.settled(firstLookMs, isAwaited);
+  const listed = await access.waitUntilHealthy(initialCheckMs, isAwaited);
   const members = listed.filter((member) => !isAwaited(member));
-  const own = await ownMember(options.settingsFile, members);
+  const own = await findLocalMember(options.settingsFile, members);
   const grown = await plannedCluster(options, { members, own });
   const { files } = grown;
   return {
     title: `Grow the cluster of ${names(members)} by ${names(hosts)}`,
-    notes: notesOn(grown),
+    notes: growNotes(grown),
     steps: [
       ...(own === undefined ? [] : [ownSettingsStep(options, access, { grown, own })]),
       filesStep(options, files, own !== undefined),
       ...(own !== undefined && grown.ownAddress !== undefined
         ? [await reachableStep(options, access, { grown, own })]
         : []),
-      ...files.map((file) => bringInStep(access, newcomerOf(options, file), options.waitMs)),
+      ...files.map((file) => addMemberStep(access, toNewMember(options, file), options.waitMs)),
     ],
   };
 }
@@ -101,7 +101,7 @@ async function plannedCluster(
       replacesData: false,
     }),
   );
-  for (const file of files) rejectTaken(file, members, peerUrlOf(file));
+  for (const file of files) checkNameIsFree(file, members, peerUrlOf(file));
   const initialCluster = [
     ...members.flatMap((member) => urlsOf(member).map((peerUrl) => `${member.name}=${peerUrl}`)),
     ...files
@@ -115,11 +115,11 @@ function areAllLocal(hosts: readonly Host[]): boolean {
   return hosts.every(({ address }) => loopbackHosts.has(address));
 }
 
-/** Refuses a name that is in use. A member with the same peer URL was added by an earlier run, and is accepted. */
-function rejectTaken({ name }: JoinFile, members: readonly MemberReport[], peerUrl: string): void {
+/** Rejects a name that is in use. A member with the same peer URL was added by an earlier run, and is accepted. */
+function checkNameIsFree({ name }: JoinFile, members: readonly MemberReport[], peerUrl: string): void {
   const taken = members.find((member) => member.name === name);
   if (taken === undefined || taken.peerUrls.includes(peerUrl)) return;
-  const text = `${name} is a member already, at ${taken.peerUrls.join(", ")}`;
+  const text = `${name} is already a member, at ${taken.peerUrls.join(", ")}`;
   throw new AdminError(`${text}: to replace it, run etcdctl init --replace ${name} on the machine`);
 }
 
@@ -130,7 +130,7 @@ function sourceAddress(host: string): Promise<string> {
     const fail = ({ message }: Error) => {
       socket.close();
       const text = `cannot find the address of this machine for ${host}: ${message}`;
-      reject(invalidArgument(`${text}; --address names it`));
+      reject(invalidArgument(`${text}; specify it with --address`));
     };
     socket.once("error", fail);
     socket.connect(1, host, () => {
@@ -141,11 +141,11 @@ function sourceAddress(host: string): Promise<string> {
   });
 }
 
-function notesOn({ initialCluster, members, own, ownAddress }: Grown): string[] {
+function growNotes({ initialCluster, members, own, ownAddress }: Grown): string[] {
   const others = members.filter(({ name }) => name !== own?.member.name);
   const settings = `ETCD_INITIAL_CLUSTER=${initialCluster} ETCD_INITIAL_CLUSTER_STATE=existing`;
   return [
-    ...(ownAddress === undefined ? [] : ["writes wait while the member of this machine restarts"]),
+    ...(ownAddress === undefined ? [] : ["writes are blocked while this machine's member restarts"]),
     ...(others.length === 0
       ? []
       : [`set in the settings of ${names(others)}, in case one loses its data: ${settings}`]),
@@ -153,8 +153,8 @@ function notesOn({ initialCluster, members, own, ownAddress }: Grown): string[] 
 }
 
 /**
- * Writes the grown cluster to the local member's settings, so that it does not bootstrap a new cluster after losing its
- * data.
+ * Writes the new member list to the local member's settings, so that it does not bootstrap a new cluster after
+ * losing its data.
  */
 function ownSettingsStep(
   { settingsFile: file }: GrowOptions,
@@ -163,15 +163,15 @@ function ownSettingsStep(
 ): Step {
   let before: string | undefined;
   return {
-    text: `write the grown cluster to ${file}, the settings of ${member.name}`,
+    text: `write the new member list to ${file}, the settings of ${member.name}`,
     async run() {
       before = await changeSettings(file, ownSettings(grown, member, file));
       return undefined;
     },
     async undo() {
       if (before === undefined || (await hasGrown(access, grown))) return;
-      await putText(file, before);
-      return `${file} is as it was`;
+      await writeSettings(file, before);
+      return `restored ${file}`;
     },
   };
 }
@@ -208,17 +208,17 @@ async function reachableStep(
   { grown, own: { member } }: OwnGrown,
 ): Promise<Step> {
   const { isSecure, ownAddress } = grown;
-  const restarter = await restarterOf(options);
+  const restarter = await createRestarter(options);
   const [peerUrl, clientUrl] = [member.peerUrls[0]!, member.clientUrls[0]!].map((former) =>
     urlAt(ownAddress!, portOf(former), isSecure),
   ) as [string, string];
   return {
-    text: `restart ${member.name}, which then listens at ${ownAddress}`,
+    text: `restart ${member.name} to listen on ${ownAddress}`,
     async run(reporter) {
       await restarter.restart(member, reporter);
-      await access.answersAt(clientUrl, member, options.waitMs);
+      await access.waitForEndpoint(clientUrl, member, options.waitMs);
       await recordPeerUrls(access, member, [peerUrl]);
-      return `the others reach it at ${peerUrl}`;
+      return `its peer URL is ${peerUrl}`;
     },
     /** The previous settings are restored after this, and take effect at the member's next start. */
     async undo() {

@@ -9,7 +9,7 @@ import { invalidArgument, ioFailure } from "../error.ts";
 import { type JoinPlan, type Ports, url } from "../init/plan.ts";
 import { parseHosts } from "../init/validate.ts";
 import type { MemberReport } from "./cluster-access.ts";
-import { portOf } from "./own-member.ts";
+import { portOf } from "./local-member.ts";
 
 export interface JoinFile {
   readonly format: 1;
@@ -48,8 +48,7 @@ export async function readJoinFile(path: string): Promise<JoinFile> {
   const text = await readFile(path, "utf8").catch((error: Error) => {
     throw ioFailure(`cannot read ${path}: ${error.message}`);
   });
-  const wrong = (reason: string) =>
-    invalidArgument(`${path} is not a file that etcdctl cluster has written: ${reason}`);
+  const wrong = (reason: string) => invalidArgument(`${path} is not a join file written by etcdctl cluster: ${reason}`);
   let file: JoinFile;
   try {
     file = JSON.parse(text) as JoinFile;
@@ -62,7 +61,7 @@ export async function readJoinFile(path: string): Promise<JoinFile> {
   if (!areTexts || !Number.isInteger(ports?.client) || !Number.isInteger(ports?.peer)) {
     throw wrong("settings are missing");
   }
-  if (typeof (file.movedCluster ?? "") !== "string") throw wrong("movedCluster is no text");
+  if (typeof (file.movedCluster ?? "") !== "string") throw wrong("movedCluster is not a string");
   const moved = Object.values(file.moved ?? {});
   if (!moved.every(({ from, to }) => Array.isArray(from) && Array.isArray(to))) {
     throw wrong("moved has no URLs");
@@ -70,7 +69,7 @@ export async function readJoinFile(path: string): Promise<JoinFile> {
   parseHosts(`${name}=${address}`, path);
   const known = certificateNames(name);
   const other = Object.keys(certificates ?? {}).find((key) => !known.includes(key));
-  if (other !== undefined) throw wrong(`it has a file ${JSON.stringify(other)}`);
+  if (other !== undefined) throw wrong(`it contains the unexpected file ${JSON.stringify(other)}`);
   return file;
 }
 
@@ -105,7 +104,7 @@ export function movedFile(
 }
 
 /** For the settings file at this path. */
-export function joinPlanOf(file: JoinFile, settingsFile: string): JoinPlan {
+export function toJoinPlan(file: JoinFile, settingsFile: string): JoinPlan {
   const { address, dataDir, isSecure, name, ports } = file;
   const certificates = isSecure ? certificateDirectory(settingsFile) : undefined;
   const place = { name, address, dataDir, ports, certificates };

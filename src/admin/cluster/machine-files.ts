@@ -3,12 +3,12 @@
 import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { Ca } from "../certs/ca.ts";
-import { Deliveries } from "../certs/deliveries.ts";
-import { provide } from "../certs/ensure-certificate.ts";
-import { readHostSettings, withOwnHosts } from "../certs/host-settings.ts";
+import { Distributor } from "../certs/distributor.ts";
+import { ensureCertificate } from "../certs/ensure-certificate.ts";
+import { readHostSettings, withLoopbackHosts } from "../certs/host-settings.ts";
 import { hasCaIn } from "../certs/paths.ts";
 import { changed } from "../durable-changes.ts";
-import type { Newcomer } from "./add-member.ts";
+import type { NewMember } from "./add-member.ts";
 import { type JoinFile, peerUrlOf, writeJoinFile } from "./join-file.ts";
 import type { JoinFileOptions, LocalOptions } from "./options.ts";
 import type { Step } from "./steps.ts";
@@ -26,7 +26,7 @@ export function filesStep(options: JoinFileOptions, files: readonly JoinFile[], 
         await writeJoinFile(paths[at]!, { ...file, certificates });
       }
       if (!isSecure || issued !== undefined) return undefined;
-      return "there is no certificate authority on this machine: the certificates are not in them";
+      return "there is no CA on this machine: the files contain no certificates";
     },
   };
 }
@@ -35,20 +35,20 @@ function pathOf({ outDirectory }: JoinFileOptions, { name }: Pick<JoinFile, "nam
   return join(outDirectory, `${name}.join`);
 }
 
-/** What to do on the machine. */
-export function adviceFor(options: JoinFileOptions, file: JoinFile): readonly string[] {
+/** Instructions for the operator. */
+export function joinInstructions(options: JoinFileOptions, file: JoinFile): readonly string[] {
   return [
     `now run: scp ${pathOf(options, file)} root@${file.address}:`,
     `and on ${file.name}: etcdctl init --from ${file.name}.join`,
   ];
 }
 
-export function newcomerOf(options: JoinFileOptions, file: JoinFile): Newcomer {
+export function toNewMember(options: JoinFileOptions, file: JoinFile): NewMember {
   const { address, name } = file;
-  return { name, address, peerUrl: peerUrlOf(file), advice: adviceFor(options, file) };
+  return { name, address, peerUrl: peerUrlOf(file), advice: joinInstructions(options, file) };
 }
 
-// Certificates for machines that get a file, if the authority is on this machine.
+// Certificates for machines that get a file, if the CA is on this machine.
 
 const validDays = 365;
 
@@ -58,7 +58,7 @@ type Files = Readonly<Record<string, string>>;
 
 /**
  * @param hasOwn - Also issues a certificate for this machine's member if its addresses have changed.
- * @returns the files by the name of the member; undefined without an authority
+ * @returns the files by the name of the member; undefined without a CA
  */
 export async function issueForMachines(
   { caDirectory, settingsFile: file, now: clock }: LocalOptions,
@@ -70,17 +70,17 @@ export async function issueForMachines(
   const host = hasOwn ? await readHostSettings(file) : undefined;
   const ca = await Ca.open(caDirectory, { now });
   try {
-    const deliveries = await Deliveries.begin(ca, file, host);
-    const options = { ca, deliveries, now };
+    const distributor = await Distributor.begin(ca, file, host);
+    const options = { ca, distributor, now };
     if (host !== undefined) {
-      await provide({ name: host.name, hosts: host.hosts, kind: "member", days: validDays }, options);
+      await ensureCertificate({ name: host.name, hosts: host.hosts, kind: "member", days: validDays }, options);
     }
     const issued = new Map<string, Files>();
     for (const { name, address } of machines) {
-      const holder = { name, hosts: withOwnHosts([address]), kind: "member" } as const;
-      await provide({ ...holder, days: validDays }, options);
+      const holder = { name, hosts: withLoopbackHosts([address]), kind: "member" } as const;
+      await ensureCertificate({ ...holder, days: validDays }, options);
       changed(`${name} has a certificate for ${address}`);
-      const { caBundle, pairs, revoked } = deliveries.filesOf(holder);
+      const { caBundle, pairs, revoked } = distributor.filesOf(holder);
       const paths = [...caBundle, ...revoked, ...pairs.flatMap(({ cert, key }) => [cert, key])];
       const read = async (path: string) => [basename(path), (await readFile(path)).toString("base64")];
       issued.set(name, Object.fromEntries(await Promise.all(paths.map(read))));

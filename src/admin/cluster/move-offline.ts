@@ -12,11 +12,11 @@ import { changed } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import { type ListedMember, membersAt, ownPeerUrls, type PeerTls, peerTlsOf, stateAt } from "../peer-queries.ts";
-import { type JoinFile, joinPlanOf, peerUrlOf, tlsOfMember } from "./join-file.ts";
-import { adviceFor, filesStep, issueForMachines } from "./machine-files.ts";
-import { movesTo, roomMakers } from "./move-order.ts";
+import { type JoinFile, peerUrlOf, tlsOfMember, toJoinPlan } from "./join-file.ts";
+import { addressSettings, changeSettings, startLocalMember } from "./local-member.ts";
+import { filesStep, issueForMachines, joinInstructions } from "./machine-files.ts";
+import { buildMoves, findCycleBreakers } from "./move-order.ts";
 import type { JoinFileOptions, LocalOptions } from "./options.ts";
-import { addressSettings, changeSettings, startOwn } from "./own-member.ts";
 import { pollUntil } from "./poll.ts";
 import { isThisMachine } from "./restarter.ts";
 import type { Step, Task } from "./steps.ts";
@@ -40,22 +40,22 @@ export async function planOfflineMove(options: OfflineMoveOptions): Promise<Task
     const text = `the list has no address for ${settings.name}, the member of this machine`;
     throw invalidArgument(`${text}: give the same list on all machines`);
   }
-  rejectElsewhere(own);
-  await rejectRunning(settings, own);
+  checkAddressIsLocal(own);
+  await checkNoQuorum(settings, own);
   const others = files.filter((file) => file !== own);
   return {
     title: `Bring ${settings.name} back at ${own.address}`,
     notes: stayingNotes(members, hosts),
     steps: [
       ...(others.length === 0 ? [] : [filesStep(options, others, false)]),
-      ...returnSteps(options, own, adviceOf(options, others)),
+      ...offlineMoveSteps(options, own, remoteInstructions(options, others)),
     ],
   };
 }
 
-function adviceOf(options: JoinFileOptions, others: readonly JoinFile[]): string[] {
+function remoteInstructions(options: JoinFileOptions, others: readonly JoinFile[]): string[] {
   if (others.length === 0) return [];
-  return ["on the other machines:", ...others.flatMap((file) => adviceFor(options, file))];
+  return ["on the other machines:", ...others.flatMap((file) => joinInstructions(options, file))];
 }
 
 /** The member list according to this machine's member, running or stopped. @throws {AdminError} */
@@ -64,9 +64,9 @@ async function recordedMembers(settings: Settings, hosts: readonly Host[]): Prom
   const address = hosts.find(({ name }) => name === settings.name)?.address;
   const { DataInUseError, stoppedMembers } = await import("../../store/datadir/index.ts");
   return pollUntil({
-    what: "the member of this machine to tell the others",
-    withinMs: startMs,
-    async look() {
+    what: "this machine's member to report the member list",
+    timeoutMs: startMs,
+    async poll() {
       for (const peerUrl of ownPeerUrls(settings, address)) {
         const running = await membersAt(tls, peerUrl).catch(() => undefined);
         if (running?.some(({ name }) => name === settings.name)) return running;
@@ -85,33 +85,33 @@ async function recordedMembers(settings: Settings, hosts: readonly Host[]): Prom
 
 /** One file for each member in the list. @throws {AdminError} if the list is invalid */
 function filesFor(members: readonly ListedMember[], hosts: readonly Host[]): readonly JoinFile[] {
-  const moves = movesTo(members, hosts);
-  const makingRoom = roomMakers(moves);
+  const moves = buildMoves(members, hosts);
+  const cycleBreakers = findCycleBreakers(moves);
   const moved: MovedPeers = Object.fromEntries(
     moves.map((move) => {
       const { member, to } = move;
       // The same address under a URL that the cluster treats as different: port 02380 is 2380.
       const via = to.map((peerUrl) => peerUrl.replace(/:(\d+)$/, ":0$1"));
-      const passing = makingRoom.includes(move) ? { via } : {};
+      const passing = cycleBreakers.includes(move) ? { via } : {};
       return [member.id.toString(16), { from: member.peerUrls, to, ...passing }];
     }),
   );
   return moves.map(({ file }) => ({ ...file, moved }));
 }
 
-function rejectElsewhere({ address, name }: JoinFile): void {
+function checkAddressIsLocal({ address, name }: JoinFile): void {
   if (isIP(address) === 0 || isThisMachine(address)) return;
-  throw invalidArgument(`this machine, that of ${name}, does not have the address ${address}`);
+  throw invalidArgument(`the new address of ${name}, ${address}, is not an address of this machine`);
 }
 
 /** @throws {AdminError} if the cluster has a quorum, in which case members must move one at a time */
-async function rejectRunning(settings: Settings, own: JoinFile): Promise<void> {
+async function checkNoQuorum(settings: Settings, own: JoinFile): Promise<void> {
   const advertised = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   if (advertised.includes(peerUrlOf(own))) return;
   for (const peerUrl of ownPeerUrls(settings)) {
     const state = await stateAt(peerTlsOf(settings), peerUrl);
     if (typeof state === "string" || state.leader === "0") continue;
-    const text = "the cluster has a leader: leave out --offline, and members move while it runs";
+    const text = "the cluster has a leader: omit --offline to move the members while it runs";
     throw new AdminError(text);
   }
 }
@@ -119,13 +119,13 @@ async function rejectRunning(settings: Settings, own: JoinFile): Promise<void> {
 function stayingNotes(members: readonly ListedMember[], hosts: readonly Host[]): string[] {
   const staying = members.filter(({ name }) => !hosts.some((host) => host.name === name));
   if (staying.length === 0) return [];
-  return [`at their former addresses: ${staying.map(({ name }) => name).join(", ")}`];
+  return [`these members keep their addresses: ${staying.map(({ name }) => name).join(", ")}`];
 }
 
 /** The steps to run on the machine that the file is for. */
-export function returnSteps(options: LocalOptions, file: JoinFile, advice: readonly string[]): Step[] {
+export function offlineMoveSteps(options: LocalOptions, file: JoinFile, advice: readonly string[]): Step[] {
   const { settingsFile, waitMs } = options;
-  const plan = joinPlanOf(file, settingsFile);
+  const plan = toJoinPlan(file, settingsFile);
   return [
     {
       text: `write the addresses to ${settingsFile}`,
@@ -138,12 +138,12 @@ export function returnSteps(options: LocalOptions, file: JoinFile, advice: reado
         return undefined;
       },
     },
-    { text: `start ${file.name}`, run: () => startOwn(options, "without waiting") },
+    { text: `start ${file.name}`, run: () => startLocalMember(options, "without waiting") },
     {
-      text: "wait for a majority, which records the addresses",
+      text: "wait for a quorum to commit the new addresses",
       async run(reporter) {
         for (const line of advice) reporter.info(line);
-        return majority(file, tlsOfMember(plan), waitMs);
+        return waitForQuorum(file, tlsOfMember(plan), waitMs);
       },
     },
   ];
@@ -163,15 +163,15 @@ async function writeMoved(dataDir: string, moved: MovedPeers): Promise<void> {
 }
 
 /** Resolves when the cluster has recorded all addresses. @throws {AdminError} */
-function majority(file: JoinFile, tls: PeerTls | undefined, withinMs: number): Promise<string> {
+function waitForQuorum(file: JoinFile, tls: PeerTls | undefined, timeoutMs: number): Promise<string> {
   const moved = new Map(Object.entries(file.moved!));
   const peerUrl = peerUrlOf(file);
   return pollUntil({
-    what: "a majority of the members",
-    withinMs,
-    async look() {
+    what: "a quorum",
+    timeoutMs,
+    async poll() {
       const state = await stateAt(tls, peerUrl);
-      if (state === "silent") throw new Error(`${file.name} does not answer at ${peerUrl}`);
+      if (state === "silent") throw new Error(`${file.name} does not respond at ${peerUrl}`);
       if (state === "unknown" || state.leader === "0") throw new Error("there is no leader yet");
       const members = await membersAt(tls, peerUrl);
       const isAt = ({ id, peerUrls }: ListedMember, place: "from" | "via" | "to") =>
@@ -182,8 +182,8 @@ function majority(file: JoinFile, tls: PeerTls | undefined, withinMs: number): P
       }
       const elsewhere = members
         .filter((member) => moved.has(member.id.toString(16)) && !isAt(member, "to"))
-        .map(({ name, peerUrls }) => `${name} is at ${peerUrls.join(", ")}, as its machine says`);
-      return ["the cluster has a leader, and the new addresses", ...elsewhere].join("; ");
+        .map(({ name, peerUrls }) => `${name} is at ${peerUrls.join(", ")}, as configured on its machine`);
+      return ["the cluster has a leader and has committed the new addresses", ...elsewhere].join("; ");
     },
   });
 }

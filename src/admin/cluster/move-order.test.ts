@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { movesTo, orderOf, roomMakers } from "./move-order.ts";
+import { buildMoves, findCycleBreakers, orderMoves } from "./move-order.ts";
 
 /** m1 to m5, at 10.0.0.1 to 10.0.0.5. */
 const members = [1, 2, 3, 4, 5].map((n) => ({
@@ -13,7 +13,7 @@ const members = [1, 2, 3, 4, 5].map((n) => ({
 
 /** `12` stands for m1, which moves to 10.0.0.2. */
 function moves(...pairs: readonly string[]) {
-  return movesTo(
+  return buildMoves(
     members,
     pairs.map((pair) => ({ name: `m${pair[0]}`, address: `10.0.0.${pair[1]}` })),
   );
@@ -22,16 +22,16 @@ function moves(...pairs: readonly string[]) {
 const namesOf = (some: ReturnType<typeof moves>) => some.map(({ member }) => member.name).join();
 
 test("a member moves once its new address is free", () => {
-  const { circular, ordered } = orderOf(moves("12", "23", "36"));
+  const { circular, ordered } = orderMoves(moves("12", "23", "36"));
   assert.equal(namesOf(ordered), "m3,m2,m1");
   assert.deepEqual(circular, []);
 });
 
-test("of each circle one member makes room for the others", () => {
+test("one member of each cycle releases its address for the others", () => {
   const all = moves("12", "23", "31", "45", "54");
-  assert.equal(namesOf(orderOf(all).circular), "m1,m2,m3,m4,m5");
-  assert.equal(namesOf(roomMakers(all)), "m1,m4");
-  assert.equal(namesOf(roomMakers(moves("12", "26"))), "");
+  assert.equal(namesOf(orderMoves(all).circular), "m1,m2,m3,m4,m5");
+  assert.equal(namesOf(findCycleBreakers(all)), "m1,m4");
+  assert.equal(namesOf(findCycleBreakers(moves("12", "26"))), "");
 });
 
 test("no two members can be at one address", () => {

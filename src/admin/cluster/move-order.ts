@@ -15,7 +15,7 @@ export interface Move<MemberReport extends ListedMember> {
 }
 
 /** The moves in list order. @throws {AdminError} if the list is invalid */
-export function movesTo<MemberReport extends ListedMember>(
+export function buildMoves<MemberReport extends ListedMember>(
   members: readonly MemberReport[],
   hosts: readonly Host[],
 ): readonly Move<MemberReport>[] {
@@ -49,7 +49,7 @@ interface Order<One> {
   readonly circular: readonly One[];
 }
 
-export function orderOf<One extends Move<ListedMember>>(moves: readonly One[]): Order<One> {
+export function orderMoves<One extends Move<ListedMember>>(moves: readonly One[]): Order<One> {
   const ordered: One[] = [];
   let waiting = moves;
   for (;;) {
@@ -63,7 +63,7 @@ export function orderOf<One extends Move<ListedMember>>(moves: readonly One[]): 
 }
 
 /** One member of each cycle. Once it releases its address, the others can move. */
-export function roomMakers<One extends Move<ListedMember>>(moves: readonly One[]): readonly One[] {
-  const [first, ...others] = orderOf(moves).circular;
-  return first === undefined ? [] : [first, ...roomMakers(others)];
+export function findCycleBreakers<One extends Move<ListedMember>>(moves: readonly One[]): readonly One[] {
+  const [first, ...others] = orderMoves(moves).circular;
+  return first === undefined ? [] : [first, ...findCycleBreakers(others)];
 }

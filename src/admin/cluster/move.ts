@@ -4,22 +4,22 @@ import { invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import { recordPeerUrls } from "./add-member.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
-import { joinPlanOf } from "./join-file.ts";
-import { adviceFor, filesStep, issueForMachines } from "./machine-files.ts";
-import { type Move, movesTo, orderOf } from "./move-order.ts";
+import { toJoinPlan } from "./join-file.ts";
+import { addressSettings, changeSettings, findLocalMember, type Own, writeSettings } from "./local-member.ts";
+import { filesStep, issueForMachines, joinInstructions } from "./machine-files.ts";
+import { buildMoves, type Move, orderMoves } from "./move-order.ts";
 import type { JoinFileOptions } from "./options.ts";
-import { addressSettings, changeSettings, type Own, ownMember, putText } from "./own-member.ts";
-import { type Restarter, type RestarterOptions, restarterOf } from "./restarter.ts";
+import { createRestarter, type Restarter, type RestarterOptions } from "./restarter.ts";
 import type { Step, Task } from "./steps.ts";
 
-const firstLookMs = 15_000;
+const initialCheckMs = 15_000;
 
 interface MoveOptions extends JoinFileOptions, RestarterOptions {
   /** The members to move, with their new addresses. */
   readonly hosts: readonly Host[];
 }
 
-interface Work {
+interface Context {
   readonly options: MoveOptions;
   readonly access: ClusterAccess;
   readonly own: Own | undefined;
@@ -29,56 +29,56 @@ interface Work {
 /** @throws {AdminError} */
 export async function planMove(access: ClusterAccess, options: MoveOptions): Promise<Task> {
   const { hosts } = options;
-  const members = await access.settled(firstLookMs);
-  const own = await ownMember(options.settingsFile, members);
-  const { circular, ordered: moves } = orderOf(movesTo(members, hosts));
+  const members = await access.waitUntilHealthy(initialCheckMs);
+  const own = await findLocalMember(options.settingsFile, members);
+  const { circular, ordered: moves } = orderMoves(buildMoves(members, hosts));
   if (circular.length > 0) {
     const names = circular.map(({ member }) => member.name).join(", ");
     const advice = "stop them, give their machines the new addresses, and run this command there with --offline";
-    throw invalidArgument(`${names} exchange their addresses, and cannot run meanwhile: ${advice}`);
+    throw invalidArgument(`${names} swap addresses, which is not possible while they run: ${advice}`);
   }
   const files = moves.map(({ file }) => file);
   const others = files.filter(({ name }) => name !== own?.member.name);
-  const work = { options, access, own, restarter: await restarterOf(options) };
+  const context = { options, access, own, restarter: await createRestarter(options) };
   return {
-    title: `Give ${files.length} of ${members.length} members other addresses, one after the other`,
-    notes: ["each machine must have its new address already"],
+    title: `Move ${files.length} of ${members.length} members to new addresses, one at a time`,
+    notes: ["each machine must already have its new address"],
     steps: [
       ...(others.length === 0 ? [] : [filesStep(options, others, false)]),
-      ...moves.map((move) => moveStep(work, move)),
+      ...moves.map((move) => moveStep(context, move)),
     ],
   };
 }
 
-function moveStep(work: Work, { clientUrl, file, member, to }: Move<MemberReport>): Step {
-  const { access, options, own, restarter } = work;
-  const { settingsFile, waitMs: withinMs } = options;
+function moveStep(context: Context, { clientUrl, file, member, to }: Move<MemberReport>): Step {
+  const { access, options, own, restarter } = context;
+  const { settingsFile, waitMs: timeoutMs } = options;
   const isOwn = own?.member.id === member.id;
   let before: string | undefined;
   return {
     text: `move ${member.shown} to ${file.address}${isOwn ? `: write ${settingsFile} and restart` : ""}`,
     async run(reporter) {
-      await access.settled(withinMs);
+      await access.waitUntilHealthy(timeoutMs);
       const isThere = member.clientUrls.includes(clientUrl);
       if (isOwn && !isThere) {
-        const settings = addressSettings(joinPlanOf(file, settingsFile), file.movedCluster!);
+        const settings = addressSettings(toJoinPlan(file, settingsFile), file.movedCluster!);
         before = await changeSettings(settingsFile, settings);
         if (file.isSecure) await issueForMachines(options, [], true);
         await restarter.restart(member, reporter);
       } else if (!isThere) {
-        for (const line of adviceFor(options, file)) reporter.info(line);
+        for (const line of joinInstructions(options, file)) reporter.info(line);
       }
-      await access.answersAt(clientUrl, member, withinMs);
+      await access.waitForEndpoint(clientUrl, member, timeoutMs);
       await recordPeerUrls(access, member, to);
       before = undefined;
-      await access.settled(withinMs);
-      return `clients reach it at ${clientUrl}`;
+      await access.waitUntilHealthy(timeoutMs);
+      return `its client URL is ${clientUrl}`;
     },
     async undo(reporter) {
       if (before === undefined) return undefined;
-      await putText(settingsFile, before);
+      await writeSettings(settingsFile, before);
       await restarter.restart(member, reporter);
-      return `${settingsFile} is as it was`;
+      return `restored ${settingsFile}`;
     },
   };
 }

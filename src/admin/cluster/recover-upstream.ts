@@ -1,10 +1,11 @@
+// Rejoins upstream etcd members. The recovered cluster has only appliances, so its version is newer than theirs.
 import { etcdVersion } from "../../platform/config/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { bringInStep } from "./add-member.ts";
+import { addMemberStep } from "./add-member.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
 import { pollUntil } from "./poll.ts";
 import type { Step } from "./steps.ts";
-import { minorOf } from "./versions.ts";
+import { parseMinor } from "./versions.ts";
 
 const { Downgrade } = services["etcdserverpb.Maintenance"];
 const { DowngradeAction, DowngradeRequest } = etcdserverpb;
@@ -17,50 +18,50 @@ export interface UpstreamMember {
   readonly version: string;
 }
 
-interface Return {
-  readonly withinMs: number;
+interface RejoinOptions {
+  readonly timeoutMs: number;
   readonly members: readonly UpstreamMember[];
   /** `m1=http://10.0.0.1:2380`, for each member that the cluster has by then. */
   readonly present: readonly string[];
 }
 
-export function returnUpstreamSteps(access: ClusterAccess, { members, present, withinMs }: Return): Step[] {
+export function rejoinUpstreamSteps(access: ClusterAccess, { members, present, timeoutMs }: RejoinOptions): Step[] {
   if (members.length === 0) return [];
-  const lowest = Math.min(...members.map(({ version }) => minorOf(version)));
-  const isOlder = lowest < minorOf(etcdVersion);
+  const lowest = Math.min(...members.map(({ version }) => parseMinor(version)));
+  const isOlder = lowest < parseMinor(etcdVersion);
   const cluster = [...present];
   return [
-    ...(isOlder ? [lowerStep(access, lowest, withinMs)] : []),
+    ...(isOlder ? [downgradeStep(access, lowest, timeoutMs)] : []),
     ...members.map(({ address, name, peerUrls }) => {
       cluster.push(...peerUrls.map((peerUrl) => `${name}=${peerUrl}`));
       const advice = [
         `now stop etcd on ${name}, and move its data away; then start it with`,
         `ETCD_INITIAL_CLUSTER_STATE=existing ETCD_INITIAL_CLUSTER=${cluster.join(",")}`,
       ];
-      return bringInStep(access, { name, address, peerUrl: peerUrls[0]!, advice }, withinMs);
+      return addMemberStep(access, { name, address, peerUrl: peerUrls[0]!, advice }, timeoutMs);
     }),
   ];
 }
 
 /** Downgrades the cluster one minor version at a time. */
-function lowerStep(access: ClusterAccess, wanted: number, withinMs: number): Step {
-  const look = async () => {
+function downgradeStep(access: ClusterAccess, wanted: number, timeoutMs: number): Step {
+  const poll = async () => {
     const members = await access.members();
     const { endpoint, status } = members.find((member) => member.status !== undefined)!;
-    const current = minorOf(await access.clusterVersion(endpoint!));
+    const current = parseMinor(await access.clusterVersion(endpoint!));
     const { enabled = false, targetVersion = "" } = status!.downgradeInfo ?? {};
-    const isLowering = enabled && minorOf(targetVersion) < current;
+    const isLowering = enabled && parseMinor(targetVersion) < current;
     if (current > wanted && !isLowering) {
       const version = `3.${current - 1}`;
       const request = DowngradeRequest.create({ action: DowngradeAction.ENABLE, version });
       await access.change(Downgrade, request);
     }
     // Without a downgrade or a member of that version, the cluster version is about to rise to that of the appliances.
-    const isHeld = enabled || members.some((one) => minorOf(one.status?.version ?? "") === wanted);
+    const isHeld = enabled || members.some((one) => parseMinor(one.status?.version ?? "") === wanted);
     return current === wanted && isHeld ? `the cluster has version 3.${wanted}` : undefined;
   };
   return {
-    text: `lower the version of the cluster to 3.${wanted}, for upstream etcd`,
-    run: () => pollUntil({ what: `the cluster to have version 3.${wanted}`, withinMs, look }),
+    text: `downgrade the cluster to 3.${wanted}, for upstream etcd`,
+    run: () => pollUntil({ what: `the cluster to have version 3.${wanted}`, timeoutMs, poll }),
   };
 }

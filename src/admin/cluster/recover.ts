@@ -1,4 +1,4 @@
-// etcdctl cluster recover: the majority is lost for good, and the survivor with the most data continues the cluster.
+// etcdctl cluster recover: the quorum is permanently lost, and the survivor with the most data continues the cluster.
 
 import { readFile, rm } from "node:fs/promises";
 import type { Settings } from "../../platform/config/index.ts";
@@ -7,24 +7,24 @@ import type { ConnectOptions } from "../connection.ts";
 import { changed } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { membersAt, ownPeerUrls, peerTlsOf } from "../peer-queries.ts";
-import { bringInStep } from "./add-member.ts";
+import { addMemberStep } from "./add-member.ts";
 import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
 import { type JoinFile, movedFile, peerUrlOf } from "./join-file.ts";
-import { filesStep, newcomerOf } from "./machine-files.ts";
+import { changeSettings } from "./local-member.ts";
+import { filesStep, toNewMember } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
-import { changeSettings } from "./own-member.ts";
 import { pollUntil } from "./poll.ts";
-import { returnUpstreamSteps, type UpstreamMember } from "./recover-upstream.ts";
-import { type RestarterOptions, restarterOf } from "./restarter.ts";
+import { rejoinUpstreamSteps, type UpstreamMember } from "./recover-upstream.ts";
+import { createRestarter, type RestarterOptions } from "./restarter.ts";
 import type { Step, Task } from "./steps.ts";
-import { heardOut, isAhead, type LogEnd, type Survey, type Survivor, surveyFrom } from "./survey.ts";
+import { awaitVoteRequests, isAhead, type LogEnd, type Survey, type Survivor, surveyFrom } from "./survey.ts";
 
 const forcing = "ETCD_FORCE_NEW_CLUSTER";
 
 /** What an interrupted recovery still has to do. */
-interface Note {
+interface RecoveryState {
   readonly others: readonly JoinFile[];
-  /** Absent in notes of older releases. */
+  /** Absent in the state files of older releases. */
   readonly upstream?: readonly UpstreamMember[];
 }
 
@@ -37,12 +37,12 @@ interface RecoverOptions extends JoinFileOptions, RestarterOptions {
   readonly without: readonly string[];
 }
 
-interface Work {
+interface Context {
   readonly options: RecoverOptions;
   readonly access: ClusterAccess;
   readonly own: Survivor;
-  readonly notePath: string;
-  readonly note: Note;
+  readonly statePath: string;
+  readonly note: RecoveryState;
   /** `m1=http://10.0.0.1:2380`, for each appliance. */
   readonly appliances: readonly string[];
 }
@@ -52,18 +52,18 @@ export async function planRecovery(connect: ConnectOptions, options: RecoverOpti
   const { dataDir, settings, settingsFile: file, waitMs, without } = options;
   const survey = await surveyFrom(settings);
   const { members, own, state } = survey;
-  const notePath = `${file}.recovering`;
-  const begun = await readNote(notePath);
+  const statePath = `${file}.recovering`;
+  const begun = await readRecoveryState(statePath);
   // After its restart, this member is either the only member or in a cluster that has a leader again.
   const isBegun = begun !== undefined && (members.length === 1 || state.leader !== "0");
   const isKept = ({ has, name }: Survivor) => has !== "lost" && !without.includes(name);
   if (!isBegun) {
-    rejectNeedless(members);
-    const patience = { isAwaited: isKept, withinMs: waitMs };
-    rejectBehind(await heardOut(survey, settings, patience), isKept);
+    checkQuorumLost(members);
+    const timeouts = { isAwaited: isKept, timeoutMs: waitMs };
+    checkMostUpToDate(await awaitVoteRequests(survey, settings, timeouts), isKept);
   }
   const kept = members.filter((member) => member.id !== own.id && isKept(member));
-  const note = isBegun ? begun : noteOf(kept, own, dataDir);
+  const note = isBegun ? begun : buildRecoveryState(kept, own, dataDir);
   const lost = members.filter((member) => !isKept(member)).map(({ shown }) => shown);
   // The other survivors still have the old membership.
   const alone = { ...connect.clientOptions, endpoints: own.clientUrls };
@@ -72,61 +72,61 @@ export async function planRecovery(connect: ConnectOptions, options: RecoverOpti
     ...own.peerUrls.map((peerUrl) => `${own.name}=${peerUrl}`),
     ...note.others.map((other) => `${other.name}=${peerUrlOf(other)}`),
   ];
-  const work = { options, access, own, notePath, note, appliances };
+  const context = { options, access, own, statePath, note, appliances };
   const { others, upstream = [] } = note;
   return {
     title: `Recover the cluster from ${own.shown}, which has revision ${state.revision}`,
     notes: isBegun
-      ? ["this continues an interrupted recovery"]
-      : [`given up for ever, and must never start with their data again: ${lost.join(", ")}`],
+      ? ["resuming an interrupted recovery"]
+      : [`these members are permanently removed; never restart them with their old data: ${lost.join(", ")}`],
     steps: [
-      ...(isBegun ? [] : [await aloneStep(work)]),
-      settleStep(work),
+      ...(isBegun ? [] : [await forceNewClusterStep(context)]),
+      writeClusterStep(context),
       ...(others.length === 0 ? [] : [filesStep(options, others, true)]),
-      ...others.map((one) => bringInStep(access, newcomerOf(options, one), waitMs)),
-      ...returnUpstreamSteps(access, { members: upstream, present: appliances, withinMs: waitMs }),
+      ...others.map((one) => addMemberStep(access, toNewMember(options, one), waitMs)),
+      ...rejoinUpstreamSteps(access, { members: upstream, present: appliances, timeoutMs: waitMs }),
     ],
-    cleanUp: () => rm(notePath, { force: true }),
+    cleanUp: () => rm(statePath, { force: true }),
   };
 }
 
-function noteOf(kept: readonly Survivor[], own: Survivor, dataDir: string): Note {
+function buildRecoveryState(kept: readonly Survivor[], own: Survivor, dataDir: string): RecoveryState {
   const appliances = kept.filter(({ upstreamVersion }) => upstreamVersion === undefined);
   return {
-    others: appliances.map((member) => joinFileOf(member, own, dataDir)),
+    others: appliances.map((member) => buildJoinFile(member, own, dataDir)),
     upstream: kept.flatMap(({ host, name, peerUrls, upstreamVersion: version }) =>
       version === undefined ? [] : [{ name, address: host, peerUrls, version }],
     ),
   };
 }
 
-async function readNote(path: string): Promise<Note | undefined> {
+async function readRecoveryState(path: string): Promise<RecoveryState | undefined> {
   try {
-    return JSON.parse(await readFile(path, "utf8")) as Note;
+    return JSON.parse(await readFile(path, "utf8")) as RecoveryState;
   } catch {
     return undefined;
   }
 }
 
 /** @throws {AdminError} if a majority of the voters is alive */
-function rejectNeedless(members: readonly Survivor[]): void {
+function checkQuorumLost(members: readonly Survivor[]): void {
   const voters = members.filter(({ isLearner }) => !isLearner);
   const alive = voters.filter(({ has }) => has !== "lost");
   if (alive.length * 2 <= voters.length) return;
   const names = alive.map(({ name }) => name).join(", ");
-  const text = `the majority is not lost: ${names} answer; see etcdctl doctor`;
+  const text = `the cluster has not lost its quorum: ${names} respond; see etcdctl doctor`;
   throw new AdminError(text);
 }
 
 /** @throws {AdminError} if the log of another kept survivor is ahead, or may be */
-function rejectBehind({ members, own }: Survey, isKept: (member: Survivor) => boolean): void {
-  const refuse = (text: string) => new AdminError(text);
+function checkMostUpToDate({ members, own }: Survey, isKept: (member: Survivor) => boolean): void {
+  const failure = (text: string) => new AdminError(text);
   const compared = members.filter(isKept);
-  const mute = compared.find(({ has }) => has === "mute");
-  if (mute !== undefined) {
-    const text = `${mute.shown} runs upstream etcd, and did not tell ${own.name} its log position in a vote request`;
+  const unreported = compared.find(({ has }) => has === "unreported");
+  if (unreported !== undefined) {
+    const text = `${unreported.shown} runs upstream etcd, and has not sent ${own.name} a vote request with its log position`;
     const advice = `compare the revision of "etcdutl snapshot status" for member/snap/db there with that of ${own.name}`;
-    throw refuse(`${text}: ${advice}, and give it up with --without ${mute.name}`);
+    throw failure(`${text}: ${advice}, and exclude it with --without ${unreported.name}`);
   }
   const most = compared.find(
     ({ has }) => isAhead(has, own.has) && !compared.some((other) => isAhead(other.has, has as LogEnd)),
@@ -135,10 +135,10 @@ function rejectBehind({ members, own }: Survey, isKept: (member: Survivor) => bo
   const shownEnd = ({ index, term }: LogEnd) => `log index ${index} of term ${term}`;
   const numbers = `${shownEnd(most.has as LogEnd)}, and ${own.name} only ${shownEnd(own.has)}`;
   const first = most.upstreamVersion === undefined ? "" : "import its data into an appliance, and ";
-  throw refuse(`${most.shown} is ahead: it has ${numbers}; ${first}run this command there`);
+  throw failure(`${most.shown} is ahead: it has ${numbers}; ${first}run this command there`);
 }
 
-function joinFileOf(member: Survivor, own: Survivor, dataDir: string): JoinFile {
+function buildJoinFile(member: Survivor, own: Survivor, dataDir: string): JoinFile {
   const { address, ...file } = movedFile(member, member.host);
   return { ...file, address, dataDir, peerUrls: own.peerUrls, replacesData: true };
 }
@@ -147,24 +147,24 @@ function joinFileOf(member: Survivor, own: Survivor, dataDir: string): JoinFile 
  * Restarts as the only member. The setting is in the file for this start only: every start with it removes all other
  * members.
  */
-async function aloneStep(work: Work): Promise<Step> {
-  const { access, options, note, notePath, own } = work;
-  const restarter = await restarterOf(options);
+async function forceNewClusterStep(context: Context): Promise<Step> {
+  const { access, options, note, statePath, own } = context;
+  const restarter = await createRestarter(options);
   const file = options.settingsFile;
   return {
     text: `restart ${own.shown} as the only member, with all its data`,
     async run(reporter) {
-      await replaceFile(notePath, JSON.stringify(note), { mode: 0o600 });
-      changed(`${notePath} is written`);
+      await replaceFile(statePath, JSON.stringify(note), { mode: 0o600 });
+      changed(`${statePath} is written`);
       await changeSettings(file, new Map([[forcing, "true"]]));
       await restarter.restart(own, reporter);
       await pollUntil({
         what: `${own.shown} to come back`,
-        withinMs: options.waitMs,
-        look: async () => (await isAlone(options.settings)) || undefined,
+        timeoutMs: options.waitMs,
+        poll: async () => (await isAlone(options.settings)) || undefined,
       });
-      const [member] = await access.settled(options.waitMs);
-      return `it leads, at revision ${member!.status!.header!.revision}`;
+      const [member] = await access.waitUntilHealthy(options.waitMs);
+      return `it is the leader, at revision ${member!.status!.header!.revision}`;
     },
     async undo() {
       await changeSettings(file, new Map([[forcing, "false"]]));
@@ -182,7 +182,7 @@ async function isAlone(settings: Settings): Promise<boolean> {
   return false;
 }
 
-function settleStep({ access, appliances, options }: Work): Step {
+function writeClusterStep({ access, appliances, options }: Context): Step {
   const file = options.settingsFile;
   const settings = new Map([
     [forcing, "false"],
@@ -194,7 +194,7 @@ function settleStep({ access, appliances, options }: Work): Step {
     async run() {
       // An interrupted run may have added a survivor that has not started yet.
       const isAwaited = ({ clientUrls }: MemberReport) => clientUrls.length === 0;
-      await access.settled(options.waitMs, isAwaited);
+      await access.waitUntilHealthy(options.waitMs, isAwaited);
       await changeSettings(file, settings);
       return undefined;
     },

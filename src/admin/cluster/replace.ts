@@ -5,12 +5,12 @@ import { replaceFile } from "../../platform/host/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { changed } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
-import { joinedAs } from "../init/join-cluster.ts";
+import { buildInitialCluster } from "../init/join-cluster.ts";
 import { type JoinPlan, url } from "../init/plan.ts";
-import { addLearner, findByPeerUrl, hasStarted, promoted, removeUnstarted } from "./add-member.ts";
-import { type ClusterAccess, leaderOf, type MemberReport } from "./cluster-access.ts";
+import { addLearner, findByPeerUrl, hasStarted, promoteLearner, removeUnstarted } from "./add-member.ts";
+import { type ClusterAccess, findLeader, type MemberReport } from "./cluster-access.ts";
+import { clearData, hasData, rejectOtherMember, startLocalMember, writeJoinSettings } from "./local-member.ts";
 import type { SetupOptions } from "./options.ts";
-import { clearData, hasData, rejectOtherMember, startOwn, writeJoinSettings } from "./own-member.ts";
 import type { Step, Task } from "./steps.ts";
 
 const { MemberRemove } = services["etcdserverpb.Cluster"];
@@ -22,13 +22,13 @@ interface ReplaceOptions extends SetupOptions {
   readonly plan: JoinPlan;
 }
 
-interface Work {
+interface Context {
   readonly options: SetupOptions;
   readonly access: ClusterAccess;
   readonly plan: JoinPlan;
   readonly peerUrl: string;
   /** A marker file that exists from the removal of the old member until the new one is promoted. */
-  readonly notePath: string;
+  readonly statePath: string;
 }
 
 /** @throws {AdminError} */
@@ -37,10 +37,10 @@ export async function planReplacement(access: ClusterAccess, options: ReplaceOpt
   const { name } = plan;
   const former = members.find((member) => member.name === name);
   const peerUrl = url(plan, { host: plan.address, port: plan.ports.peer });
-  const notePath = `${options.settingsFile}.replacing-${name}`;
-  const work = { options, access, plan, peerUrl, notePath };
+  const statePath = `${options.settingsFile}.replacing-${name}`;
+  const context = { options, access, plan, peerUrl, statePath };
   await rejectOtherMember(options, name);
-  const note = await readFile(notePath, "utf8").catch(() => undefined);
+  const note = await readFile(statePath, "utf8").catch(() => undefined);
   // The replacement has this peer URL, and either has not started or has a different ID than the removed member.
   const isSuccessor = (member: MemberReport) =>
     member.peerUrls.includes(peerUrl) &&
@@ -52,56 +52,58 @@ export async function planReplacement(access: ClusterAccess, options: ReplaceOpt
     throw invalidArgument(`there is no member ${name} to replace: the members are ${names}`);
   }
   const others = members.filter((member) => member !== dead && member !== successor);
-  await rejectLiving(access, others, dead);
+  await checkMemberIsDead(access, others, dead);
   const isSetUp = successor !== undefined && hasStarted(successor);
   return {
-    title: `Replace ${dead?.shown ?? name} by this machine (${plan.address})`,
+    title: `Replace ${dead?.shown ?? name} with this machine (${plan.address})`,
     notes: [],
     steps: [
-      ...(dead === undefined ? [] : [removeStep(work, dead)]),
-      ...(isSetUp ? [] : [addStep(work), settingsStep(work)]),
-      ...(successor?.status === undefined ? [startStep(work)] : []),
-      promoteStep(work),
+      ...(dead === undefined ? [] : [removeStep(context, dead)]),
+      ...(isSetUp ? [] : [addStep(context), settingsStep(context)]),
+      ...(successor?.status === undefined ? [startStep(context)] : []),
+      promoteStep(context),
     ],
   };
 }
 
 /** @throws {AdminError} if the member to replace is alive, or the other members are unhealthy */
-async function rejectLiving(
+async function checkMemberIsDead(
   access: ClusterAccess,
   others: readonly MemberReport[],
   dead: MemberReport | undefined,
 ): Promise<void> {
-  const refuse = (text: string) => new AdminError(text);
+  const failure = (text: string) => new AdminError(text);
   if (dead?.status !== undefined) {
-    throw refuse(`${dead.shown} is alive: it answers at ${dead.endpoint}`);
+    throw failure(`${dead.shown} is alive: it responds at ${dead.endpoint}`);
   }
-  const troubles = await access.troubles(others);
-  if (troubles.length > 0) throw refuse(`the other members are not healthy: ${troubles.join("; ")}`);
+  const problems = await access.findProblems(others);
+  if (problems.length > 0) throw failure(`the other members are not healthy: ${problems.join("; ")}`);
   if (dead === undefined) return;
-  const leader = leaderOf(others)!;
-  const metrics = await access.metricsOf(leader.endpoint!);
+  const leader = findLeader(others)!;
+  const metrics = await access.getMetrics(leader.endpoint!);
   const remote = `Remote="${dead.id.toString(16)}"`;
-  const isHeard = [...metrics].some(
+  const isSeen = [...metrics].some(
     ([key, value]) => key.startsWith("etcd_network_active_peers{") && key.includes(remote) && value === 1,
   );
-  if (!isHeard) return;
-  throw refuse(`${dead.shown} is alive: it does not answer here, but the leader ${leader.name} hears it`);
+  if (!isSeen) return;
+  throw failure(
+    `${dead.shown} is alive: it does not respond to this machine, but is connected to the leader ${leader.name}`,
+  );
 }
 
-function removeStep({ access, notePath }: Work, dead: MemberReport): Step {
+function removeStep({ access, statePath }: Context, dead: MemberReport): Step {
   return {
-    text: `remove ${dead.shown} from the cluster, which is dead`,
+    text: `remove the dead member ${dead.shown} from the cluster`,
     async run() {
-      await replaceFile(notePath, dead.id.toString(16), { mode: 0o600 });
-      changed(`${notePath} is written`);
+      await replaceFile(statePath, dead.id.toString(16), { mode: 0o600 });
+      changed(`${statePath} is written`);
       await access.change(MemberRemove, etcdserverpb.MemberRemoveRequest.create({ id: dead.id }));
       return undefined;
     },
   };
 }
 
-function addStep({ access, peerUrl, plan }: Work): Step {
+function addStep({ access, peerUrl, plan }: Context): Step {
   return {
     text: `add this machine as a learner at ${peerUrl}`,
     async run() {
@@ -112,13 +114,13 @@ function addStep({ access, peerUrl, plan }: Work): Step {
   };
 }
 
-function settingsStep({ access, options, peerUrl, plan }: Work): Step {
+function settingsStep({ access, options, peerUrl, plan }: Context): Step {
   return {
     text: `write ${options.settingsFile}`,
     async run(reporter) {
       const members = await access.members();
       const kept = (await hasData(plan.dataDir)) ? await clearData(options, plan.dataDir) : "";
-      const { initialCluster } = joinedAs(plan, {
+      const { initialCluster } = buildInitialCluster(plan, {
         members: members.map((member) => ({ ...member, name: member.clientUrls.length === 0 ? "" : member.name })),
         peerUrl,
       });
@@ -127,21 +129,21 @@ function settingsStep({ access, options, peerUrl, plan }: Work): Step {
   };
 }
 
-function startStep({ options, plan }: Work): Step {
-  return { text: `start ${plan.name}`, run: () => startOwn(options) };
+function startStep({ options, plan }: Context): Step {
+  return { text: `start ${plan.name}`, run: () => startLocalMember(options) };
 }
 
-function promoteStep({ access, options, notePath, peerUrl, plan }: Work): Step {
+function promoteStep({ access, options, statePath, peerUrl, plan }: Context): Step {
   return {
-    text: `let ${plan.name} vote when it has caught up`,
+    text: `promote ${plan.name} when it has caught up`,
     async run() {
-      const withinMs = options.waitMs;
+      const timeoutMs = options.waitMs;
       const member = await findByPeerUrl(access, peerUrl);
       if (member === undefined) throw new AdminError("it is no longer a member");
-      await promoted(access, member.id, withinMs);
-      await access.settled(withinMs);
-      await rm(notePath, { force: true });
-      return `${plan.name} votes`;
+      await promoteLearner(access, member.id, timeoutMs);
+      await access.waitUntilHealthy(timeoutMs);
+      await rm(statePath, { force: true });
+      return `${plan.name} is a voting member`;
     },
   };
 }

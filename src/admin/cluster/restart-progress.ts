@@ -11,7 +11,7 @@ import type { TaskOptions } from "./options.ts";
 /** Older progress is ignored, and a new restart begins. */
 const validMs = 24 * 3_600_000;
 
-interface Begun {
+interface SavedProgress {
   readonly at: string;
   /** Seconds since 1970, by member ID in hex. */
   readonly startedAt: Readonly<Record<string, number>>;
@@ -19,11 +19,11 @@ interface Begun {
 
 export class RestartProgress {
   readonly #path: string;
-  readonly #begun: Begun;
+  readonly #begun: SavedProgress;
   /** Whether this continues an interrupted restart. */
   readonly isContinued: boolean;
 
-  private constructor(path: string, begun: Begun, isContinued: boolean) {
+  private constructor(path: string, begun: SavedProgress, isContinued: boolean) {
     this.#path = path;
     this.#begun = begun;
     this.isContinued = isContinued;
@@ -37,7 +37,7 @@ export class RestartProgress {
   ): Promise<RestartProgress> {
     const home = env.XDG_STATE_HOME || join(env.HOME || homedir(), ".local/state");
     const path = join(home, "etcdctl", `restart-${clusterId.toString(16)}.json`);
-    const former = await readBegun(path);
+    const former = await readSavedProgress(path);
     const ageMs = now().getTime() - new Date(former?.at ?? 0).getTime();
     if (former !== undefined && ageMs < validMs) return new RestartProgress(path, former, true);
     const times = [...startedAt].map(([id, seconds]) => [id.toString(16), seconds]);
@@ -60,14 +60,14 @@ export class RestartProgress {
     changed("the restart is noted");
   }
 
-  async forget(): Promise<void> {
+  async remove(): Promise<void> {
     await rm(this.#path, { force: true });
   }
 }
 
-async function readBegun(path: string): Promise<Begun | undefined> {
+async function readSavedProgress(path: string): Promise<SavedProgress | undefined> {
   try {
-    return JSON.parse(await readFile(path, "utf8")) as Begun;
+    return JSON.parse(await readFile(path, "utf8")) as SavedProgress;
   } catch {
     return undefined;
   }

@@ -1,24 +1,25 @@
+// etcdctl cluster restart: a rolling restart. Each member restarts only when the cluster can tolerate its absence.
 import { formatGoDuration } from "../../platform/base/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
-import { type ClusterAccess, leaderOf, type MemberReport, type ProcessFacts } from "./cluster-access.ts";
+import { type ClusterAccess, findLeader, type MemberReport, type ProcessInfo } from "./cluster-access.ts";
 import type { TaskOptions } from "./options.ts";
 import { RestartProgress } from "./restart-progress.ts";
-import { type Restarter, type RestarterOptions, restarterOf } from "./restarter.ts";
+import { createRestarter, type Restarter, type RestarterOptions } from "./restarter.ts";
 import type { Step, Task } from "./steps.ts";
-import { versionMistake } from "./versions.ts";
+import { validateVersionChange } from "./versions.ts";
 
 /** Timeout of the initial checks. The cluster should already be healthy. */
-const firstLookMs = 15_000;
+const initialCheckMs = 15_000;
 
-interface Work {
+interface Context {
   readonly access: ClusterAccess;
   readonly restarter: Restarter;
   /** Timeout for one member to come back. */
-  readonly withinMs: number;
+  readonly timeoutMs: number;
 }
 
-type Running = MemberReport & { readonly process: ProcessFacts };
+type Running = MemberReport & { readonly process: ProcessInfo };
 
 interface RestartOptions extends TaskOptions, RestarterOptions {
   /** The installed etcd version, to validate before the first restart; empty to skip that. */
@@ -27,56 +28,56 @@ interface RestartOptions extends TaskOptions, RestarterOptions {
 
 /** @throws {AdminError} */
 export async function planRestart(access: ClusterAccess, options: RestartOptions): Promise<Task> {
-  const restarter = await restarterOf(options);
-  const members = await running(access, await access.settled(firstLookMs));
+  const restarter = await createRestarter(options);
+  const members = await running(access, await access.waitUntilHealthy(initialCheckMs));
   await checkTarget(access, members, options.targetVersion);
   const clusterId = members[0]!.status!.header!.clusterId;
   const times = new Map(members.map(({ id, process }) => [id, process.startedAtSeconds]));
   const progress = await RestartProgress.open(options, clusterId, times);
   const isDone = ({ id, process }: Running) => progress.isDone(id, process.startedAtSeconds);
-  const left = inOrder(members.filter((member) => !isDone(member)));
+  const left = leaderLast(members.filter((member) => !isDone(member)));
   const notes = [
-    ...(progress.isContinued ? [continuedText(progress, members.filter(isDone))] : []),
-    ...pauses(members),
+    ...(progress.isContinued ? [formatResumeNote(progress, members.filter(isDone))] : []),
+    ...quorumLossNotes(members),
   ];
-  const work = { access, restarter, withinMs: options.waitMs };
-  const steps = left.map((member) => restartStep(member, work));
+  const context = { access, restarter, timeoutMs: options.waitMs };
+  const steps = left.map((member) => restartStep(member, context));
   const [first, ...others] = steps;
   const begin = async (reporter: Reporter) => {
     await progress.save();
     return first?.run(reporter);
   };
   return {
-    title: `Restart ${left.length} of ${members.length} members of cluster ${clusterId.toString(16)}, one after the other`,
+    title: `Restart ${left.length} of ${members.length} members of cluster ${clusterId.toString(16)}, one at a time`,
     notes,
     steps: first === undefined ? [] : [{ ...first, run: begin }, ...others],
-    cleanUp: () => progress.forget(),
+    cleanUp: () => progress.remove(),
   };
 }
 
 async function running(access: ClusterAccess, members: readonly MemberReport[]): Promise<readonly Running[]> {
-  return Promise.all(members.map(async (member) => ({ ...member, process: await access.processOf(member) })));
+  return Promise.all(members.map(async (member) => ({ ...member, process: await access.getProcessInfo(member) })));
 }
 
 /** The leader last, so that leadership moves only once. */
-function inOrder(members: readonly Running[]): readonly Running[] {
+function leaderLast(members: readonly Running[]): readonly Running[] {
   const isLeader = ({ id, status }: Running) => status!.leader === id;
   return members.toSorted((a, b) => Number(isLeader(a)) - Number(isLeader(b)));
 }
 
-function continuedText({ begunAt }: RestartProgress, done: readonly MemberReport[]): string {
+function formatResumeNote({ begunAt }: RestartProgress, done: readonly MemberReport[]): string {
   const names = done.length === 0 ? "none" : done.map(({ name }) => name).join(", ");
-  return `this continues the restart that began at ${begunAt}; done already: ${names}`;
+  return `resuming the restart that began at ${begunAt}; already done: ${names}`;
 }
 
 /** Warns that with one or two voters, a restart loses the quorum and writes wait. */
-function pauses(members: readonly MemberReport[]): string[] {
+function quorumLossNotes(members: readonly MemberReport[]): string[] {
   const voters = members.filter(({ isLearner }) => !isLearner).length;
   if (voters > 2) return [];
-  return [`with ${voters} voting member${voters === 1 ? "" : "s"}, writes wait while one restarts`];
+  return [`with ${voters} voting member${voters === 1 ? "" : "s"}, writes are blocked during each restart`];
 }
 
-/** Refuses a release that could not start, or that upstream does not support, before anything is restarted. */
+/** Rejects a release that could not start, or that upstream does not support, before anything is restarted. */
 async function checkTarget(access: ClusterAccess, members: readonly Running[], target: string): Promise<void> {
   if (target === "") return;
   if (!/^3\.\d+\.\d+$/.test(target)) {
@@ -85,47 +86,47 @@ async function checkTarget(access: ClusterAccess, members: readonly Running[], t
   const cluster = await access.clusterVersion(members[0]!.endpoint!);
   for (const { shown, status, process } of members) {
     const step = { from: status!.version, to: target, cluster, isAppliance: process.isAppliance };
-    const mistake = versionMistake(step);
-    if (mistake !== undefined) throw new AdminError(`${shown}: ${mistake}`);
+    const problem = validateVersionChange(step);
+    if (problem !== undefined) throw new AdminError(`${shown}: ${problem}`);
   }
 }
 
-function restartStep(member: Running, work: Work): Step {
-  const command = work.restarter.commandFor(member);
-  const how = command === undefined ? "when you restart it there" : command;
+function restartStep(member: Running, context: Context): Step {
+  const command = context.restarter.commandFor(member);
+  const how = command === undefined ? "manually, on its machine" : command;
   const isLeader = member.status!.leader === member.id;
-  const before = isLeader ? "hand over leadership and " : "";
+  const before = isLeader ? "transfer leadership and " : "";
   return {
     text: `${before}restart ${member.shown}: ${how}`,
-    run: (reporter) => restartOne(member, { ...work, reporter }),
+    run: (reporter) => restartOne(member, { ...context, reporter }),
   };
 }
 
-async function restartOne(member: Running, work: Work & { readonly reporter: Reporter }): Promise<string> {
-  const { access, reporter, restarter, withinMs } = work;
-  const members = await access.settled(withinMs);
+async function restartOne(member: Running, context: Context & { readonly reporter: Reporter }): Promise<string> {
+  const { access, reporter, restarter, timeoutMs } = context;
+  const members = await access.waitUntilHealthy(timeoutMs);
   const present = members.find(({ id }) => id === member.id);
   if (present === undefined) return "it is no longer a member";
   const voters = members.filter(({ isLearner }) => !isLearner);
-  if (leaderOf(members)?.id === member.id && voters.length > 1) {
-    await access.handOver(present, members);
+  if (findLeader(members)?.id === member.id && voters.length > 1) {
+    await access.transferLeadership(present, members);
   }
   const cluster = await access.clusterVersion(present.endpoint!);
   const beganMs = performance.now();
   await restarter.restart(member, reporter);
   const { startedAtSeconds } = member.process;
-  const process = await access.restarted(member, startedAtSeconds, withinMs);
-  const after = await access.settled(withinMs);
+  const process = await access.waitForRestart(member, startedAtSeconds, timeoutMs);
+  const after = await access.waitUntilHealthy(timeoutMs);
   const tookMs = performance.now() - beganMs;
   const returned = after.find(({ id }) => id === member.id)!;
   const { version } = returned.status!;
   const step = { from: member.status!.version, to: version, cluster, ...process };
-  const mistake = versionMistake(step);
-  if (mistake !== undefined) {
-    throw new AdminError(`${mistake}; the others were not restarted`);
+  const problem = validateVersionChange(step);
+  if (problem !== undefined) {
+    throw new AdminError(`${problem}; the others were not restarted`);
   }
   const other = after.find(({ id }) => id !== member.id);
-  const same = other && `same data as ${other.name} at revision ${await access.sameData(returned, other)}`;
+  const same = other && `same data as ${other.name} at revision ${await access.compareHashes(returned, other)}`;
   const took = `back after ${formatGoDuration(Math.round(tookMs))}`;
   return [took, `version ${version}`, ...(same === undefined ? [] : [same])].join(", ");
 }

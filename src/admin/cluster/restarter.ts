@@ -31,12 +31,12 @@ export interface Restarter {
   restart(member: Place, reporter: Reporter): Promise<void>;
 }
 
-export async function restarterOf({ restartCommand: given, env }: RestarterOptions): Promise<Restarter> {
-  const units = await ownUnits();
+export async function createRestarter({ restartCommand: given, env }: RestarterOptions): Promise<Restarter> {
+  const units = await findLocalUnits();
   const commandFor = (member: Place) => {
     const unit = isThisMachine(member.host) ? units.get(member.name) : undefined;
     if (unit !== undefined) return `systemctl restart ${unit}`;
-    return given === "" ? undefined : filled(given, member);
+    return given === "" ? undefined : expandCommand(given, member);
   };
   return {
     commandFor,
@@ -54,7 +54,7 @@ export async function restarterOf({ restartCommand: given, env }: RestarterOptio
 }
 
 /** `{host}` and `{name}` are replaced. */
-function filled(command: string, { host, name, shown }: Place): string {
+function expandCommand(command: string, { host, name, shown }: Place): string {
   return command.replace(/\{(host|name)\}/g, (_, what: "host" | "name") => {
     const word = { host, name }[what];
     if (plainWord.test(word)) return word;
@@ -64,7 +64,7 @@ function filled(command: string, { host, name, shown }: Place): string {
 }
 
 /** The units of this machine's members, by the name of the member. */
-async function ownUnits(): Promise<ReadonlyMap<string, string>> {
+async function findLocalUnits(): Promise<ReadonlyMap<string, string>> {
   const directory = dirname(serviceFile);
   const files = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith(".conf"));
   const units = new Map<string, string>();

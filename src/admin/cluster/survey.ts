@@ -14,7 +14,7 @@ import {
   stateAt,
   upstreamVersionAt,
 } from "../peer-queries.ts";
-import { shownAs } from "./cluster-access.ts";
+import { describeMember } from "./cluster-access.ts";
 import { pollUntil } from "./poll.ts";
 
 /** The end of a member's log. */
@@ -27,8 +27,8 @@ export interface Survivor extends ListedMember {
   /** "m1 (10.0.0.1)" */
   readonly shown: string;
   readonly host: string;
-  /** "lost": no response. "mute": the member runs, but has not reported its log position. */
-  readonly has: LogEnd | "lost" | "mute";
+  /** "lost": no response. "unreported": the member runs, but has not reported its log position. */
+  readonly has: LogEnd | "lost" | "unreported";
   /** `3.5.35`; undefined for an appliance. */
   readonly upstreamVersion: string | undefined;
 }
@@ -38,29 +38,29 @@ export interface Survey {
   readonly state: PeerState;
   /** Including this machine's member. */
   readonly members: readonly Survivor[];
-  /** Where this machine's member answers. */
+  /** The URL at which this machine's member responds. */
   readonly peerUrl: string;
 }
 
-/** A member that has just been started answers within this time. */
+/** A member that has just been started responds within this time. */
 const startMs = 15_000;
 /**
- * A member without a leader asks for votes after one to two election timeouts; another candidate may delay that a few
+ * A member without a leader requests votes after one to two election timeouts; another candidate may delay that a few
  * times.
  */
 const candidacyMs = 30_000;
-const betweenLooksMs = 200;
+const pollIntervalMs = 200;
 
 /** @throws {AdminError} unless a member runs on this machine */
 export function surveyFrom(settings: Settings): Promise<Survey> {
   return pollUntil({
-    what: `${settings.name}, the member of this machine, to answer`,
-    withinMs: startMs,
-    look: () => lookFrom(settings),
+    what: `${settings.name}, the member of this machine, to respond`,
+    timeoutMs: startMs,
+    poll: () => surveyOnce(settings),
   });
 }
 
-async function lookFrom(settings: Settings): Promise<Survey> {
+async function surveyOnce(settings: Settings): Promise<Survey> {
   const tls = peerTlsOf(settings);
   for (const peerUrl of ownPeerUrls(settings)) {
     const state = await stateAt(tls, peerUrl);
@@ -69,58 +69,58 @@ async function lookFrom(settings: Settings): Promise<Survey> {
     const members = await Promise.all(
       listed.map(async (member): Promise<Survivor> => {
         const isOwn = member.id.toString(16) === state.member;
-        const found = isOwn ? toldBy(state) : await lookAt(member, tls);
-        return { ...member, ...shownAs(member), ...found };
+        const found = isOwn ? fromPeerState(state) : await probeMember(member, tls);
+        return { ...member, ...describeMember(member), ...found };
       }),
     );
     const own = members.find(({ id }) => id.toString(16) === state.member);
-    if (own !== undefined) return { own: { ...own, has: endOf(state) }, state, members, peerUrl };
+    if (own !== undefined) return { own: { ...own, has: toLogEnd(state) }, state, members, peerUrl };
   }
-  throw new Error("if it does not run, start it");
+  throw new Error("start it if it is not running");
 }
 
-function endOf({ lastIndex, lastTerm }: Pick<PeerState, "lastIndex" | "lastTerm">): LogEnd {
+function toLogEnd({ lastIndex, lastTerm }: Pick<PeerState, "lastIndex" | "lastTerm">): LogEnd {
   return { term: lastTerm, index: lastIndex };
 }
 
 type Found = Pick<Survivor, "has" | "upstreamVersion">;
 
-function toldBy(state: PeerState): Found {
-  return { has: endOf(state), upstreamVersion: undefined };
+function fromPeerState(state: PeerState): Found {
+  return { has: toLogEnd(state), upstreamVersion: undefined };
 }
 
-async function lookAt({ id, peerUrls }: ListedMember, tls: PeerTls): Promise<Found> {
+async function probeMember({ id, peerUrls }: ListedMember, tls: PeerTls): Promise<Found> {
   let found: Found = { has: "lost", upstreamVersion: undefined };
   for (const peerUrl of peerUrls) {
     const state = await stateAt(tls, peerUrl);
     if (state === "silent") continue;
     if (state === "unknown") {
-      found = { has: "mute", upstreamVersion: await upstreamVersionAt(tls, peerUrl) };
+      found = { has: "unreported", upstreamVersion: await upstreamVersionAt(tls, peerUrl) };
     } else if (state.member === id.toString(16)) {
-      return toldBy(state);
+      return fromPeerState(state);
     }
   }
   return found;
 }
 
-interface Patience {
+interface AwaitOptions {
   readonly isAwaited: (member: Survivor) => boolean;
-  readonly withinMs: number;
+  readonly timeoutMs: number;
 }
 
-/** Waits for vote requests from the "mute" survivors. Those that send none before the timeout stay "mute". */
-export async function heardOut(
+/** Waits for vote requests from the "unreported" survivors. Those that send none in time stay "unreported". */
+export async function awaitVoteRequests(
   { members: surveyed, ...survey }: Survey,
   settings: Settings,
-  { isAwaited, withinMs }: Patience,
+  { isAwaited, timeoutMs }: AwaitOptions,
 ): Promise<Survey> {
   const tls = peerTlsOf(settings);
-  const isMissing = (member: Survivor) => member.has === "mute" && isAwaited(member);
+  const isMissing = (member: Survivor) => member.has === "unreported" && isAwaited(member);
   const startedMs = performance.now();
   let members = surveyed;
-  const endMs = startedMs + Math.min(withinMs, candidacyMs);
+  const endMs = startedMs + Math.min(timeoutMs, candidacyMs);
   while (members.some(isMissing) && performance.now() < endMs) {
-    await pause(betweenLooksMs);
+    await pause(pollIntervalMs);
     const askedMs = performance.now();
     const state = await stateAt(tls, survey.peerUrl);
     const candidates = typeof state === "string" ? [] : (state.candidates ?? []);
@@ -128,8 +128,8 @@ export async function heardOut(
     const fresh = candidates.filter(({ agoMs }) => askedMs - agoMs > startedMs);
     members = members.map((member) => {
       const candidate = fresh.find((one) => one.member === member.id.toString(16));
-      const isHeard = candidate !== undefined && isMissing(member);
-      return isHeard ? { ...member, has: endOf(candidate) } : member;
+      const isSeen = candidate !== undefined && isMissing(member);
+      return isSeen ? { ...member, has: toLogEnd(candidate) } : member;
     });
   }
   return { ...survey, members };

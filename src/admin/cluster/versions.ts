@@ -10,12 +10,12 @@ interface VersionStep {
   readonly isAppliance: boolean;
 }
 
-/** Why a member must not take this step; undefined if it may. */
-export function versionMistake({ from, to, cluster, isAppliance }: VersionStep): string | undefined {
-  const [fromMinor, toMinor, clusterMinor] = [from, to, cluster].map(minorOf) as [number, number, number];
+/** @returns why the version change is not allowed; undefined if it is */
+export function validateVersionChange({ from, to, cluster, isAppliance }: VersionStep): string | undefined {
+  const [fromMinor, toMinor, clusterMinor] = [from, to, cluster].map(parseMinor) as [number, number, number];
   if (toMinor < clusterMinor) {
     const advice = `first run etcdctl downgrade enable 3.${clusterMinor - 1}`;
-    return `${to} cannot be in a cluster of version ${cluster}: ${advice}`;
+    return `${to} cannot run in a cluster of version ${cluster}: ${advice}`;
   }
   if (!isAppliance && toMinor - fromMinor > 1) {
     return `${from} to ${to} is more than one minor version: install 3.${fromMinor + 1} first`;
@@ -24,6 +24,6 @@ export function versionMistake({ from, to, cluster, isAppliance }: VersionStep):
 }
 
 /** All releases with this API are 3.x. */
-export function minorOf(version: string): number {
+export function parseMinor(version: string): number {
   return Number(version.split(".")[1]);
 }

@@ -1,14 +1,14 @@
 // Checks settings before they are installed.
 
 import { findingText, worstFirst } from "../../platform/base/index.ts";
-import { type Checked, checkConf } from "../check-conf.ts";
+import { type CheckResult, checkConf } from "../check-conf.ts";
 import { AdminError } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
 import type { Environment } from "../run-child.ts";
 import type { StagedConf } from "./conf-file.ts";
 
-/** The findings worth knowing, the worst first. */
-export function troubles({ findings }: Checked): string[] {
+/** Formats the findings that are not "fine", the most severe first. */
+export function formatFindings({ findings }: CheckResult): string[] {
   return worstFirst(findings)
     .filter(({ severity }) => severity !== "fine")
     .map(findingText);
@@ -34,7 +34,7 @@ interface CheckOptions {
 export async function checkStaged(staged: StagedConf, options: CheckOptions): Promise<readonly string[]> {
   const { env, hasCertificates, reporter, settingsFile } = options;
   const checked = await checkConf(["--config-file", staged.path], env);
-  const lines = troubles(checked).map((line) => line.replaceAll(staged.path, settingsFile));
+  const lines = formatFindings(checked).map((line) => line.replaceAll(staged.path, settingsFile));
   for (const line of lines) reporter.warn(line);
   if (checked.startable) return lines;
   const written = hasCertificates ? "Only certificates were" : "Nothing was";

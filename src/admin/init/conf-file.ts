@@ -74,7 +74,7 @@ export class StagedConf {
     let kept: string | undefined;
     try {
       if (keep) {
-        kept = await linkAside(this.#target, `${this.#target}.${time}`);
+        kept = await linkBackup(this.#target, `${this.#target}.${time}`);
         await makeNamesDurable(hostDisk(), kept);
       }
       await this.#file.putInPlace();
@@ -90,7 +90,7 @@ export class StagedConf {
  * Hard-links the file under a second name, so that the original path is never missing.
  * @returns `name`, with a numeric suffix if it is taken: a file may be replaced twice within a second
  */
-async function linkAside(path: string, name: string): Promise<string> {
+async function linkBackup(path: string, name: string): Promise<string> {
   for (let count = 1; ; count++) {
     const free = count === 1 ? name : `${name}-${count}`;
     try {

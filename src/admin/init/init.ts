@@ -4,7 +4,7 @@ import type { CertPaths } from "../certs/paths.ts";
 import { checkConf } from "../check-conf.ts";
 import type { Reporter } from "../reporter.ts";
 import type { Environment } from "../run-child.ts";
-import { checkStaged, troubles } from "./check-staged.ts";
+import { checkStaged, formatFindings } from "./check-staged.ts";
 import { fillConf, StagedConf, writeOther } from "./conf-file.ts";
 import type { Joined } from "./join-cluster.ts";
 import {
@@ -18,8 +18,8 @@ import {
 } from "./plan.ts";
 import { isSecure, type Secured, secureNewCluster } from "./secure-cluster.ts";
 
-export const kindWords = {
-  single: "a member alone",
+export const kindDescriptions = {
+  single: "a single member",
   cluster: "a new cluster",
   join: "a joining member",
   proxy: "a proxy",
@@ -30,7 +30,7 @@ export function renderConf(
   plan: Plan,
   { joined, now }: { readonly joined: Joined | undefined; readonly now: Date },
 ): string {
-  return fillConf(planSettings(plan, joined), titleOf(plan, now));
+  return fillConf(planSettings(plan, joined), formatTitle(plan, now));
 }
 
 interface InstallOptions extends CertPaths {
@@ -66,7 +66,7 @@ export async function installConf(plan: Plan, options: InstallOptions): Promise<
   let reported: readonly string[] = [];
   try {
     if (needsNewCertificates(plan)) {
-      const otherConfs = options.otherHostsDirectory === "" ? confsOfOthers(plan, now()) : none;
+      const otherConfs = options.otherHostsDirectory === "" ? renderOtherConfs(plan, now()) : none;
       secured = await secureNewCluster(staged, { settingsFile, caDirectory, now: now(), otherConfs });
     }
     if (!skipCheck)
@@ -77,7 +77,7 @@ export async function installConf(plan: Plan, options: InstallOptions): Promise<
     throw error;
   }
   const kept = await staged.putInPlace(options.keepsOld, now());
-  const findings = settingsFile === serviceFile && !skipCheck ? troubles(await checkConf([], env)) : [];
+  const findings = settingsFile === serviceFile && !skipCheck ? formatFindings(await checkConf([], env)) : [];
   return { kept, secured, otherFiles, serviceFindings: findings.filter((line) => !reported.includes(line)) };
 }
 
@@ -99,8 +99,8 @@ function planSettings(plan: Plan, joined: Joined | undefined): ConfValues {
   }
 }
 
-function titleOf({ kind, name }: Plan, now: Date): string {
-  return `Written by etcdctl init on ${now.toISOString().slice(0, 10)}: ${kindWords[kind]}, ${name}.`;
+function formatTitle({ kind, name }: Plan, now: Date): string {
+  return `Written by etcdctl init on ${now.toISOString().slice(0, 10)}: ${kindDescriptions[kind]}, ${name}.`;
 }
 
 async function writeOtherFiles(
@@ -109,7 +109,7 @@ async function writeOtherFiles(
 ): Promise<ReadonlyMap<string, string>> {
   const written = new Map<string, string>();
   if (directory === "") return written;
-  for (const [name, conf] of confsOfOthers(plan, now())) {
+  for (const [name, conf] of renderOtherConfs(plan, now())) {
     written.set(name, await writeOther(directory, name, conf));
   }
   return written;
@@ -117,12 +117,12 @@ async function writeOtherFiles(
 
 const none: ReadonlyMap<string, string> = new Map();
 
-function confsOfOthers(plan: Plan, now: Date): ReadonlyMap<string, string> {
+function renderOtherConfs(plan: Plan, now: Date): ReadonlyMap<string, string> {
   if (plan.kind !== "cluster") return none;
   const others = plan.hosts.filter(({ name }) => name !== plan.name);
   return new Map(
     others.map((host) => {
-      const title = titleOf({ ...plan, name: host.name }, now);
+      const title = formatTitle({ ...plan, name: host.name }, now);
       return [host.name, fillConf(clusterSettings(plan, host), title)];
     }),
   );

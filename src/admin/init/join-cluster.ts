@@ -14,7 +14,7 @@ export interface Joined {
   readonly memberId: string | undefined;
 }
 
-/** @throws {AdminError} if the cluster does not answer or refuses */
+/** @throws {AdminError} if the cluster does not respond, or rejects the request */
 export async function joinCluster(connect: ConnectOptions, plan: JoinPlan): Promise<Joined> {
   const peerUrl = url(plan, { host: plan.address, port: plan.ports.peer });
   const { options } = connect;
@@ -23,11 +23,11 @@ export async function joinCluster(connect: ConnectOptions, plan: JoinPlan): Prom
     const { members } = await caller.unary(MemberList, request, options);
     rejectUnreachable(plan, members);
     const isListed = members.some(({ peerUrls }) => peerUrls.includes(peerUrl));
-    if (isListed || !plan.add) return joinedAs(plan, { members, peerUrl });
+    if (isListed || !plan.add) return buildInitialCluster(plan, { members, peerUrl });
     const add = { peerUrls: [peerUrl], isLearner: plan.learner };
     const addRequest = etcdserverpb.MemberAddRequest.create(add);
     const response = await caller.unary(MemberAdd, addRequest, options);
-    return joinedAs(plan, { members: response.members, peerUrl });
+    return buildInitialCluster(plan, { members: response.members, peerUrl });
   });
 }
 
@@ -43,7 +43,7 @@ export function rejectUnreachable(
   if (hidden === undefined) return;
   const { name, id, peerUrls } = hidden;
   throw new AdminError(
-    `member ${name || id.toString(16)} can be reached only on its own machine, as its peer URL is ${peerUrls.join(", ")}. Give it one that others reach: there, set ETCD_LISTEN_PEER_URLS, restart it, and run etcdctl member update ${id.toString(16)} --peer-urls http://<its address>:2380`,
+    `member ${name || id.toString(16)} can be reached only on its own machine, as its peer URL is ${peerUrls.join(", ")}. Give it a reachable one: on that machine, set ETCD_LISTEN_PEER_URLS, restart it, and run etcdctl member update ${id.toString(16)} --peer-urls http://<its address>:2380`,
   );
 }
 
@@ -57,7 +57,7 @@ interface Listed {
 }
 
 /** Members that have never started have no name yet; any name will do. Pure function. */
-export function joinedAs({ name }: JoinPlan, { members, peerUrl }: Listed): Joined {
+export function buildInitialCluster({ name }: JoinPlan, { members, peerUrl }: Listed): Joined {
   const own = members.find(({ peerUrls }) => peerUrls.includes(peerUrl));
   const others = members
     .filter((member) => member !== own)

@@ -31,7 +31,7 @@ export function nextSteps(written: Written): string[] {
       const own = plan.hosts.find(({ name }) => name === plan.name)!;
       return [
         ...otherHosts(plan, written),
-        `${start}    (on every machine; it is ready when more than half of them run)`,
+        `${start}    (on every machine; the cluster is ready once a quorum is running)`,
         ...login,
         `${see(own.address)} --cluster`,
       ];
@@ -71,10 +71,12 @@ function otherHosts(plan: ClusterPlan, { otherFiles, secured }: Written): string
       plan.ports.peer === 2380 ? "" : ` --peer-port ${plan.ports.peer}`
     }`;
     const command = `etcdctl init --cluster ${list} --name ${host.name} --token ${plan.token} --data-dir ${plan.dataDir}${ports}`;
-    return [`on ${host.name} (${host.address}): ${command}`, "or set there:", ...linesOf(plan, host)].join("\n      ");
+    return [`on ${host.name} (${host.address}): ${command}`, "or set there:", ...formatSettings(plan, host)].join(
+      "\n      ",
+    );
   });
 }
 
-function linesOf(plan: ClusterPlan, host: ClusterPlan["hosts"][number]): string[] {
+function formatSettings(plan: ClusterPlan, host: ClusterPlan["hosts"][number]): string[] {
   return [...clusterSettings(plan, host)].map(([variable, value]) => `${variable}=${quotedValue(value)}`);
 }

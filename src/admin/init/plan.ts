@@ -14,7 +14,7 @@ export interface Place {
   readonly name: string;
   readonly dataDir: string;
   readonly ports: Ports;
-  /** Folder for certificates; undefined without TLS. */
+  /** Directory for certificates; undefined without TLS. */
   readonly certificates: string | undefined;
 }
 

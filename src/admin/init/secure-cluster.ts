@@ -4,8 +4,8 @@
 import { basename, join } from "node:path";
 import { isThere, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
 import { Ca } from "../certs/ca.ts";
-import { Deliveries } from "../certs/deliveries.ts";
-import { provide } from "../certs/ensure-certificate.ts";
+import { Distributor } from "../certs/distributor.ts";
+import { ensureCertificate } from "../certs/ensure-certificate.ts";
 import { filesIn, readHostSettings } from "../certs/host-settings.ts";
 import type { CertPaths } from "../certs/paths.ts";
 import { invalidArgument, ioFailure } from "../error.ts";
@@ -13,7 +13,7 @@ import type { PeerTls } from "../peer-queries.ts";
 import type { StagedConf } from "./conf-file.ts";
 import type { JoinPlan, Plan } from "./plan.ts";
 
-/** With authentication, the common name is the name of the user. */
+/** With authentication, the CN is the user name. */
 const operator = { name: "root", kind: "client", hosts: [] } as const;
 const validDays = 365;
 
@@ -37,23 +37,23 @@ export async function secureNewCluster(
   { settingsFile: file, caDirectory, now, otherConfs }: NewCluster,
 ): Promise<Secured> {
   const host = (await readHostSettings(staged.path))!;
-  const ca = await Ca.open(caDirectory, { now, mayMake: true });
+  const ca = await Ca.open(caDirectory, { now, mayCreate: true });
   try {
-    const deliveries = await Deliveries.begin(ca, file, host);
+    const distributor = await Distributor.begin(ca, file, host);
     const copyCommands = new Map<string, string>();
     for (const { name, hosts } of host.members) {
       const holder = { name, hosts, kind: "member" } as const;
-      await provide({ ...holder, days: validDays }, { ca, deliveries, now });
-      if (deliveries.isHere(holder)) continue;
+      await ensureCertificate({ ...holder, days: validDays }, { ca, distributor, now });
+      if (distributor.isLocal(holder)) continue;
       const conf = otherConfs.get(name);
       if (conf !== undefined) {
-        await writeConf(join(deliveries.directoryOf(holder), basename(file)), conf);
+        await writeConf(join(distributor.directoryOf(holder), basename(file)), conf);
       }
       const names = conf === undefined ? ["pki"] : ["pki", basename(file)];
-      copyCommands.set(name, deliveries.copyCommand(holder, names));
+      copyCommands.set(name, distributor.copyCommand(holder, names));
     }
-    await provide({ ...operator, days: validDays }, { ca, deliveries, now });
-    return { credentials: credentialsOf(deliveries.filesOf(operator)), copyCommands, caPath: ca.path };
+    await ensureCertificate({ ...operator, days: validDays }, { ca, distributor, now });
+    return { credentials: formatCredentials(distributor.filesOf(operator)), copyCommands, caPath: ca.path };
   } finally {
     ca.close();
   }
@@ -84,14 +84,14 @@ export async function secureJoining({
   if (!(await isThere(cert))) {
     const command = `etcdctl certs issue member ${name}=${address}`;
     throw invalidArgument(
-      `there is no ${cert} yet: run "${command}" on the machine with the authority, then the command that it prints`,
+      `there is no ${cert} yet: run "${command}" on the machine with the CA, then the command that it prints`,
     );
   }
   const tls = { caFile: files.caBundle[0]!, certFile: cert, keyFile: key };
-  return { credentials: credentialsOf(files), copyCommands: new Map(), caPath: undefined, tls };
+  return { credentials: formatCredentials(files), copyCommands: new Map(), caPath: undefined, tls };
 }
 
-function credentialsOf({ caBundle, pairs }: ReturnType<typeof filesIn>): string {
+function formatCredentials({ caBundle, pairs }: ReturnType<typeof filesIn>): string {
   const { cert, key } = pairs[0]!;
   return `ETCDCTL_CACERT=${caBundle[0]!} ETCDCTL_CERT=${cert} ETCDCTL_KEY=${key}`;
 }

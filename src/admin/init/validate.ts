@@ -13,13 +13,13 @@ const portMax = 65_535;
 export function checkMemberName(where: string, name: string): string {
   if (namePattern.test(name)) return name;
   const allowed = "letters, digits, dots, dashes and underscores";
-  throw invalidArgument(`${where} must be a name of ${allowed}: ${JSON.stringify(name)}`);
+  throw invalidArgument(`${where} may contain only ${allowed}: ${JSON.stringify(name)}`);
 }
 
 export function checkAddress(where: string, address: string): void {
   if (isIP(address) !== 0) {
     if (address !== "0.0.0.0" && address !== "::") return;
-    throw invalidArgument(`${where} must be one machine's address, not that of all: ${address}`);
+    throw invalidArgument(`${where} must be one machine's address, not a wildcard address: ${address}`);
   }
   if (hostPattern.test(address) && !/^[\d.]+$/.test(address)) return;
   const allowed = "an IP address or a host name, without a port";

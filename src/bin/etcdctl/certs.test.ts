@@ -1,4 +1,4 @@
-// What the commands write and say. The clock is the test's; members are not running: test/server/tls has those.
+// The files and the output of `etcdctl certs`, without running members. test/server/tls has the tests with members.
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
@@ -50,7 +50,7 @@ async function machine(t: TestContext) {
 
 test("members get certificates for all names in the settings, and files where the settings have them", async (t) => {
   const { at, certs, certificate, run } = await machine(t);
-  assert.match(await certs("init"), /^Created the certificate authority "etcd CA .*authority\.json, valid until/);
+  assert.match(await certs("init"), /^Created the CA "etcd CA .*authority\.json, valid until/);
   assert.match((await run("show")).stdout, /m1: its files were not checked|--cert-file/);
   const printed = await certs("issue", "member");
   const own = await certificate("pki", "m1.crt");
@@ -71,10 +71,10 @@ test("members get certificates for all names in the settings, and files where th
   }
 });
 
-test("a second run changes nothing, and mends what is missing or no longer right", async (t) => {
+test("a second run changes nothing, and fixes what is missing or outdated", async (t) => {
   const { at, certs, certificate } = await machine(t);
   await certs("init");
-  assert.match(await certs("init"), /^Found the certificate authority/);
+  assert.match(await certs("init"), /^Found the CA/);
   await certs("issue", "member", "m4=10.0.0.4,m4.test");
   const first = await certificate("ca/members/m4/pki/m4.crt");
   assert.match(await certs("issue", "member", "m4=10.0.0.4,m4.test"), /^Kept the certificate for m4.*\n$/);
@@ -85,17 +85,17 @@ test("a second run changes nothing, and mends what is missing or no longer right
   assert.match(await certs("issue", "member", "m4=10.0.0.44"), /^Issued a certificate for m4/);
 });
 
-test("without the authority, the certificate of this machine is shown", async (t) => {
+test("without the CA, the certificate of this machine is shown", async (t) => {
   const { at, certs, run } = await machine(t);
-  assert.match((await run("show")).stdout, /^Found no authority in .*, and no certificate of/);
+  assert.match((await run("show")).stdout, /^Found no CA in .*, and no certificate of/);
   assert.ok((await certs("init")).includes(`Next:\n  etcdctl certs --file ${at("etcd.conf")} issue member\n`));
   await certs("issue", "member");
   await rm(at("ca"), { recursive: true });
   const { stdout } = await run("show");
-  assert.match(stdout, /^Found no authority.*\nm1 {2}member .* days left, for 10\.0\.0\.1, .*m1\.test/);
+  assert.match(stdout, /^Found no CA.*\nm1 {2}member .* days left, for 10\.0\.0\.1, .*m1\.test/);
 });
 
-test("files of other authorities are left as they are", async (t) => {
+test("files of other CAs are left as they are", async (t) => {
   const { at, certs, run } = await machine(t);
   await certs("init");
   await certs("issue", "client", "app");
@@ -112,16 +112,16 @@ test("files of other authorities are left as they are", async (t) => {
     await writeFile(at(path), bytes);
     const { exitCode, stderr } = await run("renew", "m1");
     assert.equal(exitCode, 1);
-    assert.match(stderr, new RegExp(`${path} was not issued by this authority and is not replaced`));
+    assert.match(stderr, new RegExp(`${path} was not issued by this CA and will not be replaced`));
     assert.deepEqual(await readFile(at(path)), bytes);
     await writeFile(at(path), before);
   }
   await rm(at("pki/m1.crt"));
   await writeFile(at("pki/m1.key"), await readFile(key));
-  assert.match((await run("renew", "m1")).stderr, /m1\.key was not issued by this authority/);
+  assert.match((await run("renew", "m1")).stderr, /m1\.key was not issued by this CA/);
 });
 
-test("what is due is renewed, and shown before it fails", async (t) => {
+test("certificates that are due are renewed, and reported before they expire", async (t) => {
   const { certs, run, certificate } = await machine(t);
   t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
   await certs("init");
@@ -142,7 +142,7 @@ test("what is due is renewed, and shown before it fails", async (t) => {
   );
 });
 
-test("all certificates of somebody are revoked, and members are told", async (t) => {
+test("all certificates of a holder are revoked, and members get the CRL", async (t) => {
   const { at, certs, run, certificate } = await machine(t);
   await certs("init");
   await certs("issue", "member");
@@ -162,7 +162,7 @@ test("all certificates of somebody are revoked, and members are told", async (t)
   assert.equal(await certs("revoke", "alice"), "alice has no valid certificate left\n");
   const { stderr, exitCode } = await run("revoke", "carol");
   assert.equal(exitCode, 128);
-  assert.match(stderr, /carol has no valid certificate\. Valid are those of bob, m1, m2/);
+  assert.match(stderr, /carol has no valid certificate\. Valid certificates: bob, m1, m2/);
   const shown = JSON.parse((await run("show", "-w", "json")).stdout) as {
     certificates: { name: string; isRevoked: boolean }[];
   };
@@ -174,7 +174,7 @@ test("all certificates of somebody are revoked, and members are told", async (t)
   assert.match(await certs("issue", "client", "alice"), /^Issued a certificate for alice/);
 });
 
-test("the authority is replaced in three steps, and one that was broken off is finished", async (t) => {
+test("the CA is rotated in three steps, and an interrupted step is completed", async (t) => {
   const { at, certs, run, certificate, trusted } = await machine(t);
   await certs("init");
   await certs("issue", "member");
@@ -204,14 +204,14 @@ test("the authority is replaced in three steps, and one that was broken off is f
   );
 });
 
-test("mistakes are told with what is allowed", async (t) => {
+test("errors state what is allowed", async (t) => {
   const { certs, run } = await machine(t);
   const rejections: [string[], RegExp][] = [
-    [["renew"], /there is no authority in .*: create one with etcdctl certs init/],
+    [["renew"], /there is no CA in .*: create one with etcdctl certs init/],
     [["issue", "member", "m4"], /members must be given as NAME=ADDRESS,\.\.\.: "m4"/],
     [["issue", "client"], /needs names/],
-    [["issue", "client", "../a"], /a name must be of letters, .*: "\.\.\/a"/],
-    [["issue", "client", "m1"], /m1 is a member already: want another name/],
+    [["issue", "client", "../a"], /a name may contain only letters, .*: "\.\.\/a"/],
+    [["issue", "client", "m1"], /m1 is already a member: choose another name/],
     [["issue", "client", "a", "--days", "0"], /--days must be at least 1: 0/],
   ];
   for (const [args, message] of rejections) {

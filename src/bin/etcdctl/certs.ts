@@ -1,9 +1,9 @@
 // etcdctl certs
 
 import type { HolderRequest } from "../../admin/certs/ca.ts";
-import { tlsSettings, withOwnHosts } from "../../admin/certs/host-settings.ts";
+import { tlsSettings, withLoopbackHosts } from "../../admin/certs/host-settings.ts";
 import { CertManager } from "../../admin/certs/manager.ts";
-import { inspectCertificates, type Shown } from "../../admin/certs/show.ts";
+import { type CertificateInfo, inspectCertificates } from "../../admin/certs/show.ts";
 import { findingText } from "../../platform/base/index.ts";
 import {
   badArguments,
@@ -22,13 +22,13 @@ import { prepare } from "./connection.ts";
 async function withManager(
   invocation: CliInvocation,
   work: (manager: CertManager, text: TextOutput) => Promise<readonly string[]>,
-  { mayMake = false }: { readonly mayMake?: boolean } = {},
+  { mayCreate = false }: { readonly mayCreate?: boolean } = {},
 ): Promise<void> {
   const { format, text } = prepare(invocation);
   if (format !== "simple") throw unsupported(format);
   const { flags, io } = invocation;
   const reporter = { ...createReporter(io), info: (line: string) => text.line(line) };
-  const manager = await CertManager.open({ ...readCertPaths(flags), now: io.date(), reporter, mayMake });
+  const manager = await CertManager.open({ ...readCertPaths(flags), now: io.date(), reporter, mayCreate });
   try {
     const last = await work(manager, text);
     const steps = [...manager.pendingCopies(), ...last];
@@ -56,14 +56,14 @@ export async function initCa(invocation: CliInvocation): Promise<void> {
     text.line("Anyone with this file can issue certificates: keep it secret, and back it up");
     return [`${commandPrefix(flags)} issue member`, `${commandPrefix(flags)} issue client NAME`];
   };
-  await withManager(invocation, run, { mayMake: true });
+  await withManager(invocation, run, { mayCreate: true });
 }
 
 export async function issueMembers(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   await withManager(invocation, async (manager) => {
     const { host } = manager;
-    const members = args.length > 0 ? args.map(givenMember) : host?.members;
+    const members = args.length > 0 ? args.map(parseMember) : host?.members;
     if (members === undefined) {
       const advice = "create it with etcdctl init, or list the members: m1=10.0.0.1 m2=10.0.0.2";
       throw badArguments(`${flags.text("file")} does not exist: ${advice}`);
@@ -80,11 +80,11 @@ export async function issueMembers(invocation: CliInvocation): Promise<void> {
 }
 
 /** `m4=10.0.0.4`, or with all its names: `m4=10.0.0.4,m4.example.com` */
-function givenMember(text: string): Pick<HolderRequest, "name" | "hosts"> {
+function parseMember(text: string): Pick<HolderRequest, "name" | "hosts"> {
   const [name = "", list = "", ...more] = text.split("=");
   const hosts = list.split(",").filter((host) => host !== "");
   if (name !== "" && hosts.length > 0 && more.length === 0) {
-    return { name, hosts: withOwnHosts(hosts) };
+    return { name, hosts: withLoopbackHosts(hosts) };
   }
   throw badArguments(`members must be given as NAME=ADDRESS,...: ${JSON.stringify(text)}`);
 }
@@ -165,20 +165,20 @@ export async function show(invocation: CliInvocation): Promise<void> {
       text.line(`Found no CA in ${paths.caDirectory}, ${rest} of this machine's member`);
     }
     const width = Math.max(0, ...certificates.map(({ name }) => name.length));
-    for (const one of certificates) text.line(`${one.name.padEnd(width)}  ${factsOf(one, now)}`);
+    for (const one of certificates) text.line(`${one.name.padEnd(width)}  ${formatCertificate(one, now)}`);
     for (const finding of findings) text.line(findingText(finding));
   }
   text.flush();
   if (findings.some(({ severity }) => severity === "problem")) throw new QuietExit(exitCodes.error);
 }
 
-function factsOf(one: Shown, now: Date): string {
+function formatCertificate(one: CertificateInfo, now: Date): string {
   const { kind, hosts, end, isRevoked } = one;
   const state = isRevoked ? "revoked" : `${daysLeft(one, now)} days left`;
   const names = hosts.length === 0 ? "" : `, for ${hosts.join(", ")}`;
   return `${kind.padEnd("authority".length)}  until ${end.toISOString().slice(0, 10)}, ${state}${names}`;
 }
 
-function daysLeft({ end }: Shown, now: Date): number {
+function daysLeft({ end }: CertificateInfo, now: Date): number {
   return Math.floor((end.getTime() - now.getTime()) / (24 * 3_600_000));
 }

@@ -1,4 +1,4 @@
-// Who is left, and what they have, as `etcdctl cluster recover` sees it. The recovery itself is tested in
+// How `etcdctl cluster recover` finds the survivors and compares their logs. The recovery itself is tested in
 // test/admin/cluster.
 import assert from "node:assert/strict";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -40,8 +40,8 @@ async function peerUrlOf(t: TestContext, id: number, { candidates, has, members 
       ["/version", JSON.stringify({ etcdserver: "3.5.35" })],
       ...(has === undefined ? [] : ([["/appliance/state", JSON.stringify(state)]] as const)),
     ]);
-    const answer = responses.get(url!);
-    response.writeHead(answer === undefined ? 404 : 200).end(answer);
+    const body = responses.get(url!);
+    response.writeHead(body === undefined ? 404 : 200).end(body);
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   t.after(() => server.close());
@@ -51,7 +51,7 @@ async function peerUrlOf(t: TestContext, id: number, { candidates, has, members 
 interface Other {
   /** Absent: it runs upstream etcd. */
   readonly has?: Has;
-  /** What it said when it asked m1 for a vote. */
+  /** The log position in its vote request to m1. */
   readonly asked?: Has & { readonly agoMs: number };
 }
 
@@ -92,25 +92,25 @@ test("the survivor with the longer log of the later term is ahead", async (t) =>
     const { exit, text } = await recover(t, { has });
     assert.equal(exit, isAhead ? 1 : 0, text);
     if (isAhead) assert.match(text, /m2 \(127.0.0.1\) is ahead: it has log index .* run this/);
-    else assert.match(text, /add m2 .* as a learner.*\n.*data again: m3 \(127.0.0.1\), m4/);
+    else assert.match(text, /add m2 .* as a learner.*\n.*their old data: m3 \(127.0.0.1\), m4/);
   }
 });
 
-test("a survivor of upstream etcd tells what it has by asking for votes", async (t) => {
+test("the log position of an upstream survivor is read from its vote requests", async (t) => {
   for (const [has, isAhead] of others) {
     const { exit, text } = await recover(t, { asked: { ...has, agoMs: 0 } });
     assert.equal(exit, isAhead ? 1 : 0, text);
     if (isAhead) assert.match(text, /m2 \(127.0.0.1\) is ahead: .*; import its data into an appl/);
-    else assert.match(text, /lower the version of the cluster to 3.5.*\n.*add m2 .* as a learner/);
+    else assert.match(text, /downgrade the cluster to 3.5.*\n.*add m2 .* as a learner/);
   }
 });
 
-test("a survivor of upstream etcd that does not tell is not given up unasked", async (t) => {
+test("an upstream survivor with an unknown log position is removed only with --without", async (t) => {
   const before = { lastTerm: 3, lastIndex: 19, agoMs: 60_000 };
   const refused = await recover(t, { asked: before }, "--wait", "1s");
   assert.equal(refused.exit, 1);
-  assert.match(refused.text, /m2 .* runs upstream etcd, .* give it up with --without m2/);
+  assert.match(refused.text, /m2 .* runs upstream etcd, .* exclude it with --without m2/);
   const { exit, text } = await recover(t, {}, "--without", "m2");
   assert.equal(exit, 0, text);
-  assert.match(text, /must never start with their data again: m2 \(127.0.0.1\), m3/);
+  assert.match(text, /never restart them with their old data: m2 \(127.0.0.1\), m3/);
 });

@@ -3,30 +3,31 @@
 import { badArguments, CliError, type CliIo, exitCodes } from "../../platform/cli/index.ts";
 import { fromAdminError } from "./admin-adapter.ts";
 
-/** Wrong answers to one question before giving up: standard input may not be a person. */
+/** Invalid replies to one prompt before it fails: standard input may not be a person. */
 const attemptsMax = 5;
 
-export interface Question {
+export interface Prompt {
   readonly text: string;
-  /** Used for an empty answer. */
+  /** Used for an empty reply. */
   readonly fallback?: string;
   /** @throws {CliError} or {AdminError} saying what is allowed */
   check?(response: string): void;
 }
 
 /**
- * Questions are printed to standard error, as the file may go to standard output.
+ * Prompts are printed to standard error, as the file may go to standard output.
  * @throws {CliError} at the end of the input
  */
-export async function ask(io: CliIo, { text, fallback, check }: Question): Promise<string> {
+export async function ask(io: CliIo, { text, fallback, check }: Prompt): Promise<string> {
   const shown = fallback === undefined ? `${text}: ` : `${text} [${fallback}]: `;
   for (let attempt = 1; ; attempt++) {
     io.stderr.write(shown);
     const line = await io.stdin.readLine();
-    if (line === undefined) throw new CliError(exitCodes.interrupted, "the questions were not answered");
+    if (line === undefined)
+      throw new CliError(exitCodes.interrupted, "the input ended before all prompts were answered");
     const response = line.trim() || (fallback ?? "");
     try {
-      if (response === "") throw badArguments("an answer is needed");
+      if (response === "") throw badArguments("a value is required");
       check?.(response);
       return response;
     } catch (thrown) {
@@ -39,6 +40,6 @@ export async function ask(io: CliIo, { text, fallback, check }: Question): Promi
 
 export function oneOf(...words: readonly string[]): (response: string) => void {
   return (response) => {
-    if (!words.includes(response)) throw badArguments(`one of ${words.join(", ")} is needed`);
+    if (!words.includes(response)) throw badArguments(`expected one of ${words.join(", ")}`);
   };
 }

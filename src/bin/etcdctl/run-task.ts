@@ -22,9 +22,9 @@ export async function confirmAndRun({ flags, io }: CliInvocation, task: Task): P
 
 async function confirm(io: CliIo): Promise<void> {
   if (!io.stdin.isTerminal) {
-    throw badArguments("without a terminal --yes is needed to go on, or --dry-run to only look");
+    throw badArguments("without a terminal --yes is needed to continue, or --dry-run to show the plan only");
   }
-  const response = await ask(io, { text: "Go on? yes or no", check: oneOf("yes", "no") });
+  const response = await ask(io, { text: "Continue? yes or no", check: oneOf("yes", "no") });
   if (response === "yes") return;
   io.stdout.write("Nothing was changed\n");
   throw new QuietExit(exitCodes.error);

@@ -20,7 +20,7 @@ interface Interrupted extends CommandResult {
 }
 
 export class Operator {
-  /** Where progress is kept: of its own, as for each user. */
+  /** The state directory for saved progress, separate for each operator. */
   readonly home: string;
   #interrupted = 0;
   readonly #env: Readonly<Record<string, string>>;
@@ -49,21 +49,21 @@ export class Operator {
     return stdout.replace(/^"(ClusterID|MemberID|RaftTerm)".*\n/gm, "");
   }
 
-  /** etcdctl refuses a flag together with its variable. */
+  /** etcdctl rejects a flag together with its variable. */
   #envFor(args: readonly string[]): Readonly<Record<string, string>> {
     const { ETCDCTL_ENDPOINTS: _, ...others } = this.#env;
     return args.includes("--endpoints") ? others : this.#env;
   }
 
   /**
-   * Runs the command again and again. Each time it is killed after the first lasting change after which it never was,
-   * until it gets through.
+   * Reruns the command until it completes. Each run is killed after the first durable change at which no earlier run
+   * was killed.
    * @returns those changes, and its last run
    */
   async throughInterruptions(args: readonly string[], reaction?: Reaction): Promise<Interrupted> {
     const file = join(this.home, `changes-${this.#interrupted++}`);
     writeFileSync(file, "");
-    const program = [join(import.meta.dirname, "ended-etcdctl.ts"), file, ...args];
+    const program = [join(import.meta.dirname, "killed-etcdctl.ts"), file, ...args];
     for (;;) {
       const env = this.#envFor(args);
       const command = new Conversation(process.execPath, program, { env });

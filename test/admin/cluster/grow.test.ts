@@ -38,13 +38,13 @@ test("a cluster with a member of upstream etcd grows under load", async (t) => {
   const grow = ["cluster", "grow", `m3=${machines.hosts[2]}`, ...files, ...machines.ports];
   const looked = await operator.run(...grow, "--dry-run");
   assert.equal(looked.exit, 0, looked.stderr);
-  assert.match(looked.stdout, /^Grow the cluster of m\d, m\d by m3:\n {2}1\. write the grown cluster/);
+  assert.match(looked.stdout, /^Grow the cluster of m\d, m\d by m3:\n {2}1\. write the new member list/);
   const growing = operator.begin(...grow, "--yes");
   await growing.until(/etcdctl init --from m3\.join/, 60_000);
   await setUp(machines, operator, await machines.add("m3"));
   const { exit, stderr, stdout } = await growing.end(60_000);
   assert.equal(exit, 0, stderr + stdout);
-  assert.match(stdout, /m3 votes\nDone\n$/);
+  assert.match(stdout, /m3 is a voting member\nDone\n$/);
   await machines.ready();
   await load.goesOn();
   await load.finish();
@@ -61,7 +61,7 @@ test("a cluster with a member of upstream etcd grows under load", async (t) => {
   assert.match(first.log, /has already been bootstrapped/);
 });
 
-test("a member that listened on localhost gets an address, and a failure leaves all as it was", async (t) => {
+test("a member that listened on localhost gets an address, and a failure rolls everything back", async (t) => {
   const machines = await Machines.open(t);
   const first = await machines.add("m1");
   const file = machines.fileOf("m1");
@@ -78,8 +78,8 @@ test("a member that listened on localhost gets an address, and a failure leaves 
   const grow = ["cluster", "grow", `m2=${machines.hosts[1]}`, ...place, ...machines.ports, "--yes"];
   const failed = await operator.run(...grow, "--restart-command", "false");
   assert.equal(failed.exit, 1);
-  assert.match(failed.stderr, /Taken back: .*etcd\.conf is as it was/);
-  assert.match(failed.stderr, /cannot restart m1, .*: "false" failed: exit status 1/);
+  assert.match(failed.stderr, /Rolled back: restored .*etcd\.conf/);
+  assert.match(failed.stderr, /cannot restart m1 to listen on .*: "false" failed: exit status 1/);
   assert.equal(readFileSync(file, "utf8"), before);
 
   const growing = operator.begin(...grow);

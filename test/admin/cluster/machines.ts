@@ -66,7 +66,7 @@ export class Machines {
     const host = this.#hostOf(name);
     const { client, peer } = this.#portsOf(name);
     const place = { client: `${host}:${client}`, peer: `${host}:${peer}`, launcher: [] };
-    // Upstream etcd reads files of another form.
+    // Upstream etcd uses another configuration file format.
     const file = spec.kind === "upstream" ? {} : { settingsFile: this.fileOf(name) };
     const member = await ClusterMember.create({ kind: "ours", name, place, ...file, ...spec });
     this.members.push(member);

@@ -17,7 +17,7 @@ import { Machines } from "./machines.ts";
 /** The command starts several times until then. */
 const patience = { withinMs: 100_000 };
 
-test("members take one another's addresses while all are down, interrupted after every change", async (t) => {
+test("members swap addresses while all are down, interrupted after every change", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const machines = await Machines.open(t);
   const members = [await machines.add("m1"), await machines.add("m2", { kind: "upstream" }), await machines.add("m3")];
@@ -53,7 +53,7 @@ test("members take one another's addresses while all are down, interrupted after
   for (const [wrong, text] of [
     [`m1=${second}`, /two members would be at http/],
     [`m3=${spareLoopbackHost}`, /the list has no address for m1/],
-    [`m1=192.0.2.1`, /this machine, that of m1, does not have the address 192.0.2.1/],
+    [`m1=192.0.2.1`, /the new address of m1, 192.0.2.1, is not an address of this machine/],
     [`m4=${first}`, /there is no member m4: the members are m\d, m\d, m\d/],
   ] as const) {
     const { exit, stderr } = await operator.run(...moveOn("m1", wrong));
@@ -66,13 +66,13 @@ test("members take one another's addresses while all are down, interrupted after
       const { isUpstream, name } = member;
       const text = `ETCD_LISTEN_PEER_URLS=http://${addresses[at]}:`;
       const isChanged = async () => readFileSync(machines.fileOf(name), "utf8").includes(text);
-      // Upstream etcd only learns its own addresses. The others tell it theirs.
+      // Upstream etcd only learns its own addresses. It gets those of the others from the cluster.
       if (!isUpstream) await eventually(`${name} has its new address`, isChanged, patience);
       (await machines.moved(member, addresses[at]!)).start();
     }),
   );
   for (const { changes, stdout } of await Promise.all(moves)) {
-    assert.match(stdout, /the cluster has a leader, and the new addresses\nDone\n$/);
+    assert.match(stdout, /the cluster has a leader and has committed the new addresses\nDone\n$/);
     t.diagnostic(`interrupted after ${changes.length} changes`);
   }
   await machines.ready();

@@ -52,14 +52,14 @@ test("members move to other addresses under load, one of upstream etcd among the
   // Two of them exchange their addresses, while m3 runs on.
   const exchange = `m1=${machines.hosts[1]},m2=${moves.m1}`;
   const refused = await operator.run("cluster", "move", exchange, ...files);
-  assert.match(refused.stderr, /m1, m2 exchange their addresses, .* stop them, .* --offline/);
+  assert.match(refused.stderr, /m1, m2 swap addresses, .* stop them, .* --offline/);
   await Promise.all(machines.running.filter(({ name }) => name !== "m3").map((one) => one.stop()));
   const returns = ["m1", "m2"].map((name) => {
     const place = ["--file", machines.fileOf(name), "--out", machines.directory];
     return operator.begin("cluster", "move", "--offline", exchange, "--yes", ...place);
   });
   for (const [at, returning] of returns.entries()) {
-    await returning.until(/^\[\d\/\d\] wait for a majority/m, 60_000);
+    await returning.until(/^\[\d\/\d\] wait for a quorum/m, 60_000);
     await machines.restart(`m${at + 1}`);
   }
   for (const returning of returns) {

@@ -69,7 +69,7 @@ async function halved(t: TestContext, late: "m1" | "m2") {
   return { machines, operator, data, m1, m2, recover };
 }
 
-test("a survivor of upstream etcd that has less comes back, interrupted after every change", async (t) => {
+test("an upstream survivor that is behind rejoins, interrupted after every change", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const { data, m1, m2, machines, operator, recover } = await halved(t, "m2");
   const list = `${m1.initialEntry},${m2.initialEntry}`;
@@ -91,7 +91,7 @@ test("a survivor of upstream etcd that has less comes back, interrupted after ev
   assert.equal(members.match(/, started, m[12], .*, false$/gm)?.length, 2, members);
 });
 
-test("if a survivor of upstream etcd has more, the cluster goes on with its data in an appliance", async (t) => {
+test("if an upstream survivor is ahead, the cluster continues with its data in an appliance", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const { data, m2, machines, operator, recover } = await halved(t, "m1");
   const { exit, stderr, stdout } = await operator.run(...recover("m1"));

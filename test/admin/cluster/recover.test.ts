@@ -1,4 +1,4 @@
-// `etcdctl cluster recover`: two of four members are lost for good, and the survivors do not have the same data.
+// `etcdctl cluster recover`: two of four members are permanently lost, and the survivors do not have the same data.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,7 +13,7 @@ import { Machines } from "./machines.ts";
 const { PutRequest } = etcdserverpb;
 const { Put } = services["etcdserverpb.KV"];
 
-test("the survivor with most goes on with all data, and the other one comes back", async (t) => {
+test("the most up-to-date survivor continues with all data, and the other one rejoins", async (t) => {
   const machines = await Machines.open(t);
   const [m1, m2, m3, m4] = [
     await machines.add("m1"),
@@ -41,9 +41,9 @@ test("the survivor with most goes on with all data, and the other one comes back
     machines.directory,
   ];
   const unneeded = await operator.run(...recoverOn("m2"));
-  assert.match(unneeded.stderr, /the majority is not lost/);
+  assert.match(unneeded.stderr, /the cluster has not lost its quorum/);
 
-  // m1 misses the last writes. m2 has them, but cannot give them to m1, as it does not lead.
+  // m1 misses the last writes. m2 has them, but cannot replicate them to m1, as it is not the leader.
   const leader = await machines.leader();
   if (leader !== m3) {
     const moved = await operator.run("--endpoints", leader.endpoint, "move-leader", m3.id.toString(16));
@@ -56,7 +56,7 @@ test("the survivor with most goes on with all data, and the other one comes back
     await m2.client.ask(Put, PutRequest.create({ key: Buffer.from("last"), value: filling }));
   }
   assert.equal((await operator.run("--endpoints", m2.endpoint, "put", "last", "1")).exit, 0);
-  // Its lease would end at some time during this test.
+  // Its lease would expire at some time during this test.
   assert.equal((await operator.run("--endpoints", m2.endpoint, "del", "load/leased")).exit, 0);
   const before = await everything(m2);
   await Promise.all([m3.kill(), m4.kill()]);
@@ -86,7 +86,7 @@ test("the survivor with most goes on with all data, and the other one comes back
   lock.release();
   const { exit, stderr, stdout } = await operator.run(...init);
   assert.equal(exit, 0, stderr + stdout);
-  assert.match(stdout, /the old data are kept in /);
+  assert.match(stdout, /the old data is kept in /);
   m1.start();
   const end = await last.end(60_000);
   assert.equal(end.exit, 0, end.stderr + end.stdout);

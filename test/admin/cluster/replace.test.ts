@@ -9,7 +9,7 @@ import { requireUpstream } from "../../support/upstream.ts";
 import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
 
-test("a dead member is replaced under load beside one of upstream etcd, and a living one is not", async (t) => {
+test("a dead member is replaced under load beside one of upstream etcd, and a live one is not", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const machines = await Machines.open(t);
   const second = await machines.add("m2", { kind: "upstream" });
@@ -37,14 +37,14 @@ test("a dead member is replaced under load beside one of upstream etcd, and a li
   const replace = ["init", "--replace", "m3", ...place, "--yes"];
   const refused = await operator.run(...replace);
   assert.equal(refused.exit, 1, refused.stderr);
-  assert.match(refused.stderr, /m3 \(.*\) is alive: it answers at/);
+  assert.match(refused.stderr, /m3 \(.*\) is alive: it responds at/);
   const unknown = await operator.run("init", "--replace", "m9", ...place, "--yes", "--force");
   assert.match(unknown.stderr, /there is no member m9 to replace: the members are m\d, m\d, m\d/);
 
   await lost.kill();
   rmSync(join(lost.dataDir, "data/member"), { recursive: true });
   const looked = await operator.run(...replace, "--dry-run");
-  assert.match(looked.stdout, /^ {2}1\. remove m3 .*, which is dead/m, looked.stderr);
+  assert.match(looked.stdout, /^ {2}1\. remove the dead member m3 .* from the cluster/m, looked.stderr);
   const replacing = operator.begin(...replace);
   await replacing.until(/start it: etcd --config-file/, 60_000);
   replacing.kill("SIGKILL");
@@ -53,7 +53,7 @@ test("a dead member is replaced under load beside one of upstream etcd, and a li
   await lost.ready();
   const { exit, stderr, stdout } = await operator.run(...replace);
   assert.equal(exit, 0, stderr + stdout);
-  assert.match(stdout, /m3 votes\nDone\n$/);
+  assert.match(stdout, /m3 is a voting member\nDone\n$/);
   await machines.ready();
   await load.goesOn();
   await load.finish();

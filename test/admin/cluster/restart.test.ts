@@ -1,5 +1,5 @@
-// `etcdctl cluster restart` with writers at work. Members are restarted by a command that the operator gives, which
-// asks this test.
+// `etcdctl cluster restart` under write load. Members are restarted by a --restart-command that calls back into
+// this test.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -27,7 +27,7 @@ test("members restart one by one under load, also after an interruption at each 
     const looked = await operator.run(...restart, "--dry-run");
     assert.equal(looked.exit, 0, looked.stderr);
     assert.match(looked.stdout, /^Restart 3 of 3 members/);
-    assert.match(looked.stdout, /^ {2}3\. hand over leadership and restart m\d/m);
+    assert.match(looked.stdout, /^ {2}3\. transfer leadership and restart m\d/m);
     const unasked = await operator.run(...restart);
     assert.equal(unasked.exit, 128);
     assert.match(unasked.stderr, /--yes is needed/);
@@ -36,7 +36,7 @@ test("members restart one by one under load, also after an interruption at each 
     for (const step of [1, 2]) await operator.killAtStep(step, ...restart, "--yes");
     const { exit, stdout, stderr } = await operator.run(...restart, "--yes");
     assert.equal(exit, 0, stderr + stdout);
-    assert.match(stdout, /this continues the restart that began at .*; done already: /);
+    assert.match(stdout, /resuming the restart that began at .*; already done: /);
     assert.match(stdout, /same data as m\d at revision \d+\nDone\n$/);
     assert.ok(pids(cluster).every((pid, at) => pid !== before[at]));
     const { writes, stalls } = await load.finish();
@@ -46,7 +46,7 @@ test("members restart one by one under load, also after an interruption at each 
   });
 });
 
-test("without a command it waits for the operator, and refuses while a member is down", async (t) => {
+test("without a command it waits for the operator, and fails while a member is down", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const members = [{ kind: "ours" }, { kind: "upstream" }, { kind: "upstream" }] as const;
   await Cluster.with({ members }, async (cluster) => {

@@ -1,5 +1,5 @@
-// The day of a cluster with TLS and users, under load: it grows, restarts, moves, and loses members. Each command is
-// ended after every lasting change, and run again: see cluster-command.ts.
+// The life cycle of a cluster with TLS and users, under load: it grows, restarts, moves, and loses members. Each
+// command is killed after every durable change, and run again: see cluster-command.ts.
 import assert from "node:assert/strict";
 import { existsSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -100,11 +100,11 @@ test("one member grows to three, and the files for the others have their certifi
     (await machines.add("m2", { tls: tlsOfRoot() })).start();
     await setUp(t, "m3", "without interruptions");
     (await machines.add("m3", { tls: tlsOfRoot() })).start();
-    assert.match(await growing, /m3 votes\nDone\n$/);
+    assert.match(await growing, /m3 is a voting member\nDone\n$/);
   });
 });
 
-test("all restart, one after the other", async (t) => {
+test("all members restart, one at a time", async (t) => {
   await underLoad(t, async () => {
     const before = new Set(machines.members.map(({ pid }) => pid));
     await ended(t, ["cluster", "restart", "--when-safe", ...restarting]);
@@ -123,7 +123,7 @@ test("a dead member is replaced", async (t) => {
       if (!m3.isRunning) m3.start();
     };
     const stdout = await ended(t, replace, { says: /start it: etcd/, run: start });
-    assert.match(stdout, /m3 votes\nDone\n$/);
+    assert.match(stdout, /m3 is a voting member\nDone\n$/);
   });
 });
 
@@ -135,7 +135,7 @@ test("members move to other addresses while the cluster runs", async (t) => {
       await setUp(t, "m2");
       await machines.restart("m2");
     };
-    // Each interrupted run says so again.
+    // Each interrupted run prints this again.
     const run = () => (other ??= moveOther());
     const move = ["cluster", "move", moves, ...files(), ...restarting];
     await ended(t, move, { says: /etcdctl init --from m2\.join/, run });
@@ -161,7 +161,7 @@ test("they come back at their former addresses after all were down", async (t) =
   });
 });
 
-test("the majority is lost, and a survivor that was restarted since goes on", async (t) => {
+test("the quorum is lost, and a survivor that was restarted since continues the cluster", async (t) => {
   const [m1, m2, m3] = ["m1", "m2", "m3"].map((name) =>
     machines.members.findLast((member) => member.name === name),
   ) as [ClusterMember, ClusterMember, ClusterMember];

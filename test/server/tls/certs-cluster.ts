@@ -28,7 +28,7 @@ class Machines {
     this.#directory = directory;
   }
 
-  /** A path on a machine. The authority is on the first one. */
+  /** A path on a machine. The CA is on the first one. */
   at(name: string, ...path: readonly string[]): string {
     return join(this.#directory, name, ...path);
   }

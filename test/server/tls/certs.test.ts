@@ -15,7 +15,7 @@ import { requireUpstream } from "../../support/upstream.ts";
 import { initialize, readAgain, revokeClient } from "./certs-cluster.ts";
 import { newConnections } from "./new-connections.ts";
 
-test("certificates and the authority of a new cluster are replaced under load, and a revoked client is disconnected", async (t) => {
+test("certificates and the CA of a new cluster are replaced under load, and a revoked client is disconnected", async (t) => {
   const etcdctl = requireUpstream(t, "etcdctl");
   if (etcdctl === undefined) return;
   const { machines, printed, members } = await initialize(t);
@@ -43,7 +43,7 @@ test("certificates and the authority of a new cluster are replaced under load, a
     const tookMs = await revokeClient(machines, cluster);
     const { clientUrl } = cluster.members[2]!;
 
-    // A new authority.
+    // A new CA.
     const fresh = newConnections(cluster, await machines.clientFiles("app", "app-0"));
     for (const step of [1, 2, 3]) {
       await change("rotate-ca");
@@ -71,7 +71,7 @@ function pairOf(directory: string): Pick<ClientTls, "cert" | "key"> {
   return { cert: join(directory, "app.crt"), key: join(directory, "app.key") };
 }
 
-test("a new authority does not sign before all members trust it", async (t) => {
+test("a new CA does not sign before all members trust it", async (t) => {
   const { machines, members } = await initialize(t);
   await Cluster.with({ members }, async (cluster) => {
     const first = await machines.ctl("certs", "rotate-ca");

@@ -177,7 +177,7 @@ export const backup: Command = {
   name: "backup",
   operands: "[options]",
   short: "Saves a snapshot, verifies it with a test restore, and removes old ones",
-  long: `Saves a snapshot from the first endpoint that answers, restores it to a temporary directory, and compares the result with
+  long: `Saves a snapshot from the first endpoint that responds, restores it to a temporary directory, and compares the result with
 the snapshot. Only then is the file renamed to its final name, and backups beyond --keep or older than --keep-for are removed.
 If anything fails, nothing is removed and the exit code is 1. etcd-backup.service runs this command.
 
@@ -251,9 +251,9 @@ export const check: Command = {
 export const doctor: Command = {
   name: "doctor",
   operands: "[options]",
-  short: "Checks a cluster and says how to fix problems",
+  short: "Checks a cluster and suggests fixes for problems",
   long: `Checks members, quorum, versions, alarms, space, disks, clocks, certificates and backups. Changes nothing.
-The exit code is 1 if there is a problem; notes and warnings do not count.
+The exit code is 1 if there is a problem; notes and warnings do not affect it.
 `,
   flags: [
     clusterFlag,
@@ -271,7 +271,7 @@ export const init: Command = {
   operands: "[options]",
   short: "Writes the settings file of a single member, a new cluster, a joining member, or a proxy",
   long: `Writes a settings file with every setting and its comment, checks it like etcd --check-config, and prints the next steps.
-Without --single, --cluster, --join or --proxy it asks at the terminal. --force replaces an edited file and keeps a timestamped copy.
+Without --single, --cluster, --join or --proxy it prompts at the terminal. --force replaces an edited file and keeps a timestamped copy.
 `,
   flags: [
     { name: "tls", kind: "bool", help: "with TLS: creates certificates for members and clients, see etcdctl certs" },
@@ -283,17 +283,17 @@ Without --single, --cluster, --join or --proxy it asks at the terminal. --force 
       help: "a new cluster: all members with their addresses, m1=10.0.0.1,m2=10.0.0.2,m3=10.0.0.3",
     },
     { name: "join", kind: "bool", help: "a member that joins the running cluster at --endpoints" },
-    { name: "proxy", kind: "bool", help: "a proxy to the cluster at --endpoints, no member" },
-    { name: "readonly", kind: "bool", help: "with --proxy: refuses writes" },
+    { name: "proxy", kind: "bool", help: "a proxy to the cluster at --endpoints, instead of a member" },
+    { name: "readonly", kind: "bool", help: "with --proxy: rejects writes" },
     {
       name: "from",
       kind: "string",
-      help: "sets up this machine with a file that etcdctl cluster has written for it, and starts its member",
+      help: "sets up this machine from a join file written by etcdctl cluster, and starts its member",
     },
     {
       name: "replace",
       kind: "string",
-      help: "this machine takes the place of that dead member of the cluster at --endpoints: name of the member",
+      help: "name of a dead member of the cluster at --endpoints, which this machine replaces",
     },
     { name: "add", kind: "bool", help: "with --join: adds the member to the cluster now" },
     { name: "learner", kind: "bool", help: "with --join: as a learner, to be promoted later" },
@@ -301,7 +301,7 @@ Without --single, --cluster, --join or --proxy it asks at the terminal. --force 
     {
       name: "address",
       kind: "string",
-      help: "address or name of this machine for others; without it a single member listens only on localhost",
+      help: "address or host name at which others reach this machine; without it a single member listens only on localhost",
     },
     { name: "client-port", kind: "int", initial: "2379", help: "port for clients" },
     { name: "peer-port", kind: "int", initial: "2380", help: "port for other members" },
@@ -309,7 +309,7 @@ Without --single, --cluster, --join or --proxy it asks at the terminal. --force 
       name: "data-dir",
       kind: "string",
       initial: "/var/lib/etcd/default",
-      help: "directory for all data of the member",
+      help: "data directory of the member",
     },
     {
       name: "token",

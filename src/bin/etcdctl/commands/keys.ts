@@ -123,7 +123,7 @@ export const du: Command = {
   name: "du",
   operands: "[options] [prefix]",
   short: "Counts bytes and keys by prefix",
-  long: `Counts the bytes of keys and their current values, without history and without the store's overhead.
+  long: `Counts the bytes of keys and their current values, without history and without the backend's overhead.
 Reads every value.
 `,
   flags: [

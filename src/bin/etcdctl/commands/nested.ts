@@ -1,4 +1,4 @@
-// Commands that can also be typed within others: requests in a transaction, and watches in interactive mode.
+// Commands that can also be nested in others: requests in a transaction, and watches in interactive mode.
 import type { Command, Flag } from "../../../platform/cli/index.ts";
 import { consistencyFlag } from "../global-flags.ts";
 
@@ -36,7 +36,7 @@ export const get: Command = {
     { name: "min-mod-rev", kind: "int", help: "Minimum modification revision" },
     { name: "max-mod-rev", kind: "int", help: "Maximum modification revision" },
     { name: "stream", kind: "bool", help: "Use the RangeStream RPC" },
-    { name: "text-json", kind: "bool", help: "Write JSON in which keys and values are texts instead of base64" },
+    { name: "text-json", kind: "bool", help: "Write JSON in which keys and values are strings instead of base64" },
   ],
   load: async () => (await import("../kv.ts")).get,
 };

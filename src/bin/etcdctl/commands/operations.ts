@@ -6,15 +6,15 @@ import type { Command, Flag } from "../../../platform/cli/index.ts";
 
 export const stepFlags: readonly Flag[] = [
   { name: "dry-run", kind: "bool", help: "shows what would be done, and changes nothing" },
-  { name: "yes", kind: "bool", help: "does not ask" },
+  { name: "yes", kind: "bool", help: "skips the confirmation prompt" },
 ];
 
-const daysFlag: Flag = { name: "days", kind: "int", initial: "365", help: "how long new certificates are valid" };
+const daysFlag: Flag = { name: "days", kind: "int", initial: "365", help: "validity of new certificates, in days" };
 
 export const caFlag: Flag = {
   name: "ca-dir",
   kind: "string",
-  help: "directory of the certificate authority (default: ca, next to the settings file)",
+  help: "directory of the CA (default: ca, next to the settings file)",
 };
 
 const loadCerts = () => import("../certs.ts");
@@ -23,9 +23,10 @@ export const certs: Command = {
   name: "certs",
   operands: "<subcommand>",
   short: "Issues, renews and revokes the certificates of a cluster",
-  long: `The certificate authority is on one machine. Files for the member of this machine are written to the configured paths, and used
-within a second. Files for other machines and for clients are written to folders in --ca-dir, and the commands to copy them are
-printed. Commands can be repeated. Files of other authorities are never replaced.
+  long: `The CA is on one machine. The files of this machine's member are written to the configured paths, and the
+member reloads them within a second. Files for other machines and for clients are written to directories in
+--ca-dir, and the commands to copy them are printed. The commands are safe to repeat. Files from other CAs are
+never replaced.
 `,
   sharedFlags: [
     { name: "file", kind: "string", initial: "/etc/etcd/etcd.conf", help: "settings file of this machine's member" },
@@ -34,7 +35,7 @@ printed. Commands can be repeated. Files of other authorities are never replaced
   commands: [
     {
       name: "init",
-      short: "Creates the certificate authority of the cluster",
+      short: "Creates the cluster's CA",
       load: async () => (await loadCerts()).initCa,
     },
     {
@@ -47,13 +48,13 @@ printed. Commands can be repeated. Files of other authorities are never replaced
           name: "member",
           operands: "[NAME=ADDRESS,...]...",
           short: "Issues certificates for members, by default for all in the settings file",
-          long: "A certificate is valid for all addresses and names of the member in the settings.\n",
+          long: "The SANs of a certificate are all addresses and host names of the member in the settings.\n",
           load: async () => (await loadCerts()).issueMembers,
         },
         {
           name: "client",
           operands: "<name>...",
-          short: "Issues certificates for clients; with authentication, the name is that of the user",
+          short: "Issues certificates for clients; the name is the CN, which authentication uses as the user name",
           load: async () => (await loadCerts()).issueClients,
         },
         {
@@ -67,7 +68,7 @@ printed. Commands can be repeated. Files of other authorities are never replaced
       name: "renew",
       operands: "[name]...",
       short: "Renews certificates, by default those with less than a third of their lifetime left",
-      flags: [daysFlag, { name: "all", kind: "bool", help: "renews all of them" }],
+      flags: [daysFlag, { name: "all", kind: "bool", help: "renews all certificates" }],
       load: async () => (await loadCerts()).renew,
     },
     {
@@ -78,17 +79,17 @@ printed. Commands can be repeated. Files of other authorities are never replaced
     },
     {
       name: "rotate-ca",
-      short: "Replaces the certificate authority, in three calls",
-      long: `The first call adds a new authority that is trusted together with the old one. The second replaces all certificates. The third removes
-the old authority. After each call, copy the files to all machines and clients. The next call checks that all members have
-them.
+      short: "Rotates the CA, in three steps",
+      long: `The first run adds a new CA that is trusted together with the old one. The second reissues all certificates.
+The third removes the old CA. After each run, copy the files to all machines and clients. The next run checks
+that all members have them.
 `,
       flags: [daysFlag, { name: "force", kind: "bool", help: "does not check whether the members are ready" }],
       load: async () => (await loadCerts()).rotateCa,
     },
     {
       name: "show",
-      short: "Shows all certificates, how long they are valid, and problems",
+      short: "Shows all certificates, when they expire, and any problems",
       load: async () => (await loadCerts()).show,
     },
   ],
@@ -99,7 +100,7 @@ const waitFlag: Flag = { name: "wait", kind: "duration", initial: "10m", help: "
 const restartCommandFlag: Flag = {
   name: "restart-command",
   kind: "string",
-  help: "restarts a member on another machine, such as 'ssh {host} systemctl restart etcd'; {name} is the member's name",
+  help: "command that restarts a member on another machine, such as 'ssh {host} systemctl restart etcd'; {name} is the member's name",
 };
 
 const settingsFlag: Flag = {
@@ -111,39 +112,41 @@ const settingsFlag: Flag = {
 
 /** Flags that set the contents of the files for other machines. */
 const machineFlags: readonly Flag[] = [
-  { name: "out", kind: "string", initial: ".", help: "directory for the files, NAME.join" },
+  { name: "out", kind: "string", initial: ".", help: "directory for the join files, NAME.join" },
   { name: "client-port", kind: "int", initial: "2379", help: "port for clients" },
   { name: "peer-port", kind: "int", initial: "2380", help: "port for other members" },
-  { name: "data-dir", kind: "string", initial: "/var/lib/etcd/default", help: "directory for all data of the member" },
+  { name: "data-dir", kind: "string", initial: "/var/lib/etcd/default", help: "data directory of the member" },
 ];
 
 export const cluster: Command = {
   name: "cluster",
   operands: "<subcommand>",
-  short: "Tasks on a whole cluster, step by step",
-  long: `Each command first lists its steps, and asks before it changes anything. After an interruption it can be run again, and continues.
+  short: "Runs multi-step operations on a whole cluster",
+  long: `Each command lists its steps and prompts for confirmation before it changes anything. Run an interrupted
+command again to resume it.
 `,
   sharedFlags: stepFlags,
   commands: [
     {
       name: "restart",
       operands: "[options]",
-      short: "Restarts all members, one after the other",
-      long: `Restarts one member after the other, as after an upgrade. All members must be healthy and have caught up; a leader hands over first.
-After its restart a member must have the same data as the others before the next one follows. The member of this machine is restarted with
-systemctl, the others with --restart-command. Without that, the command waits until you have restarted them.
+      short: "Restarts all members, one at a time",
+      long: `Performs a rolling restart, for example after an upgrade. All members must be healthy and caught up. The
+leader transfers leadership first. A restarted member must have the same data as the others before the next
+one is restarted. This machine's member is restarted with systemctl, and the others with --restart-command.
+Without that flag, the command waits for you to restart them.
 `,
       flags: [
         {
           name: "when-safe",
           kind: "bool",
-          help: "needed: a member is restarted only while the cluster can do without it",
+          help: "required: restarts a member only while all others are healthy",
         },
         restartCommandFlag,
         {
           name: "target-version",
           kind: "string",
-          help: "the installed release of etcd, such as 3.6.16: refuses it before the first restart if a member cannot take that step",
+          help: "the installed etcd version, such as 3.6.16; fails before the first restart if a member cannot change to it",
         },
         waitFlag,
       ],
@@ -153,9 +156,10 @@ systemctl, the others with --restart-command. Without that, the command waits un
       name: "grow",
       operands: "NAME=ADDRESS,... [options]",
       short: "Adds machines to a running cluster",
-      long: `Writes a file for each machine. Copy it there, and run "etcdctl init --from FILE" on the machine. This command waits for each one, and
-lets it vote when it has caught up. The settings of this machine's member then name the grown cluster, so that it does not begin an
-empty one if it loses its data. With the authority of "etcdctl certs" on this machine, the files contain the certificates.
+      long: `Writes a join file for each machine. Copy it there and run "etcdctl init --from FILE". This command adds each
+machine as a learner and promotes it when it has caught up. It also writes the new member list to the settings
+of this machine's member, so that the member does not bootstrap an empty cluster if it loses its data. If the
+CA of "etcdctl certs" is on this machine, the join files contain the certificates.
 `,
       flags: [
         settingsFlag,
@@ -164,7 +168,7 @@ empty one if it loses its data. With the authority of "etcdctl certs" on this ma
         {
           name: "address",
           kind: "string",
-          help: "address of this machine for the others, if its member has only listened on localhost",
+          help: "address at which other members reach this machine, if its member listens only on localhost",
         },
         restartCommandFlag,
         { ...waitFlag, initial: "1h" },
@@ -174,16 +178,17 @@ empty one if it loses its data. With the authority of "etcdctl certs" on this ma
     {
       name: "recover",
       operands: "[options]",
-      short: "Continues a cluster that has lost its majority for good",
-      long: `Run it on the machine of a survivor, while the other survivors run, too. It refuses if the majority answers, or if another survivor
-has more of the log. The member of this machine then continues alone, with all its data, and the other survivors are added again: each gets
-a file for "etcdctl init --from", which moves its old data aside. The lost members must never start with their old data again.
+      short: "Recovers a cluster that has permanently lost its quorum",
+      long: `Run it on the machine of a surviving member, while the other survivors are running. It fails if a quorum
+responds, or if the log of another survivor is ahead. This machine's member then restarts as the only member,
+with all its data, and the other survivors are added again. Each gets a join file for "etcdctl init --from",
+which moves its old data aside. Never restart the lost members with their old data.
 `,
       flags: [
         settingsFlag,
         caFlag,
         ...machineFlags.filter(({ name }) => !name.endsWith("-port")),
-        { name: "without", kind: "strings", help: "names of survivors to give up without a comparison" },
+        { name: "without", kind: "strings", help: "names of survivors to remove without comparing their logs" },
         restartCommandFlag,
         { ...waitFlag, initial: "1h" },
       ],
@@ -192,13 +197,14 @@ a file for "etcdctl init --from", which moves its old data aside. The lost membe
     {
       name: "move",
       operands: "NAME=ADDRESS,... [options]",
-      short: "Gives members other addresses",
-      long: `Members move one after the other while the cluster runs. Each machine must have its new address already. The member of this machine
-is changed directly. Each other one gets a file for "etcdctl init --from", and this command waits for it. With the authority of
-"etcdctl certs" on this machine, the files contain certificates for the new addresses.
+      short: "Moves members to new addresses",
+      long: `Moves members one at a time while the cluster runs. Each machine must already have its new address. This
+machine's member is changed directly. Every other member gets a join file for "etcdctl init --from", and this
+command waits for it. If the CA of "etcdctl certs" is on this machine, the join files contain certificates for
+the new addresses.
 
-With --offline, all members may have been down when their machines got other addresses. Run it on one machine, and take its files to
-the others; or run the same command on each.
+Use --offline if the addresses changed while all members were down. Run it on one machine and copy its join
+files to the others, or run the same command on each machine.
 `,
       flags: [
         { name: "offline", kind: "bool", help: "all machines have moved, and the members cannot reach each other" },
@@ -213,9 +219,9 @@ the others; or run the same command on each.
   ],
 };
 
-const dryRunFlag: Flag = { name: "dry-run", kind: "bool", help: "only say what would happen" };
+const dryRunFlag: Flag = { name: "dry-run", kind: "bool", help: "shows what would be done, and changes nothing" };
 
-const yesFlag: Flag = { name: "yes", kind: "bool", help: "do not ask" };
+const yesFlag: Flag = { name: "yes", kind: "bool", help: "skips the confirmation prompt" };
 
 const directoryFlag: Flag = {
   name: "directory",
@@ -234,21 +240,22 @@ export const restore: Command = {
   name: "restore",
   operands: "--latest | --revision N | --at TIME | --like NAME | <filename> [options]",
   short: "Restores this machine's member from its backups, as its settings describe it",
-  long: `Finds the verified backup, adds what was recorded after it, and restores both as the member of /etc/etcd/etcd.conf. Only then
-is the service stopped, the data exchanged and the service started again. The data before stay in the data directory. If the service
-cannot start with the restored data, it gets the old ones back. An interrupted restore can be run again.
+  long: `Finds the verified backup, applies the changes recorded after it, and restores the result as the member of
+/etc/etcd/etcd.conf. Only then does it stop the service, swap the data and start the service again. The
+previous data is kept in the data directory, and is put back if the service cannot start with the restored
+data. An interrupted restore can be run again.
 
-Run it on each machine of a cluster: those with the same data form the new cluster. With --like and the name of the first one, the
-others are restored to the same revision.
+Run it on each machine of a cluster: the machines with the same data form the new cluster. Use --like with the
+name of the first member to restore the others to the same revision.
 `,
   flags: [
-    { name: "latest", kind: "bool", help: "the newest backup, with everything that was recorded after it" },
+    { name: "latest", kind: "bool", help: "the newest backup, with all changes recorded after it" },
     revisionFlag,
     timeFlag,
     {
       name: "like",
       kind: "string",
-      help: "the same revision as this member, which has been restored already: its name, or a peer URL",
+      help: "name or peer URL of an already restored member; restores to the same revision",
     },
     dryRunFlag,
     yesFlag,
@@ -267,7 +274,7 @@ others are restored to the same revision.
     {
       name: "token",
       kind: "string",
-      help: "a word for the token of the new cluster, the same on all its machines; another one repeats a restore",
+      help: "value from which the new cluster's token is derived, the same on all its machines; use a new one to repeat a restore",
     },
     {
       name: "raise-to",
@@ -282,12 +289,12 @@ others are restored to the same revision.
 export const undo: Command = {
   name: "undo",
   operands: "<key> | --prefix <prefix> [options]",
-  short: "Brings back one key or a prefix as it was",
-  long: `Compares the keys with an earlier revision, shows the difference, and writes back what has changed or was deleted since. Keys that
-did not exist are deleted. The earlier state is read from the cluster, or from the backups if the cluster has compacted it.
-Without --revision or --at it is the state before the last change.
+  short: "Reverts a key or a prefix to an earlier state",
+  long: `Compares the keys with an earlier revision, shows the difference, and writes back those that were changed or
+deleted since. Keys that did not exist then are deleted. The earlier state is read from the cluster, or from
+the backups if it has been compacted. Without --revision or --at, the state before the last change is used.
 
-If somebody changes one of the keys meanwhile, nothing of its transaction is written.
+If a key is modified concurrently, the transaction that contains it writes nothing.
 `,
   flags: [
     { name: "prefix", kind: "bool", help: "all keys with this prefix" },
@@ -304,25 +311,26 @@ If somebody changes one of the keys meanwhile, nothing of its transaction is wri
 export const webConsole: Command = {
   name: "console",
   operands: "[options]",
-  short: "Serves a web page that shows and changes the cluster",
-  long: `Prints the link to the page, and serves it until Ctrl-C. Requests are made with the endpoints, certificates and user of this command.
-With --user, --cert, --audit-log, or --listen for other machines, only those may use it who have the link.
+  short: "Serves a web console for viewing and managing the cluster",
+  long: `Prints the URL of the console, and serves it until Ctrl-C. Requests use the endpoints, certificates and user
+of this command. With --user, --cert, --audit-log, or a --listen address that other machines can reach, access
+requires the printed link.
 `,
   flags: [
     { name: "listen", kind: "string", initial: "127.0.0.1", help: "address to listen on" },
     { name: "port", kind: "int", initial: "8080", help: "port to listen on; 0 for any free one" },
-    { name: "open", kind: "bool", help: "opens the page in the browser of this machine" },
-    { name: "cert-file", kind: "string", help: "certificate of the page, for https; needs --key-file" },
+    { name: "open", kind: "bool", help: "opens the console in this machine's browser" },
+    { name: "cert-file", kind: "string", help: "TLS certificate of the console; requires --key-file" },
     { name: "key-file", kind: "string", help: "private key of this certificate" },
     {
       name: "password-file",
       kind: "string",
-      help: "file with the password for the page (default: generated, and part of the link)",
+      help: "file with the password for the console (default: generated, and part of the link)",
     },
     {
       name: "host-names",
       kind: "strings",
-      help: "names by which browsers reach the page, besides localhost and addresses",
+      help: "host names at which browsers reach the console, besides localhost and IP addresses",
     },
     {
       name: "backup",

@@ -1,4 +1,4 @@
-// Files and output of init, from flags and from answers. Files are real, in a temporary directory; the settings are not
+// Files and output of init, from flags and from prompts. Files are real, in a temporary directory; the settings are not
 // checked by etcd (--skip-check), and the cluster to join is a fake one.
 import assert from "node:assert/strict";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -51,7 +51,7 @@ test("a single member listens on localhost unless an address is given", async (t
   const file = join(directory(t), "etcd.conf");
   const { exitCode, stdout, stderr } = await init(["--single", "--skip-check", "--file", file]);
   assert.deepEqual({ exitCode, stderr }, { exitCode: 0, stderr: "" });
-  assert.match(stdout, /^Wrote .*: a member alone, default\nNext:\n {2}etcd --config-file /);
+  assert.match(stdout, /^Wrote .*: a single member, default\nNext:\n {2}etcd --config-file /);
   assert.deepEqual(inForce(readFileSync(file, "utf8")), [
     "ETCD_NAME=default",
     "ETCD_DATA_DIR=/var/lib/etcd/default",
@@ -91,7 +91,7 @@ test("a proxy gets the endpoints of the cluster, and the files for them", async 
   const nowhere = await init(["--proxy", "--file", "-"]);
   assert.match(nowhere.stderr, /--proxy needs --endpoints/);
   const member = await init(["--single", "--readonly", "--file", "-"]);
-  assert.match(member.stderr, /--readonly goes with --proxy, not with --single/);
+  assert.match(member.stderr, /--readonly is valid with --proxy, not with --single/);
 });
 
 const three = "m1=10.0.0.1,m2=10.0.0.2,m3=fd00::3";
@@ -192,13 +192,13 @@ test("an edited file is not replaced, or a copy is kept", async (t) => {
   assert.match(readFileSync(file, "utf8"), /^ETCD_NAME=two$/m);
 });
 
-test("missing flags are asked for at a terminal, again after a wrong answer", async (t) => {
+test("missing flags are prompted for at a terminal, and again after an invalid reply", async (t) => {
   const file = join(directory(t), "etcd.conf");
   const responses = `no\n2\nm1\n${three}\nm9\nm1\n/srv/etcd\n`;
   const { exitCode, stderr, stdout } = await init(["--file", file, "--skip-check"], responses);
   assert.equal(exitCode, 0, stderr);
   assert.match(stderr, /--cluster must be NAME=ADDRESS/);
-  assert.match(stderr, /one of m1, m2, m3 is needed/);
+  assert.match(stderr, /expected one of m1, m2, m3/);
   assert.match(stdout, /a new cluster, m1/);
   assert.match(readFileSync(file, "utf8"), /^ETCD_DATA_DIR=\/srv\/etcd$/m);
   const alone = await init(["--file", "-"], "\n\n\n\n\n");
@@ -247,15 +247,15 @@ test("a joining member gets the running cluster's list, and prints the command f
   assert.match(again.stdout, /member promote c /);
 });
 
-test("invalid flags are refused by name, and nothing is written", async (t) => {
+test("invalid flags are rejected by name, and nothing is written", async (t) => {
   const path = directory(t);
   const file = join(path, "etcd.conf");
   const rejections: [string[], RegExp][] = [
     [["--single", "--join"], /one of --single, --cluster, --join and --proxy is needed; given: --single, --join/],
-    [["--single", "--token", "a"], /--token goes with --cluster, not with --single/],
+    [["--single", "--token", "a"], /--token is valid with --cluster, not with --single/],
     [["--single", "--address", "10.0.0.1:2379"], /--address must be an IP address or a host name/],
     [["--single", "--address", "0.0.0.0"], /must be one machine's address/],
-    [["--single", "--name", "a=b"], /--name must be a name of letters/],
+    [["--single", "--name", "a=b"], /--name may contain only letters/],
     [["--single", "--data-dir", "etcd"], /--data-dir must be an absolute path: "etcd"/],
     [["--single", "--peer-port", "0"], /--peer-port must be from 1 to 65535: 0/],
     [["--single", "--peer-port", "2379"], /must differ: 2379/],
@@ -306,7 +306,7 @@ test("a power cut at any moment leaves the old settings or the new ones, and all
   assert.match(left["for/others/m3.conf"]!, /^ETCD_NAME=m3$/m);
 });
 
-test("a member whose peer URL is on localhost is named before anybody joins it", () => {
+test("a member whose peer URL is on localhost is reported before another machine joins", () => {
   const { Member } = etcdserverpb;
   const members = [Member.create({ id: 10n, name: "m1", peerUrls: ["http://localhost:2380"] })];
   assert.throws(

@@ -10,7 +10,7 @@ import { isThisMachine } from "../../../admin/cluster/restarter.ts";
 import type { ConnectOptions } from "../../../admin/connection.ts";
 import { UnstartableError } from "../../../admin/init/check-staged.ts";
 import { existingConf } from "../../../admin/init/conf-file.ts";
-import { installConf, kindWords, needsNewCertificates, renderConf } from "../../../admin/init/init.ts";
+import { installConf, kindDescriptions, needsNewCertificates, renderConf } from "../../../admin/init/init.ts";
 import { joinCluster } from "../../../admin/init/join-cluster.ts";
 import { nextSteps } from "../../../admin/init/next-steps.ts";
 import type { JoinPlan } from "../../../admin/init/plan.ts";
@@ -30,7 +30,7 @@ import { clientOptions, endpointsOf, prepare } from "../connection.ts";
 import { ask, oneOf } from "../prompt.ts";
 import { confirmAndRun, readTaskOptions } from "../run-task.ts";
 import { isPlanned, readPlan } from "./plan-flags.ts";
-import { askPlan } from "./plan-prompts.ts";
+import { promptForPlan } from "./plan-prompts.ts";
 
 const tokenBytes = 6;
 const certificatesLater =
@@ -53,16 +53,16 @@ async function initSettings(invocation: CliInvocation): Promise<void> {
   if (args.length > 0) throw badArguments("init command accepts no arguments");
   const { format, text } = prepare(invocation);
   if (format !== "simple") throw unsupported(format);
-  const isAsked = !isPlanned(flags);
-  if (isAsked) {
+  const isInteractive = !isPlanned(flags);
+  if (isInteractive) {
     if (!io.stdin.isTerminal) {
       throw badArguments("without a terminal one of --single, --cluster, --join and --proxy is needed");
     }
-    await askPlan(io, flags);
+    await promptForPlan(io, flags);
   }
   const plan = readPlan(flags, () => `etcd-${randomBytes(tokenBytes).toString("hex")}`);
   const file = flags.text("file");
-  const keepsOld = file !== "-" && (await mayReplace(invocation, { file, isAsked }));
+  const keepsOld = file !== "-" && (await mayReplace(invocation, { file, isInteractive }));
   const joining = plan.kind === "join" ? await useMemberCertificate(flags, plan) : undefined;
   if (plan.kind === "join" && !flags.isGiven("endpoints")) {
     throw badArguments("--join needs --endpoints: a client address of a running member");
@@ -89,7 +89,7 @@ async function initSettings(invocation: CliInvocation): Promise<void> {
     reporter: createReporter(io),
     now: () => io.date(),
   });
-  text.line(`Wrote ${file}: ${kindWords[plan.kind]}, ${plan.name}`);
+  text.line(`Wrote ${file}: ${kindDescriptions[plan.kind]}, ${plan.name}`);
   if (kept !== undefined) text.line(`The old file is kept as ${kept}`);
   if (secured?.caPath !== undefined) text.line(`The CA is in ${secured.caPath}: keep it secret, and back it up`);
   for (const line of serviceFindings) text.line(line);
@@ -104,17 +104,17 @@ async function initSettings(invocation: CliInvocation): Promise<void> {
 /** Whether there is an old file to keep. @throws {CliError} if it must not be replaced */
 async function mayReplace(
   { flags, io }: CliInvocation,
-  { file, isAsked }: { readonly file: string; readonly isAsked: boolean },
+  { file, isInteractive }: { readonly file: string; readonly isInteractive: boolean },
 ): Promise<boolean> {
   const { kind } = await existingConf(file);
   if (kind !== "changed") return false;
   if (flags.bool("force")) return true;
-  if (isAsked) {
+  if (isInteractive) {
     const question = `${file} has been changed since it was installed. Replace it, keeping the old one? yes or no`;
     const response = await ask(io, { text: question, check: oneOf("yes", "no") });
     if (response === "yes") return true;
   }
-  const advice = "--force replaces it and keeps the old one, --file names another, --file - prints";
+  const advice = "--force replaces it and keeps a copy, --file writes another file, and --file - prints the settings";
   throw new CliError(
     exitCodes.error,
     `${file} has been changed since it was installed, and is left as it is: ${advice}`,
@@ -153,7 +153,7 @@ function readReplacementPlan(flags: FlagValues, former: MemberReport | undefined
   flags.set("name", flags.text("replace"));
   if (flags.text("address") === "") {
     if (former === undefined || !isThisMachine(former.host)) {
-      throw badArguments("--address is needed: how others reach this machine");
+      throw badArguments("--address is needed: the address at which other members reach this machine");
     }
     flags.set("address", former.host);
   }

@@ -6,11 +6,11 @@ import { checkAddress, checkMemberName, checkPorts, parseHosts } from "../../../
 import { badArguments, type FlagValues } from "../../../platform/cli/index.ts";
 
 const kinds = ["single", "cluster", "join", "proxy"] as const;
-const wholeKinds = ["single", "join", "proxy"] as const;
+const booleanKinds = ["single", "join", "proxy"] as const;
 
 /** Whether the flags define what to set up. */
 export function isPlanned(flags: FlagValues): boolean {
-  return flags.text("cluster") !== "" || wholeKinds.some((kind) => flags.bool(kind));
+  return flags.text("cluster") !== "" || booleanKinds.some((kind) => flags.bool(kind));
 }
 
 /**
@@ -58,7 +58,8 @@ export function readPlan(flags: FlagValues, makeToken: () => string): Plan {
         address: address === "" || address === "localhost" ? undefined : address,
       });
     case "join":
-      if (address === "") throw badArguments("--join needs --address: how others reach this machine");
+      if (address === "")
+        throw badArguments("--join needs --address: the address at which other members reach this machine");
       return {
         kind: "join",
         name: readName(flags, ""),
@@ -77,7 +78,7 @@ function certificatesFor(flags: FlagValues): string | undefined {
   return certificateDirectory(file === "-" ? serviceFile : file);
 }
 
-/** Refuses flags that would have no effect. */
+/** Rejects flags that would have no effect. */
 function rejectUnused(flags: FlagValues, kind: (typeof kinds)[number]): void {
   const used: Readonly<Record<string, readonly string[]>> = {
     add: ["join"],
@@ -93,7 +94,7 @@ function rejectUnused(flags: FlagValues, kind: (typeof kinds)[number]): void {
     if (!flags.isGiven(flag) || by.includes(kind)) continue;
     if (by.length === 0 && flags.text("replace") !== "") continue;
     const wanted = by.length === 0 ? ["from", "replace"] : by;
-    throw badArguments(`--${flag} goes with --${wanted.join(" and --")}, not with --${kind}`);
+    throw badArguments(`--${flag} is valid with --${wanted.join(" and --")}, not with --${kind}`);
   }
 }
 
@@ -114,8 +115,8 @@ function readProxyPlan(flags: FlagValues, place: Place & Pick<ProxyPlan, "addres
     throw badArguments("--proxy needs --endpoints: client addresses of members of the cluster");
   }
   if (flags.bool("tls")) {
-    const advice = "name the files of certificates in the written file, see docs/proxy.md";
-    throw badArguments(`--tls does not go with --proxy: ${advice}`);
+    const advice = "set the certificate paths in the settings file; see docs/proxy.md";
+    throw badArguments(`--tls cannot be used with --proxy: ${advice}`);
   }
   const files = { ca: flags.text("cacert"), cert: flags.text("cert"), key: flags.text("key") };
   const scheme = Object.values(files).every((file) => file === "") ? "http" : "https";

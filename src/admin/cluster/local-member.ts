@@ -72,7 +72,7 @@ export async function clearData({ env, now, settingsFile }: LocalOptions, dataDi
   const aside = `${dataDir}.before-${time}`;
   await asOwnerOfName(dataDir, () => rename(dataDir, aside));
   changed(`${dataDir} is moved aside`);
-  return `; the old data are kept in ${aside}`;
+  return `; the old data is kept in ${aside}`;
 }
 
 /** The settings that depend on member addresses. */
@@ -93,11 +93,11 @@ export async function changeSettings(file: string, settings: ConfValues): Promis
     else if (commented.test(text)) text = text.replace(commented, () => line);
     else text = `${text.replace(/\n*$/, "\n")}${line}\n`;
   }
-  await putText(file, text);
+  await writeSettings(file, text);
   return before;
 }
 
-export async function putText(file: string, text: string): Promise<void> {
+export async function writeSettings(file: string, text: string): Promise<void> {
   await (await StagedConf.write(file, text)).putInPlace(false, new Date());
   changed(`${file} is changed`);
 }
@@ -107,12 +107,15 @@ export async function putText(file: string, text: string): Promise<void> {
  * @param how - systemd waits until a member serves, for which it may need others.
  * @throws {AdminError}
  */
-export async function startOwn({ env, settingsFile: file }: LocalOptions, how?: "without waiting"): Promise<string> {
+export async function startLocalMember(
+  { env, settingsFile: file }: LocalOptions,
+  how?: "without waiting",
+): Promise<string> {
   const unit = serviceOf(file);
   if (unit === undefined) return `start it: etcd --config-file ${file}`;
   await systemctl(env, "enable", unit);
   await systemctl(env, "restart", ...(how === undefined ? [] : ["--no-block"]), unit);
-  return how === undefined ? `${unit} runs` : `${unit} starts`;
+  return how === undefined ? `${unit} is running` : `${unit} is starting`;
 }
 
 async function systemctl(env: Environment, ...args: string[]): Promise<void> {
@@ -129,7 +132,10 @@ export interface Own {
 }
 
 /** The member that the settings of this machine belong to. Another cluster may have a member with the same name. */
-export async function ownMember(settingsFile: string, members: readonly MemberReport[]): Promise<Own | undefined> {
+export async function findLocalMember(
+  settingsFile: string,
+  members: readonly MemberReport[],
+): Promise<Own | undefined> {
   const settings = await readHostSettings(settingsFile);
   const member = members.find(({ name }) => name === settings?.name);
   if (settings === undefined || member === undefined) return undefined;

@@ -1,5 +1,5 @@
-// `etcdctl`, which ends as by a power cut after the first lasting change that it has never ended after. Its first
-// argument is a file with those that it has.
+// An `etcdctl` that kills itself after the first durable change at which no earlier run was killed. Its first argument
+// is a file that lists the changes at which earlier runs were killed.
 import { appendFileSync, readFileSync } from "node:fs";
 import { flushCompileCache } from "node:module";
 import { onLastingChange } from "../../../src/admin/durable-changes.ts";
@@ -8,7 +8,7 @@ import { processIo, runToEnd } from "../../../src/platform/cli/index.ts";
 import { ownScript } from "../../support/own-command.ts";
 
 const [file, ...argv] = process.argv.slice(2) as [string, ...string[]];
-// It looks for etcd beside itself.
+// etcdctl finds etcd next to its own path.
 process.argv[1] = ownScript("etcdctl");
 const known = new Set(readFileSync(file, "utf8").split("\n"));
 

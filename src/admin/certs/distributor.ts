@@ -1,5 +1,5 @@
-// Delivers files: to the member of this machine directly, to other machines and clients through folders that are copied
-// there.
+// Distributes files: directly to this machine's member, and to other machines and clients through directories that
+// are copied there.
 //
 //   <ca-dir>/members/m2/pki/   to be copied next to the settings file of m2
 //   <ca-dir>/clients/alice/    to be copied to alice
@@ -18,13 +18,13 @@ import {
 } from "../../platform/host/index.ts";
 import { isRevocationListOf, readCertificates } from "../../platform/tls/index.ts";
 import { AdminError, ioFailure } from "../error.ts";
-import type { Ca, Issued, MadeCertificate } from "./ca.ts";
+import type { Ca, Issued, KeyPair } from "./ca.ts";
 import { certificateDirectory, filesIn, type HostSettings, type MemberFiles } from "./host-settings.ts";
 
 type OwnMember = Pick<HostSettings, "name" | "files">;
 type Holder = Pick<Issued, "name" | "kind" | "hosts">;
 
-export class Deliveries {
+export class Distributor {
   readonly #ca: Ca;
   readonly #settingsFile: string;
   readonly #host: OwnMember | undefined;
@@ -32,9 +32,9 @@ export class Deliveries {
   readonly #undelivered = new Map<string, Holder>();
 
   /** @param host - Undefined if this machine has no member. */
-  static async begin(ca: Ca, settingsFile: string, host: OwnMember | undefined): Promise<Deliveries> {
+  static async begin(ca: Ca, settingsFile: string, host: OwnMember | undefined): Promise<Distributor> {
     const owner = isRoot() ? await accountOf({ isService: true }) : undefined;
-    return new Deliveries(ca, { settingsFile, host, owner });
+    return new Distributor(ca, { settingsFile, host, owner });
   }
 
   private constructor(
@@ -47,18 +47,18 @@ export class Deliveries {
     this.#owner = facts.owner;
   }
 
-  isHere({ name, kind }: Pick<Holder, "name" | "kind">): boolean {
+  isLocal({ name, kind }: Pick<Holder, "name" | "kind">): boolean {
     return kind === "member" && name === this.#host?.name;
   }
 
   filesOf({ name, kind }: Pick<Holder, "name" | "kind">): MemberFiles {
-    if (this.isHere({ name, kind })) return this.#host!.files;
+    if (this.isLocal({ name, kind })) return this.#host!.files;
     if (kind === "client") return { ...filesIn(this.directoryOf({ name, kind }), name), revoked: [] };
     const directory = join(this.directoryOf({ name, kind }), "pki");
     return filesIn(directory, name);
   }
 
-  /** The folder to copy to the holder. */
+  /** The directory to copy to the holder. */
   directoryOf({ name, kind }: Pick<Holder, "name" | "kind">): string {
     return join(this.#ca.directory, `${kind}s`, name);
   }
@@ -68,12 +68,12 @@ export class Deliveries {
     await checkFiles(this.filesOf(holder), this.#ca.known);
   }
 
-  /** @param made - Undefined: only authorities and revocation list. @returns the paths of changed files */
-  async give(holder: Holder, made?: MadeCertificate): Promise<string[]> {
+  /** @param made - Undefined: only the CA bundle and the CRL. @returns the paths of changed files */
+  async write(holder: Holder, made?: KeyPair): Promise<string[]> {
     const owner = holder.kind === "member" ? this.#owner : undefined;
     const options = { ca: this.#ca, owner };
     const written = await writeFiles(this.filesOf(holder), made, options);
-    if (written.length > 0 && !this.isHere(holder)) this.#undelivered.set(holder.name, holder);
+    if (written.length > 0 && !this.isLocal(holder)) this.#undelivered.set(holder.name, holder);
     return written;
   }
 
@@ -94,7 +94,7 @@ export class Deliveries {
   }
 }
 
-// Writes certificates, keys and revocation lists. Never replaces files of another authority.
+// Writes certificates, keys and CRLs. Never replaces files of another CA.
 
 interface WriteOptions {
   readonly ca: Ca;
@@ -102,24 +102,24 @@ interface WriteOptions {
   readonly owner: Account | undefined;
 }
 
-/** @throws {AdminError} if a file exists and is not from this authority */
+/** @throws {AdminError} if a file exists and is not from this CA */
 async function checkFiles({ pairs, caBundle, revoked }: MemberFiles, known: readonly X509Certificate[]): Promise<void> {
-  for (const path of caBundle) await mustBeOurs(path, (bytes) => areAmong(known, bytes));
-  for (const path of revoked) await mustBeOurs(path, (bytes) => isRevocationListOf(known, bytes));
+  for (const path of caBundle) await checkReplaceable(path, (bytes) => areAmong(known, bytes));
+  for (const path of revoked) await checkReplaceable(path, (bytes) => isRevocationListOf(known, bytes));
   for (const { cert, key } of pairs) {
-    await mustBeOurs(cert, (bytes) => isSignedBy(known, bytes));
-    if (!(await isThere(cert))) await mustBeOurs(key, () => false);
+    await checkReplaceable(cert, (bytes) => isSignedBy(known, bytes));
+    if (!(await isThere(cert))) await checkReplaceable(key, () => false);
   }
 }
 
 /**
- * Writes all files of a holder; without `made`, only authorities and revocation list.
+ * Writes all files of a holder; without `made`, only the CA bundle and the CRL.
  * @returns the paths of changed files
  * @throws {AdminError}
  */
 async function writeFiles(
   { pairs, caBundle, revoked }: MemberFiles,
-  made: MadeCertificate | undefined,
+  made: KeyPair | undefined,
   { ca, owner }: WriteOptions,
 ): Promise<string[]> {
   // The certificate is written before the key: after a crash in between, it proves that the key may be replaced.
@@ -162,10 +162,10 @@ async function makeDirectory(path: string, owner: Account | undefined): Promise<
   if (owner !== undefined) await lchown(path, owner.uid, owner.gids[0]!);
 }
 
-async function mustBeOurs(path: string, isOurs: (bytes: Buffer) => boolean): Promise<void> {
+async function checkReplaceable(path: string, isOurs: (bytes: Buffer) => boolean): Promise<void> {
   if (!(await isThere(path)) || isOurs(await readFile(path))) return;
   const advice = "move it away, or configure another path";
-  throw new AdminError(`${path} was not issued by this authority and is not replaced: ${advice}`);
+  throw new AdminError(`${path} was not issued by this CA and will not be replaced: ${advice}`);
 }
 
 function certificatesIn(bytes: Buffer): readonly X509Certificate[] {
