@@ -138,6 +138,8 @@ test("a member without its program files serves everything, and stops cleanly", 
 const lazy: Readonly<Record<string, string>> = {
   "src/server/startup/open-store.ts": "a damaged store is rebuilt, at the start",
   "src/bin/etcd/run-etcd.ts": "chosen by the command line",
+  "src/server/check-config/examine-data-dir.ts": "no server runs",
+  "src/server/startup/import-upstream-data.ts": "data of upstream etcd, at the start",
   "src/server/startup/run-member.ts": "data of upstream etcd, at the start",
   "src/server/limits-file/watch-limits-file.ts": "limits are read at the start, too",
   "src/server/bootstrap/open-discovery.ts": "a new member looks for its cluster",
@@ -148,7 +150,7 @@ const lazy: Readonly<Record<string, string>> = {
   "src/platform/host/metrics/metrics.ts": "prepared before it serves",
 };
 /** Modules of tools, which run for a moment, and of other projects' tests. */
-const tools = /^src\/(cli|ctl|test-member|utl)\//;
+const tools = /^src\/(admin|bin\/etcd(ctl|utl)|client\/test-member|platform\/cli)\//;
 
 test("lazily loaded modules of a server are loaded before it serves", async () => {
   const root = join(import.meta.dirname, "..");

@@ -100,18 +100,17 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
   ],
   "proxy/tcp": ["platform/host", "platform/cli", "client/srv"],
   admin: [
-    "bin",
+    "platform/pem",
     "platform/host",
     "platform/config",
     "platform/tls",
-    "platform/cli",
     "wire/protobuf",
     "store/membership",
     "store/datadir",
     "client/light",
     "client/core",
   ],
-  console: ["wire/protobuf", "wire/grpc", "wire/http", "client/light", "admin", "bin"],
+  console: ["wire/protobuf", "wire/grpc", "wire/http", "client/light", "admin"],
   "console/backend/cluster": ["wire/protobuf", "wire/grpc", "wire/http", "client/light", "proxy/grpc", "console"],
   "server/peer": ["wire/protobuf", "wire/http2", "raft"],
   "server/core": [
@@ -155,7 +154,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
 /**
  * Modules that are imported file by file, so that a command loads only what it needs. All others have an `index.ts`.
  */
-export const modulesWithoutIndex = new Set(["admin", "bin", "console", "server/check-config", "server/startup"]);
+export const modulesWithoutIndex = new Set(["admin", "server/check-config", "server/startup"]);
 
 /** Modules that use no clock, socket, file or randomness. */
 export const pureModules = new Set([

@@ -53,7 +53,7 @@ function checkDependencies(file: SourceFile, module: string): string[] {
     const other = moduleOf(target);
     if (other === undefined || other === module) return [];
     const problem = `${file.path}: ${module} may not import ${other}`;
-    if (rankOf(other) > rankOf(module) && !allowed.includes(other)) return [`${problem}, which is in a higher layer`];
+    if (rankOf(other) > rankOf(module)) return [`${problem}, which is in a higher layer`];
     if (allowed.includes("*") || allowed.includes(other)) return [];
     return [`${problem} (allowed: ${allowed.join(", ")})`];
   });

@@ -3,7 +3,7 @@ import type { X509Certificate } from "node:crypto";
 import { type ClientOptions, httpGet, settingsOf } from "../client/light/index.ts";
 import { namesOf } from "../platform/tls/index.ts";
 
-/** No server sends larger pages. */
+/** Far above the largest page that a server sends. */
 const pageBytesMax = 16 * 1024 * 1024;
 
 export interface Page {

@@ -1,12 +1,13 @@
 // What the console's page and its host agree on. Both import this file.
 //
 // Paths, relative to the page at `/console/`:
-//   ../v3/...                     the API as JSON (docs/json-gateway.md). For long streams use a websocket at the same path: browsers open
-//                                 only six other connections to a host.
+//   ../v3/...                     the API as JSON (docs/json-gateway.md). For long streams use a websocket at the
+//                                 same path: browsers open only six other connections to a host.
 //   api/host                      GET   ConsoleHost
 //   api/members                   GET   ConsoleMembers
-//   api/member/<id>/<path>        POST  like ../v3/<path>, but answered by this member: for maintenance/status, /defragment, /hashkv,
-//                                       /transfer-leadership (to be asked of the leader). <id> is decimal, as in the JSON of the API.
+//   api/member/<id>/<path>        POST  like ../v3/<path>, but handled by this member: for maintenance/status,
+//                                       /defragment, /hashkv, /transfer-leadership (send it to the leader). <id> is
+//                                       decimal, as in the JSON of the API.
 //   api/doctor                    POST  {}: ConsoleFindings
 //   api/certificates              GET   ConsoleCertificates
 //   api/backups                   GET   ConsoleBackups
@@ -16,11 +17,13 @@
 // application/json` if it has a body. After a login it has `Authorization: <token>` too. Other pages cannot send these
 // headers.
 //
-// The page's policy refuses inline styles: CodeMirror needs a shadow root, where it uses constructed ones.
+// The page's CSP forbids inline styles: CodeMirror needs a shadow root, where it uses constructed ones.
 //
 // An error has a status from 400 on and the body ConsoleError, in the form of the API's errors. 401 with `login:
-// "visitor"` means that the visitor must show etcdctl's password again: reload the page. Times are ISO 8601,
-// identifiers and revisions decimal texts.
+// "visitor"` means that the visitor must enter etcdctl's password again: reload the page. Times are ISO 8601,
+// identifiers and revisions decimal strings.
+
+export type { DoctorParams } from "../admin/doctor/catalog.ts";
 
 export const consoleHeader = "X-Etcd-Console";
 
@@ -73,7 +76,7 @@ export interface ConsoleMember {
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
   readonly isLearner: boolean;
-  /** Absent if the member could not be asked. */
+  /** Absent if the member could not be queried. */
   readonly status?: ConsoleMemberStatus;
   /** Why there is no status. */
   readonly failure?: string;
@@ -90,7 +93,7 @@ export interface ConsoleMemberStatus {
   readonly lagEntries?: number;
   readonly storeBytes: number;
   readonly storeBytesInUse: number;
-  /** The limit of the store; absent if its metrics cannot be read. */
+  /** The backend quota; absent if its metrics cannot be read. */
   readonly quotaBytes?: number;
   /** What the member itself reports as wrong, such as an alarm. */
   readonly errors: readonly string[];
@@ -109,16 +112,19 @@ export interface ConsoleFinding {
   readonly text: string;
   /** What to do. */
   readonly remedy?: string;
+  /** A key of `DoctorParams`, unless the finding comes from another release. */
+  readonly code?: string;
+  readonly params?: Readonly<Record<string, unknown>>;
 }
 
 export interface ConsoleCertificates {
   readonly certificates: readonly ConsoleCertificate[];
-  /** What could not be looked at, and why. */
+  /** What could not be read, and why. */
   readonly failures: readonly string[];
 }
 
 export interface ConsoleCertificate {
-  /** The certificate's holder: an endpoint or a member's name, or a name from etcdctl's authority. */
+  /** The certificate's holder: an endpoint or a member's name, or a name from etcdctl's CA. */
   readonly holder: string;
   readonly kind: "server" | "peer" | "client" | "authority" | "member";
   /** Names and addresses for which it is valid. */

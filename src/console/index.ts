@@ -1,12 +1,20 @@
+export { ClusterConsoleApi } from "./backend/cluster-api.ts";
 export {
-  type ConsoleAnswers,
+  type ConsoleApi,
   consoleHandler,
-  refused,
+  forbidden,
   type Visitor,
-  withoutMarkup,
+  withSecurityHeaders,
 } from "./backend/console-handler.ts";
 export { pageDirectory } from "./backend/page-directory.ts";
 export { PageFiles, pageHeaders } from "./backend/page-files.ts";
-export { foreignRequest, foreignWebsocket, isKnownHost } from "./backend/same-site.ts";
-export { type AskedMember, shownCertificate, shownMembers } from "./backend/shown-facts.ts";
+export {
+  backupVariableName,
+  findBackupDirectory,
+  findWriters,
+  listBackups,
+  runDoctor,
+} from "./backend/reports.ts";
+export { checkRequestOrigin, checkWebsocketOrigin, isKnownHost } from "./backend/same-site.ts";
+export { type QueriedMember, toConsoleCertificate, toConsoleMembers } from "./backend/shown-facts.ts";
 export type * from "./contract.ts";

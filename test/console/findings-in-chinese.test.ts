@@ -1,67 +1,48 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { type DoctorParams, doctorCatalog, finding } from "../../src/admin/doctor/catalog.ts";
 import { findingInChinese } from "../../src/console/page/texts/chinese-findings.ts";
+import { formatterFor } from "../../src/console/page/texts/formatter.ts";
 
-const sources = ["src/admin/doctor/examine.ts", "src/platform/base/finding.ts"];
-/** Pieces that the doctor puts together, with 7 for what varies. The texts that come of them follow. */
-const pieces = new Set([
-  "7 of 7",
-  "7 at 7",
-  "ahead of",
-  "7 ms",
-  "member 7",
-  "syncing the log",
-  "committing the store",
-  "7 takes up to 7 (99 of 100)",
-  "7 takes up to 7 (99 of 100); 7 ms are advised",
-  "its certificate",
-  "the certificate 7",
-  "7 is valid until 7",
-  "7 ended on 7",
-  "7 ends in 7 days, on 7",
-  "its store has 7",
-  "its store has 7, of which 7 are free inside",
-  "7 is out of space: the cluster takes no more writes",
-  "7  7: 7",
-  "--backup PATH",
-  "7 has data that differ from the others'",
-  "the clock of 7 is 7 s 7 that of this machine",
-  "7\n         -> 7",
-]);
-const whole = [
-  "its store has 7 kB of 2 GB",
-  "its store has 7 kB of 2 GB, of which 5 kB are free inside",
-  ...["ahead of", "behind"].map((side) => `the clock of 7 is 7 s ${side} that of this machine`),
-  "member 7 is out of space: the cluster takes no more writes",
-  "member 7 has data that differ from the others'",
-  ...["its certificate", "the certificate /7"].flatMap((what) => [
-    `${what} ended on 7`,
-    `${what} ends in 7 days, on 7`,
-    `${what} is valid until 7`,
-  ]),
-  ...["syncing the log", "committing the store"].flatMap((what) => [
-    `${what} takes up to more than can be measured (99 of 100)`,
-    `${what} takes up to 64 ms (99 of 100); 10 ms are advised`,
-  ]),
-];
+const format = formatterFor("zh");
 
-const literal = /"((?:[^"\\\n]|\\.)*)"|`((?:[^`\\]|\\.)*)`/g;
-const value = /\$\{(?:[^{}]|\{[^{}]*\})*\}/g;
+/** A value for every parameter of every code. */
+const params = {
+  ...Object.fromEntries(
+    "reason path setting memberId version endpoint date file".split(" ").map((name) => [name, `<${name}>`]),
+  ),
+  ...Object.fromEntries(
+    "sizeBytes quotaBytes freeBytes p99Ms limitMs open limit ageHours voters tolerated quorum skipped members daysLeft"
+      .split(" ")
+      .map((name, n) => [name, 101 + 10 * n]),
+  ),
+  message: "服务器的错误",
+  aheadMs: -4_200,
+  peerUrls: ["<peerUrl>"],
+  versions: ["<older>", "<newer>"],
+  clusters: [{ id: "<id>", endpoints: ["<endpoint>"] }],
+};
 
-/** All texts of several words in a source file. */
-function textsIn(path: string): string[] {
-  const code = readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
-  const texts = [...code.replace(/^\s*(?:\/\/|\/?\*).*$/gm, "").matchAll(literal)].map(
-    ([, plain, template]) => plain ?? template!.replace(value, "7"),
-  );
-  return texts.filter((text) => /\w \w|\w: \w/.test(text));
-}
+const valuesIn = (text = "") => (text.match(/<\w+>|\d+(\.\d+)?/g) ?? []).sort();
 
-test("the console says in Chinese all that etcdctl doctor may say", () => {
-  const texts = sources.flatMap(textsIn).filter((text) => !pieces.has(text));
-  assert.ok(texts.length > 50);
-  const missing = [...texts, ...whole].filter((text) => !/\p{Script=Han}/u.test(findingInChinese(text)));
-  assert.deepEqual(missing, []);
-  assert.equal(findingInChinese("a text of another release"), "a text of another release");
+test("every finding of doctor is translated, with the same values and a remedy if it has one", () => {
+  for (const code of Object.keys(doctorCatalog) as (keyof DoctorParams)[]) {
+    const english = finding(code, "cluster", params as never);
+    const chinese = findingInChinese(JSON.parse(JSON.stringify(english)), format);
+    assert.equal(chinese.about, "集群");
+    assert.equal("remedy" in chinese, "remedy" in english, code);
+    for (const field of ["text", "remedy"] as const) {
+      if (english[field] === undefined) continue;
+      assert.match(chinese[field]!, /\p{Script=Han}/u, code);
+      assert.doesNotMatch(`${english[field]} ${chinese[field]}`, /undefined|NaN/, code);
+      assert.deepEqual(valuesIn(chinese[field]), valuesIn(english[field]), code);
+    }
+  }
+});
+
+test("a finding with an unknown code or none keeps its English text", () => {
+  const plain = { severity: "note", about: "m1", text: "from another release", remedy: "upgrade" } as const;
+  for (const other of [plain, { ...plain, code: "new-code", params: {} }, { ...plain, code: "constructor" }]) {
+    assert.deepEqual(findingInChinese(other, format), other);
+  }
 });

@@ -1,6 +1,7 @@
 // etcd-backup(8), from the flags of the command that the service runs.
 
-import { backupFlags, backupVariable } from "../../../src/admin/backup/settings.ts";
+import { backupVariable } from "../../../src/admin/backup/settings.ts";
+import { backupFlags } from "../../../src/bin/etcdctl/backup-flags.ts";
 import { shownInitial } from "../../../src/platform/cli/flag.ts";
 import { bold, italic, item, page, paragraph, section, verbatim } from "./roff.ts";
 import type { PageDate } from "./settings-pages.ts";

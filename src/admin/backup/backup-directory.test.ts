@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { PowerCut } from "../../platform/host/testing/power-cut.ts";
-import { backupOf, openBackupDirectory } from "./backup-directory.ts";
+import { createBackupEntry, openBackupDirectory } from "./backup-directory.ts";
 
 /** As after a download: the bytes are on disk. */
 async function save(path: string, text: string): Promise<void> {
@@ -20,7 +20,7 @@ test("power cuts lose no accepted backup, and bring back no removed one", async 
   const power = await PowerCut.watch(t, folder);
   const backupsLeft = () => Object.entries(power.left()).filter(([name]) => name.startsWith("new/parents/etcd-"));
   const directory = await openBackupDirectory(join(folder, "new", "parents/"));
-  const [old, next] = [1, 2].map((n) => backupOf(new Date(`2030-06-15T02:15:0${n}Z`), n));
+  const [old, next] = [1, 2].map((n) => createBackupEntry(new Date(`2030-06-15T02:15:0${n}Z`), n));
   await save(directory.unverified, "old");
   await directory.accept(old!);
   assert.deepEqual(backupsLeft(), [[`new/parents/${old!.name}`, "old"]]);

@@ -3,7 +3,7 @@
 //   etcd-<time>-r<revision>.db    a verified backup
 //   etcd-<time>-r<revision>.<first>.changes
 //                                 changes written after that backup, see change-file.ts
-//   .etcd-backup-lock             held while one is made
+//   .etcd-backup-lock             held during a backup
 //   .etcd-backup-in-progress/     the snapshot being verified, and the test restore
 import { mkdir, readdir, rename, rm, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
@@ -23,14 +23,14 @@ import {
   rejectUntrustedLinks,
   tryLock,
 } from "../../platform/host/index.ts";
-import { parseChangeFileName, stemOf } from "./change-file.ts";
+import { backupStem, parseChangeFileName } from "./change-file.ts";
 
 const directoryMode = 0o700;
 const lockName = ".etcd-backup-lock";
 const clearRetriesMax = 5;
 const scratchName = ".etcd-backup-in-progress";
 
-/** What backups and their recording create. */
+/** The names of the files that backups and change recording create. */
 const backupNames = /^\.?etcd-/;
 
 /**
@@ -75,7 +75,7 @@ export interface BackupDirectory {
   list(): Promise<Backup[]>;
   sizeOf(backup: Backup): Promise<number>;
   /** @throws {Error} if less space is free */
-  needRoom(bytes: number, what: string): Promise<void>;
+  requireSpace(bytes: number, what: string): Promise<void>;
   /** Turns the verified snapshot into a backup, durably. It replaces one of the same second and revision. */
   accept(backup: Backup): Promise<void>;
   /** Removes a backup, durably. */
@@ -91,7 +91,7 @@ export interface BackupDirectory {
 export async function openBackupDirectory(path: string): Promise<BackupDirectory> {
   const owner = await prepareBackupDirectory(path);
   const asOwner = <T>(work: () => Promise<T>): Promise<T> => actAs(owner, work);
-  const lock = await asOwner(async () => lockOr(path));
+  const lock = await asOwner(async () => acquireLock(path));
   const scratch = join(path, scratchName);
   // An interrupted restore may still be writing.
   const clear = () => asOwner(() => rm(scratch, { recursive: true, force: true, maxRetries: clearRetriesMax }));
@@ -110,12 +110,12 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
     restored: join(scratch, "restored"),
     list: () => listBackups(path),
     sizeOf: async ({ name }) => (await stat(join(path, name))).size,
-    async needRoom(bytes, what) {
+    async requireSpace(bytes, what) {
       const { bavail, bsize } = await statfs(path);
       const free = bavail * bsize;
       if (free >= bytes) return;
       throw new Error(
-        `${path} has ${humanBytes(free)} free, ${what} needs ${humanBytes(bytes)}: make room, or choose another --directory`,
+        `${path} has ${humanBytes(free)} free, but ${what} need ${humanBytes(bytes)}; free up space or choose another --directory`,
       );
     },
     accept: ({ name }) =>
@@ -127,7 +127,7 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
       asOwner(async () => {
         // Change files are useless without their backup.
         for (const file of await readdir(path)) {
-          if (parseChangeFileName(file)?.backup === stemOf(name)) await rm(join(path, file));
+          if (parseChangeFileName(file)?.backup === backupStem(name)) await rm(join(path, file));
         }
         await rm(join(path, name));
         await makeNamesDurable(hostDisk(), join(path, name));
@@ -150,7 +150,7 @@ async function listBackups(path: string): Promise<Backup[]> {
   return entries.filter((entry) => entry.isFile()).flatMap(({ name }) => parseBackupName(name) ?? []);
 }
 
-function lockOr(path: string): { release(): void } {
+function acquireLock(path: string): { release(): void } {
   let lock: { release(): void } | undefined;
   try {
     lock = tryLock(join(path, lockName));
@@ -163,7 +163,7 @@ function lockOr(path: string): { release(): void } {
 }
 
 // The name of a backup contains its time and the cluster's revision: `etcd-2030-06-15T021503Z-r48211.db`. Names sort by
-// time. Files with other names are ignored: a renamed backup is kept for good.
+// time. Files with other names are ignored: a renamed backup is never removed.
 
 export interface Backup {
   readonly name: string;
@@ -174,7 +174,7 @@ export interface Backup {
 
 const form = /^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d)Z-r(\d{1,16})\.db$/;
 
-export function backupOf(takenAt: Date, revision: number): Backup {
+export function createBackupEntry(takenAt: Date, revision: number): Backup {
   const time = takenAt.toISOString().slice(0, 19).replaceAll(":", "");
   const name = `etcd-${time}Z-r${revision}.db`;
   return { name, takenAtMs: Math.floor(takenAt.getTime() / 1_000) * 1_000, revision };
@@ -189,7 +189,7 @@ export function parseBackupName(name: string): Backup | undefined {
   const revision = Number(digits);
   if (Number.isNaN(takenAtMs)) return undefined;
   // A name that differs from the one written for these values belongs to another program.
-  return backupOf(new Date(takenAtMs), revision).name === name ? { name, takenAtMs, revision } : undefined;
+  return createBackupEntry(new Date(takenAtMs), revision).name === name ? { name, takenAtMs, revision } : undefined;
 }
 
 // Decides which backups to remove after a new one was verified. Pure functions.
@@ -203,8 +203,8 @@ export interface Retention {
   readonly countMin: number;
 }
 
-/** What to do with earlier backups. */
-export type Clearance =
+/** What to do with earlier backups after a new one. */
+export type Pruning =
   | { readonly kind: "remove"; readonly surplus: readonly Backup[] }
   /**
    * An earlier backup is ahead of the new one: they are from different clusters, or the cluster was restored to an
@@ -216,11 +216,11 @@ export type Clearance =
  * The new backup counts, and is never removed. If the cluster has lost revisions nothing is removed: the old backups
  * may be the last ones that contain them.
  */
-export function clearanceOf(
+export function planPruning(
   added: Backup,
   earlier: readonly Backup[],
   { countMax, ageMsMax, countMin }: Retention,
-): Clearance {
+): Pruning {
   const ahead = earlier.find(({ revision }) => revision > added.revision);
   if (ahead !== undefined) return { kind: "hold", ahead };
   const surplus = newestFirst(earlier).filter((backup, n) => {

@@ -32,7 +32,7 @@ const headBytes = 8;
 const fileMode = 0o600;
 
 function encodeFrame(frame: ChangeFrame): Buffer {
-  const [kind, body] = contentOf(frame);
+  const [kind, body] = encodeBody(frame);
   const bytes = Buffer.allocUnsafe(headBytes + 1 + body.length);
   bytes.writeUInt32BE(1 + body.length, 0);
   bytes.writeUInt8(kinds.indexOf(kind), headBytes);
@@ -41,7 +41,7 @@ function encodeFrame(frame: ChangeFrame): Buffer {
   return bytes;
 }
 
-function contentOf(frame: ChangeFrame): [kind: (typeof kinds)[number], body: Buffer] {
+function encodeBody(frame: ChangeFrame): [kind: (typeof kinds)[number], body: Buffer] {
   switch (frame.kind) {
     case "begin":
       return ["begin", numbers(frame.clusterId, BigInt(frame.after))];
@@ -197,7 +197,7 @@ export interface ChangeFileName {
 
 const form = /^(etcd-\d{4}-\d\d-\d\dT\d{6}Z-r\d{1,16})\.(\d{16})\.changes$/;
 
-export function stemOf(backupName: string): string {
+export function backupStem(backupName: string): string {
   return backupName.replace(/\.db$/, "");
 }
 

@@ -1,7 +1,8 @@
-// Copies backups and recorded changes elsewhere, and gets them back.
+// Copies backups and recorded changes elsewhere, and fetches them for a restore.
 import { readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { type Account, actAs, hostDisk, makeNamesDurable } from "../../platform/host/index.ts";
+import { readCertificates } from "../../platform/pem/index.ts";
 import {
   type Backup,
   handOverBackups,
@@ -9,12 +10,11 @@ import {
   parseBackupName,
   prepareBackupDirectory,
 } from "./backup-directory.ts";
-import { parseChangeFileName, stemOf } from "./change-file.ts";
-import type { CopyStore } from "./copy-store.ts";
-import { CommandStore } from "./copy-store.ts";
-import type { Wanted } from "./recorded.ts";
-import type { S3Credentials } from "./s3.ts";
+import { backupStem, parseChangeFileName } from "./change-file.ts";
+import { CommandStore, type CopyStore } from "./copy-store.ts";
+import type { RestoreTarget } from "./recorded.ts";
 import { S3Store } from "./s3.ts";
+import { readS3Credentials } from "./s3-credentials.ts";
 
 /** Settings of `ETCD_BACKUP_COPY_*`. */
 export interface CopySettings {
@@ -22,30 +22,27 @@ export interface CopySettings {
   readonly to: string;
   readonly region: string;
   readonly isVirtualHost: boolean;
-  /** Empty: Node's default certificate authorities. */
+  /** Empty: Node's default CAs. */
   readonly caFile: string;
-  /** Empty: the systemd credential `backup-copy`. */
+  /** Empty if none is configured. See s3-credentials.ts. */
   readonly credentialsFile: string;
+  /** The profile to read from that file, instead of the default one. */
+  readonly profile?: string | undefined;
 }
 
 /**
  * @param owner - the account that root reads and writes the local files as
  * @throws {Error} if a file cannot be read
  */
-export async function openCopyStore(
-  settings: CopySettings,
-  env: Readonly<Record<string, string | undefined>>,
-  owner?: Account,
-): Promise<CopyStore> {
+export async function openCopyStore(settings: CopySettings, owner?: Account): Promise<CopyStore> {
   if (settings.to.startsWith("/")) return new CommandStore(settings.to, owner);
-  const { caFile, credentialsFile, isVirtualHost, region, to } = settings;
-  const directory = env.CREDENTIALS_DIRECTORY ?? "";
-  const path = credentialsFile || (directory === "" ? "" : join(directory, "backup-copy"));
-  if (path === "") {
-    throw new Error("ETCD_BACKUP_COPY_CREDENTIALS must name the file with the keys for the bucket");
+  const { caFile, credentialsFile, isVirtualHost, profile, region, to } = settings;
+  if (credentialsFile === "") {
+    throw new Error("ETCD_BACKUP_COPY_CREDENTIALS must be set to the credentials file for the bucket");
   }
-  const caBundle = caFile === "" ? undefined : await readFile(caFile);
-  const credentials = await readS3Credentials(path);
+  const caBundle =
+    caFile === "" ? undefined : readCertificates({ path: caFile, setting: "--copy-cacert" }, await readFile(caFile));
+  const credentials = await readS3Credentials(credentialsFile, profile);
   const store = new S3Store({ url: new URL(to), region, isVirtualHost, caBundle, credentials });
   return {
     place: store.place,
@@ -53,20 +50,6 @@ export async function openCopyStore(
     put: (file, name) => actAs(owner, () => store.put(file, name)),
     get: (name, file) => actAs(owner, () => store.get(name, file)),
   };
-}
-
-/** `aws_access_key_id = ...` and `aws_secret_access_key = ...`, as in AWS's own file. */
-async function readS3Credentials(path: string): Promise<S3Credentials> {
-  const text = await readFile(path, "utf8");
-  if (((await stat(path)).mode & 0o007) !== 0) {
-    throw new Error(`${path} can be read by everybody: chmod o= ${path}`);
-  }
-  const lineOf = (name: string) => new RegExp(`^\\s*${name}\\s*=\\s*(\\S+)\\s*$`, "im").exec(text)?.[1];
-  const [accessKey, secretKey] = [lineOf("aws_access_key_id"), lineOf("aws_secret_access_key")];
-  if (accessKey === undefined || secretKey === undefined) {
-    throw new Error(`${path} must have lines aws_access_key_id=... and aws_secret_access_key=...`);
-  }
-  return { accessKey, secretKey, sessionToken: lineOf("aws_session_token") };
 }
 
 /**
@@ -91,25 +74,25 @@ export async function copyMissing(directory: string, store: CopyStore): Promise<
 }
 
 /**
- * Gets what a restore needs and the directory lacks: the last backup before the point, and all that was recorded after
- * it.
+ * Downloads what a restore needs and the directory lacks: the last backup before the point, and the changes
+ * recorded after it.
  * @returns the names of the files
  */
-export async function fetchFor(wanted: Wanted, directory: string, store: CopyStore): Promise<string[]> {
+export async function fetchForRestore(target: RestoreTarget, directory: string, store: CopyStore): Promise<string[]> {
   const owner = await prepareBackupDirectory(directory);
   const copies = await store.list();
   const local = new Set(await readdir(directory));
   const names = [...new Set([...copies.map(({ name }) => name), ...local])];
   const backups = newestFirst(names.flatMap((name) => parseBackupName(name) ?? []));
-  const first = backups.findIndex((backup) => isBefore(backup, wanted));
+  const first = backups.findIndex((backup) => isBefore(backup, target));
   if (first < 0) return [];
   // A backup is not instantaneous, so a time just after one may need the previous backup.
-  const oldest = backups[wanted.kind === "time" ? Math.min(first + 1, backups.length - 1) : first]!;
+  const oldest = backups[target.kind === "time" ? Math.min(first + 1, backups.length - 1) : first]!;
   const needed = new Set([oldest.name, backups[first]!.name]);
   const fetched: string[] = [];
   for (const { name, sizeBytes } of copies) {
     const changes = parseChangeFileName(name);
-    const isNeeded = needed.has(name) || (changes !== undefined && changes.backup >= stemOf(oldest.name));
+    const isNeeded = needed.has(name) || (changes !== undefined && changes.backup >= backupStem(oldest.name));
     if (!isNeeded) continue;
     const path = join(directory, name);
     const own = local.has(name) ? (await stat(path)).size : -1;
@@ -122,14 +105,14 @@ export async function fetchFor(wanted: Wanted, directory: string, store: CopySto
   return fetched;
 }
 
-function isBefore({ revision, takenAtMs }: Backup, wanted: Wanted): boolean {
-  switch (wanted.kind) {
+function isBefore({ revision, takenAtMs }: Backup, target: RestoreTarget): boolean {
+  switch (target.kind) {
     case "latest":
       return true;
     case "revision":
-      return revision <= wanted.revision;
+      return revision <= target.revision;
     case "time":
-      return takenAtMs <= wanted.atMs;
+      return takenAtMs <= target.atMs;
   }
 }
 

@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { type Account, childOptions } from "../../platform/host/index.ts";
 import { attemptsMax, commandMsMax, copyRetryMs, responseBytesMax } from "./limits.ts";
 
-/** Where copies of backups are kept: by S3, or by a command. Names are those of the files. */
+/** Remote storage for backups: an S3 bucket, or a command. Copies have the names of the local files. */
 export interface CopyStore {
   /** For messages. */
   readonly place: string;
@@ -20,10 +20,10 @@ export interface Copy {
   readonly sizeBytes: number | undefined;
 }
 
-// Copies kept by a command of the operator, which is called in three ways:
+// Copies stored by an operator's command, which is called in three ways:
 //
-//   COMMAND put PATH NAME    keep the file under this name
-//   COMMAND list             print the names, one a line
+//   COMMAND put PATH NAME    store the file under this name
+//   COMMAND list             print the names, one per line
 //   COMMAND get NAME PATH    write the copy to this new file
 
 export class CommandStore implements CopyStore {

@@ -1,73 +1,80 @@
-// Records everything that is written to the cluster after the newest backup, until the process is asked to end.
+// Records everything that is written to the cluster after the newest backup, until it is aborted.
 //
 // Uses one watch on all keys. Every write produces one revision and at least one event, so consecutive revisions prove
 // that nothing is missing. A watch does not report users, roles or alarms: those come from the backup.
 import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { Setting } from "../../bin/etcdctl/connection.ts";
-import { tell } from "../../bin/etcdctl/log-line.ts";
 import { Client } from "../../client/core/index.ts";
 import { ClientError, Status, upstreamText } from "../../client/light/index.ts";
-import { type CliIo, interruption } from "../../platform/cli/index.ts";
 import { becomeAccount, hostDisk, makeNamesDurable, tryLock } from "../../platform/host/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../wire/protobuf/index.ts";
+import type { Reporter } from "../reporter.ts";
 import { type Backup, newestBackup, prepareBackupDirectory } from "./backup-directory.ts";
-import { type ChangeFrame, ChangeWriter, changeFilePath, readFrames, stemOf } from "./change-file.ts";
+import { backupStem, type ChangeFrame, ChangeWriter, changeFilePath, readFrames } from "./change-file.ts";
 import { copyMissing, openCopyStore } from "./copies.ts";
 import {
-  askEveryMs,
   changeFileBytesMax,
   copyChangesEveryMs,
   knownLeasesMax,
-  leaseQuestionsMax,
+  leaseRequestsMax,
+  progressEveryMs,
   retryMs,
   silenceMsMax,
   syncEveryMs,
 } from "./limits.ts";
-import { saveBackup } from "./make-backup.ts";
+import { type BackupOptions, rethrowAsFailedBackup, saveBackup } from "./make-backup.ts";
+import type { OperationClock } from "./operation.ts";
 import { listChangeFiles } from "./recorded.ts";
-import type { BackupSettings } from "./settings.ts";
 
 const lockName = ".etcd-backup-changes-lock";
 
-interface Following {
-  readonly settings: BackupSettings;
-  readonly setting: Setting;
-  readonly io: CliIo;
+export interface FollowReporter extends Reporter {
+  /** Changes were lost: some revisions cannot be restored. */
+  error(line: string): void;
 }
 
-/** @throws {Error} if the directory cannot be used, or another process records there */
-export async function followChanges(following: Following): Promise<void> {
-  const { settings, io } = following;
+interface FollowOptions extends BackupOptions {
+  readonly reporter: FollowReporter;
+}
+
+/**
+ * Runs until the signal aborts. Failures of the cluster are reported and retried.
+ * @throws {AdminError} if the directory cannot be used, or another process is recording to it
+ */
+export function followChanges(options: FollowOptions): Promise<void> {
+  return follow(options).catch(rethrowAsFailedBackup);
+}
+
+async function follow(options: FollowOptions): Promise<void> {
+  const { settings, reporter, signal } = options;
   const { directory } = settings;
   // `ps` and `top` would show Node's name for the thread.
   await writeFile("/proc/self/comm", "etcdctl").catch(() => undefined);
   const owner = await prepareBackupDirectory(directory);
   if (owner !== undefined) {
-    // For good, since recording, copying and backups overlap. The account may be unable to read this program's files.
+    // Permanently, as recording, copying and backups overlap. The account may be unable to read this program's files.
     await import("../../store/datadir/index.ts");
     becomeAccount(owner);
   }
   const lock = tryLock(join(directory, lockName));
-  if (lock === undefined) throw new Error(`changes are already recorded to ${directory}`);
-  const signal = interruption(io);
-  const copying = copyRegularly(following);
+  if (lock === undefined) throw new Error(`another process is already recording changes to ${directory}`);
+  const copying = copyRegularly(options);
   let waitMs: number = retryMs.first;
   try {
     while (!signal.aborted) {
       try {
-        const backup = (await newestBackup(directory)) ?? (await makeBackup(following, signal));
+        const backup = (await newestBackup(directory)) ?? (await tryBackup(options));
         if (backup !== undefined) {
-          await recordAfter(backup, { following, signal, onRecording: () => (waitMs = retryMs.first) });
+          await recordAfter(backup, { ...options, onRecording: () => (waitMs = retryMs.first) });
           continue;
         }
       } catch (error) {
         if (signal.aborted) break;
         if (error instanceof GapError) {
-          tell(io, "error", `${error.message}: another backup is made, and changes are recorded after it`);
-          if ((await makeBackup(following, signal)) !== undefined) continue;
-        } else tell(io, "warn", `changes are not recorded: ${reasonOf(error)}`);
+          reporter.error(`${error.message}; taking a new backup and recording from there`);
+          if ((await tryBackup(options)) !== undefined) continue;
+        } else reporter.warn(`cannot record changes: ${describeError(error)}`);
       }
       await pause(waitMs, undefined, { signal }).catch(() => undefined);
       waitMs = Math.min(2 * waitMs, retryMs.most);
@@ -79,55 +86,48 @@ export async function followChanges(following: Following): Promise<void> {
 }
 
 /** Copies the recorded changes periodically, so that they survive the loss of this machine. */
-function copyRegularly({ settings, io }: Following): NodeJS.Timeout | undefined {
+function copyRegularly({ settings, reporter }: FollowOptions): NodeJS.Timeout | undefined {
   const { copies, directory } = settings;
   if (copies === undefined) return undefined;
   let isCopying = false;
   return setInterval(() => {
     if (isCopying) return;
     isCopying = true;
-    openCopyStore(copies, io.env)
+    openCopyStore(copies)
       .then((store) => copyMissing(directory, store))
-      .catch((error: Error) => tell(io, "warn", `changes are not copied: ${error.message}`))
+      .catch((error: Error) => reporter.warn(`cannot copy changes: ${error.message}`))
       .finally(() => {
         isCopying = false;
       });
   }, copyChangesEveryMs);
 }
 
-function reasonOf(error: unknown): string {
+function describeError(error: unknown): string {
   return error instanceof ClientError ? upstreamText(error) : (error as Error).message;
 }
 
 /** Undefined if the backup failed, or another process is making one. */
-async function makeBackup({ settings, setting, io }: Following, signal: AbortSignal): Promise<Backup | undefined> {
+async function tryBackup(options: FollowOptions): Promise<Backup | undefined> {
   try {
-    return (await saveBackup({ settings, setting, io, signal })).backup;
+    return (await saveBackup(options)).backup;
   } catch (error) {
-    if (!signal.aborted) tell(io, "warn", `no backup: ${(error as Error).message}`);
+    if (!options.signal.aborted) options.reporter.warn(`backup failed: ${(error as Error).message}`);
     return undefined;
   }
 }
 
-interface Recording {
-  readonly following: Following;
-  readonly signal: AbortSignal;
-  onRecording(): void;
-}
-
-/** Ends when there is a later backup, or the signal aborts. @throws {GapError | Error} */
-async function recordAfter(backup: Backup, recording: Recording): Promise<void> {
-  const { following, signal, onRecording } = recording;
-  const { settings, setting, io } = following;
+/** Returns when a later backup exists, or the signal aborts. @throws {GapError | Error} */
+async function recordAfter(backup: Backup, options: FollowOptions & { onRecording(): void }): Promise<void> {
+  const { settings, connect, clock, reporter, signal, onRecording } = options;
   const { directory } = settings;
-  const place = await placeAfter(directory, backup);
-  const client = new Client({ ...setting.clientOptions, onFailedAttempt: () => {} });
+  const position = await findResumePosition(directory, backup);
+  const client = new Client({ ...connect.clientOptions, onFailedAttempt: () => {} });
   try {
-    const session = new Session({ client, directory, backup, place, io, signal });
+    const session = new Session({ client, directory, backup, position, clock, signal });
     await session.run({
       onRecording(last) {
         onRecording();
-        io.stderr.write(`recording changes after revision ${last}, with ${backup.name}\n`);
+        reporter.info(`recording changes after revision ${last}, with ${backup.name}`);
       },
     });
   } finally {
@@ -135,19 +135,19 @@ async function recordAfter(backup: Backup, recording: Recording): Promise<void> 
   }
 }
 
-async function placeAfter(directory: string, backup: Backup): Promise<Place> {
-  const stem = stemOf(backup.name);
+async function findResumePosition(directory: string, backup: Backup): Promise<ResumePosition> {
+  const stem = backupStem(backup.name);
   const files = await listChangeFiles(directory);
   const own = files.filter((file) => file.backup === stem);
   const newest = own.at(-1);
   if (newest !== undefined) {
     const path = join(directory, newest.name);
-    let place = { last: newest.firstRevision - 1, end: 0, clusterId: 0n };
+    let position = { last: newest.firstRevision - 1, end: 0, clusterId: 0n };
     for await (const { frame, end } of readFrames(path)) {
-      const { clusterId } = frame.kind === "begin" ? frame : place;
-      place = { clusterId, end, last: lastOf(frame) ?? place.last };
+      const { clusterId } = frame.kind === "begin" ? frame : position;
+      position = { clusterId, end, last: lastRevisionIn(frame) ?? position.last };
     }
-    const { last, end, clusterId } = place;
+    const { last, end, clusterId } = position;
     return { last, file: end === 0 ? undefined : { path, end, clusterId } };
   }
   const earlier = files.filter((file) => file.backup < stem).at(-1)?.backup;
@@ -156,7 +156,7 @@ async function placeAfter(directory: string, backup: Backup): Promise<Place> {
   return carryOver(paths, { directory, backup });
 }
 
-function lastOf(frame: ChangeFrame): number | undefined {
+function lastRevisionIn(frame: ChangeFrame): number | undefined {
   return frame.kind === "changes" ? frame.events.at(-1)?.kv?.modRevision : undefined;
 }
 
@@ -167,9 +167,9 @@ function lastOf(frame: ChangeFrame): number | undefined {
 async function carryOver(
   paths: readonly string[],
   { directory, backup }: { readonly directory: string; readonly backup: Backup },
-): Promise<Place> {
+): Promise<ResumePosition> {
   const { revision: after } = backup;
-  const path = changeFilePath(directory, { backup: stemOf(backup.name), firstRevision: after + 1 });
+  const path = changeFilePath(directory, { backup: backupStem(backup.name), firstRevision: after + 1 });
   const unfinished = `${path}.partial`;
   let writer: ChangeWriter | undefined;
   let clusterId = 0n;
@@ -182,7 +182,7 @@ async function carryOver(
         last = Math.max(last, frame.after);
         continue;
       }
-      last = lastOf(frame) ?? last;
+      last = lastRevisionIn(frame) ?? last;
       if (last <= after) {
         if (last === after && frame.kind !== "lease") reachedMs ??= frame.atMs;
         if (frame.kind !== "lease") continue;
@@ -223,7 +223,7 @@ class GapError extends Error {
 }
 
 /** Where recording continues. */
-interface Place {
+interface ResumePosition {
   /** The last recorded revision, or that of the backup. */
   readonly last: number;
   /** Undefined: nothing was recorded yet. */
@@ -234,8 +234,8 @@ interface SessionOptions {
   readonly client: Client;
   readonly directory: string;
   readonly backup: Backup;
-  readonly place: Place;
-  readonly io: Pick<CliIo, "date" | "nowMs">;
+  readonly position: ResumePosition;
+  readonly clock: OperationClock;
   readonly signal: AbortSignal;
 }
 
@@ -249,16 +249,16 @@ class Session {
   #lateUntil = 0;
   #clusterId = 0n;
   /** The pending progress request. */
-  #asked: { readonly atMs: number; readonly nowMs: number } | undefined;
+  #pendingProgress: { readonly atMs: number; readonly nowMs: number } | undefined;
 
   constructor(options: SessionOptions) {
     this.#options = options;
-    this.#last = options.place.last;
+    this.#last = options.position.last;
   }
 
-  /** Ends when there is a later backup, or the signal aborts. @throws {GapError | ClientError | Error} */
+  /** Returns when a later backup exists, or the signal aborts. @throws {GapError | ClientError | Error} */
   async run({ onRecording }: { onRecording(last: number): void }): Promise<void> {
-    const { client, signal, io } = this.#options;
+    const { client, signal, clock } = this.#options;
     const stream = await client.stream(Watch, { signal });
     const everything = Buffer.from([0]);
     const createRequest = WatchCreateRequest.create({
@@ -269,18 +269,18 @@ class Session {
     const leave = (): void => stream.cancel();
     signal.addEventListener("abort", leave);
     stream.send(WatchRequest.create({ createRequest }));
-    let askedMs = io.nowMs();
-    let syncedMs = askedMs;
+    let requestedMs = clock.nowMs();
+    let syncedMs = requestedMs;
     let failure: unknown;
     const ticker = setInterval(() => {
-      const nowMs = io.nowMs();
-      if (this.#asked !== undefined) {
-        if (nowMs - this.#asked.nowMs < silenceMsMax) return;
-        const message = `the server has not answered for ${silenceMsMax / 1_000} s`;
+      const nowMs = clock.nowMs();
+      if (this.#pendingProgress !== undefined) {
+        if (nowMs - this.#pendingProgress.nowMs < silenceMsMax) return;
+        const message = `the server has not responded for ${silenceMsMax / 1_000} s`;
         stream.cancel(new ClientError({ code: Status.unavailable, message }));
-      } else if (nowMs - askedMs >= askEveryMs) {
-        askedMs = nowMs;
-        this.#asked = { atMs: io.date().getTime(), nowMs };
+      } else if (nowMs - requestedMs >= progressEveryMs) {
+        requestedMs = nowMs;
+        this.#pendingProgress = { atMs: clock.date().getTime(), nowMs };
         stream.send(WatchRequest.create({ progressRequest: WatchProgressRequest.create({}) }));
       }
       if (nowMs - syncedMs < syncEveryMs) return;
@@ -293,15 +293,15 @@ class Session {
     try {
       if (signal.aborted) leave();
       for await (const response of stream.responses()) {
-        if (response.canceled) throw rejectionOf(response, this.#last);
+        if (response.canceled) throw describeRejection(response, this.#last);
         if (response.created) {
           await this.#begin(response.header!);
           onRecording(this.#last);
         } else if (response.events.length > 0) await this.#record(response.events);
-        else if (await this.#noteQuiet(response.header!.revision)) return;
+        else if (await this.#recordProgress(response.header!.revision)) return;
       }
       if (failure !== undefined) throw failure;
-      if (!signal.aborted) throw new Error("the server ended the watch");
+      if (!signal.aborted) throw new Error("the server closed the watch");
     } finally {
       clearInterval(ticker);
       signal.removeEventListener("abort", leave);
@@ -311,12 +311,12 @@ class Session {
   }
 
   async #begin({ clusterId, revision }: etcdserverpb.ResponseHeader): Promise<void> {
-    const { file } = this.#options.place;
+    const { file } = this.#options.position;
     if (file !== undefined && file.clusterId !== clusterId) {
-      throw new GapError("the cluster is another one than before");
+      throw new GapError("the cluster ID has changed");
     }
     if (revision < this.#last) {
-      throw new GapError(`the cluster is at revision ${revision}, before ${this.#last} of the backup`);
+      throw new GapError(`the cluster is at revision ${revision}, below the last saved revision ${this.#last}`);
     }
     this.#clusterId = clusterId;
     this.#lateUntil = revision;
@@ -325,13 +325,13 @@ class Session {
 
   #createFile(): Promise<ChangeWriter> {
     const { directory, backup } = this.#options;
-    const name = { backup: stemOf(backup.name), firstRevision: this.#last + 1 };
+    const name = { backup: backupStem(backup.name), firstRevision: this.#last + 1 };
     const begin = { kind: "begin", clusterId: this.#clusterId, after: this.#last } as const;
     return ChangeWriter.create(changeFilePath(directory, name), begin);
   }
 
   async #record(events: readonly mvccpb.Event[]): Promise<void> {
-    const atMs = this.#options.io.date().getTime();
+    const atMs = this.#options.clock.date().getTime();
     let next = this.#last;
     for (const { kv } of events) {
       const revision = kv!.modRevision;
@@ -343,7 +343,7 @@ class Session {
     const isLate = ({ kv }: mvccpb.Event): boolean => kv!.modRevision <= this.#lateUntil;
     const late = events.filter(isLate);
     const live = events.filter((event) => !isLate(event));
-    const frames: ChangeFrame[] = await this.#termsOfLeases(events);
+    const frames: ChangeFrame[] = await this.#queryLeaseTtls(events);
     if (late.length > 0) frames.push({ kind: "changes", atMs, isLate: true, events: late });
     if (live.length > 0) frames.push({ kind: "changes", atMs, isLate: false, events: live });
     await this.#writer!.append(frames);
@@ -364,20 +364,20 @@ class Session {
     this.#writer = await this.#createFile();
   }
 
-  async #termsOfLeases(events: readonly mvccpb.Event[]): Promise<ChangeFrame[]> {
+  async #queryLeaseTtls(events: readonly mvccpb.Event[]): Promise<ChangeFrame[]> {
     const ids = new Set(events.map(({ kv }) => kv!.lease));
     const unknown = [...ids].filter((id) => id !== 0n && !this.#knownLeases.has(id));
     const frames: ChangeFrame[] = [];
     if (this.#knownLeases.size + unknown.length > knownLeasesMax) this.#knownLeases.clear();
-    for (let from = 0; from < unknown.length; from += leaseQuestionsMax) {
-      const some = unknown.slice(from, from + leaseQuestionsMax);
-      frames.push(...(await Promise.all(some.map((id) => this.#termOf(id)))));
+    for (let from = 0; from < unknown.length; from += leaseRequestsMax) {
+      const some = unknown.slice(from, from + leaseRequestsMax);
+      frames.push(...(await Promise.all(some.map((id) => this.#queryLeaseTtl(id)))));
     }
     for (const id of unknown) this.#knownLeases.add(id);
     return frames;
   }
 
-  async #termOf(id: bigint): Promise<ChangeFrame> {
+  async #queryLeaseTtl(id: bigint): Promise<ChangeFrame> {
     const request = LeaseTimeToLiveRequest.create({ id });
     const { grantedTtl, ttl } = await this.#options.client.unary(LeaseTimeToLive, request, { timeoutMs: silenceMsMax });
     // The lease may have expired or been revoked.
@@ -385,12 +385,12 @@ class Session {
   }
 
   /** @returns whether a later backup takes over */
-  async #noteQuiet(revision: number): Promise<boolean> {
-    const asked = this.#asked;
-    this.#asked = undefined;
-    // Old servers answer before the watch has caught up.
-    if (asked !== undefined && revision === this.#last) {
-      await this.#writer!.append([{ kind: "quiet", atMs: asked.atMs }]);
+  async #recordProgress(revision: number): Promise<boolean> {
+    const pending = this.#pendingProgress;
+    this.#pendingProgress = undefined;
+    // Old servers respond before the watch has caught up.
+    if (pending !== undefined && revision === this.#last) {
+      await this.#writer!.append([{ kind: "quiet", atMs: pending.atMs }]);
     }
     const { backup, directory } = this.#options;
     const newest = await newestBackup(directory);
@@ -398,7 +398,7 @@ class Session {
   }
 }
 
-function rejectionOf({ compactRevision, cancelReason }: etcdserverpb.WatchResponse, last: number): Error {
-  if (compactRevision === 0) return new Error(cancelReason || "the server refused the watch");
+function describeRejection({ compactRevision, cancelReason }: etcdserverpb.WatchResponse, last: number): Error {
+  if (compactRevision === 0) return new Error(cancelReason || "the server rejected the watch");
   return new GapError(`revisions ${last + 1} to ${compactRevision} were compacted before they were recorded`);
 }

@@ -8,7 +8,7 @@ export const readBlockBytes = 1 << 20;
 /** How long recorded changes may stay unsynced. Lost changes can be fetched again. */
 export const syncEveryMs = 1_000;
 /** Interval between progress requests. Bounds how recent a time `restore --at` can reach. */
-export const askEveryMs = 5_000;
+export const progressEveryMs = 5_000;
 /** Timeout for a server that sends nothing. */
 export const silenceMsMax = 30_000;
 /** Pauses between attempts to reach a server. */
@@ -16,7 +16,7 @@ export const retryMs = { first: 500, most: 30_000 } as const;
 /** Maximum number of leases tracked as having a recorded TTL. */
 export const knownLeasesMax = 1_000_000;
 /** Maximum number of concurrent lease TTL requests. */
-export const leaseQuestionsMax = 100;
+export const leaseRequestsMax = 100;
 
 // Limits of remote copies.
 

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { PowerCut } from "../../platform/host/testing/power-cut.ts";
-import { backupOf } from "./backup-directory.ts";
-import { backupMetrics, backupMetricsText, writeMetricsFile } from "./make-backup.ts";
+import { createBackupEntry } from "./backup-directory.ts";
+import { backupMetrics, formatBackupMetrics, writeMetricsFile } from "./make-backup.ts";
 
 const run = { isSuccess: true, endedAt: new Date("2030-06-15T02:16:00Z"), durationMs: 57_000 };
 
@@ -15,8 +15,8 @@ function values(text: string): Record<string, string> {
 }
 
 test("the metrics describe the newest backup and the last run", () => {
-  const newest = { ...backupOf(new Date("2030-06-15T02:15:03Z"), 48_211), sizeBytes: 12_345 };
-  const text = backupMetricsText({ directory: '/b"\\', kept: 3, newest, run });
+  const newest = { ...createBackupEntry(new Date("2030-06-15T02:15:03Z"), 48_211), sizeBytes: 12_345 };
+  const text = formatBackupMetrics({ directory: '/b"\\', kept: 3, newest, run });
   const label = '{directory="/b\\"\\\\"}';
   assert.deepEqual(values(text), {
     [`etcd_backup_last_success_timestamp_seconds${label}`]: "1907720103",
@@ -32,7 +32,7 @@ test("the metrics describe the newest backup and the last run", () => {
 
 test("without a backup the time of the last success is 0", () => {
   const failed = { ...run, isSuccess: false };
-  const text = backupMetricsText({ directory: "/b", kept: 0, newest: undefined, run: failed });
+  const text = formatBackupMetrics({ directory: "/b", kept: 0, newest: undefined, run: failed });
   assert.equal(values(text)['etcd_backup_last_success_timestamp_seconds{directory="/b"}'], "0");
   assert.equal(values(text)['etcd_backup_last_run_success{directory="/b"}'], "0");
 });

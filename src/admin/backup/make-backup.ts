@@ -1,125 +1,133 @@
 // Makes one backup: the snapshot, its test restore, the removal of old ones, and the metrics.
 
-import type { Setting } from "../../bin/etcdctl/connection.ts";
-import { tell } from "../../bin/etcdctl/log-line.ts";
-import { saveWithSum } from "../../bin/etcdctl/snapshot.ts";
 import { Client } from "../../client/core/index.ts";
 import { ClientError, upstreamText } from "../../client/light/index.ts";
-import { CliError, type CliIo } from "../../platform/cli/index.ts";
 import { actAs, asOwnerOfName, replaceFile } from "../../platform/host/index.ts";
 import type { TestRestore } from "../../store/datadir/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { withAuthenticated } from "../connection.ts";
+import { type ConnectOptions, withAuthenticated } from "../connection.ts";
+import { AdminError } from "../error.ts";
+import type { Reporter } from "../reporter.ts";
+import { saveSnapshotFile } from "../snapshot-file.ts";
 import {
   type Backup,
   type BackupDirectory,
-  backupOf,
-  type Clearance,
-  clearanceOf,
+  createBackupEntry,
   newestFirst,
   openBackupDirectory,
-  type Retention,
+  type Pruning,
+  planPruning,
 } from "./backup-directory.ts";
+import { isOperationalError, type OperationClock, type StoreLog } from "./operation.ts";
 import type { BackupSettings } from "./settings.ts";
 
-interface SaveOptions {
+export interface BackupOptions {
   readonly settings: BackupSettings;
-  readonly setting: Setting;
-  readonly io: CliIo;
+  readonly connect: ConnectOptions;
+  readonly clock: OperationClock;
+  readonly reporter: Reporter;
+  /** For the test restore. */
+  readonly storeLog: StoreLog;
   readonly signal: AbortSignal;
 }
 
-/** @throws {Error} with all earlier backups still there */
-export async function saveBackup({ settings, setting, io, signal }: SaveOptions): Promise<MadeBackup> {
-  const begunMs = io.nowMs();
+/** @throws {AdminError} in which case all earlier backups still exist */
+export function createBackup(options: BackupOptions): Promise<BackupResult> {
+  return saveBackup(options).catch(rethrowAsFailedBackup);
+}
+
+/** Converts a failure to a one-line `AdminError`. Bugs propagate unchanged. */
+export function rethrowAsFailedBackup(error: unknown): never {
+  throw isOperationalError(error) ? new AdminError(`backup failed: ${error.message}`, { cause: error }) : error;
+}
+
+/** Like `createBackup`, for callers that describe the failure themselves. @throws {Error} */
+export async function saveBackup(options: BackupOptions): Promise<BackupResult> {
+  const { settings, clock, signal } = options;
+  const begunMs = clock.nowMs();
   const directory = await openBackupDirectory(settings.directory);
-  const { copies, retention } = settings;
-  const work = async (): Promise<MadeBackup> => {
-    const made = await makeBackup(directory, { setting, retention }, { io, signal });
+  const { copies } = settings;
+  const work = async (): Promise<BackupResult> => {
+    const made = await makeBackup(directory, options);
     if (copies === undefined) return made;
     const { copyMissing, openCopyStore } = await import("./copies.ts");
     try {
-      const store = await openCopyStore(copies, io.env, directory.owner);
+      const store = await openCopyStore(copies, directory.owner);
       return { ...made, copied: await unlessAborted(copyMissing(directory.path, store), signal) };
     } catch (error) {
       const text = `${made.backup.name} is saved, but not copied: ${(error as Error).message}`;
       throw new Error(text, { cause: error });
     }
   };
-  return making(work, { directory, settings, io, begunMs });
+  return withMetrics(work, { ...options, directory, begunMs });
 }
 
-interface Run {
+interface Run extends BackupOptions {
   readonly directory: BackupDirectory;
-  readonly settings: BackupSettings;
-  readonly io: CliIo;
   readonly begunMs: number;
 }
 
 /** Writes the metrics and cleans up the directory, whether or not the backup succeeds. */
-async function making(work: () => Promise<MadeBackup>, backup: Run): Promise<MadeBackup> {
+async function withMetrics(work: () => Promise<BackupResult>, backup: Run): Promise<BackupResult> {
   try {
     const made = await work().catch(async (error: unknown) => {
       // A failure to write the metrics must not hide the backup's error.
-      await tellMetrics(false, backup).catch((other: Error) => {
-        tell(backup.io, "warn", other.message);
+      await writeRunMetrics(false, backup).catch((other: Error) => {
+        backup.reporter.warn(other.message);
       });
       throw error;
     });
-    await tellMetrics(true, backup);
+    await writeRunMetrics(true, backup);
     return made;
   } finally {
     await backup.directory.close();
   }
 }
 
-async function tellMetrics(isSuccess: boolean, { directory, settings, io, begunMs }: Run) {
+async function writeRunMetrics(isSuccess: boolean, { directory, settings, clock, begunMs }: Run) {
   if (settings.metricsFile === undefined) return;
   const backups = newestFirst(await directory.list());
   const [newest] = backups;
-  const text = backupMetricsText({
+  const text = formatBackupMetrics({
     directory: directory.path,
     kept: backups.length,
     newest: newest && { ...newest, sizeBytes: await directory.sizeOf(newest) },
-    run: { isSuccess, endedAt: io.date(), durationMs: io.nowMs() - begunMs },
+    run: { isSuccess, endedAt: clock.date(), durationMs: clock.nowMs() - begunMs },
   });
   await writeMetricsFile(settings.metricsFile, text);
 }
 
-export interface MadeBackup {
+export interface BackupResult {
   readonly backup: Backup;
   readonly endpoint: string;
   readonly sizeBytes: number;
-  readonly tried: TestRestore;
-  readonly clearance: Clearance;
+  readonly verified: TestRestore;
+  readonly pruning: Pruning;
   /** Names of files copied elsewhere. */
   readonly copied: readonly string[];
 }
 
 /**
  * Saves, verifies and names the snapshot, and only then removes old ones.
- * @throws {Error} with all earlier backups still there
+ * @throws {Error} in which case all earlier backups still exist
  */
-async function makeBackup(
-  directory: BackupDirectory,
-  { setting, retention }: { readonly setting: Setting; readonly retention: Retention },
-  { io, signal }: { readonly io: CliIo; readonly signal: AbortSignal },
-): Promise<MadeBackup> {
-  const takenAt = io.date();
+async function makeBackup(directory: BackupDirectory, options: BackupOptions): Promise<BackupResult> {
+  const { settings, clock, storeLog, signal } = options;
+  const takenAt = clock.date();
   const earlier = await directory.list();
-  const { endpoint, bytes: sizeBytes } = await download(directory, setting, { io, signal });
-  const tried = await unlessAborted(tryIt(directory, io), signal);
-  const backup = backupOf(takenAt, tried.store.revision);
+  const { endpoint, bytes: sizeBytes } = await download(directory, options);
+  const verified = await unlessAborted(verify(directory, storeLog), signal);
+  const backup = createBackupEntry(takenAt, verified.store.revision);
   await directory.accept(backup);
   const others = earlier.filter(({ name }) => name !== backup.name);
-  const clearance = clearanceOf(backup, others, retention);
-  if (clearance.kind === "remove") {
-    for (const old of clearance.surplus) await removeOr(directory, old, backup);
+  const pruning = planPruning(backup, others, settings.retention);
+  if (pruning.kind === "remove") {
+    for (const old of pruning.surplus) await removeOldBackup(directory, old, backup);
   }
-  return { backup, endpoint, sizeBytes, tried, clearance, copied: [] };
+  return { backup, endpoint, sizeBytes, verified, pruning, copied: [] };
 }
 
-async function removeOr(directory: BackupDirectory, old: Backup, made: Backup): Promise<void> {
+async function removeOldBackup(directory: BackupDirectory, old: Backup, made: Backup): Promise<void> {
   try {
     await directory.remove(old);
   } catch (error) {
@@ -128,22 +136,22 @@ async function removeOr(directory: BackupDirectory, old: Backup, made: Backup): 
   }
 }
 
-async function tryIt({ owner, unverified, restored }: BackupDirectory, io: CliIo): Promise<TestRestore> {
+async function verify({ owner, unverified, restored }: BackupDirectory, storeLog: StoreLog): Promise<TestRestore> {
   const { memberTools, testRestore } = await import("../../store/datadir/index.ts");
   try {
-    return await actAs(owner, () => testRestore(unverified, restored, memberTools(io)));
+    return await actAs(owner, () => testRestore(unverified, restored, memberTools({ stderr: storeLog })));
   } catch (error) {
-    const text = `the test restore failed, so the snapshot is not kept: ${sentenceOfFailure(error as Error)}`;
+    const text = `the test restore failed, so the snapshot is not kept: ${formatCauses(error as Error)}`;
     throw new Error(text, { cause: error });
   }
 }
 
 /** An error with its cause: only the database's cause says that a disk is full. */
-function sentenceOfFailure({ message, cause }: Error): string {
-  return cause instanceof Error ? `${message}: ${sentenceOfFailure(cause)}` : message;
+function formatCauses({ message, cause }: Error): string {
+  return cause instanceof Error ? `${message}: ${formatCauses(cause)}` : message;
 }
 
-/** A restore cannot be interrupted: the process exits, and the next run removes the remains. */
+/** A restore cannot be interrupted: the process exits, and the next run removes the leftover files. */
 function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   const { promise: aborted, reject: abort } = Promise.withResolvers<never>();
   const onAbort = (): void => abort(new Error("interrupted"));
@@ -156,7 +164,7 @@ const { Range } = services["etcdserverpb.KV"];
 
 /** Attempts at one endpoint before the next one is tried. */
 const attemptsMax = 3;
-/** Room for the log of the restored member, and for data that LevelDB writes twice while it is filled. */
+/** Space for the WAL of the restored member, and for data that LevelDB writes twice while it is filled. */
 const restoreExtraBytes = 128 << 20;
 
 interface Download {
@@ -168,29 +176,25 @@ interface Download {
  * Downloads the snapshot from the first endpoint that succeeds.
  * @throws {Error} with the reason for every endpoint, or the disk's error
  */
-async function download(
-  directory: BackupDirectory,
-  setting: Setting,
-  { io, signal }: { readonly io: CliIo; readonly signal: AbortSignal },
-): Promise<Download> {
+async function download(directory: BackupDirectory, options: BackupOptions): Promise<Download> {
   const rejections: string[] = [];
-  for (const endpoint of setting.clientOptions.endpoints) {
+  for (const endpoint of options.connect.clientOptions.endpoints) {
     try {
-      const bytes = await downloadFrom(endpoint, directory, setting, { io, signal });
+      const bytes = await downloadFrom(endpoint, directory, options);
       return { endpoint, bytes };
     } catch (error) {
-      const refused = signal.aborted ? undefined : rejectionOf(error);
-      if (refused === undefined) throw error;
-      rejections.push(`${endpoint}: ${refused}`);
+      const reason = options.signal.aborted ? undefined : describeRejection(error);
+      if (reason === undefined) throw error;
+      rejections.push(`${endpoint}: ${reason}`);
     }
   }
-  throw new Error(`no endpoint gave a snapshot: ${rejections.join("; ")}`);
+  throw new Error(`no endpoint returned a snapshot: ${rejections.join("; ")}`);
 }
 
 /** The error of a server or connection; undefined for all other errors. */
-function rejectionOf(error: unknown): string | undefined {
-  // Errors of the client's work are already converted for the command line.
-  if (!(error instanceof CliError)) return undefined;
+function describeRejection(error: unknown): string | undefined {
+  // `withAuthenticated` has converted the client's errors.
+  if (!(error instanceof AdminError)) return undefined;
   return error.cause instanceof ClientError ? innermost(error.cause) : error.message;
 }
 
@@ -202,8 +206,7 @@ function innermost(error: ClientError): string {
 async function downloadFrom(
   endpoint: string,
   directory: BackupDirectory,
-  { clientOptions, options }: Setting,
-  { io, signal }: { readonly io: CliIo; readonly signal: AbortSignal },
+  { connect: { clientOptions, options }, reporter, signal }: BackupOptions,
 ): Promise<number> {
   const own = {
     ...clientOptions,
@@ -216,12 +219,15 @@ async function downloadFrom(
     { clientOptions: own, options },
     () => new Client(own),
     async (client) => {
-      const reason = await reasonOfNoQuorum(client, options.timeoutMs);
-      const pieces = withRoom(client.snapshot({ signal }), directory);
-      const bytes = await saveWithSum(directory.unverified, pieces, { onOpened: () => {}, owner: directory.owner });
+      const reason = await checkQuorum(client, options.timeoutMs);
+      const pieces = withSpaceCheck(client.snapshot({ signal }), directory);
+      const bytes = await saveSnapshotFile(directory.unverified, pieces, {
+        onOpened: () => {},
+        owner: directory.owner,
+      });
       if (reason !== undefined) {
-        const text = `warning: no quorum answered (${reason}): what this member has was saved, which may be older`;
-        tell(io, "warn", text);
+        const text = `warning: no quorum (${reason}); saved this member's data, which may be stale`;
+        reporter.warn(text);
       }
       return bytes;
     },
@@ -229,7 +235,7 @@ async function downloadFrom(
 }
 
 /** A member without a quorum may be behind. Its data is still worth saving. */
-async function reasonOfNoQuorum(client: Client, timeoutMs: number | undefined): Promise<string | undefined> {
+async function checkQuorum(client: Client, timeoutMs: number | undefined): Promise<string | undefined> {
   try {
     const request = etcdserverpb.RangeRequest.create({ key: Buffer.from("health") });
     await client.unary(Range, request, { timeoutMs });
@@ -243,7 +249,7 @@ async function reasonOfNoQuorum(client: Client, timeoutMs: number | undefined): 
 }
 
 /** Passes the chunks through. Fails if there is not enough disk space for them and the test restore. */
-async function* withRoom(
+async function* withSpaceCheck(
   responses: AsyncIterable<etcdserverpb.SnapshotResponse>,
   directory: BackupDirectory,
 ): AsyncGenerator<Buffer> {
@@ -251,7 +257,7 @@ async function* withRoom(
   for await (const { blob, remainingBytes } of responses) {
     if (isFirst) {
       const bytes = blob.length + Number(remainingBytes);
-      await directory.needRoom(2 * bytes + restoreExtraBytes, "the backup and its test restore");
+      await directory.requireSpace(2 * bytes + restoreExtraBytes, "the backup and its test restore");
     }
     isFirst = false;
     yield blob;
@@ -281,7 +287,7 @@ export const backupMetrics = {
   etcd_backup_last_run_duration_seconds: "How long the last run took.",
 } as const;
 
-export function backupMetricsText({ directory, kept, newest, run }: BackupState): string {
+export function formatBackupMetrics({ directory, kept, newest, run }: BackupState): string {
   const values: Readonly<Record<keyof typeof backupMetrics, number>> = {
     etcd_backup_last_success_timestamp_seconds: (newest?.takenAtMs ?? 0) / 1_000,
     etcd_backup_last_success_size_bytes: newest?.sizeBytes ?? 0,

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { mvccpb } from "../../wire/protobuf/index.ts";
-import { backupOf } from "./backup-directory.ts";
-import { type ChangeFrame, ChangeWriter, changeFilePath, readFrames, stemOf } from "./change-file.ts";
-import { choosePoint, type Wanted } from "./recorded.ts";
+import { createBackupEntry } from "./backup-directory.ts";
+import { backupStem, type ChangeFrame, ChangeWriter, changeFilePath, readFrames } from "./change-file.ts";
+import { choosePoint, type RestoreTarget } from "./recorded.ts";
 
 const noon = Date.UTC(2030, 5, 15, 12);
 const seconds = (count: number): number => noon + count * 1_000;
@@ -32,9 +32,9 @@ async function directoryWith(t: TestContext, ...written: readonly Written[]): Pr
   const directory = await mkdtemp(join(tmpdir(), "changes-"));
   t.after(() => rm(directory, { recursive: true }));
   for (const { atSeconds, after, clusterId = 1n, frames } of written) {
-    const backup = backupOf(new Date(seconds(atSeconds)), after);
+    const backup = createBackupEntry(new Date(seconds(atSeconds)), after);
     await writeFile(join(directory, backup.name), "");
-    const name = { backup: stemOf(backup.name), firstRevision: after + 1 };
+    const name = { backup: backupStem(backup.name), firstRevision: after + 1 };
     const path = changeFilePath(directory, name);
     const writer = await ChangeWriter.create(path, { kind: "begin", clusterId, after });
     await writer.append(frames);
@@ -43,7 +43,7 @@ async function directoryWith(t: TestContext, ...written: readonly Written[]): Pr
   return directory;
 }
 
-async function revisionOf(directory: string, wanted: Wanted): Promise<[number, number]> {
+async function revisionOf(directory: string, wanted: RestoreTarget): Promise<[number, number]> {
   const { backup, revision } = await choosePoint(directory, wanted);
   return [backup.revision, revision];
 }
@@ -65,13 +65,13 @@ test("a time leads to the last revision written until then", async (t) => {
   assert.deepEqual(await at(2), [10, 12]);
   assert.deepEqual(await at(3.999), [10, 12]);
   assert.deepEqual(await at(8), [10, 13]);
-  await assert.rejects(at(10), /nobody recorded when revisions 14 to 15 were written, between .*:09Z and .*:20Z/);
+  await assert.rejects(at(10), /revisions 14 to 15 were written at an unknown time between .*:09Z and .*:20Z/);
   await assert.rejects(at(21), /changes are recorded until 2030-06-15T12:00:20Z, revision 15/);
   await assert.rejects(at(-1), /is before the oldest backup, of 2030-06-15T12:00:00Z/);
   assert.deepEqual(await revisionOf(directory, { kind: "latest" }), [10, 15]);
 });
 
-test("missing revisions are named, whatever the reason", async (t) => {
+test("missing revisions are reported, whatever the reason", async (t) => {
   const directory = await directoryWith(t, {
     atSeconds: 0,
     after: 10,
@@ -92,10 +92,10 @@ test("what an incomplete or damaged file lacks comes from that of the next backu
   assert.deepEqual(await revisionOf(directory, { kind: "time", atMs: seconds(3) }), [10, 11]);
   assert.deepEqual(
     await revisionOf(directory, { kind: "time", atMs: seconds(13) }).catch(String),
-    "Error: what was written until 2030-06-15T12:00:13Z is not known: changes are recorded until 2030-06-15T12:00:12Z, revision 14",
+    "Error: cannot determine the revision at 2030-06-15T12:00:13Z: changes are recorded until 2030-06-15T12:00:12Z, revision 14",
   );
   assert.deepEqual(await revisionOf(directory, { kind: "revision", revision: 14 }), [12, 14]);
-  const backup = stemOf(backupOf(new Date(seconds(0)), 10).name);
+  const backup = backupStem(createBackupEntry(new Date(seconds(0)), 10).name);
   const path = changeFilePath(directory, { backup, firstRevision: 11 });
   const bytes = await readFile(path);
   bytes[bytes.length - 1]! ^= 1;
@@ -125,7 +125,7 @@ test("changes of another cluster do not continue a backup", async (t) => {
 
 test("a writer continues after the last complete frame", async (t) => {
   const directory = await directoryWith(t, { atSeconds: 0, after: 10, frames: [changes(seconds(2), [11])] });
-  const backup = stemOf(backupOf(new Date(seconds(0)), 10).name);
+  const backup = backupStem(createBackupEntry(new Date(seconds(0)), 10).name);
   const path = changeFilePath(directory, { backup, firstRevision: 11 });
   const whole = await readFile(path);
   await appendFile(path, whole.subarray(0, 60));

@@ -6,12 +6,12 @@ import type { Point, RecordedRevision } from "../../store/datadir/index.ts";
 import type { mvccpb } from "../../wire/protobuf/index.ts";
 import { type Backup, newestFirst, parseBackupName } from "./backup-directory.ts";
 import {
+  backupStem,
   type ChangeFileName,
   type ChangeFrame,
   parseChangeFileName,
   readFrames,
   readOpenFrames,
-  stemOf,
 } from "./change-file.ts";
 
 /** In order of backup and revision. */
@@ -38,7 +38,7 @@ interface ProgressOptions {
 /** The paths of the change files of this backup and of later ones, in order. */
 async function listFilesAfter(directory: string, backup: Backup): Promise<string[]> {
   const files = await listChangeFiles(directory);
-  const stem = stemOf(backup.name);
+  const stem = backupStem(backup.name);
   return files.filter((file) => file.backup >= stem).map(({ name }) => join(directory, name));
 }
 
@@ -69,12 +69,12 @@ async function* progressAfter(
       // The clock may have been set back.
       const atMs = Math.max(frame.atMs, lastMs ?? 0);
       const isLate = frame.kind === "changes" && frame.isLate;
-      const all = frame.kind === "changes" ? revisionsOf(frame.events) : [];
+      const all = frame.kind === "changes" ? groupByRevision(frame.events) : [];
       const revisions = all.filter(({ revision }) => revision > last);
       // The file of an earlier backup has covered that time.
       if (revisions.length === 0 && frame.atMs < atMs) continue;
       const next = revisions[0]?.revision ?? last + 1;
-      if (next !== last + 1) throw new Error(gapText({ from: last + 1, to: next - 1, lastMs, atMs }));
+      if (next !== last + 1) throw new Error(formatGap({ from: last + 1, to: next - 1, lastMs, atMs }));
       last = revisions.at(-1)?.revision ?? last;
       lastMs = atMs;
       yield { atMs, revisions, isLate };
@@ -89,13 +89,13 @@ interface Gap {
   readonly atMs: number;
 }
 
-function gapText({ from, to, lastMs, atMs }: Gap): string {
+function formatGap({ from, to, lastMs, atMs }: Gap): string {
   const which = from === to ? `revision ${from} was` : `revisions ${from} to ${to} were`;
-  const since = lastMs === undefined ? "before" : `between ${timeText(lastMs)} and`;
-  return `${which} not recorded, ${since} ${timeText(atMs)}`;
+  const since = lastMs === undefined ? "before" : `between ${formatTime(lastMs)} and`;
+  return `${which} not recorded, ${since} ${formatTime(atMs)}`;
 }
 
-function revisionsOf(events: readonly mvccpb.Event[]): RecordedRevision[] {
+function groupByRevision(events: readonly mvccpb.Event[]): RecordedRevision[] {
   const revisions: { revision: number; events: mvccpb.Event[] }[] = [];
   for (const event of events) {
     const revision = event.kv!.modRevision;
@@ -106,11 +106,11 @@ function revisionsOf(events: readonly mvccpb.Event[]): RecordedRevision[] {
   return revisions;
 }
 
-export function timeText(ms: number): string {
+export function formatTime(ms: number): string {
   return new Date(ms).toISOString().replace(/\.000Z$/, "Z");
 }
 
-export type Wanted =
+export type RestoreTarget =
   | { readonly kind: "latest" }
   | { readonly kind: "revision"; readonly revision: number }
   /** Includes all writes up to this time. */
@@ -124,21 +124,21 @@ export interface ChosenPoint {
   readonly point: Point;
 }
 
-/** @throws {Error} saying what can be reached instead */
-export async function choosePoint(directory: string, wanted: Wanted): Promise<ChosenPoint> {
+/** @throws {Error} that says which points are available instead */
+export async function choosePoint(directory: string, target: RestoreTarget): Promise<ChosenPoint> {
   const names = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return [];
     throw new Error(`cannot read the backups: ${error.message}`, { cause: error });
   });
   const backups = newestFirst(names.flatMap((name) => parseBackupName(name) ?? []));
   if (backups.length === 0) throw new Error(`${directory} has no backup`);
-  switch (wanted.kind) {
+  switch (target.kind) {
     case "latest":
-      return chosen(directory, backups[0]!, await endOf(directory, backups[0]!));
+      return chosen(directory, backups[0]!, await findLastRecorded(directory, backups[0]!));
     case "revision":
-      return atRevision(directory, backups, wanted.revision);
+      return atRevision(directory, backups, target.revision);
     case "time":
-      return atTime(directory, backups, wanted.atMs);
+      return atTime(directory, backups, target.atMs);
   }
 }
 
@@ -147,7 +147,7 @@ interface Reached {
   readonly atMs: number | undefined;
 }
 
-async function endOf(directory: string, backup: Backup): Promise<Reached> {
+async function findLastRecorded(directory: string, backup: Backup): Promise<Reached> {
   let reached: Reached = { revision: backup.revision, atMs: undefined };
   for await (const { revisions, atMs } of progressAfter(directory, backup)) {
     reached = { revision: revisions.at(-1)?.revision ?? reached.revision, atMs };
@@ -160,7 +160,7 @@ async function atRevision(directory: string, backups: readonly Backup[], revisio
   if (backup === undefined) {
     const oldest = backups.at(-1)!;
     throw new Error(
-      `revision ${revision} is before the oldest backup, of ${timeText(oldest.takenAtMs)} at revision ${oldest.revision}`,
+      `revision ${revision} is before the oldest backup, of ${formatTime(oldest.takenAtMs)} at revision ${oldest.revision}`,
     );
   }
   if (backup.revision === revision) return chosen(directory, backup, { revision, atMs: undefined });
@@ -171,15 +171,15 @@ async function atRevision(directory: string, backups: readonly Backup[], revisio
     return chosen(directory, backup, { revision, atMs: isLate ? undefined : atMs });
   }
   throw new Error(
-    `revision ${revision} is not in the backups: after the backup of ${timeText(backup.takenAtMs)} at revision ${backup.revision}, ${last === backup.revision ? "nothing was recorded" : `changes are recorded up to revision ${last}`}`,
+    `revision ${revision} is not in the backups: after the backup of ${formatTime(backup.takenAtMs)} at revision ${backup.revision}, ${last === backup.revision ? "nothing was recorded" : `changes are recorded up to revision ${last}`}`,
   );
 }
 
 async function atTime(directory: string, backups: readonly Backup[], atMs: number): Promise<ChosenPoint> {
   const before = backups.filter(({ takenAtMs }) => takenAtMs <= atMs);
   if (before.length === 0) {
-    const oldest = timeText(backups.at(-1)!.takenAtMs);
-    throw new Error(`${timeText(atMs)} is before the oldest backup, of ${oldest}`);
+    const oldest = formatTime(backups.at(-1)!.takenAtMs);
+    throw new Error(`${formatTime(atMs)} is before the oldest backup, of ${oldest}`);
   }
   let known: string | undefined;
   for (const backup of before) {
@@ -188,7 +188,7 @@ async function atTime(directory: string, backups: readonly Backup[], atMs: numbe
     // A backup may contain writes from just after its timestamp. In that case the previous backup is needed.
     known ??= found.reason;
   }
-  throw new Error(`what was written until ${timeText(atMs)} is not known: ${known}`);
+  throw new Error(`cannot determine the revision at ${formatTime(atMs)}: ${known}`);
 }
 
 type Search =
@@ -202,22 +202,22 @@ async function lastUntil(directory: string, backup: Backup, atMs: number): Promi
     const next = step.revisions.at(-1)?.revision ?? revision;
     if (step.atMs > atMs) {
       if (reached === undefined) {
-        const reason = `changes are recorded from ${timeText(step.atMs)} on, when the cluster was at revision ${next}`;
+        const reason = `changes are recorded from ${formatTime(step.atMs)} on, when the cluster was at revision ${next}`;
         return { kind: "unknown", reason };
       }
       if (!step.isLate || next === revision) return { kind: "found", ...reached };
       const which = `revisions ${revision + 1} to ${next}`;
-      const reason = `nobody recorded when ${which} were written, between ${timeText(reached.atMs)} and ${timeText(step.atMs)}; choose one of them by --revision`;
+      const reason = `${which} were written at an unknown time between ${formatTime(reached.atMs)} and ${formatTime(step.atMs)}; choose one of them with --revision`;
       return { kind: "unknown", reason };
     }
     revision = next;
     reached = { revision, atMs: step.atMs };
   }
-  const from = `the backup of ${timeText(backup.takenAtMs)} at revision ${backup.revision}`;
+  const from = `the backup of ${formatTime(backup.takenAtMs)} at revision ${backup.revision}`;
   const reason =
     reached === undefined
       ? `nothing was recorded after ${from}`
-      : `changes are recorded until ${timeText(reached.atMs)}, revision ${reached.revision}`;
+      : `changes are recorded until ${formatTime(reached.atMs)}, revision ${reached.revision}`;
   return { kind: "unknown", reason };
 }
 

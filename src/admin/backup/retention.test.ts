@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
-import { type Backup, backupOf, clearanceOf, newestFirst, parseBackupName } from "./backup-directory.ts";
+import { type Backup, createBackupEntry, newestFirst, parseBackupName, planPruning } from "./backup-directory.ts";
 
 const secondMs = 1_000;
 const dayMs = 86_400 * secondMs;
@@ -9,20 +9,20 @@ const start = Date.parse("2030-06-15T02:15:03Z");
 
 /** One backup per day, the oldest first, each ten revisions further. */
 function daily(count: number): Backup[] {
-  return Array.from({ length: count }, (_, n) => backupOf(new Date(start + n * dayMs), n * 10));
+  return Array.from({ length: count }, (_, n) => createBackupEntry(new Date(start + n * dayMs), n * 10));
 }
 
 /** The days removed, of this many, the newest of which is the new backup. */
 function gone(count: number, retention: { countMax?: number; ageDays?: number; countMin?: number }): number[] {
   const { countMax = 0, ageDays = 0, countMin = 1 } = retention;
   const backups = daily(count);
-  const clearance = clearanceOf(backups.at(-1)!, backups.slice(0, -1), {
+  const pruning = planPruning(backups.at(-1)!, backups.slice(0, -1), {
     countMax,
     ageMsMax: ageDays * dayMs,
     countMin,
   });
-  assert.equal(clearance.kind, "remove");
-  return clearance.surplus.map((backup) => backups.indexOf(backup)).sort((a, b) => a - b);
+  assert.equal(pruning.kind, "remove");
+  return pruning.surplus.map((backup) => backups.indexOf(backup)).sort((a, b) => a - b);
 }
 
 test("the oldest backups are removed when there are too many", () => {
@@ -40,15 +40,15 @@ test("backups that are too old are removed, except the newest ones", () => {
 });
 
 test("nothing is removed if an old backup is ahead of the new one", () => {
-  const [ahead, added] = [backupOf(new Date(start), 500), backupOf(new Date(start + dayMs), 20)];
+  const [ahead, added] = [createBackupEntry(new Date(start), 500), createBackupEntry(new Date(start + dayMs), 20)];
   const retention = { countMax: 1, ageMsMax: 1, countMin: 1 };
-  assert.deepEqual(clearanceOf(added, [ahead], retention), { kind: "hold", ahead });
+  assert.deepEqual(planPruning(added, [ahead], retention), { kind: "hold", ahead });
 });
 
 const backups = fc.array(
   fc
     .record({ at: fc.integer({ min: 0, max: 4_000_000_000 }), revision: fc.nat(1_000) })
-    .map(({ at, revision }) => backupOf(new Date(at * secondMs), revision)),
+    .map(({ at, revision }) => createBackupEntry(new Date(at * secondMs), revision)),
   { maxLength: 30 },
 );
 const retentions = fc.record({
@@ -60,13 +60,13 @@ const retentions = fc.record({
 test("for any backups, only surplus old ones are removed, and never the new one", () => {
   fc.assert(
     fc.property(backups, fc.nat(1_000), retentions, (earlier, revision, retention) => {
-      const added = backupOf(new Date(start), revision);
-      const clearance = clearanceOf(added, earlier, retention);
-      if (clearance.kind === "hold") {
-        assert.ok(clearance.ahead.revision > added.revision);
+      const added = createBackupEntry(new Date(start), revision);
+      const pruning = planPruning(added, earlier, retention);
+      if (pruning.kind === "hold") {
+        assert.ok(pruning.ahead.revision > added.revision);
         return;
       }
-      const { surplus } = clearance;
+      const { surplus } = pruning;
       const kept = newestFirst(earlier).filter((backup) => !surplus.includes(backup));
       assert.ok(!surplus.includes(added));
       const { countMax, ageMsMax, countMin } = retention;
@@ -78,13 +78,16 @@ test("for any backups, only surplus old ones are removed, and never the new one"
       const oldestKept = kept.at(-1)?.takenAtMs ?? Number.POSITIVE_INFINITY;
       for (const { takenAtMs } of surplus) assert.ok(takenAtMs <= oldestKept);
       // A second run removes nothing more.
-      assert.deepEqual(clearanceOf(added, kept, retention), { kind: "remove", surplus: [] });
+      assert.deepEqual(planPruning(added, kept, retention), { kind: "remove", surplus: [] });
     }),
   );
 });
 
 test("a name contains time and revision, and names sort by time", () => {
-  assert.equal(backupOf(new Date("2030-06-15T02:15:03.999Z"), 48_211).name, "etcd-2030-06-15T021503Z-r48211.db");
+  assert.equal(
+    createBackupEntry(new Date("2030-06-15T02:15:03.999Z"), 48_211).name,
+    "etcd-2030-06-15T021503Z-r48211.db",
+  );
   fc.assert(
     fc.property(backups, (made) => {
       for (const backup of made) assert.deepEqual(parseBackupName(backup.name), backup);

@@ -1,6 +1,6 @@
 // Stores copies in a bucket of S3 or an S3-compatible server.
 
-import { createHash, createHmac } from "node:crypto";
+import { createHash, createHmac, type X509Certificate } from "node:crypto";
 import { createWriteStream } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { type ClientRequest, type IncomingMessage, request as plainRequest } from "node:http";
@@ -8,6 +8,7 @@ import { request as secureRequest } from "node:https";
 import type { LookupFunction } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { setTimeout as pause } from "node:timers/promises";
+import { trustOptions } from "../../platform/pem/index.ts";
 import type { Copy, CopyStore } from "./copy-store.ts";
 import { attemptsMax, copyRetryMs, idleMsMax, partBytes, responseBytesMax } from "./limits.ts";
 
@@ -17,8 +18,8 @@ interface S3Target {
   readonly region: string;
   /** Whether the bucket is part of the host name instead of the path. */
   readonly isVirtualHost: boolean;
-  /** PEM; undefined: Node's default certificate authorities. */
-  readonly caBundle: Buffer | undefined;
+  /** PEM; undefined: Node's default CAs. */
+  readonly caBundle: readonly X509Certificate[] | undefined;
   readonly credentials: S3Credentials;
 }
 
@@ -35,9 +36,9 @@ interface S3Response {
   readonly etag: string;
 }
 
-/** The server refused a request. Not retryable. */
+/** The server rejected a request. Not retryable. */
 class S3Rejection extends Error {
-  override readonly name = "S3Refusal";
+  override readonly name = "S3Rejection";
 }
 
 export class S3Store implements CopyStore {
@@ -68,13 +69,13 @@ export class S3Store implements CopyStore {
         prefix: this.#prefix,
         ...(token === undefined ? {} : { "continuation-token": token }),
       };
-      const { text } = await this.#ask({ method: "GET", query });
+      const { text } = await this.#request({ method: "GET", query });
       for (const [, content = ""] of text.matchAll(/<Contents>(.*?)<\/Contents>/gs)) {
-        const name = elementOf(content, "Key").slice(this.#prefix.length);
-        if (!name.includes("/")) copies.push({ name, sizeBytes: Number(elementOf(content, "Size")) });
+        const name = findElement(content, "Key").slice(this.#prefix.length);
+        if (!name.includes("/")) copies.push({ name, sizeBytes: Number(findElement(content, "Size")) });
       }
-      if (elementOf(text, "IsTruncated") !== "true") return copies;
-      token = elementOf(text, "NextContinuationToken");
+      if (findElement(text, "IsTruncated") !== "true") return copies;
+      token = findElement(text, "NextContinuationToken");
     }
   }
 
@@ -87,13 +88,13 @@ export class S3Store implements CopyStore {
       let length = 0;
       while (length < body.length) {
         const { bytesRead } = await file.read(body, length, body.length - length, from + length);
-        if (bytesRead === 0) throw new Error(`${path} has become shorter`);
+        if (bytesRead === 0) throw new Error(`${path} was truncated during the upload`);
         length += bytesRead;
       }
       return body;
     };
     try {
-      if (size <= partBytes) await this.#ask({ method: "PUT", key, body: await read(0) });
+      if (size <= partBytes) await this.#request({ method: "PUT", key, body: await read(0) });
       else await this.#putParts(key, { size, read });
     } finally {
       await file.close();
@@ -104,47 +105,47 @@ export class S3Store implements CopyStore {
     key: string,
     { size, read }: { readonly size: number; read(from: number): Promise<Buffer> },
   ): Promise<void> {
-    const begun = await this.#ask({ method: "POST", key, query: { uploads: "" } });
-    const uploadId = elementOf(begun.text, "UploadId");
+    const begun = await this.#request({ method: "POST", key, query: { uploads: "" } });
+    const uploadId = findElement(begun.text, "UploadId");
     try {
       const parts: string[] = [];
       for (let from = 0; from < size; from += partBytes) {
         const partNumber = String(parts.length + 1);
         const query = { partNumber, uploadId };
-        const { etag } = await this.#ask({ method: "PUT", key, query, body: await read(from) });
+        const { etag } = await this.#request({ method: "PUT", key, query, body: await read(from) });
         parts.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${etag}</ETag></Part>`);
       }
       const xml = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
       const body = Buffer.from(xml);
-      const { text } = await this.#ask({ method: "POST", key, query: { uploadId }, body });
+      const { text } = await this.#request({ method: "POST", key, query: { uploadId }, body });
       // The request can still fail after status 200 was sent.
-      if (text.includes("<Error>")) throw new Error(errorText(text, 200));
+      if (text.includes("<Error>")) throw new Error(formatError(text, 200));
     } catch (error) {
-      await this.#ask({ method: "DELETE", key, query: { uploadId } }).catch(() => undefined);
+      await this.#request({ method: "DELETE", key, query: { uploadId } }).catch(() => undefined);
       throw error;
     }
   }
 
   async get(name: string, path: string): Promise<void> {
-    await this.#trying(async () => {
+    await this.#withRetries(async () => {
       const response = await this.#send({ method: "GET", key: this.#prefix + name });
       await rejectFailure(response);
       await pipeline(response, createWriteStream(path, { mode: 0o600, flush: true }));
       const expected = Number(response.headers["content-length"] ?? Number.NaN);
       const { size } = await stat(path);
-      if (size !== expected) throw new Error(`${name} ended after ${size} of ${expected} bytes`);
+      if (size !== expected) throw new Error(`the download of ${name} ended after ${size} of ${expected} bytes`);
     });
   }
 
-  #ask(request: S3Request): Promise<S3Response> {
-    return this.#trying(async () => {
+  #request(request: S3Request): Promise<S3Response> {
+    return this.#withRetries(async () => {
       const response = await this.#send(request);
       await rejectFailure(response);
-      return { text: await textOf(response), etag: response.headers.etag ?? "" };
+      return { text: await readBody(response), etag: response.headers.etag ?? "" };
     });
   }
 
-  async #trying<T>(attempt: () => Promise<T>): Promise<T> {
+  async #withRetries<T>(attempt: () => Promise<T>): Promise<T> {
     for (let count = 1, waitMs: number = copyRetryMs.first; ; count++) {
       try {
         return await attempt();
@@ -180,11 +181,11 @@ export class S3Store implements CopyStore {
     return new Promise<IncomingMessage>((resolve, reject) => {
       const request: ClientRequest =
         url.protocol === "https:"
-          ? secureRequest({ ...options, ...(caBundle === undefined ? {} : { ca: caBundle }) })
+          ? secureRequest({ ...options, ...(caBundle === undefined ? {} : trustOptions(caBundle)) })
           : plainRequest(options);
       request.on("response", resolve).on("error", reject);
       request.on("timeout", () => {
-        request.destroy(new Error(`no answer for ${idleMsMax / 1_000} s`));
+        request.destroy(new Error(`no response for ${idleMsMax / 1_000} s`));
       });
       request.end(body);
     });
@@ -194,32 +195,32 @@ export class S3Store implements CopyStore {
 async function rejectFailure(response: IncomingMessage): Promise<void> {
   const { statusCode: status = 0 } = response;
   if (status >= 200 && status < 300) return;
-  const message = errorText(await textOf(response), status);
-  const mayPass = status >= 500 || status === 429 || status === 408;
-  throw mayPass ? new Error(message) : new S3Rejection(message);
+  const message = formatError(await readBody(response), status);
+  const isRetryable = status >= 500 || status === 429 || status === 408;
+  throw isRetryable ? new Error(message) : new S3Rejection(message);
 }
 
-async function textOf(response: IncomingMessage): Promise<string> {
+async function readBody(response: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     bytes += chunk.length;
-    if (bytes > responseBytesMax) throw new Error(`an answer of more than ${responseBytesMax} bytes`);
+    if (bytes > responseBytesMax) throw new Error(`the response exceeds ${responseBytesMax} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString();
 }
 
 /** `NoSuchBucket: The specified bucket does not exist` */
-function errorText(xml: string, status: number): string {
-  const parts = [elementOf(xml, "Code"), elementOf(xml, "Message")].filter((part) => part !== "");
+function formatError(xml: string, status: number): string {
+  const parts = [findElement(xml, "Code"), findElement(xml, "Message")].filter((part) => part !== "");
   return parts.length === 0 ? `status ${status}` : parts.join(": ");
 }
 
 const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
 
 /** The text of the first element with this name; empty if there is none. */
-function elementOf(xml: string, name: string): string {
+function findElement(xml: string, name: string): string {
   const text = new RegExp(`<${name}(?: [^>]*)?>([^<]*)</${name}>`).exec(xml)?.[1] ?? "";
   return text.replace(/&(#x?[0-9a-fA-F]+|\w+);/g, (whole, entity: string) => {
     if (!entity.startsWith("#")) return entities[entity] ?? whole;

@@ -90,7 +90,7 @@ async function readLocalCertificate(host: HostSettings | undefined): Promise<Cer
 
 function examine({ name, kind, end, isRevoked }: CertificateInfo, now: Date): Finding[] {
   if (isRevoked) return [];
-  const finding = examineEnd(name, { what: "the certificate", end, now });
+  const finding = examineEnd(name, { end, now });
   if (finding.severity === "fine") return [];
   return [{ ...finding, remedy: `etcdctl certs ${kind === "authority" ? "rotate-ca" : `renew ${name}`}` }];
 }

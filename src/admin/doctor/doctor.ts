@@ -1,19 +1,12 @@
-import { clusterEndpoints, type Setting, settingOf } from "../../bin/etcdctl/connection.ts";
 import { ClientError, parseEndpoint, type UnaryCaller, upstreamText } from "../../client/light/index.ts";
-import { type Finding, findingText, worstFirst } from "../../platform/base/index.ts";
-import {
-  badArguments,
-  type CliInvocation,
-  type CliIo,
-  exitCodes,
-  QuietExit,
-  unsupported,
-} from "../../platform/cli/index.ts";
+import { type Finding, worstFirst } from "../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withCaller } from "../connection.ts";
 import { fetchPage, type Page } from "../fetch-page.ts";
 import { parseMetrics } from "../server-metrics.ts";
 import {
+  type BackupCheck,
+  type ClientTls,
   type ClusterFacts,
   examineBackups,
   examineCluster,
@@ -26,58 +19,40 @@ const { MemberList } = services["etcdserverpb.Cluster"];
 const { Range } = services["etcdserverpb.KV"];
 const { Alarm, Status } = services["etcdserverpb.Maintenance"];
 
-export async function doctor(invocation: CliInvocation): Promise<void> {
-  const { args, flags, io } = invocation;
-  if (args.length > 0) {
-    throw badArguments("doctor command accepts no arguments");
-  }
-  const setting = await settingOf(invocation);
-  const { format, text } = setting.output;
-  if (format !== "simple" && format !== "json") throw unsupported(format);
-  const findings = await findingsAt(await clusterEndpoints(flags, setting), { io, flags, setting });
-  if (format === "json") text.line(JSON.stringify(findings));
-  else for (const finding of findings) text.line(findingText(finding));
-  text.flush();
-  if (findings.some(({ severity }) => severity === "problem")) {
-    throw new QuietExit(exitCodes.error);
-  }
+interface DoctorOptions {
+  readonly connect: ConnectOptions;
+  /** The servers to examine. */
+  readonly endpoints: readonly string[];
+  /** Returns the wall-clock time. */
+  readonly now: () => Date;
+  /** The caller's own TLS settings; not examined if absent. */
+  readonly clientTls?: ClientTls | undefined;
+  /** The backups on this machine; not examined if absent. */
+  readonly backups?: BackupCheck | undefined;
 }
 
-interface Examined extends Pick<CliInvocation, "io" | "flags"> {
-  readonly setting: Setting;
-  /** Skips the settings and backups of this machine. */
-  readonly isClusterOnly?: boolean;
-}
-
-/** The worst first. @param flags with `--backup` */
-export async function findingsAt(
-  endpoints: readonly string[],
-  { io, flags, setting, isClusterOnly = false }: Examined,
-): Promise<Finding[]> {
-  const facts = await gatherFacts(io, setting, endpoints);
+/** Examines a cluster without changing it. @returns the findings, most severe first @throws {AdminError} */
+export async function diagnose(options: DoctorOptions): Promise<Finding[]> {
+  const { clientTls, backups } = options;
+  const facts = await gatherFacts(options);
   return worstFirst([
     ...examineCluster(facts),
     ...facts.servers.flatMap((server) => examineServer(server, facts.now)),
-    ...(isClusterOnly
-      ? []
-      : [...(await examineSettings(flags, facts.now)), await examineBackups(flags.text("backup"), facts.now)]),
+    ...(clientTls === undefined ? [] : await examineSettings(clientTls, facts.now)),
+    ...(backups === undefined ? [] : [await examineBackups(backups, facts.now)]),
   ]);
 }
 
-/** Queries every endpoint, and the cluster through any of them. Read-only. */
-export async function gatherFacts(
-  io: Pick<CliIo, "date">,
-  setting: ConnectOptions,
-  endpoints: readonly string[],
-): Promise<ClusterFacts> {
-  const servers = await Promise.all(endpoints.map((endpoint) => gatherServer(io, setting, endpoint)));
-  const cluster = await withCaller(quiet(setting), endpoints, (caller) => gatherCluster(caller, setting));
-  return { now: io.date(), servers, ...cluster };
+/** Queries every endpoint, and the cluster through any of them. */
+async function gatherFacts({ connect, endpoints, now }: DoctorOptions): Promise<ClusterFacts> {
+  const servers = await Promise.all(endpoints.map((endpoint) => gatherServer(now, connect, endpoint)));
+  const cluster = await withCaller(quiet(connect), endpoints, (caller) => gatherCluster(caller, connect));
+  return { now: now(), servers, ...cluster };
 }
 
 /** Failed attempts are findings here, and need no log lines. */
-function quiet(setting: ConnectOptions): ConnectOptions {
-  return { ...setting, clientOptions: { ...setting.clientOptions, onFailedAttempt: () => {} } };
+function quiet(connect: ConnectOptions): ConnectOptions {
+  return { ...connect, clientOptions: { ...connect.clientOptions, onFailedAttempt: () => {} } };
 }
 
 async function gatherCluster(caller: UnaryCaller, { options }: ConnectOptions) {
@@ -85,42 +60,42 @@ async function gatherCluster(caller: UnaryCaller, { options }: ConnectOptions) {
   const alarmRequest = etcdserverpb.AlarmRequest.create();
   // The key need not exist. A permission error also proves that there is a quorum.
   const rangeRequest = etcdserverpb.RangeRequest.create({ key: Buffer.from("health") });
-  const list = await unlessRejected(caller.unary(MemberList, listRequest, options));
-  const alarm = await unlessRejected(caller.unary(Alarm, alarmRequest, options));
-  const quorum = await unlessRejected(caller.unary(Range, rangeRequest, options));
-  const isAnswered = quorum.failure === undefined || quorum.failure.includes("permission denied");
+  const list = await settle(caller.unary(MemberList, listRequest, options));
+  const alarm = await settle(caller.unary(Alarm, alarmRequest, options));
+  const quorum = await settle(caller.unary(Range, rangeRequest, options));
+  const hasQuorum = quorum.failure === undefined || quorum.failure.includes("permission denied");
   return {
-    members: list.answer?.members,
-    alarms: alarm.answer?.alarms,
-    quorumFailure: isAnswered ? undefined : quorum.failure,
+    members: list.response?.members,
+    alarms: alarm.response?.alarms,
+    quorumFailure: hasQuorum ? undefined : quorum.failure,
   };
 }
 
 type Outcome<T> =
-  | { readonly answer: T; readonly failure: undefined }
-  | { readonly answer: undefined; readonly failure: string };
+  | { readonly response: T; readonly failure: undefined }
+  | { readonly response: undefined; readonly failure: string };
 
-async function unlessRejected<T>(call: Promise<T>): Promise<Outcome<T>> {
+async function settle<T>(call: Promise<T>): Promise<Outcome<T>> {
   try {
-    return { answer: await call, failure: undefined };
+    return { response: await call, failure: undefined };
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    return { answer: undefined, failure: upstreamText(error) };
+    return { response: undefined, failure: upstreamText(error) };
   }
 }
 
-async function gatherServer(io: Pick<CliIo, "date">, setting: ConnectOptions, endpoint: string): Promise<ServerFacts> {
-  const { options } = setting;
+async function gatherServer(now: () => Date, connect: ConnectOptions, endpoint: string): Promise<ServerFacts> {
+  const { options } = connect;
   const request = etcdserverpb.StatusRequest.create();
-  const status = await withCaller(quiet(setting), [endpoint], (caller) =>
-    unlessRejected(caller.unary(Status, request, options)),
+  const status = await withCaller(quiet(connect), [endpoint], (caller) =>
+    settle(caller.unary(Status, request, options)),
   );
-  const page = await metricsPage(io, setting, endpoint);
+  const page = await metricsPage(now, connect, endpoint);
   const { tls } = parseEndpoint(endpoint);
   return {
     endpoint,
-    isEncrypted: tls === "always" || (tls === "optional" && setting.clientOptions.tls !== undefined),
-    status: status.answer,
+    isEncrypted: tls === "always" || (tls === "optional" && connect.clientOptions.tls !== undefined),
+    status: status.response,
     failure: status.failure,
     metrics: page?.status === 200 ? parseMetrics(page.text) : undefined,
     clockAheadMs: page?.clockAheadMs,
@@ -132,19 +107,19 @@ async function gatherServer(io: Pick<CliIo, "date">, setting: ConnectOptions, en
 const dateResolutionMs = 1_000;
 
 async function metricsPage(
-  io: Pick<CliIo, "date">,
+  now: () => Date,
   { clientOptions, options }: ConnectOptions,
   endpoint: string,
 ): Promise<(Page & { readonly clockAheadMs: number | undefined }) | undefined> {
-  const askedAt = io.date().getTime();
+  const sentAtMs = now().getTime();
   try {
     const response = await fetchPage(
       { ...clientOptions, endpoints: [endpoint] },
       { path: "/metrics", timeoutMs: options.timeoutMs ?? 5_000 },
     );
-    const middle = (askedAt + io.date().getTime()) / 2;
-    const told = response.date === undefined ? undefined : response.date.getTime();
-    const clockAheadMs = told === undefined ? undefined : told + dateResolutionMs / 2 - middle;
+    const middle = (sentAtMs + now().getTime()) / 2;
+    const serverMs = response.date === undefined ? undefined : response.date.getTime();
+    const clockAheadMs = serverMs === undefined ? undefined : serverMs + dateResolutionMs / 2 - middle;
     return { ...response, clockAheadMs };
   } catch {
     // The status call reports why a server cannot be reached.

@@ -20,30 +20,30 @@ async function fileOf(directory: string, name: string, writtenAt: string): Promi
   return path;
 }
 
-async function said(path: string, ofService: string): Promise<string> {
-  const { severity, text } = await examineBackups(path, now, { ofService });
+async function describe(path: string, serviceDirectory: string): Promise<string> {
+  const { severity, text } = await examineBackups({ path, serviceDirectory }, now);
   return `${severity}: ${text}`;
 }
 
 test("without a path the service's backups are checked, if it exists on this machine", async (t) => {
   const directory = await place(t);
-  const ofService = join(directory, "default");
-  assert.equal(await said("", ofService), "note: their age is unknown");
-  await mkdir(ofService);
-  assert.equal(await said("", ofService), `problem: there is no snapshot file at ${ofService}`);
+  const serviceDirectory = join(directory, "default");
+  assert.equal(await describe("", serviceDirectory), "note: none found on this machine");
+  await mkdir(serviceDirectory);
+  assert.equal(await describe("", serviceDirectory), `problem: there is no snapshot file at ${serviceDirectory}`);
   const name = "etcd-2030-06-15T021503Z-r2.db";
-  const path = await fileOf(ofService, name, "2030-06-15T02:15:09Z");
-  await fileOf(ofService, ".etcd-backup-lock", "2030-06-15T11:59:00Z");
-  await mkdir(join(ofService, ".etcd-backup-in-progress"));
-  assert.equal(await said("", ofService), `fine: the newest, ${path}, is 9 hours old`);
-  assert.equal(await said(path, directory), `fine: the newest, ${path}, is 9 hours old`);
+  const path = await fileOf(serviceDirectory, name, "2030-06-15T02:15:09Z");
+  await fileOf(serviceDirectory, ".etcd-backup-lock", "2030-06-15T11:59:00Z");
+  await mkdir(join(serviceDirectory, ".etcd-backup-in-progress"));
+  assert.equal(await describe("", serviceDirectory), `fine: the newest, ${path}, is 9 hours old`);
+  assert.equal(await describe(path, directory), `fine: the newest, ${path}, is 9 hours old`);
   await utimes(path, new Date("2030-06-14T02:15:09Z"), new Date("2030-06-14T02:15:09Z"));
-  assert.equal(await said("", ofService), `warning: the newest, ${path}, is 33 hours old`);
+  assert.equal(await describe("", serviceDirectory), `warning: the newest, ${path}, is 33 hours old`);
 });
 
 test("the age of unreadable backups is unknown", async (t) => {
   const directory = await place(t);
   // A name that is too long causes an error other than "missing", even for root, who may read everything.
   const path = join(directory, "x".repeat(300));
-  assert.match(await said(path, directory), /^note: their age is unknown: ENAMETOOLONG/);
+  assert.match(await describe(path, directory), /^note: their age is unknown: ENAMETOOLONG/);
 });

@@ -3,60 +3,34 @@
 import { X509Certificate } from "node:crypto";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { examineEnd, type Finding, fine, found, humanBytes } from "../../platform/base/index.ts";
-import type { FlagValues } from "../../platform/cli/index.ts";
+import { examineEnd, type Finding } from "../../platform/base/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { backupDirectoryDefault } from "../backup/settings.ts";
 import { type Metrics, quantileOf } from "../server-metrics.ts";
+import { finding } from "./catalog.ts";
 
 const { AlarmType } = etcdserverpb;
 
 export function examineServer(server: ServerFacts, now: Date): Finding[] {
   const { endpoint, failure, metrics, status, certificateEnd } = server;
   if (status === undefined) {
-    return [
-      found("problem", endpoint, {
-        text: `does not answer: ${failure ?? "unknown reason"}`,
-        remedy: "see whether it runs (systemctl status etcd) and whether the address and certificates are right",
-      }),
-    ];
+    return [finding("server-unreachable", endpoint, { reason: failure ?? null })];
   }
   return [
-    ...(status.leader === 0n ? [withoutLeader(endpoint)] : []),
-    ...status.errors.map((error) => found("problem", endpoint, { text: error, remedy: "see the server's log" })),
+    ...(status.leader === 0n ? [finding("server-no-leader", endpoint)] : []),
+    ...status.errors.map((error) => finding("server-error", endpoint, { message: error })),
     ...examineEncryption(server),
-    ...(certificateEnd === undefined
-      ? []
-      : [examineEnd(endpoint, { what: "its certificate", end: certificateEnd, now })]),
+    ...(certificateEnd === undefined ? [] : [examineEnd(endpoint, { end: certificateEnd, now })]),
     ...examineSpace(server),
-    ...(metrics === undefined ? [unmeasured(endpoint)] : examineMetrics(endpoint, metrics)),
+    ...(metrics === undefined ? [finding("metrics-unavailable", endpoint)] : examineMetrics(endpoint, metrics)),
   ];
-}
-
-function withoutLeader(endpoint: string): Finding {
-  return found("problem", endpoint, {
-    text: "knows no leader",
-    remedy: "check the network between the members, and whether more than half of them run",
-  });
-}
-
-function unmeasured(endpoint: string): Finding {
-  return found("note", endpoint, {
-    text: "its metrics cannot be read at the client address: disk, quota and open files are unknown",
-    remedy: "see --listen-metrics-urls of the server",
-  });
 }
 
 const loopback = /^(?:https?:\/\/)?(?:127\.|localhost\b|\[::1\])|^unixs?:/;
 
 function examineEncryption({ endpoint, isEncrypted }: ServerFacts): Finding[] {
   if (isEncrypted || loopback.test(endpoint)) return [];
-  return [
-    found("warning", endpoint, {
-      text: "everything goes over the network in the clear, passwords too",
-      remedy: "give the servers certificates (--cert-file, --key-file) and clients --cacert",
-    }),
-  ];
+  return [finding("connection-unencrypted", endpoint)];
 }
 
 /** Default quota of a member (etcd: DefaultQuotaBytes). */
@@ -70,85 +44,59 @@ function examineSpace({ endpoint, metrics, status }: ServerFacts): Finding[] {
   const size = Number(status!.dbSize);
   const used = Number(status!.dbSizeInUse);
   const quota = metrics?.get("etcd_server_quota_backend_bytes") || quotaBytesDefault;
-  const sizes = `${humanBytes(size)} of ${humanBytes(quota)}`;
+  const sizes = { sizeBytes: size, quotaBytes: quota };
   if (size > quota * fullShareMax) {
-    return [
-      found("warning", endpoint, {
-        text: `its store has ${sizes}`,
-        remedy: `etcdctl compaction <revision> and etcdctl defrag, --auto-compaction-retention, or a larger --quota-backend-bytes; etcdctl du shows where the bytes are`,
-      }),
-    ];
+    return [finding("database-near-quota", endpoint, sizes)];
   }
   if (used > 0 && size - used > freeBytesMin && used < size * usedShareMin) {
-    return [
-      found("note", endpoint, {
-        text: `its store has ${sizes}, of which ${humanBytes(size - used)} are free inside`,
-        remedy: "etcdctl defrag, one member after the other, gives them back",
-      }),
-    ];
+    return [finding("database-fragmented", endpoint, { ...sizes, freeBytes: size - used })];
   }
-  return [fine(endpoint, `its store has ${sizes}`)];
+  return [finding("database-size-ok", endpoint, sizes)];
 }
 
-/** In seconds, the limits that etcd's documentation recommends for the 99th percentile. */
-const disks = [
-  { metric: "etcd_disk_wal_fsync_duration_seconds", what: "syncing the log", secondsMax: 0.01 },
-  { metric: "etcd_disk_backend_commit_duration_seconds", what: "committing the store", secondsMax: 0.025 },
+/** The limits that etcd's documentation recommends for the p99. */
+const diskLatencies = [
+  { metric: "etcd_disk_wal_fsync_duration_seconds", name: "wal-fsync", limitMs: 10 },
+  { metric: "etcd_disk_backend_commit_duration_seconds", name: "backend-commit", limitMs: 25 },
 ] as const;
 const openFilesShareMax = 0.8;
 
 function examineMetrics(endpoint: string, metrics: Metrics): Finding[] {
   const findings: Finding[] = [];
-  for (const { metric, what, secondsMax } of disks) {
+  for (const { metric, name, limitMs } of diskLatencies) {
     const seconds = quantileOf(metrics, metric, 0.99);
     if (seconds === undefined) continue;
-    // Bounds of the buckets are powers of two of a millisecond: the next one above the limit still counts as within it.
-    if (seconds <= secondsMax * 2) {
-      findings.push(fine(endpoint, `${what} takes up to ${shownMs(seconds)} (99 of 100)`));
-      continue;
-    }
-    findings.push(
-      found("warning", endpoint, {
-        text: `${what} takes up to ${shownMs(seconds)} (99 of 100); ${secondsMax * 1_000} ms are advised`,
-        remedy: "use a faster disk (SSD), for etcd alone; a slow one costs leaders and every write",
-      }),
-    );
+    const p99Ms = seconds * 1_000;
+    // Bucket bounds are powers of two in milliseconds, so the first one above the limit still counts as within it.
+    if (p99Ms <= limitMs * 2) findings.push(finding(`${name}-ok`, endpoint, { p99Ms }));
+    else findings.push(finding(`${name}-slow`, endpoint, { p99Ms: Number.isFinite(p99Ms) ? p99Ms : null, limitMs }));
   }
   const open = metrics.get("process_open_fds");
   const openMax = metrics.get("process_max_fds");
   if (open !== undefined && openMax !== undefined && open > openMax * openFilesShareMax) {
-    findings.push(
-      found("warning", endpoint, {
-        text: `${open} of ${openMax} files and connections are open`,
-        remedy: "raise the limit (LimitNOFILE= of the unit), or find who opens so many connections",
-      }),
-    );
+    findings.push(finding("file-descriptors-high", endpoint, { open, limit: openMax }));
   }
   return findings;
 }
 
-function shownMs(seconds: number): string {
-  return Number.isFinite(seconds) ? `${seconds * 1_000} ms` : "more than can be measured";
+// Findings about the client's own settings, and the backups on this machine.
+
+export interface ClientTls {
+  /** `--insecure-skip-tls-verify` */
+  readonly skipsVerification: boolean;
+  /** The client's certificate and CA. */
+  readonly certificateFiles: readonly string[];
 }
 
-// Findings about etcdctl's own settings, and the backups on this machine.
-
-export async function examineSettings(flags: FlagValues, now: Date): Promise<Finding[]> {
+export async function examineSettings(
+  { skipsVerification, certificateFiles }: ClientTls,
+  now: Date,
+): Promise<Finding[]> {
   const about = "etcdctl";
-  const findings: Finding[] = [];
-  if (flags.bool("insecure-skip-tls-verify")) {
-    findings.push(
-      found("warning", about, {
-        text: "takes any certificate (--insecure-skip-tls-verify): it may talk to anybody",
-        remedy: "use --cacert",
-      }),
-    );
-  }
-  for (const name of ["cert", "cacert"]) {
-    const file = flags.text(name);
-    if (file === "") continue;
+  const findings = skipsVerification ? [finding("tls-verification-disabled", about)] : [];
+  for (const file of certificateFiles) {
     const { validTo } = new X509Certificate(await readFile(file));
-    findings.push(examineEnd(about, { what: `the certificate ${file}`, end: new Date(validTo), now }));
+    findings.push(examineEnd(about, { file, end: new Date(validTo), now }));
   }
   return findings;
 }
@@ -157,47 +105,43 @@ const hourMs = 3_600 * 1_000;
 const ageHoursMax = 24;
 
 const aboutBackups = "backups";
-const remedy =
-  "systemctl enable --now etcd-backup.timer, or etcdctl snapshot save FILE, every day and after every change of members";
 
-/**
- * @param path a file, or a directory whose newest file counts; empty: the service's directory, if it exists on this
- * machine
- */
+export interface BackupCheck {
+  /** A file, or a directory whose newest file is examined. Empty: `serviceDirectory`, if it exists. */
+  readonly path: string;
+  readonly serviceDirectory?: string;
+  /** How the user can specify another location, for remedies. */
+  readonly setting?: string;
+}
+
 export async function examineBackups(
-  path: string,
+  { path, serviceDirectory = backupDirectoryDefault, setting = "--backup PATH" }: BackupCheck,
   now: Date,
-  { ofService = backupDirectoryDefault, setting = "--backup PATH" } = {},
 ): Promise<Finding> {
   try {
-    if (path !== "" || (await isThere(ofService))) return await examineAge(path || ofService, now);
+    if (path !== "" || (await isThere(serviceDirectory))) return await examineAge(path || serviceDirectory, now);
   } catch (error) {
-    const { message } = error as Error;
-    const text = `their age is unknown: ${message}`;
-    return found("note", aboutBackups, { text, remedy: `run doctor as root, or name another place: ${setting}` });
+    return finding("backup-unreadable", aboutBackups, { reason: (error as Error).message, setting });
   }
-  return found("note", aboutBackups, {
-    text: "their age is unknown",
-    remedy: `name the file or the directory: ${setting}; for one a day: systemctl enable --now etcd-backup.timer`,
-  });
+  return finding("backup-not-configured", aboutBackups, { setting });
 }
 
 async function examineAge(path: string, now: Date): Promise<Finding> {
   const newest = await newestFile(path);
-  if (newest === undefined) {
-    return found("problem", aboutBackups, { text: `there is no snapshot file at ${path}`, remedy });
-  }
-  const hours = Math.floor((now.getTime() - newest.writtenAt.getTime()) / hourMs);
-  const text = `the newest, ${newest.path}, is ${hours} hours old`;
-  return hours > ageHoursMax ? found("warning", aboutBackups, { text, remedy }) : fine(aboutBackups, text);
+  if (newest === undefined) return finding("backup-missing", aboutBackups, { path });
+  const ageHours = Math.floor((now.getTime() - newest.writtenAt.getTime()) / hourMs);
+  return finding(ageHours > ageHoursMax ? "backup-stale" : "backup-recent", aboutBackups, {
+    path: newest.path,
+    ageHours,
+  });
 }
 
 /** @throws the system's error, if access is denied */
 async function isThere(path: string): Promise<boolean> {
-  return (await factsOf(path)) !== undefined;
+  return (await statIfExists(path)) !== undefined;
 }
 
-async function factsOf(path: string) {
+async function statIfExists(path: string) {
   return stat(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT" || error.code === "ENOTDIR") return undefined;
     throw error;
@@ -210,7 +154,7 @@ interface FoundFile {
 }
 
 async function newestFile(path: string): Promise<FoundFile | undefined> {
-  const facts = await factsOf(path);
+  const facts = await statIfExists(path);
   if (facts === undefined) return undefined;
   if (!facts.isDirectory()) return { path, writtenAt: facts.mtime };
   const files: FoundFile[] = [];
@@ -241,23 +185,12 @@ export function examineCluster(facts: ClusterFacts): Finding[] {
 function examineQuorum({ quorumFailure, servers }: ClusterFacts): Finding[] {
   const leaders = new Set(servers.flatMap(({ status }) => status?.leader ?? []));
   if (quorumFailure !== undefined) {
-    return [
-      found("problem", aboutCluster, {
-        text: `no quorum answers: ${quorumFailure}`,
-        remedy:
-          "start members until more than half of them run; if they are lost for good, restore a snapshot (etcdutl snapshot restore)",
-      }),
-    ];
+    return [finding("quorum-lost", aboutCluster, { reason: quorumFailure })];
   }
   if (leaders.size > 1) {
-    return [
-      found("warning", aboutCluster, {
-        text: "members name different leaders",
-        remedy: "run doctor again; if this persists, check the network between the members",
-      }),
-    ];
+    return [finding("leader-mismatch", aboutCluster)];
   }
-  return [fine(aboutCluster, "a quorum answers, and all that were asked follow one leader")];
+  return [finding("quorum-ok", aboutCluster)];
 }
 
 /** More members make writes slower without more safety (etcd's FAQ). */
@@ -267,46 +200,24 @@ function examineMembers({ members, servers }: ClusterFacts): Finding[] {
   if (members === undefined) return [];
   const findings: Finding[] = [];
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const spare = Math.floor((voters.length - 1) / 2);
+  const tolerated = Math.floor((voters.length - 1) / 2);
   if (voters.length === 1) {
-    findings.push(
-      found("note", aboutCluster, {
-        text: "only one member: if it fails, the cluster is unavailable",
-        remedy: "for a cluster that survives a failure, add two members (etcdctl member add)",
-      }),
-    );
+    findings.push(finding("voters-single", aboutCluster));
   } else if (voters.length % 2 === 0) {
-    findings.push(
-      found("warning", aboutCluster, {
-        text: `${voters.length} voting members survive the failure of ${spare}, as ${voters.length - 1} would`,
-        remedy: "add or remove one member",
-      }),
-    );
+    findings.push(finding("voters-even", aboutCluster, { voters: voters.length, tolerated }));
   } else if (voters.length > votersMax) {
     findings.push(
-      found("warning", aboutCluster, {
-        text: `${voters.length} voting members: every write waits for ${spare + 1} of them`,
-        remedy: `remove members until there are ${votersMax} or fewer`,
-      }),
+      finding("voters-too-many", aboutCluster, { voters: voters.length, quorum: tolerated + 1, limit: votersMax }),
     );
-  } else findings.push(fine(aboutCluster, `${voters.length} voting members survive the failure of ${spare}`));
+  } else findings.push(finding("voters-ok", aboutCluster, { voters: voters.length, tolerated }));
   for (const { name, id, peerUrls } of members) {
     if (name !== "") continue;
-    const hex = id.toString(16);
-    findings.push(
-      found("warning", aboutCluster, {
-        text: `member ${hex} (${peerUrls.join(", ")}) was added and never started`,
-        remedy: `start it, or remove it: etcdctl member remove ${hex}`,
-      }),
-    );
+    findings.push(finding("member-unstarted", aboutCluster, { memberId: id.toString(16), peerUrls }));
   }
-  const answering = servers.filter(({ status }) => status !== undefined).length;
-  if (answering < members.length && answering === servers.length) {
+  const responding = servers.filter(({ status }) => status !== undefined).length;
+  if (responding < members.length && responding === servers.length) {
     findings.push(
-      found("note", aboutCluster, {
-        text: `${members.length - answering} of ${members.length} members were not asked`,
-        remedy: "name all endpoints, or use --cluster",
-      }),
+      finding("members-not-queried", aboutCluster, { skipped: members.length - responding, members: members.length }),
     );
   }
   return findings;
@@ -314,21 +225,12 @@ function examineMembers({ members, servers }: ClusterFacts): Finding[] {
 
 function examineAlarms({ alarms }: ClusterFacts): Finding[] {
   if (alarms === undefined) return [];
-  if (alarms.length === 0) return [fine(aboutCluster, "no alarm is raised")];
-  return alarms.map(({ memberId, alarm }) => {
-    const who = `member ${memberId.toString(16)}`;
-    return alarm === AlarmType.NOSPACE
-      ? found("problem", aboutCluster, {
-          text: `${who} is out of space: the cluster takes no more writes`,
-          remedy:
-            "etcdctl compaction <revision>, etcdctl defrag --cluster, or a larger --quota-backend-bytes; then etcdctl alarm disarm",
-        })
-      : found("problem", aboutCluster, {
-          text: `${who} has data that differ from the others'`,
-          remedy:
-            "compare etcdctl endpoint hashkv --cluster; remove the member, delete its data, add it again; then etcdctl alarm disarm",
-        });
-  });
+  if (alarms.length === 0) return [finding("alarms-none", aboutCluster)];
+  return alarms.map(({ memberId, alarm }) =>
+    finding(alarm === AlarmType.NOSPACE ? "alarm-nospace" : "alarm-corrupt", aboutCluster, {
+      memberId: memberId.toString(16),
+    }),
+  );
 }
 
 /**
@@ -342,60 +244,39 @@ function examineIdentity({ servers }: ClusterFacts): Finding[] {
     if (id !== undefined) endpoints.set(id, [...(endpoints.get(id) ?? []), endpoint]);
   }
   if (endpoints.size <= 1) return [];
-  const clusters = [...endpoints].map(([id, those]) => `${id} at ${those.join(", ")}`);
-  return [
-    found("problem", aboutCluster, {
-      text: `these endpoints are of ${endpoints.size} clusters with different data: ${clusters.join("; ")}`,
-      remedy:
-        "stop the cluster that was begun by mistake, often an empty one of a member that lost its data, and add its member to the other one",
-    }),
-  ];
+  const clusters = [...endpoints].map(([id, those]) => ({ id, endpoints: those }));
+  return [finding("cluster-id-mismatch", aboutCluster, { clusters })];
 }
 
 function examineVersions({ servers }: ClusterFacts): Finding[] {
   const versions = [...new Set(servers.flatMap(({ status }) => status?.version ?? []))].sort();
   if (versions.length === 0) return [];
-  if (versions.length === 1) return [fine(aboutCluster, `every member that was asked is ${versions[0]}`)];
+  if (versions.length === 1) return [finding("versions-ok", aboutCluster, { version: versions[0]! })];
   // Upstream members work together only up to one minor version apart: a larger difference means that some are
   // appliances.
-  return [
-    found("warning", aboutCluster, {
-      text: `members are of versions ${versions.join(", ")}`,
-      remedy: "finish the upgrade, one member after the other",
-    }),
-  ];
+  return [finding("versions-mixed", aboutCluster, { versions })];
 }
 
 /** Clocks are reported in whole seconds, so smaller differences are not visible. */
 const clockSkewMsMax = 2_000;
 
 function examineClocks({ servers }: ClusterFacts): Finding[] {
-  const told = servers.filter(
+  const reporting = servers.filter(
     (server): server is ServerFacts & { clockAheadMs: number } => server.clockAheadMs !== undefined,
   );
-  // Servers that do not answer at all are reported elsewhere.
-  const answering = servers.filter(({ status }) => status !== undefined).length;
-  if (told.length < answering || told.length === 0) {
-    const remedy = "compare them on the machines: date -u";
-    const text = "clocks could not be compared: not every server reports its time";
-    return [found("note", aboutCluster, { text, remedy })];
+  // Servers that do not respond at all are reported elsewhere.
+  const responding = servers.filter(({ status }) => status !== undefined).length;
+  if (reporting.length < responding || reporting.length === 0) {
+    return [finding("clocks-unknown", aboutCluster)];
   }
-  const ahead = told.map(({ clockAheadMs }) => clockAheadMs);
+  const ahead = reporting.map(({ clockAheadMs }) => clockAheadMs);
   const skewMs = Math.max(...ahead.map(Math.abs), Math.max(...ahead) - Math.min(...ahead));
-  if (skewMs <= clockSkewMsMax) return [fine(aboutCluster, "clocks agree, to the second")];
-  const furthest = told.reduce((a, b) => (Math.abs(b.clockAheadMs) > Math.abs(a.clockAheadMs) ? b : a));
-  const seconds = (Math.abs(furthest.clockAheadMs) / 1_000).toFixed(1);
-  const side = furthest.clockAheadMs > 0 ? "ahead of" : "behind";
-  return [
-    found("warning", aboutCluster, {
-      text: `the clock of ${furthest.endpoint} is ${seconds} s ${side} that of this machine`,
-      remedy:
-        "run a time service (chrony, systemd-timesyncd) on every machine: certificates and tokens depend on the time",
-    }),
-  ];
+  if (skewMs <= clockSkewMsMax) return [finding("clocks-ok", aboutCluster)];
+  const furthest = reporting.reduce((a, b) => (Math.abs(b.clockAheadMs) > Math.abs(a.clockAheadMs) ? b : a));
+  return [finding("clock-skew", aboutCluster, { endpoint: furthest.endpoint, aheadMs: furthest.clockAheadMs })];
 }
 
-/** The answers of one server; undefined if missing. */
+/** The responses of one server; a field is undefined if its request failed. */
 export interface ServerFacts {
   readonly endpoint: string;
   readonly isEncrypted: boolean;
@@ -410,11 +291,11 @@ export interface ServerFacts {
 
 export interface ClusterFacts {
   readonly now: Date;
-  /** The endpoints asked. */
+  /** The endpoints that were queried. */
   readonly servers: readonly ServerFacts[];
-  /** Undefined if no member answered. */
+  /** Undefined if no member responded. */
   readonly members: readonly etcdserverpb.Member[] | undefined;
   readonly alarms: readonly etcdserverpb.AlarmMember[] | undefined;
-  /** Whether a linearizable read succeeded, and the error if not. */
+  /** The error of a linearizable read; undefined if it succeeded. */
   readonly quorumFailure: string | undefined;
 }

@@ -4,9 +4,9 @@
 //   member.before-<time>        what a restore replaced
 //   restored/member             what is being restored
 //
-// A separate log directory is replaced in the same way, using sibling directories.
+// A separate WAL directory is replaced in the same way, using sibling directories.
 //
-// Root does all of this as the account that the directories belong to, if there is one: see host/privileges.ts.
+// Root does all of this as the owner of the directories, if there is one: see platform/host/privileges.ts.
 import { mkdir, rename, rmdir, stat } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import {
@@ -199,7 +199,7 @@ export class MemberData {
 }
 
 export interface Replacement {
-  /** Where the old data are. */
+  /** Where the old data is kept. */
   readonly keptAt: string;
   putBack(): Promise<void>;
 }

@@ -1,54 +1,39 @@
-// What a restore asks the members. This machine's member is asked with its own certificate, unless another one is
-// given.
+// The queries that a restore sends to this machine's member and to its peers.
 import { setTimeout as pause } from "node:timers/promises";
-import { clientOptions } from "../../bin/etcdctl/connection.ts";
 import type { ClientOptions } from "../../client/light/index.ts";
-import { badArguments, CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
+import { AdminError, invalidArgument } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
 import { ownPeerUrls, type PeerState, peerTlsOf, queryPeer, stateAt } from "../peer-queries.ts";
 import type { Service } from "../service.ts";
 
-const askTimeoutMs = 3_000;
+const requestTimeoutMs = 3_000;
 const pauseMs = 200;
 
 /** Interval for polling the cluster IDs of the other members. */
 const othersEveryMs = 3_000;
 
 interface Waiting {
-  /** Called once for each member that runs with other data. */
-  onStranger(name: string): void;
+  /** Called once for each member that runs with different data. */
+  onForeignMember(name: string): void;
   readonly service: Pick<Service, "isFailed">;
   readonly signal: AbortSignal;
   readonly limitMs: number;
 }
 
-export class MemberAddress {
+export class LocalMember {
   readonly #options: ClientOptions;
   readonly #settings: Settings;
 
-  private constructor(options: ClientOptions, settings: Settings) {
+  constructor(options: ClientOptions, settings: Settings) {
     this.#options = options;
     this.#settings = settings;
-  }
-
-  static async of(invocation: CliInvocation, settings: Settings): Promise<MemberAddress> {
-    const { flags } = invocation;
-    const urls = [...settings.advertiseClientUrls, ...settings.listenClientUrls];
-    const isNamed = ["cacert", "cert", "key"].some((name) => flags.isGiven(name));
-    if (!isNamed && settings.certFile !== "" && settings.trustedCaFile !== "") {
-      flags.set("cacert", settings.trustedCaFile);
-      flags.set("cert", settings.certFile);
-      flags.set("key", settings.keyFile);
-    }
-    const endpoints = flags.isGiven("endpoints") ? flags.list("endpoints") : [urls[0]!.href];
-    return new MemberAddress(await clientOptions(invocation, endpoints), settings);
   }
 
   /** Undefined if the member does not respond. */
   async revision(): Promise<number | undefined> {
     try {
-      const { text } = await this.#ask("/metrics");
+      const { text } = await this.#get("/metrics");
       const found = /^etcd_debugging_mvcc_current_revision (\S+)$/m.exec(text);
       return found === null ? undefined : Number(found[1]);
     } catch {
@@ -56,18 +41,18 @@ export class MemberAddress {
     }
   }
 
-  async untilHealthy({ service, signal, limitMs, onStranger }: Waiting) {
+  async untilHealthy({ service, signal, limitMs, onForeignMember }: Waiting) {
     const deadline = performance.now() + limitMs;
     const known = new Set<string>();
     for (let othersMs = performance.now() + othersEveryMs; ; ) {
       if (signal.aborted) return "interrupted";
-      const health = await this.#ask("/health").catch(() => undefined);
+      const health = await this.#get("/health").catch(() => undefined);
       if (health?.status === 200) return "healthy";
       if (await service.isFailed()) return "failed";
       if (performance.now() > deadline) return "late";
       if (performance.now() > othersMs) {
-        for (const name of await this.#strangers()) {
-          if (!known.has(name)) onStranger(name);
+        for (const name of await this.#findForeignMembers()) {
+          if (!known.has(name)) onForeignMember(name);
           known.add(name);
         }
         othersMs = performance.now() + othersEveryMs;
@@ -77,7 +62,7 @@ export class MemberAddress {
   }
 
   /** Members at the configured peer addresses that belong to another cluster. */
-  async #strangers(): Promise<string[]> {
+  async #findForeignMembers(): Promise<string[]> {
     const { initialCluster, name: own } = this.#settings;
     const found = await Promise.all(
       initialCluster.map(async ({ name, peerUrls }) => {
@@ -92,12 +77,12 @@ export class MemberAddress {
 
   /** Undefined if there is no response. */
   async #clusterAt(peerUrl: string): Promise<string | undefined> {
-    const asked = queryPeer(peerTlsOf(this.#settings), peerUrl, "/members");
-    return (await asked.catch(() => undefined))?.clusterId;
+    const response = queryPeer(peerTlsOf(this.#settings), peerUrl, "/members");
+    return (await response.catch(() => undefined))?.clusterId;
   }
 
-  #ask(path: string) {
-    return fetchPage(this.#options, { path, timeoutMs: askTimeoutMs });
+  #get(path: string) {
+    return fetchPage(this.#options, { path, timeoutMs: requestTimeoutMs });
   }
 }
 
@@ -109,23 +94,29 @@ interface RestoredMember {
   readonly restored: NonNullable<PeerState["restored"]>;
 }
 
-/** Copies the restore parameters of the member in `--like`. @throws {CliError} if that member has no restored data */
-export async function restoreLike({ args, flags }: CliInvocation, settings: Settings): Promise<void> {
-  const like = flags.text("like");
+/** What another member was restored with. */
+interface RestoreParameters {
+  readonly revision: number;
+  /** 0 if the revision was not raised. */
+  readonly raisedTo: number;
+  /** Empty if none was given. */
+  readonly token: string;
+}
+
+/** @param like - a member's name or peer URL @throws {AdminError} if that member has no restored data */
+export async function queryRestoreParameters(settings: Settings, like: string): Promise<RestoreParameters> {
   const member = settings.initialCluster.find(({ name }) => name === like);
   if (member === undefined && !like.includes("://")) {
     const names = settings.initialCluster.map(({ name }) => name).join(", ");
-    throw badArguments(`--like must be one of ${names}, or a peer URL: ${JSON.stringify(like)}`);
+    throw invalidArgument(`--like must be one of ${names}, or a peer URL: ${JSON.stringify(like)}`);
   }
   const state = await stateAt(peerTlsOf(settings), member?.peerUrls[0]?.href ?? like);
   if (typeof state === "string" || state.restored === undefined) {
-    const text = state === "silent" ? "does not answer" : "has no restored data";
-    throw new CliError(exitCodes.error, `${like} ${text}: restore it first`);
+    const text = state === "silent" ? "does not respond" : "has no restored data";
+    throw new AdminError(`${like} ${text}: restore it first`);
   }
   const { name, raisedTo = 0, revision } = state.restored;
-  if (args.length === 0) flags.set("revision", String(revision));
-  flags.set("raise-to", String(raisedTo));
-  if (name !== "") flags.set("token", name);
+  return { revision, raisedTo, token: name };
 }
 
 /** Members that this restore would have to form a cluster with, and which have been restored already. */
@@ -149,8 +140,8 @@ async function restoredOthers(settings: Settings): Promise<readonly RestoredMemb
   );
 }
 
-/** @throws {CliError} if another member was restored to different data, as shown by its token */
-export async function rejectOtherData(
+/** @throws {AdminError} if another member was restored to different data, as shown by its token */
+export async function rejectDifferentData(
   settings: Settings,
   { revision, token }: { readonly revision: number; readonly token: string },
 ): Promise<void> {
@@ -159,10 +150,9 @@ export async function rejectOtherData(
   const { name, restored } = other;
   const what =
     restored.revision === revision
-      ? `revision ${revision}, but the backups here have other data for it: copy those of ${name}`
+      ? `revision ${revision}, but the backups here have different data for it: copy the backups of ${name}`
       : `revision ${restored.revision}, and this would be revision ${revision}`;
-  throw new CliError(
-    exitCodes.error,
-    `${name} has been restored to ${what}. Members with different data form no cluster, so nothing was changed. The same restore as on ${name}: etcdctl restore --like ${name}`,
+  throw new AdminError(
+    `${name} has been restored to ${what}. Members with different data cannot form a cluster, so nothing was changed. To restore the same data as ${name}: etcdctl restore --like ${name}`,
   );
 }

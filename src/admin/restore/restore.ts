@@ -1,46 +1,49 @@
+// Restores this machine's member in two steps: `planRestore` changes nothing, and `executeRestore` replaces the data.
 import { basename } from "node:path";
-import { prepare } from "../../bin/etcdctl/connection.ts";
-import { InvariantError } from "../../platform/base/index.ts";
-import {
-  badArguments,
-  CliError,
-  type CliInvocation,
-  type CliIo,
-  exitCodes,
-  interruption,
-  QuietExit,
-} from "../../platform/cli/index.ts";
+import type { ClientOptions } from "../../client/light/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import type { RestoredPoint } from "../../store/datadir/index.ts";
-import { type ChosenPoint, timeText } from "../backup/recorded.ts";
-import { readMemberSettings } from "../certs/host-settings.ts";
-import { ask, oneOf } from "../init/plan.ts";
+import { isOperationalError, type OperationClock, type StoreLog } from "../backup/operation.ts";
+import { type ChosenPoint, formatTime, type RestoreTarget } from "../backup/recorded.ts";
+import { AdminError, invalidArgument } from "../error.ts";
+import type { Reporter } from "../reporter.ts";
 import { findService, type Service, serviceOf } from "../service.ts";
-import { findPoint } from "./backup-settings.ts";
+import { type BackupLookup, findPoint } from "./find-point.ts";
 import { MemberData, type Replacement, type RestoreNote } from "./member-data.ts";
-import { MemberAddress, rejectOtherData, restoreLike } from "./query-members.ts";
-import { wantedPoint } from "./target.ts";
+import { LocalMember, rejectDifferentData } from "./query-members.ts";
 
-/** Restores this machine's member, as its settings describe it. */
-export async function restore(invocation: CliInvocation): Promise<void> {
-  prepare(invocation);
-  try {
-    await new Restore(invocation).run();
-  } catch (error) {
-    const isOwn = error instanceof InvariantError || error instanceof TypeError;
-    const isForCli = error instanceof CliError || error instanceof QuietExit;
-    if (!(error instanceof Error) || isForCli || isOwn) throw error;
-    throw new CliError(exitCodes.error, `restore failed: ${error.message}`, { cause: error });
-  }
+type RestoreSource =
+  | { readonly kind: "file"; readonly path: string }
+  | { readonly kind: "backups"; readonly lookup: BackupLookup; readonly target: RestoreTarget };
+
+/** @throws {AdminError} */
+export function resolveRestoreSource(source: RestoreSource): Promise<ChosenPoint> {
+  const point = source.kind === "file" ? readSnapshotPoint(source.path) : findPoint(source.lookup, source.target);
+  return point.catch(rethrowAsFailedRestore);
 }
 
-interface Plan {
+interface PlanOptions {
+  /** The member's settings file. */
+  readonly memberFile: string;
+  readonly settings: Settings;
+  /** All members of the restored cluster, as `name=URL,...`. */
+  readonly initialCluster: string;
+  readonly chosen: ChosenPoint;
+  /** Undefined: the unit that reads the settings file. */
+  readonly serviceName: string | undefined;
+  /** For requests to this machine's member. */
+  readonly clientOptions: ClientOptions;
+}
+
+export interface RestorePlan {
   readonly settings: Settings;
   readonly initialCluster: string;
+  /** The names of the other members of the restored cluster. */
+  readonly others: readonly string[];
   readonly chosen: ChosenPoint;
   readonly service: Service | undefined;
   readonly data: MemberData;
-  readonly address: MemberAddress;
+  readonly member: LocalMember;
   /** The revision of the running member; undefined if it does not respond. */
   readonly currentRevision: number | undefined;
   readonly note: RestoreNote | undefined;
@@ -48,126 +51,109 @@ interface Plan {
   readonly isWritten: boolean;
 }
 
+/** Collects the state of the member, its service and its data. @throws {AdminError} */
+export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
+  const { memberFile, settings, initialCluster, chosen, clientOptions } = options;
+  const serviceName = options.serviceName ?? serviceOf(memberFile);
+  try {
+    const data = new MemberData(settings.dataDir, settings.walDir);
+    const member = new LocalMember(clientOptions, settings);
+    const note = await data.note();
+    return {
+      settings,
+      initialCluster,
+      others: namesIn(initialCluster).filter((name) => name !== settings.name),
+      chosen,
+      data,
+      member,
+      note,
+      service: serviceName === undefined ? undefined : await findService(serviceName),
+      currentRevision: await member.revision(),
+      isWritten: note !== undefined && (await data.isWritten()),
+    };
+  } catch (error) {
+    return rethrowAsFailedRestore(error);
+  }
+}
+
+/** @throws {AdminError} if the member is running and the restore has no way to stop it */
+export function checkStoppable({ service, currentRevision }: RestorePlan): void {
+  if (service !== undefined || currentRevision === undefined) return;
+  throw new AdminError("restore failed: etcd is running, but not as a systemd service; stop it first");
+}
+
+interface RestoreOptions {
+  /** Part of the new cluster's token, the same on all its machines; may be empty. */
+  readonly token: string;
+  /** The revision after the restore. 0: not raised. Undefined: far above all known revisions. */
+  readonly raiseTo: number | undefined;
+  /** How long to wait for the member to become healthy. */
+  readonly waitMs: number;
+  readonly clock: OperationClock;
+  readonly reporter: Reporter;
+  readonly storeLog: StoreLog;
+  readonly signal: AbortSignal;
+  /** Called before the wait if the other members must be restored too. */
+  onWaitingForQuorum(): void;
+  /** Called once for each member that runs with different data during the wait. */
+  onForeignMember(name: string): void;
+}
+
+export type RestoreOutcome =
+  /** Interrupted while the old data was still in place. */
+  | { readonly kind: "aborted" }
+  /** There is no service, so the operator has to start the member. */
+  | { readonly kind: "stopped"; readonly restored: RestoredPoint }
+  | { readonly kind: "healthy"; readonly restored: RestoredPoint }
+  /** The service runs with the restored data, but the wait ended first. Repeating the restore waits again. */
+  | { readonly kind: "unhealthy"; readonly serviceName: string; readonly isInterrupted: boolean };
+
+/** @throws {AdminError} */
+export async function executeRestore(plan: RestorePlan, options: RestoreOptions): Promise<RestoreOutcome> {
+  checkStoppable(plan);
+  return new Restore(options).run(plan).catch(rethrowAsFailedRestore);
+}
+
+function rethrowAsFailedRestore(error: unknown): never {
+  if (error instanceof AdminError || !isOperationalError(error)) throw error;
+  throw new AdminError(`restore failed: ${error.message}`, { cause: error });
+}
+
 class Restore {
-  readonly #invocation: CliInvocation;
-  readonly #io: CliIo;
-  readonly #file: string;
+  readonly #options: RestoreOptions;
   /** Puts the old data back; undefined while the old data is in place. */
   #putBack: (() => Promise<void>) | undefined;
 
-  constructor(invocation: CliInvocation) {
-    this.#invocation = invocation;
-    this.#io = invocation.io;
-    this.#file = invocation.flags.text("file");
+  constructor(options: RestoreOptions) {
+    this.#options = options;
   }
 
-  async run(): Promise<void> {
-    const { flags } = this.#invocation;
-    const plan = await this.#plan();
-    for (const line of this.#describe(plan)) this.#say(line);
-    if (flags.bool("dry-run")) {
-      this.#say("Nothing was changed: this was a dry run.");
-      return;
-    }
-    if (plan.service === undefined && plan.currentRevision !== undefined) {
-      throw new Error("etcd is running, and not as a service that systemd knows: stop it first");
-    }
-    await this.#confirm();
-    const signal = interruption(this.#io);
+  async run(plan: RestorePlan): Promise<RestoreOutcome> {
+    const { reporter, signal } = this.#options;
     await plan.data.prepare();
     const restored = await this.#build(plan);
-    if (signal.aborted) return this.#giveUp(plan);
+    if (signal.aborted) return this.#abort(plan);
     try {
       rejectWrittenData(plan, restored);
-      await rejectOtherData(plan.settings, restored);
+      await rejectDifferentData(plan.settings, restored);
     } catch (error) {
       await plan.data.removeUnfinished();
       throw error;
     }
     if (plan.note?.token === restored.token) {
       await plan.data.removeUnfinished();
-      this.#say(
-        `This member has had these data since ${plan.note.restoredAt}, and nothing was written to them, so they stay.`,
+      reporter.info(
+        `This member was restored to this point at ${plan.note.restoredAt} and has had no writes since, so its data is kept.`,
       );
       await plan.service?.start();
-    } else if (!(await this.#exchange(plan, signal))) return this.#giveUp(plan);
-    await this.#finish(plan, restored, signal);
-  }
-
-  async #plan(): Promise<Plan> {
-    const { args, flags } = this.#invocation;
-    const settings = await readMemberSettings(this.#file);
-    const initialCluster =
-      flags.text("initial-cluster") ||
-      settings.initialCluster.flatMap(({ name, peerUrls }) => peerUrls.map(({ href }) => `${name}=${href}`)).join(",");
-    if (initialCluster === "") {
-      throw badArguments(
-        `${this.#file} does not name the members of the cluster: --initial-cluster does, as m1=http://10.0.0.1:2380,...`,
-      );
-    }
-    if (flags.text("like") !== "") await restoreLike(this.#invocation, settings);
-    const chosen = await this.#choose(args);
-    const serviceName = flags.text("service") || serviceOf(this.#file);
-    const data = new MemberData(settings.dataDir, settings.walDir);
-    const address = await MemberAddress.of(this.#invocation, settings);
-    const note = await data.note();
-    return {
-      settings,
-      initialCluster,
-      chosen,
-      data,
-      address,
-      note,
-      service: serviceName === undefined ? undefined : await findService(serviceName),
-      currentRevision: await address.revision(),
-      isWritten: note !== undefined && (await data.isWritten()),
-    };
-  }
-
-  async #choose(args: readonly string[]): Promise<ChosenPoint> {
-    const { flags } = this.#invocation;
-    const [path, ...others] = args;
-    if (others.length > 0) throw badArguments("restore command accepts one file");
-    const point = wantedPoint(flags, this.#io.date());
-    const ways = [path !== undefined, flags.bool("latest"), point !== undefined];
-    if (ways.filter(Boolean).length !== 1) {
-      throw badArguments("one of --latest, --revision, --at, --like and a file is needed");
-    }
-    if (path !== undefined) return pointOfFile(path);
-    return findPoint(this.#invocation, point ?? { kind: "latest" });
-  }
-
-  #describe(plan: Plan): string[] {
-    const { chosen, data, initialCluster, service, settings } = plan;
-    const { atMs, backup, point, revision } = chosen;
-    const recorded = revision - backup.revision;
-    const names = namesIn(initialCluster);
-    const others = names.filter((name) => name !== settings.name);
-    return [
-      `backup    ${point.snapshot}`,
-      `restores  revision ${revision}${atMs === undefined ? "" : ` of ${timeText(atMs)}`}${recorded === 0 ? "" : `: the backup, and ${recorded} revisions recorded after it`}`,
-      ...describeDropped(plan),
-      `keeps     users, roles and alarms as they were at the backup, ${timeText(backup.takenAtMs)}`,
-      `member    ${settings.name}${others.length === 0 ? ", alone" : ` of a new cluster with ${others.join(", ")}: restore them too, with --like ${settings.name}`}`,
-      `data      ${data.dataDir}; those in use stay there as member.before-<time>`,
-      `service   ${service === undefined ? "none of systemd: stop etcd first, and start it afterwards" : `${service.name} is stopped while the data are exchanged, then started`}`,
-    ];
-  }
-
-  async #confirm(): Promise<void> {
-    if (this.#invocation.flags.bool("yes")) return;
-    if (!this.#io.stdin.isTerminal) {
-      throw badArguments("without a terminal --yes is needed; --dry-run only says what would happen");
-    }
-    const text = "Restore this member? yes or no";
-    const response = await ask(this.#io, { text, check: oneOf("yes", "no") });
-    if (response === "no") throw new CliError(exitCodes.error, "nothing was changed");
+    } else if (!(await this.#replaceData(plan, signal))) return this.#abort(plan);
+    return this.#finish(plan, restored);
   }
 
   /** Builds the restored data without disturbing the running member. */
-  async #build(plan: Plan): Promise<RestoredPoint> {
+  async #build(plan: RestorePlan): Promise<RestoredPoint> {
     const { chosen, currentRevision, data, initialCluster, note, settings } = plan;
-    const token = this.#invocation.flags.text("token");
+    const { token, raiseTo, clock, storeLog } = this.#options;
     const highest = Math.max(currentRevision ?? 0, note?.raisedTo ?? 0);
     // A repeated restore must produce the same result, so that it is recognized as a repeat. Once a completed one has
     // been written to, the same command is a new restore: it continues at a higher revision, which also gives it
@@ -183,12 +169,12 @@ class Restore {
         member: { name: settings.name, initialCluster, advertisePeerUrls },
         tokenPrefix: token || "restored",
         raised: (revision) => {
-          if (this.#invocation.flags.isGiven("raise-to")) return this.#raiseTo(revision);
+          if (raiseTo !== undefined) return checkRaiseTo(raiseTo, revision);
           const isAgain = mayRepeat && note.revision === revision;
           return isAgain ? note.raisedTo : raisedAbove(Math.max(highest, revision));
         },
       },
-      memberTools(this.#io),
+      memberTools({ stderr: storeLog }),
     );
     await data.finish({
       backup: basename(chosen.point.snapshot),
@@ -196,27 +182,20 @@ class Restore {
       raisedTo: restored.raisedTo,
       token: restored.token,
       name: token,
-      restoredAt: timeText(this.#io.date().getTime()),
+      restoredAt: formatTime(clock.date().getTime()),
     });
     return restored;
   }
 
-  #raiseTo(revision: number): number | undefined {
-    const raisedTo = this.#invocation.flags.number("raise-to");
-    if (raisedTo === 0) return undefined;
-    if (raisedTo > revision) return raisedTo;
-    throw badArguments(`--raise-to must be above the restored revision ${revision}: ${raisedTo}`);
-  }
-
   /** Swaps the data. Returns false if interrupted before the swap. @throws {Error} with the cluster unchanged */
-  async #exchange({ data, service }: Plan, signal: AbortSignal): Promise<boolean> {
+  async #replaceData({ data, service }: RestorePlan, signal: AbortSignal): Promise<boolean> {
     try {
       await service?.stop();
     } catch (error) {
       await data.removeUnfinished();
       throw error;
     }
-    const time = this.#io
+    const time = this.#options.clock
       .date()
       .toISOString()
       .replace(/[-:]|\.\d+/g, "");
@@ -232,83 +211,61 @@ class Restore {
     }
     if (replaced === undefined) return false;
     this.#putBack = replaced.putBack;
-    this.#say(`The data before are kept as ${replaced.keptAt}`);
+    this.#options.reporter.info(`The previous data is kept as ${replaced.keptAt}`);
     return true;
   }
 
-  async #giveUp({ data }: Plan): Promise<never> {
+  async #abort({ data }: RestorePlan): Promise<RestoreOutcome> {
     await data.removeUnfinished();
-    throw new CliError(exitCodes.interrupted, "interrupted: the member has its data as before");
+    return { kind: "aborted" };
   }
 
-  async #finish(plan: Plan, restored: RestoredPoint, signal: AbortSignal): Promise<void> {
-    const { address, data, initialCluster, service, settings } = plan;
-    const { keys, raisedTo, revision } = restored;
-    const others = namesIn(initialCluster).filter((name) => name !== settings.name);
+  async #finish({ member, data, others, service }: RestorePlan, restored: RestoredPoint): Promise<RestoreOutcome> {
+    const { signal, waitMs, onWaitingForQuorum, onForeignMember } = this.#options;
     if (service === undefined) {
       await data.removeUnfinished();
       await data.confirm();
-      this.#say(`Restored ${keys} keys of revision ${revision}. Start the member: etcd --config-file ${this.#file}`);
-      return;
+      return { kind: "stopped", restored };
     }
-    const [file] = this.#invocation.args;
-    if (others.length > 0) {
-      this.#say(
-        `Waiting for a majority. On ${others.join(" and ")}: etcdctl restore ${file === undefined ? "" : `${file} `}--like ${settings.name}`,
-      );
-    }
-    const limitMs = this.#invocation.flags.durationMs("wait");
-    const onStranger = (name: string): void => {
-      this.#say(`${name} runs with other data: restore it too, with the command above`);
-    };
-    const outcome = await address.untilHealthy({ service, signal, limitMs, onStranger });
+    if (others.length > 0) onWaitingForQuorum();
+    const outcome = await member.untilHealthy({ service, signal, limitMs: waitMs, onForeignMember });
     if (outcome === "failed") {
       await service.stop();
       await this.#putBack?.();
       await service.start();
       await data.removeUnfinished();
       throw new Error(
-        `${service.name} did not start with the restored data, and has its old data again: journalctl -u ${service.name}`,
+        `${service.name} did not start with the restored data, so the previous data was put back; see journalctl -u ${service.name}`,
       );
     }
     await data.removeUnfinished();
     if (outcome !== "healthy") {
-      throw new CliError(
-        outcome === "interrupted" ? exitCodes.interrupted : exitCodes.error,
-        `the data are restored and ${service.name} runs, but is not healthy yet${others.length === 0 ? "" : `: it needs a majority of ${namesIn(initialCluster).join(", ")}`}. The same command waits again`,
-      );
+      return { kind: "unhealthy", serviceName: service.name, isInterrupted: outcome === "interrupted" };
     }
     await data.confirm();
-    const next = raisedTo === undefined ? "" : `; the next revision is ${raisedTo + 1}`;
-    this.#say(`Restored and healthy: ${keys} keys of revision ${revision}${next}`);
+    return { kind: "healthy", restored };
   }
-
-  #say(line: string): void {
-    this.#io.stdout.write(`${line}\n`);
-  }
-}
-
-function describeDropped({ chosen, currentRevision, isWritten, note }: Plan): string[] {
-  if (isWritten && note?.revision === chosen.revision) {
-    return [`drops     what was written since the restore of ${note.restoredAt}`];
-  }
-  if (currentRevision === undefined || currentRevision <= chosen.revision) return [];
-  return [`drops     what was written later, up to revision ${currentRevision}`];
 }
 
 /**
  * With the same token, the member would rejoin the cluster that has those writes, and get them back.
- * @throws {CliError}
+ * @throws {AdminError}
  */
-function rejectWrittenData({ isWritten, note }: Plan, { token }: RestoredPoint): void {
+function rejectWrittenData({ isWritten, note }: RestorePlan, { token }: RestoredPoint): void {
   if (!isWritten || note?.token !== token) return;
-  throw new CliError(
-    exitCodes.error,
-    `this member was restored to the same point at ${note.restoredAt}, and has been written to since. Nothing was changed. To drop those writes, add --token with another word, the same on all machines`,
+  throw new AdminError(
+    `this member was restored to the same point at ${note.restoredAt}, and has been written to since. Nothing was changed. To drop those writes, pass a new --token, the same on all machines`,
   );
 }
 
-function namesIn(initialCluster: string): string[] {
+/** @throws {AdminError} */
+function checkRaiseTo(raiseTo: number, revision: number): number | undefined {
+  if (raiseTo === 0) return undefined;
+  if (raiseTo > revision) return raiseTo;
+  throw invalidArgument(`--raise-to must be above the restored revision ${revision}: ${raiseTo}`);
+}
+
+export function namesIn(initialCluster: string): string[] {
   return [...new Set(initialCluster.split(",").map((pair) => pair.split("=")[0]!.trim()))];
 }
 
@@ -323,7 +280,7 @@ function raisedAbove(highest: number): number {
 }
 
 /** The restore point of a snapshot file, without recorded changes. */
-async function pointOfFile(path: string): Promise<ChosenPoint> {
+async function readSnapshotPoint(path: string): Promise<ChosenPoint> {
   const { readSnapshotFacts } = await import("../../store/datadir/index.ts");
   const { revision, writtenAt } = await readSnapshotFacts(path);
   return {

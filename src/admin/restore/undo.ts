@@ -1,22 +1,16 @@
+// Reverts a key or a prefix to an earlier state: `planUndo` computes the difference, and `applyUndo` writes it.
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type StreamingConnection, settingOf, withClientFor } from "../../bin/etcdctl/connection.ts";
-import { changesOf } from "../../bin/etcdctl/history.ts";
 import { ClientError, type KeyRange, prefixRange } from "../../client/light/index.ts";
-import {
-  badArguments,
-  CliError,
-  type CliInvocation,
-  exitCodes,
-  goQuote,
-  unsupported,
-} from "../../platform/cli/index.ts";
+import { goQuote } from "../../platform/base/index.ts";
 import { asOwnerOf, removeAsOwner } from "../../platform/host/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../wire/protobuf/index.ts";
-import { ask, oneOf } from "../init/plan.ts";
-import { findPoint } from "./backup-settings.ts";
-import { wantedPoint } from "./target.ts";
+import type { StoreLog } from "../backup/operation.ts";
+import type { RestoreTarget } from "../backup/recorded.ts";
+import { AdminError, invalidArgument } from "../error.ts";
+import { type OpenClient, readKeyHistory } from "../history/key-history.ts";
+import { type BackupLookup, findPoint } from "./find-point.ts";
 
 // Limits of undo.
 
@@ -27,103 +21,69 @@ const keysPerRange = 1_000;
 /** Upstream etcd accepts 128 operations in a transaction, and requests of 1.5 MiB. */
 const keysPerTxn = 100;
 const txnBytesMax = 1 << 20;
-/** Lines of the difference that are shown. */
-const shownKeysMax = 100;
-const shownValueChars = 60;
 
 const { Range, Txn } = services["etcdserverpb.KV"];
 const { LeaseTimeToLive } = services["etcdserverpb.Lease"];
 const { LeaseTimeToLiveRequest, RangeRequest } = etcdserverpb;
 
-/** Reverts a key or a prefix to an earlier state. */
-export async function undo(invocation: CliInvocation): Promise<void> {
-  const { args, flags } = invocation;
-  const [name, ...others] = args;
-  if (name === undefined || others.length > 0) {
-    throw badArguments("undo command needs one key, or --prefix and one prefix");
-  }
-  const isPrefix = flags.bool("prefix");
-  const key = Buffer.from(name);
+interface UndoOptions {
+  readonly key: Buffer;
+  readonly isPrefix: boolean;
+  /** Undefined: the state before the key's last change. */
+  readonly target: RestoreTarget | undefined;
+  /** For times, and for revisions that the cluster has compacted. */
+  readonly lookup: BackupLookup;
+  readonly storeLog: StoreLog;
+}
+
+interface UndoPlan {
+  /** The revision to revert to. */
+  readonly revision: number;
+  /** The cluster's revision when the keys were compared. */
+  readonly currentRevision: number;
+  /** The backup that provided the earlier state; undefined if the cluster's history did. */
+  readonly backupPath: string | undefined;
+  /** In key order. */
+  readonly differences: readonly Difference[];
+}
+
+/** Does not write to the cluster. @throws {AdminError | ClientError} */
+export async function planUndo(connection: OpenClient, options: UndoOptions): Promise<UndoPlan> {
+  const { key, isPrefix } = options;
   const range = isPrefix ? prefixRange(key) : { key, rangeEnd: Buffer.alloc(0) };
-  const setting = await settingOf(invocation);
-  // A compacted revision is expected here, so failed attempts are not logged.
-  const clientOptions = { ...setting.clientOptions, onFailedAttempt() {} };
-  await withClientFor({ ...setting, clientOptions }, async (connection) => {
-    const { format, text } = connection.output;
-    if (format !== "simple") throw unsupported(format);
-    const say = (line: string): void => {
-      text.line(line);
-      text.flush();
-    };
-    const revision = await revisionFor(invocation, connection, { key, isPrefix });
-    const { pairs: now, revision: current } = await pairsAt(connection, range, 0);
-    const { pairs: before, source } = await pairsThen(invocation, { connection, range, revision });
-    const differences = differencesOf(before, now);
-    if (differences.length === 0) {
-      say(`Nothing to undo: ${goQuote(key)} is as it was at revision ${revision}`);
-      return;
-    }
-    say(`As of revision ${revision}, from ${source}:`);
-    for (const difference of differences.slice(0, shownKeysMax)) say(differenceText(difference));
-    const rest = differences.length - shownKeysMax;
-    if (rest > 0) say(`and ${rest} more`);
-    if (flags.bool("dry-run")) {
-      say("Nothing was changed: this was a dry run.");
-      return;
-    }
-    await confirm(invocation);
-    await write(connection, differences);
-    const again = `etcdctl undo ${isPrefix ? "--prefix " : ""}${shellWord(name)} --revision ${current}`;
-    say(`${countOf(differences.length)} as before. To take this back: ${again}`);
-  });
+  const revision = await resolveRevision(connection, options);
+  const { kvs: now, revision: currentRevision } = await readRangeAt(connection, range, 0);
+  const { kvs: before, backupPath } = await readEarlierRange(connection, { ...options, range, revision });
+  return { revision, currentRevision, backupPath, differences: computeDifferences(before, now) };
 }
 
-function countOf(keys: number): string {
-  return keys === 1 ? "1 key is" : `${keys} keys are`;
+export function describeReverted(keys: number): string {
+  return keys === 1 ? "1 key was reverted" : `${keys} keys were reverted`;
 }
 
-function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
-}
-
-async function confirm({ flags, io }: CliInvocation): Promise<void> {
-  if (flags.bool("yes")) return;
-  if (!io.stdin.isTerminal) {
-    throw badArguments("without a terminal --yes is needed; --dry-run only shows the difference");
-  }
-  const text = "Write this? yes or no";
-  const response = await ask(io, { text, check: oneOf("yes", "no") });
-  if (response === "no") throw new CliError(exitCodes.error, "nothing was changed");
-}
-
-/** @throws {CliError | Error} */
-async function revisionFor(
-  invocation: CliInvocation,
-  { client, options }: StreamingConnection,
-  { key, isPrefix }: { readonly key: Buffer; readonly isPrefix: boolean },
+/** @throws {AdminError | ClientError} */
+async function resolveRevision(
+  { client, options }: OpenClient,
+  { key, isPrefix, target, lookup }: UndoOptions,
 ): Promise<number> {
-  const { flags, io } = invocation;
-  const wanted = wantedPoint(flags, io.date());
-  if (wanted?.kind === "revision") return wanted.revision;
-  if (wanted !== undefined) {
-    // Only the backups can map a time to a revision.
-    return (await orCliError(findPoint(invocation, wanted))).revision;
-  }
-  if (isPrefix) throw badArguments("--prefix needs --revision or --at");
-  const last = (await changesOf({ client, options }, key)).at(-1);
+  if (target?.kind === "revision") return target.revision;
+  // Only the backups can map a time to a revision.
+  if (target !== undefined) return (await orAdminError(findPoint(lookup, target))).revision;
+  if (isPrefix) throw invalidArgument("--prefix requires --revision or --at");
+  const last = (await readKeyHistory({ client, options }, key)).at(-1);
   if (last !== undefined && last.revision > 1) return last.revision - 1;
-  const text = `the cluster no longer knows when ${goQuote(key)} was changed: give --revision or --at`;
-  throw new CliError(exitCodes.error, text);
+  const text = `the cluster's history has no change of ${goQuote(key)}; pass --revision or --at`;
+  throw new AdminError(text);
 }
 
-interface Pairs {
-  readonly pairs: readonly mvccpb.KeyValue[];
+interface RangeSnapshot {
+  readonly kvs: readonly mvccpb.KeyValue[];
   readonly revision: number;
 }
 
-/** All keys of the range, as of one revision; 0 for the newest. @throws {CliError | ClientError} */
-async function pairsAt({ client, options }: StreamingConnection, range: KeyRange, revision: number): Promise<Pairs> {
-  const pairs: mvccpb.KeyValue[] = [];
+/** All keys of the range, as of one revision; 0 for the newest. @throws {AdminError | ClientError} */
+async function readRangeAt({ client, options }: OpenClient, range: KeyRange, revision: number): Promise<RangeSnapshot> {
+  const all: mvccpb.KeyValue[] = [];
   let from = range.key;
   for (let at = revision; ; ) {
     const request = RangeRequest.create({
@@ -134,39 +94,38 @@ async function pairsAt({ client, options }: StreamingConnection, range: KeyRange
     });
     const { header, kvs, more } = await client.unary(Range, request, options);
     if (at === 0) at = header!.revision;
-    pairs.push(...kvs);
-    rejectTooMany(pairs.length);
-    if (!more) return { pairs, revision: at };
+    all.push(...kvs);
+    rejectTooMany(all.length);
+    if (!more) return { kvs: all, revision: at };
     from = Buffer.concat([kvs.at(-1)!.key, Buffer.from([0])]);
   }
 }
 
 function rejectTooMany(keys: number): void {
   if (keys <= undoneKeysMax) return;
-  const text = `undo takes at most ${undoneKeysMax} keys: choose a longer prefix, or restore the cluster`;
-  throw new CliError(exitCodes.error, text);
+  const text = `undo supports at most ${undoneKeysMax} keys: choose a longer prefix, or restore the cluster`;
+  throw new AdminError(text);
 }
 
-interface Earlier {
-  readonly connection: StreamingConnection;
+interface EarlierRead extends Pick<UndoOptions, "lookup" | "storeLog"> {
   readonly range: KeyRange;
   readonly revision: number;
 }
 
-/** From the cluster, or from the backups if it has compacted the revision. */
-async function pairsThen(
-  invocation: CliInvocation,
-  { connection, range, revision }: Earlier,
-): Promise<{ readonly pairs: readonly mvccpb.KeyValue[]; readonly source: string }> {
+/** Reads from the cluster, or from the backups if the revision is compacted. */
+async function readEarlierRange(
+  connection: OpenClient,
+  { range, revision, lookup, storeLog }: EarlierRead,
+): Promise<{ readonly kvs: readonly mvccpb.KeyValue[]; readonly backupPath: string | undefined }> {
   try {
-    const { pairs } = await pairsAt(connection, range, revision);
-    return { pairs, source: "the cluster's history" };
+    const { kvs } = await readRangeAt(connection, range, revision);
+    return { kvs, backupPath: undefined };
   } catch (error) {
     const isCompacted = error instanceof ClientError && error.message.includes("compacted");
     if (!isCompacted) throw error;
   }
-  const wanted = { kind: "revision", revision } as const;
-  const { directory, point } = await orCliError(findPoint(invocation, wanted));
+  const target = { kind: "revision", revision } as const;
+  const { directory, point } = await orAdminError(findPoint(lookup, target));
   const { memberTools, readPoint } = await import("../../store/datadir/index.ts");
   // Prefer the backup directory, which has room for a store.
   const scratch = await asOwnerOf(directory, () => mkdtemp(join(directory, ".etcd-undo-"))).catch(() =>
@@ -175,25 +134,25 @@ async function pairsThen(
   try {
     const [key, end] = [range.key, range.rangeEnd].map((bytes) => bytes.toString("latin1"));
     const reading = { point, key: key!, end: end!, scratch };
-    const pairs = await orCliError(readPoint(reading, memberTools(invocation.io)));
-    rejectTooMany(pairs.length);
-    return { pairs, source: point.snapshot };
+    const kvs = await orAdminError(readPoint(reading, memberTools({ stderr: storeLog })));
+    rejectTooMany(kvs.length);
+    return { kvs, backupPath: point.snapshot };
   } finally {
     await removeAsOwner(scratch);
   }
 }
 
-async function orCliError<T>(work: Promise<T>): Promise<T> {
+async function orAdminError<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
     const { message } = error as Error;
-    throw new CliError(exitCodes.error, message, { cause: error });
+    throw new AdminError(message, { cause: error });
   }
 }
 
-/** @throws {CliError} naming the keys that were modified concurrently */
-async function write({ client, options }: StreamingConnection, differences: readonly Difference[]): Promise<void> {
+/** @throws {AdminError} naming the keys that were modified concurrently */
+export async function applyUndo({ client, options }: OpenClient, differences: readonly Difference[]): Promise<void> {
   const leases = new Set<bigint>();
   for (const id of new Set(differences.map(({ before }) => before?.lease ?? 0n))) {
     if (id === 0n) continue;
@@ -201,13 +160,13 @@ async function write({ client, options }: StreamingConnection, differences: read
     if ((await client.unary(LeaseTimeToLive, request, options)).ttl > 0n) leases.add(id);
   }
   let written = 0;
-  for (const batch of batchesOf(differences)) {
+  for (const batch of splitIntoBatches(differences)) {
     const response = await client.unary(Txn, txnFor(batch, leases), options);
     if (!response.succeeded) {
       const names = changedSince(batch, response).map((key) => goQuote(key));
-      const before = written === 0 ? "nothing was written" : `${countOf(written)} as before already`;
-      const text = `${names.join(", ")} changed meanwhile, and ${before}: run the command again`;
-      throw new CliError(exitCodes.error, text);
+      const before = written === 0 ? "nothing was written" : `${describeReverted(written)} before that`;
+      const text = `${names.join(", ")} changed concurrently, and ${before}; run the command again`;
+      throw new AdminError(text);
     }
     written += batch.length;
   }
@@ -218,45 +177,32 @@ async function write({ client, options }: StreamingConnection, differences: read
 const { Compare, CompareResult, CompareTarget, DeleteRangeRequest, PutRequest, RequestOp } = etcdserverpb;
 
 /** One key that differs. At least one of `before` and `now` is set. */
-interface Difference {
+export interface Difference {
   readonly key: Buffer;
   readonly before: mvccpb.KeyValue | undefined;
   readonly now: mvccpb.KeyValue | undefined;
 }
 
 /** In key order. */
-function differencesOf(before: readonly mvccpb.KeyValue[], now: readonly mvccpb.KeyValue[]): Difference[] {
-  const present = new Map(now.map((pair) => [pair.key.toString("latin1"), pair]));
+function computeDifferences(before: readonly mvccpb.KeyValue[], now: readonly mvccpb.KeyValue[]): Difference[] {
+  const present = new Map(now.map((kv) => [kv.key.toString("latin1"), kv]));
   const differences: Difference[] = [];
-  for (const pair of before) {
-    const name = pair.key.toString("latin1");
+  for (const kv of before) {
+    const name = kv.key.toString("latin1");
     const current = present.get(name);
     present.delete(name);
-    if (current?.value.equals(pair.value) !== true) {
-      differences.push({ key: pair.key, before: pair, now: current });
+    if (current?.value.equals(kv.value) !== true) {
+      differences.push({ key: kv.key, before: kv, now: current });
     }
   }
-  for (const pair of present.values()) {
-    differences.push({ key: pair.key, before: undefined, now: pair });
+  for (const kv of present.values()) {
+    differences.push({ key: kv.key, before: undefined, now: kv });
   }
   return differences.sort((a, b) => Buffer.compare(a.key, b.key));
 }
 
-/** `+` comes back, `-` is deleted, `~` changes. */
-function differenceText({ key, before, now }: Difference): string {
-  const name = goQuote(key);
-  if (before === undefined) return `- ${name} ${shown(now!.value)}`;
-  if (now === undefined) return `+ ${name} ${shown(before.value)}`;
-  return `~ ${name} ${shown(now.value)} -> ${shown(before.value)}`;
-}
-
-function shown(value: Buffer): string {
-  if (value.length <= shownValueChars) return goQuote(value);
-  return `${goQuote(value.subarray(0, shownValueChars))}... (${value.length} bytes)`;
-}
-
 /** Groups that fit into a transaction each. */
-function batchesOf(differences: readonly Difference[]): Difference[][] {
+function splitIntoBatches(differences: readonly Difference[]): Difference[][] {
   const batches: Difference[][] = [];
   let bytes = 0;
   for (const difference of differences) {

@@ -9,7 +9,7 @@ export function logInfo(io: CliIo, message: string, fields?: LogFields): void {
   logLine(io, { level: "info", message, fields });
 }
 
-/** Like `logInfo`, for a possible mistake. */
+/** Like `logInfo`, at the level "warn". */
 export function logWarning(io: CliIo, message: string, fields?: LogFields): void {
   logLine(io, { level: "warn", message, fields });
 }
@@ -36,7 +36,7 @@ function logLine({ stderr, date }: CliIo, { level, message, fields = {} }: LogLi
 // priority (sd-daemon(3)).
 
 /** Writes one line to standard error, with its priority if that is the journal. */
-export function tell({ env, stderr }: CliIo, level: "warn" | "error", line: string): void {
+export function writeServiceLine({ env, stderr }: CliIo, level: "warn" | "error", line: string): void {
   stderr.write(`${isToJournal(env) ? `<${priorities[level]}>` : ""}${line}\n`);
 }
 

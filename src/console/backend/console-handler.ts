@@ -18,7 +18,7 @@ import type {
   ConsoleWritersRequest,
 } from "../contract.ts";
 import { type PageFiles, pageHeaders } from "./page-files.ts";
-import { foreignRequest } from "./same-site.ts";
+import { checkRequestOrigin } from "./same-site.ts";
 
 /** The caller: the page, on behalf of a user who may have logged in. */
 export interface Visitor {
@@ -28,83 +28,83 @@ export interface Visitor {
 }
 
 /** Handlers for the page's queries. Absent ones are unsupported here; `host` says why. */
-export interface ConsoleAnswers {
+export interface ConsoleApi {
   host(visitor: Visitor): Promise<ConsoleHost>;
   members?(visitor: Visitor): Promise<ConsoleMembers>;
   doctor?(visitor: Visitor): Promise<ConsoleFindings>;
   certificates?(visitor: Visitor): Promise<ConsoleCertificates>;
   backups?(visitor: Visitor): Promise<ConsoleBackups>;
   writers?(visitor: Visitor, request: ConsoleWritersRequest): Promise<ConsoleWriters>;
-  /** The API as JSON, answered by this member. @throws {StatusError} if it cannot be asked */
+  /** The API as JSON, handled by this member. @throws {StatusError} if it cannot be reached */
   member(id: bigint, visitor: Visitor): Promise<HttpHandler>;
 }
 
 interface ConsoleOptions {
   readonly files: PageFiles;
-  readonly answers: ConsoleAnswers;
+  readonly api: ConsoleApi;
 }
 
-type Question = (visitor: Visitor, request: unknown) => Promise<unknown>;
+type QueryHandler = (visitor: Visitor, request: unknown) => Promise<unknown>;
 
-export function consoleHandler({ files, answers }: ConsoleOptions): HttpHandler {
+export function consoleHandler({ files, api }: ConsoleOptions): HttpHandler {
   return async (request) => {
     const { path } = request;
-    if (path === "/console") return toThePage;
+    if (path === "/console") return pageRedirect;
     const name = path.slice("/console/".length);
-    if (!name.startsWith("api/")) return files.answer(name, request);
-    const reason = foreignRequest(request);
-    if (reason !== undefined) return refused(reason);
+    if (!name.startsWith("api/")) return files.serve(name, request);
+    const reason = checkRequestOrigin(request);
+    if (reason !== undefined) return forbidden(reason);
     try {
-      return withoutMarkup(await responseOf(answers, name.slice("api/".length), request));
+      return withSecurityHeaders(await route(api, name.slice("api/".length), request));
     } catch (error) {
-      return withoutMarkup(errorResponse(statusOf(error)));
+      return withSecurityHeaders(errorResponse(toStatus(error)));
     }
   };
 }
 
 /** Relative, so that it also holds behind a reverse proxy that adds a prefix. */
-const toThePage: HttpResponse = { status: 307, headers: { Location: "console/" }, body: "" };
+const pageRedirect: HttpResponse = { status: 307, headers: { Location: "console/" }, body: "" };
 
-export function refused(reason: string): HttpResponse {
-  return withoutMarkup(errorResponse({ code: StatusCode.permissionDenied, message: `refused: ${reason}` }));
+export function forbidden(reason: string): HttpResponse {
+  return withSecurityHeaders(errorResponse({ code: StatusCode.permissionDenied, message: `forbidden: ${reason}` }));
 }
 
-/** Whatever an answer contains, browsers show it as data. */
-export function withoutMarkup(response: HttpResponse): HttpResponse {
+/** Adds headers that stop browsers from caching a response or rendering it as a page. */
+export function withSecurityHeaders(response: HttpResponse): HttpResponse {
   const always = { ...pageHeaders, "Cache-Control": "no-store" };
   return { ...response, headers: { ...response.headers, ...always } };
 }
 
-async function responseOf(answers: ConsoleAnswers, name: string, request: HttpRequest): Promise<HttpResponse> {
+async function route(api: ConsoleApi, name: string, request: HttpRequest): Promise<HttpResponse> {
   const visitor = { token: request.headers.get("authorization"), request };
   const [, id, path] = /^member\/(\d{1,20})\/(.+)$/.exec(name) ?? [];
   if (id !== undefined) {
-    const gateway = await answers.member(BigInt(id), visitor);
+    const gateway = await api.member(BigInt(id), visitor);
     return gateway({ ...request, path: `/v3/${path}` });
   }
-  const questions: Readonly<Record<string, readonly [method: string, Question | undefined]>> = {
-    host: ["GET", answers.host],
-    members: ["GET", answers.members],
-    certificates: ["GET", answers.certificates],
-    backups: ["GET", answers.backups],
-    doctor: ["POST", answers.doctor],
-    writers: ["POST", answers.writers as Question | undefined],
+  const handlers: Readonly<Record<string, readonly [method: string, QueryHandler | undefined]>> = {
+    host: ["GET", api.host],
+    members: ["GET", api.members],
+    certificates: ["GET", api.certificates],
+    backups: ["GET", api.backups],
+    doctor: ["POST", api.doctor],
+    writers: ["POST", api.writers as QueryHandler | undefined],
   };
-  if (!Object.hasOwn(questions, name)) throw new StatusError(StatusCode.notFound, "Not Found");
-  const [method, question] = questions[name]!;
+  if (!Object.hasOwn(handlers, name)) throw new StatusError(StatusCode.notFound, "Not Found");
+  const [method, handler] = handlers[name]!;
   if (request.method !== method) return methodNotAllowed(method);
-  if (question === undefined) {
-    const { unanswered } = await answers.host(visitor);
+  if (handler === undefined) {
+    const { unanswered } = await api.host(visitor);
     const reason = unanswered[name as keyof typeof unanswered];
-    throw new StatusError(StatusCode.unimplemented, reason ?? "unknown here");
+    throw new StatusError(StatusCode.unimplemented, reason ?? "not supported by this host");
   }
   const sent = method === "POST" ? await readJson(request) : undefined;
-  const body = JSON.stringify(await question.call(answers, visitor, sent));
+  const body = JSON.stringify(await handler.call(api, visitor, sent));
   return { status: 200, headers: { "Content-Type": "application/json" }, body };
 }
 
 /** Far above the largest request: a list of revisions. */
-const questionBytesMax = 1024 * 1024;
+const requestBytesMax = 1024 * 1024;
 
 /** @throws {StatusError} */
 async function readJson({ body }: HttpRequest): Promise<unknown> {
@@ -113,8 +113,8 @@ async function readJson({ body }: HttpRequest): Promise<unknown> {
   for await (const piece of body as AsyncIterable<Buffer>) {
     pieces.push(piece);
     bytes += piece.length;
-    if (bytes > questionBytesMax) {
-      const text = `the request has more than ${questionBytesMax} bytes`;
+    if (bytes > requestBytesMax) {
+      const text = `the request has more than ${requestBytesMax} bytes`;
       throw new StatusError(StatusCode.resourceExhausted, text);
     }
   }
@@ -126,7 +126,7 @@ async function readJson({ body }: HttpRequest): Promise<unknown> {
 }
 
 /** RPC errors have a gRPC code; other errors do not. */
-function statusOf(error: unknown): { readonly code: StatusCode; readonly message: string } {
+function toStatus(error: unknown): { readonly code: StatusCode; readonly message: string } {
   const { code, message } = error as { readonly code?: unknown; readonly message: string };
   const isCall = typeof code === "number";
   return { code: isCall ? (code as StatusCode) : StatusCode.unknown, message };

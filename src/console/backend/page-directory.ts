@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 
 /**
- * The page's folder. A build has it next to the program; in the source tree it is built on demand.
+ * The page's directory. A build has it next to the program; in the source tree it is built on demand.
  * @throws {Error} that says what to do
  */
 export async function pageDirectory(): Promise<string> {

@@ -41,7 +41,7 @@ export class PageFiles {
     this.#files = files;
   }
 
-  /** Reads all files of a folder. @throws the system's error */
+  /** Reads all files of a directory. @throws the system's error */
   static async read(directory: string): Promise<PageFiles> {
     const names = (await readdir(directory)).filter((name) => extname(name) in types);
     const files = names.map(async (name) => {
@@ -54,7 +54,7 @@ export class PageFiles {
   }
 
   /** @param name - below the page's address; empty for the page itself */
-  async answer(name: string, { method, headers }: HttpRequest): Promise<HttpResponse> {
+  async serve(name: string, { method, headers }: HttpRequest): Promise<HttpResponse> {
     const file = this.#files.get(name === "" ? "index.html" : name);
     if (file === undefined) return notFound;
     if (method !== "GET" && method !== "HEAD") return methodNotAllowed("GET");

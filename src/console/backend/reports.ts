@@ -4,17 +4,16 @@ import { readdir, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { newestFirst, parseBackupName } from "../../admin/backup/backup-directory.ts";
 import { backupDirectoryDefault, backupVariable } from "../../admin/backup/settings.ts";
-import { gatherFacts } from "../../admin/doctor/doctor.ts";
-import { examineBackups, examineCluster, examineServer } from "../../admin/doctor/examine.ts";
-import { Writers } from "../../bin/etcdctl/history.ts";
+import { diagnose } from "../../admin/doctor/doctor.ts";
+import { Writers } from "../../admin/history/writers.ts";
 import type { TlsOptions } from "../../client/light/index.ts";
-import { type Finding, worstFirst } from "../../platform/base/index.ts";
+import type { Finding } from "../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import type { ConsoleBackup, ConsoleBackups, ConsoleWriters, ConsoleWritersRequest } from "../contract.ts";
 
-const responseMs = 3_000;
+const requestTimeoutMs = 3_000;
 
-interface Examined {
+interface DoctorRequest {
   readonly endpoints: readonly string[];
   readonly tls: TlsOptions;
   /** The caller's token. */
@@ -23,31 +22,30 @@ interface Examined {
   readonly backupDirectory: string | undefined;
 }
 
-/** What `etcdctl doctor` would find, the worst first. */
-export async function findingsFor({
+/** The findings of `etcdctl doctor`, most severe first. */
+export async function runDoctor({
   endpoints,
   tls,
   token,
-  backupDirectory: ofService,
-}: Examined): Promise<readonly Finding[]> {
+  backupDirectory,
+}: DoctorRequest): Promise<readonly Finding[]> {
   const metadata = token === undefined ? [] : [["token", token] as const];
-  const facts = await gatherFacts(
-    { date: () => new Date() },
-    { clientOptions: { endpoints, tls, whenUnreachable: "fail" }, options: { timeoutMs: responseMs, metadata } },
+  return diagnose({
+    connect: {
+      clientOptions: { endpoints, tls, whenUnreachable: "fail" },
+      options: { timeoutMs: requestTimeoutMs, metadata },
+    },
     endpoints,
-  );
-  return worstFirst([
-    ...examineCluster(facts),
-    ...facts.servers.flatMap((server) => examineServer(server, facts.now)),
-    ...(ofService === undefined ? [] : [await examineBackups("", facts.now, { ofService, setting })]),
-  ]);
+    now: () => new Date(),
+    backups: backupDirectory === undefined ? undefined : { path: "", serviceDirectory: backupDirectory, setting },
+  });
 }
 
 export const backupVariableName = backupVariable("directory");
 const setting = `${backupVariableName}=PATH`;
 
 /** Each member of a machine has its directory for data, and one of the same name for backups. */
-export function backupDirectoryOf(dataDir: string, env: Readonly<Record<string, string | undefined>>): string {
+export function findBackupDirectory(dataDir: string, env: Readonly<Record<string, string | undefined>>): string {
   const isOfService = dirname(dataDir) === "/var/lib/etcd";
   const name = isOfService ? basename(dataDir) : basename(backupDirectoryDefault);
   return env[backupVariableName] || join(dirname(backupDirectoryDefault), name);
@@ -61,9 +59,12 @@ const shownMax = 1_000;
  * @param options.setting the directory's setting, for errors
  * @throws {StatusError}
  */
-export async function backupsIn(place: string, { setting = "--backup" } = {}): Promise<ConsoleBackups> {
-  const entries = await readdir(place, { withFileTypes: true }).catch((error: Error) => {
-    const text = `cannot list backups: ${error.message}; ${setting} names another directory`;
+export async function listBackups(place: string, { setting = "--backup" } = {}): Promise<ConsoleBackups> {
+  const entries = await readdir(place, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
+    const text =
+      error.code === "ENOENT"
+        ? `No backups yet in ${place}. Enable them with "systemctl enable --now etcd-backup.timer", or set another directory with ${setting}`
+        : `cannot list backups: ${error.message}; set another directory with ${setting}`;
     throw new StatusError(StatusCode.notFound, text);
   });
   // Dot files are locks, and .part files are incomplete.
@@ -127,6 +128,6 @@ export async function findWriters(
 function checked({ changes }: Partial<ConsoleWritersRequest>): ConsoleWritersRequest["changes"] {
   const isList = Array.isArray(changes) && changes.length <= changesMax;
   if (isList && changes.every((change) => /^\d{1,16}$/.test(String(change?.revision)))) return changes;
-  const text = `want a list of at most ${changesMax} changes, each with revision and type`;
+  const text = `expected a list of at most ${changesMax} changes, each with revision and type`;
   throw new StatusError(StatusCode.invalidArgument, text);
 }

@@ -5,21 +5,21 @@ import { consoleHeader } from "../contract.ts";
 
 const headerName = consoleHeader.toLowerCase();
 
-/** Why the request is refused; undefined if it comes from the page. */
-export function foreignRequest(request: HttpRequest): string | undefined {
+/** Why the request is rejected; undefined if it comes from the page. */
+export function checkRequestOrigin(request: HttpRequest): string | undefined {
   const { headers, method } = request;
   if (!isSameOrigin(request)) return "the request comes from another site";
-  if (headers.get(headerName) === undefined) return `want the header ${consoleHeader}: page`;
+  if (headers.get(headerName) === undefined) return `missing the header ${consoleHeader}: page`;
   if (method === "POST" && !/^application\/json\b/i.test(headers.get("content-type") ?? "")) {
-    return "want the header Content-Type: application/json";
+    return "missing the header Content-Type: application/json";
   }
   return undefined;
 }
 
 /** Websockets cannot carry custom headers, but browsers always send their origin. */
-export function foreignWebsocket(request: HttpRequest): string | undefined {
-  const isTold = request.headers.has("origin") || request.headers.has("sec-fetch-site");
-  return isTold && isSameOrigin(request) ? undefined : "the websocket comes from another site";
+export function checkWebsocketOrigin(request: HttpRequest): string | undefined {
+  const hasOrigin = request.headers.has("origin") || request.headers.has("sec-fetch-site");
+  return hasOrigin && isSameOrigin(request) ? undefined : "the websocket comes from another site";
 }
 
 /**

@@ -1,11 +1,11 @@
-// Facts of members and certificates in the form of the contract, for every host.
+// Converts members and certificates to the types of the contract, for both hosts.
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { ConsoleCertificate, ConsoleMemberStatus, ConsoleMembers } from "../contract.ts";
 
 type StatusResponse = etcdserverpb.StatusResponse;
 
 /** A member and its reported status. */
-export interface AskedMember {
+export interface QueriedMember {
   readonly member: etcdserverpb.Member;
   readonly status?: StatusResponse;
   /** Why there is no status. */
@@ -16,8 +16,8 @@ export interface AskedMember {
  * Members may disagree about the leader for a moment, or for as long as one of them is cut off: the newest term is
  * right.
  */
-export function shownMembers(asked: readonly AskedMember[]): ConsoleMembers {
-  const statuses = asked.flatMap(({ status }) => status ?? []);
+export function toConsoleMembers(queried: readonly QueriedMember[]): ConsoleMembers {
+  const statuses = queried.flatMap(({ status }) => status ?? []);
   const newestIndex = Math.max(0, ...statuses.map(({ raftIndex }) => Number(raftIndex)));
   const newest = statuses
     .filter(({ leader }) => leader !== 0n)
@@ -27,7 +27,7 @@ export function shownMembers(asked: readonly AskedMember[]): ConsoleMembers {
     );
   return {
     ...(newest !== undefined && { leaderId: String(newest.leader) }),
-    members: asked.map(({ member, status, failure }) => {
+    members: queried.map(({ member, status, failure }) => {
       const { id, name, peerUrls, clientUrls, isLearner } = member;
       const isLeader = id === newest?.leader;
       return {
@@ -36,7 +36,7 @@ export function shownMembers(asked: readonly AskedMember[]): ConsoleMembers {
         peerUrls,
         clientUrls,
         isLearner,
-        ...(status !== undefined && { status: shownStatus(status, { isLeader, newestIndex }) }),
+        ...(status !== undefined && { status: toConsoleStatus(status, { isLeader, newestIndex }) }),
         ...(failure !== undefined && { failure }),
       };
     }),
@@ -49,7 +49,7 @@ interface ClusterFacts {
   readonly newestIndex: number;
 }
 
-function shownStatus(status: StatusResponse, { isLeader, newestIndex }: ClusterFacts): ConsoleMemberStatus {
+function toConsoleStatus(status: StatusResponse, { isLeader, newestIndex }: ClusterFacts): ConsoleMemberStatus {
   const { header, raftIndex, raftAppliedIndex, dbSizeQuota } = status;
   // Servers before 3.4 report no applied index, and those before 3.6 no quota.
   const applied = Number(raftAppliedIndex) || Number(raftIndex);
@@ -67,14 +67,14 @@ function shownStatus(status: StatusResponse, { isLeader, newestIndex }: ClusterF
   };
 }
 
-interface CertificateFacts extends Pick<ConsoleCertificate, "holder" | "kind" | "hosts"> {
+export interface CertificateFacts extends Pick<ConsoleCertificate, "holder" | "kind" | "hosts"> {
   readonly end: Date;
   readonly isRevoked?: boolean;
 }
 
 const dayMs = 24 * 3_600_000;
 
-export function shownCertificate(
+export function toConsoleCertificate(
   { end, isRevoked = false, ...facts }: CertificateFacts,
   nowMs: number,
 ): ConsoleCertificate {

@@ -10,12 +10,36 @@ export interface Finding {
   readonly text: string;
   /** What to do; absent if there is nothing to do. */
   readonly remedy?: string;
+  /** Identifies the kind of finding. Unlike the wording, codes and the names of their parameters are stable. */
+  readonly code?: string;
+  /** The values in `text` and `remedy`. Present if `code` is. */
+  readonly params?: FindingParams;
 }
 
-export function fine(about: string, text: string): Finding {
-  return { severity: "fine", about, text };
+type FindingParams = Readonly<Record<string, unknown>>;
+
+type FindingMessage =
+  | { readonly severity: "fine"; readonly text: string }
+  | { readonly severity: Exclude<Severity, "fine">; readonly text: string; readonly remedy: string };
+
+/** The severity and English text of a producer's findings, by code. */
+export type FindingCatalog = Readonly<Record<string, (params: never) => FindingMessage>>;
+
+/** The parameters of each code in a catalog. */
+export type CatalogParams<C extends FindingCatalog> = {
+  readonly [Code in keyof C]: Parameters<C[Code]> extends [infer Params] ? Params : Record<string, never>;
+};
+
+/** Returns a function that creates the findings of a catalog, and type-checks their parameters. */
+export function findingFactory<C extends FindingCatalog>(catalog: C) {
+  return <Code extends keyof C & string>(code: Code, about: string, ...args: Parameters<C[Code]>): Finding => {
+    const params: FindingParams = args[0] ?? {};
+    const { severity, ...message } = catalog[code]!(params as never);
+    return { severity, about, ...message, code, params };
+  };
 }
 
+/** Creates a finding without a code. */
 export function found(
   severity: Exclude<Severity, "fine">,
   about: string,
@@ -39,19 +63,43 @@ export function findingText({ severity, about, text, remedy }: Finding): string 
 const dayMs = 24 * 3_600 * 1_000;
 const daysLeftMin = 30;
 
-export interface Ending {
-  readonly what: string;
-  readonly end: Date;
-  readonly now: Date;
-}
+type Expiry = {
+  /** The day of expiry, as YYYY-MM-DD. */
+  readonly date: string;
+  /** Negative after expiry. */
+  readonly daysLeft: number;
+  /** Absent if `about` identifies the certificate. */
+  readonly file?: string;
+};
 
-/** How long a certificate is valid. */
-export function examineEnd(about: string, { what, end, now }: Ending): Finding {
-  const days = Math.floor((end.getTime() - now.getTime()) / dayMs);
-  const day = end.toISOString().slice(0, 10);
-  if (days >= daysLeftMin) return fine(about, `${what} is valid until ${day}`);
-  return found(days < 0 ? "problem" : "warning", about, {
-    text: days < 0 ? `${what} ended on ${day}` : `${what} ends in ${days} days, on ${day}`,
+const subject = ({ file }: Expiry): string => (file === undefined ? "the certificate" : `the certificate ${file}`);
+
+/** Part of the catalogs of both producers. */
+export const certificateExpiryCatalog = {
+  "certificate-valid": (expiry: Expiry) => ({
+    severity: "fine",
+    text: `${subject(expiry)} is valid until ${expiry.date}`,
+  }),
+  "certificate-expiring": (expiry: Expiry) => ({
+    severity: "warning",
+    text: `${subject(expiry)} expires in ${expiry.daysLeft} days, on ${expiry.date}`,
     remedy: "renew it",
-  });
+  }),
+  "certificate-expired": (expiry: Expiry) => ({
+    severity: "problem",
+    text: `${subject(expiry)} expired on ${expiry.date}`,
+    remedy: "renew it",
+  }),
+} satisfies FindingCatalog;
+
+/** Reports how long a certificate remains valid. */
+export function examineEnd(
+  about: string,
+  { end, now, file }: { readonly end: Date; readonly now: Date; readonly file?: string },
+): Finding {
+  const daysLeft = Math.floor((end.getTime() - now.getTime()) / dayMs);
+  const code =
+    daysLeft < 0 ? "certificate-expired" : daysLeft < daysLeftMin ? "certificate-expiring" : "certificate-valid";
+  const params = { date: end.toISOString().slice(0, 10), daysLeft, ...(file !== undefined && { file }) };
+  return findingFactory(certificateExpiryCatalog)(code, about, params);
 }

@@ -2,7 +2,7 @@
 import { lookup } from "node:dns/promises";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { type Finding, findingText, found, worstFirst } from "../../platform/base/index.ts";
+import { type Finding, findingText, worstFirst } from "../../platform/base/index.ts";
 import {
   checkSettings,
   decodeFileText,
@@ -16,13 +16,14 @@ import {
 import { accountOf } from "../../platform/host/index.ts";
 import { readLimits } from "../limits-file/index.ts";
 import { otherMember } from "../service/index.ts";
+import { finding } from "./catalog.ts";
 import { examineBootstrap } from "./examine-bootstrap.ts";
 import { examineClock } from "./examine-clock.ts";
 import { examineDataDir } from "./examine-data-dir.ts";
 import { examineListeners } from "./examine-listeners.ts";
 import { examineSandbox } from "./examine-sandbox.ts";
 import { examineTlsFiles } from "./examine-tls-files.ts";
-import { findingOfMistake, findingOfWarning } from "./setting-findings.ts";
+import { errorToFinding, warningToFinding } from "./setting-findings.ts";
 
 /** Timeout for resolving a name, in milliseconds. */
 const lookupMs = 5_000;
@@ -32,7 +33,7 @@ const lookupMs = 5_000;
  * @returns the exit code: 0 if the settings would not stop a start
  */
 export async function checkConfig(form: "text" | "json", input: SettingsInput): Promise<number> {
-  const { files, unreadable } = isByItself(input) ? await readServiceFiles(input) : { files: [], unreadable: [] };
+  const { files, unreadable } = checksService(input) ? await readServiceFiles(input) : { files: [], unreadable: [] };
   const isService = files.length > 0;
   const service = isService ? readServiceSettings(files) : undefined;
   const check =
@@ -41,8 +42,8 @@ export async function checkConfig(form: "text" | "json", input: SettingsInput): 
       : await checkSettings({ ...input, argv: service.argv }, service.environment);
   const findings = worstFirst([
     ...unreadable,
-    ...check.mistakes.map(findingOfMistake),
-    ...check.warnings.map(findingOfWarning),
+    ...check.mistakes.map(errorToFinding),
+    ...check.warnings.map(warningToFinding),
     ...(check.resolution === undefined ? [] : await examineMachine(check.resolution, { files })),
   ]);
   const problems = findings.filter(({ severity }) => severity === "problem").length;
@@ -52,9 +53,9 @@ export async function checkConfig(form: "text" | "json", input: SettingsInput): 
   const lines =
     form === "json"
       ? [JSON.stringify({ checked, startable: problems === 0, findings })]
-      : [`Looking at ${checked}:`, ...findings.map(findingText), conclusion(problems)];
+      : [`Checking ${checked}:`, ...findings.map(findingText), conclusion(problems)];
   process.stdout.write(`${lines.join("\n")}\n`);
-  return problems === 0 ? 0 : exitCodeOf(check);
+  return problems === 0 ? 0 : startExitCode(check);
 }
 
 function conclusion(problems: number): string {
@@ -62,13 +63,13 @@ function conclusion(problems: number): string {
   return `No member can start with these settings: ${problems} ${problems === 1 ? "problem" : "problems"}.`;
 }
 
-/** The exit code of a start, which reports the first mistake. */
-function exitCodeOf({ mistakes }: SettingsCheck): number {
+/** The exit code of a start, which reports the first error. */
+function startExitCode({ mistakes }: SettingsCheck): number {
   return mistakes[0]?.exitCode ?? 1;
 }
 
 /** Without flags and variables, the service's settings are checked. */
-function isByItself({ argv, env }: SettingsInput): boolean {
+function checksService({ argv, env }: SettingsInput): boolean {
   const isAlone = argv.every((argument) => /^--?check-config(=|$)/.test(argument));
   return isAlone && !Object.keys(env).some((name) => name.startsWith("ETCD_"));
 }
@@ -87,8 +88,7 @@ async function readServiceFiles({ readFile }: SettingsInput): Promise<ServiceFil
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       if (code === "ENOENT") continue;
-      const remedy = "run the check as root, or name other settings: etcd --check-config <flags>";
-      unreadable.push(found("problem", path, { text: message, remedy }));
+      unreadable.push(finding("settings-file-unreadable", path, { reason: message }));
     }
   }
   return { files, unreadable };
@@ -105,7 +105,7 @@ async function examineMachine(
   const written = await stat(join(settings.dataDir, "member")).catch(() => undefined);
   const other = data.holds === "empty" ? await otherMember(resolution, files) : undefined;
   return [
-    ...(other === undefined ? [] : [found("problem", "--data-dir", other)]),
+    ...(other === undefined ? [] : [finding("data-dir-conflict", "--data-dir", { message: other.text })]),
     ...(await examineListeners(settings, { account, isRunning: data.isRunning })),
     ...(await examineTlsFiles(resolution, { account, now })),
     ...(await examineLimits(settings.limitsFile)),
@@ -123,14 +123,14 @@ async function examineLimits(path: string): Promise<Finding[]> {
     return [];
   } catch (error) {
     const { message, cause } = error as Error;
-    const text = cause instanceof Error ? cause.message : message;
-    return [found("problem", "--limits-file", { text, remedy: "correct the file" })];
+    const reason = cause instanceof Error ? cause.message : message;
+    return [finding("limits-file-invalid", "--limits-file", { reason })];
   }
 }
 
 async function lookupHost(host: string): Promise<string[]> {
   const { promise, reject } = Promise.withResolvers<never>();
-  const timer = setTimeout(() => reject(new Error(`${host} was not found in time`)), lookupMs);
+  const timer = setTimeout(() => reject(new Error(`${host} could not be resolved in time`)), lookupMs);
   try {
     const addresses = await Promise.race([lookup(host, { all: true }), promise]);
     return addresses.map(({ address }) => address);

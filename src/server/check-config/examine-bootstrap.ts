@@ -1,7 +1,8 @@
-// How a member without data would find its cluster, as far as this is known without asking other members.
-import { type Finding, fine, found } from "../../platform/base/index.ts";
+// How a member without data would find its cluster, as far as this is known without querying other members.
+import type { Finding } from "../../platform/base/index.ts";
 import { bootstrapError, type LookupHost, type RunResolution } from "../../platform/config/index.ts";
-import { findingOfMistake } from "./setting-findings.ts";
+import { finding } from "./catalog.ts";
+import { errorToFinding } from "./setting-findings.ts";
 
 const about = "--initial-cluster";
 
@@ -13,22 +14,17 @@ export async function examineBootstrap(
 ): Promise<Finding[]> {
   const { settings } = resolution;
   if (holds === "proxy" || (holds === "empty" && settings.proxy !== "off")) {
-    return [fine(about, "is where a proxy asks for its members, again and again")];
+    return [finding("bootstrap-proxy", about)];
   }
   if (holds !== "empty") {
-    return [fine(about, "is not looked at: the data directory says what the cluster is")];
+    return [finding("bootstrap-ignored", about)];
   }
   const discovery = ["discovery", "discoverySrv"] as const;
   if (discovery.some((name) => settings[name] !== "") || settings.discoveryEndpoints.length > 0) {
-    return [
-      found("note", about, {
-        text: "the members are found by discovery, which is asked only at the start",
-        remedy: "nothing, if the discovery service can be reached from here",
-      }),
-    ];
+    return [finding("bootstrap-discovery", about)];
   }
-  const mistake = await bootstrapError(resolution, lookup);
-  if (mistake !== undefined) return [findingOfMistake(mistake)];
+  const error = await bootstrapError(resolution, lookup);
+  if (error !== undefined) return [errorToFinding(error)];
   return [...(await examineHosts(resolution, lookup)), ...examineMembers(resolution)];
 }
 
@@ -42,8 +38,7 @@ async function examineHosts({ settings }: RunResolution, lookup: LookupHost): Pr
     [...hosts].map(async (host): Promise<Finding[]> => {
       const addresses = await lookup(host).catch((): readonly string[] => []);
       if (addresses.length > 0) return [];
-      const remedy = "a name in DNS or /etc/hosts, or the address itself";
-      return [found("warning", about, { text: `no address is known for the host ${host}`, remedy })];
+      return [finding("bootstrap-host-unresolved", about, { host })];
     }),
   );
   return findings.flat();
@@ -52,21 +47,11 @@ async function examineHosts({ settings }: RunResolution, lookup: LookupHost): Pr
 function examineMembers({ settings }: RunResolution): Finding[] {
   const count = settings.initialCluster.length;
   if (settings.initialClusterState === "existing") {
-    return [
-      found("note", about, {
-        text: `this member joins a running cluster of ${count - 1} others, which are asked only at the start`,
-        remedy: "etcdctl member add, if that is not done yet",
-      }),
-    ];
+    return [finding("bootstrap-join", about, { others: count - 1 })];
   }
-  if (count === 1) return [fine(about, "a new cluster of this member alone")];
+  if (count === 1) return [finding("bootstrap-single", about)];
   if (count % 2 === 0) {
-    return [
-      found("warning", about, {
-        text: `${count} members survive ${count / 2 - 1} failures, as ${count - 1} would`,
-        remedy: "an odd number of members",
-      }),
-    ];
+    return [finding("bootstrap-even", about, { members: count, tolerated: count / 2 - 1 })];
   }
-  return [fine(about, `a new cluster of ${count} members`)];
+  return [finding("bootstrap-new", about, { members: count })];
 }

@@ -1,7 +1,7 @@
 // Checks contents, access rights and free space of the data directory. Nothing is created there.
 import { readdir, readFile, stat, statfs } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { type Finding, fine, found, humanBytes } from "../../platform/base/index.ts";
+import type { Finding } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import {
   type Account,
@@ -14,6 +14,7 @@ import {
   rejectionOf,
 } from "../../platform/host/index.ts";
 import { storeDir } from "../service/index.ts";
+import { finding } from "./catalog.ts";
 
 const about = "--data-dir";
 
@@ -35,20 +36,14 @@ export async function examineDataDir(settings: Settings, account: Account): Prom
   try {
     report = await lookAtDataDir(dataDir, { lockName: dataDirLockName, ourStore: storeDir });
   } catch (error) {
-    const remedy = "run the check as the member's user or as root, or name another directory";
-    const text = (error as Error).message;
-    return { holds: undefined, isRunning: false, findings: [found("problem", about, { text, remedy })] };
+    const reason = (error as Error).message;
+    return { holds: undefined, isRunning: false, findings: [finding("data-dir-unreadable", about, { reason })] };
   }
   const isRunning = await isLocked(join(dataDir, dataDirLockName));
   const importOn = settings.importOfficialData || (report.holds === "upstream" && (await isRestored(settings)));
   findings.push(...examineContent(dataDir, report, { isRunning, importOn }));
   if (await isImportUnfinished(dataDir)) {
-    findings.push(
-      found("note", about, {
-        text: `data of upstream etcd was being taken over in ${dataDir}`,
-        remedy: "nothing: the next start finishes it",
-      }),
-    );
+    findings.push(finding("data-dir-import-unfinished", about, { path: dataDir }));
   }
   findings.push(await examineSpace(settings));
   return { holds: report.holds, isRunning, findings };
@@ -61,7 +56,7 @@ async function isRestored({ dataDir, walDir }: Settings): Promise<boolean> {
 
 interface ContentContext {
   readonly isRunning: boolean;
-  /** Whether a start takes over upstream etcd's data. */
+  /** Whether a start imports upstream etcd's data. */
   readonly importOn: boolean;
 }
 
@@ -73,20 +68,10 @@ export function examineContent(
 ): Finding[] {
   const findings: Finding[] = [];
   if (report.looseMode !== undefined) {
-    findings.push(
-      found("warning", about, {
-        text: `${dataDir} has mode ${report.looseMode}: other users can access it`,
-        remedy: `chmod 700 ${dataDir}`,
-      }),
-    );
+    findings.push(finding("data-dir-permissive", about, { path: dataDir, mode: report.looseMode }));
   }
   if (report.foreignNames.length > 0) {
-    findings.push(
-      found("warning", about, {
-        text: `${dataDir} has files that are not etcd's: ${report.foreignNames.join(", ")}`,
-        remedy: "move it away, or name a directory of the member's own",
-      }),
-    );
+    findings.push(finding("data-dir-foreign-files", about, { path: dataDir, names: report.foreignNames }));
   }
   findings.push(contentFinding(dataDir, report, { isRunning, importOn }));
   return findings;
@@ -98,23 +83,15 @@ function contentFinding(
   { isRunning, importOn }: ContentContext,
 ): Finding {
   switch (holds) {
-    case "member": {
-      const running = isRunning ? ", which runs now" : "";
-      return fine(about, `${dataDir} holds a member of the appliance${running}`);
-    }
+    case "member":
+      return finding("data-dir-member", about, { path: dataDir, isRunning });
     case "empty":
-      return fine(about, existed ? `${dataDir} is empty: a new member` : `${dataDir} will be created`);
+      return finding(existed ? "data-dir-empty" : "data-dir-missing", about, { path: dataDir });
     case "proxy":
-      return found("note", about, {
-        text: `${dataDir} holds a proxy, which starts whatever --proxy says`,
-        remedy: "for a member, name another directory, or move this one away",
-      });
+      return finding("data-dir-proxy", about, { path: dataDir });
     case "upstream":
-      if (importOn) return fine(about, `${dataDir} holds upstream etcd's data, to be taken over`);
-      return found("problem", about, {
-        text: `${dataDir} holds a member of upstream etcd`,
-        remedy: "--import-official-data takes it over and keeps the original; so does etcdutl import",
-      });
+      if (importOn) return finding("data-dir-import-pending", about, { path: dataDir });
+      return finding("data-dir-upstream", about, { path: dataDir });
   }
 }
 
@@ -129,10 +106,7 @@ async function examineRights(
   // systemd creates /var/lib/etcd for the service (StateDirectory=).
   if (isMissing && resolve(path).startsWith("/var/lib/etcd/")) return [];
   return [
-    found("problem", about, {
-      text: isMissing ? `${path} cannot be made: ${rejection}` : `${path} cannot be used: ${rejection}`,
-      remedy: "a directory that belongs to the member's user (chown, mode 700)",
-    }),
+    finding(isMissing ? "directory-not-creatable" : "directory-inaccessible", about, { path, reason: rejection }),
   ];
 }
 
@@ -164,7 +138,7 @@ async function examineSpace({ dataDir, quotaBackendBytes }: Settings): Promise<F
   const { existing } = await nearestExisting(dataDir);
   const { bavail, bsize } = await statfs(existing);
   const usedBytes = await storeBytes(join(dataDir, storeDir));
-  return examineRoom({ freeBytes: bavail * bsize, usedBytes, quotaBytes: quotaBackendBytes });
+  return examineFreeSpace({ freeBytes: bavail * bsize, usedBytes, quotaBytes: quotaBackendBytes });
 }
 
 async function storeBytes(path: string): Promise<number> {
@@ -173,26 +147,20 @@ async function storeBytes(path: string): Promise<number> {
   return files.reduce((bytes, file) => bytes + (file?.isFile() === true ? file.size : 0), 0);
 }
 
-/** The quota does not include the log: eight segments of 64 MiB and some snapshots are usual. */
-const logBytes = 512 * 1024 ** 2;
+/** The quota does not include the WAL: eight segments of 64 MiB and some snapshots are usual. */
+const walBytes = 512 * 1024 ** 2;
 
 /** Pure. */
-export function examineRoom(room: {
+export function examineFreeSpace(room: {
   readonly freeBytes: number;
   readonly usedBytes: number;
   readonly quotaBytes: number;
 }): Finding {
   const { freeBytes, usedBytes, quotaBytes } = room;
   const isUnlimited = quotaBytes === Number.MAX_SAFE_INTEGER;
-  const wanted = isUnlimited ? logBytes : Math.max(quotaBytes - usedBytes, 0) + logBytes;
+  const wanted = isUnlimited ? walBytes : Math.max(quotaBytes - usedBytes, 0) + walBytes;
   const setting = "--quota-backend-bytes";
-  const free = `${humanBytes(freeBytes)} are free on the disk`;
-  if (freeBytes >= wanted) return fine(setting, `${free}, enough for the quota and the log`);
-  const quota = isUnlimited ? "there is no quota" : `the quota is ${humanBytes(quotaBytes)}`;
-  const possible = Math.floor(freeBytes + usedBytes - logBytes);
-  const smaller = possible > 0 ? `, or a quota of at most ${possible} bytes` : "";
-  return found("warning", setting, {
-    text: `${free}, while ${quota}: the disk may be full before the quota is`,
-    remedy: `a larger disk${smaller}`,
-  });
+  if (freeBytes >= wanted) return finding("disk-space-ok", setting, { freeBytes });
+  const quotaBytesMax = Math.max(0, Math.floor(freeBytes + usedBytes - walBytes));
+  return finding("disk-space-low", setting, { freeBytes, quotaBytes: isUnlimited ? null : quotaBytes, quotaBytesMax });
 }

@@ -1,9 +1,10 @@
 // Whether the addresses can be listened on: all are bound together, as by a member, then released.
 import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
-import { type Finding, fine, found } from "../../platform/base/index.ts";
+import type { Finding } from "../../platform/base/index.ts";
 import { type EtcdUrl, plainListeners, type Settings, type TcpUrl, type UnixUrl } from "../../platform/config/index.ts";
 import { type Account, ListenError, type Listener, openListener, rejectionOf } from "../../platform/host/index.ts";
+import { finding } from "./catalog.ts";
 
 interface Environment {
   readonly account: Account;
@@ -16,7 +17,7 @@ const socketPathBytesMax = 107;
 /** Lower ports need a capability that the service does not have. */
 const privilegedPortsEnd = 1024;
 
-export async function examineListeners(settings: Settings, surroundings: Environment): Promise<Finding[]> {
+export async function examineListeners(settings: Settings, environment: Environment): Promise<Finding[]> {
   const wanted = (
     [
       ["--listen-peer-urls", settings.listenPeerUrls],
@@ -29,8 +30,8 @@ export async function examineListeners(settings: Settings, surroundings: Environ
   try {
     const findings: Finding[] = [];
     for (const { about, url } of wanted) {
-      if (url.kind === "unix") findings.push(await examineSocketPath(about, url, surroundings));
-      else findings.push(...(await examineAddress({ about, url, bound }, surroundings)));
+      if (url.kind === "unix") findings.push(await examineSocketPath(about, url, environment));
+      else findings.push(...(await examineAddress({ about, url, bound }, environment)));
     }
     return [...findings, ...examineReach(settings)];
   } finally {
@@ -49,27 +50,16 @@ async function examineAddress({ about, url, bound }: Address, { account, isRunni
   try {
     bound.push(await openListener(href, { setting: about, onConnection: (socket) => socket.destroy() }));
   } catch (error) {
-    // Unusable URLs have been reported as mistakes in the settings.
+    // Unusable URLs have been reported as errors in the settings.
     if (!(error instanceof ListenError)) return [];
     const isOwn = isRunning && error.code === "EADDRINUSE";
-    if (isOwn) return [fine(about, `${href} is in use, as a member runs with this data directory`)];
-    return [found("problem", about, { text: error.message, remedy: remedyOf(error.code) })];
+    if (isOwn) return [finding("listen-in-use-by-member", about, { url: href })];
+    return [finding("listen-failed", about, { url: href, reason: error.message, errno: error.code })];
   }
   if (port > 0 && port < privilegedPortsEnd && account.uid !== 0) {
-    return [
-      found("warning", about, {
-        text: `${href} has a port below ${privilegedPortsEnd}, which ${account.name} may not listen on by itself`,
-        remedy: "another port, or AmbientCapabilities=CAP_NET_BIND_SERVICE in the unit",
-      }),
-    ];
+    return [finding("listen-privileged-port", about, { url: href, account: account.name })];
   }
-  return [fine(about, `${href} can be listened on`)];
-}
-
-function remedyOf(code: string): string {
-  if (code === "EADDRINUSE") return "stop the process that listens there (ss -ltnp), or choose another port";
-  if (code === "EADDRNOTAVAIL") return "an address of this machine (ip -brief address)";
-  return "an address of this machine and a port above 1023";
+  return [finding("listen-ok", about, { url: href })];
 }
 
 async function examineSocketPath(
@@ -78,34 +68,20 @@ async function examineSocketPath(
   { account }: Environment,
 ): Promise<Finding> {
   if (Buffer.byteLength(socketPath) > socketPathBytesMax) {
-    return found("problem", about, {
-      text: `the path of ${href} is too long`,
-      remedy: `a path of at most ${socketPathBytesMax} bytes`,
-    });
+    return finding("socket-path-too-long", about, { url: href, limitBytes: socketPathBytesMax });
   }
   const rejection = await rejectionOf(account, dirname(socketPath), ["write", "enter"]);
   if (rejection !== undefined) {
-    return found("problem", about, {
-      text: `${href} cannot be made: ${rejection}`,
-      remedy: "a path in a directory that the member may write to",
-    });
+    return finding("socket-not-creatable", about, { url: href, reason: rejection });
   }
   const there = await stat(socketPath).catch(() => undefined);
-  if (there === undefined || there.isSocket()) return fine(about, `${href} can be listened on`);
-  return found("problem", about, {
-    text: `${href} is the path of another file`,
-    remedy: "another path; only a socket is replaced",
-  });
+  if (there === undefined || there.isSocket()) return finding("listen-ok", about, { url: href });
+  return finding("socket-path-occupied", about, { url: href });
 }
 
 /** Whether others can reach plain HTTP, and use the advertised URLs. Pure. */
 export function examineReach(settings: Settings): Finding[] {
-  const plain = plainListeners(settings).map(({ flag, url }) =>
-    found("warning", `--${flag}`, {
-      text: `${url} is plain HTTP on an address of the network: anybody there can read and change everything`,
-      remedy: "listen on localhost only, or let a firewall admit only members and clients",
-    }),
-  );
+  const plain = plainListeners(settings).map(({ flag, url }) => finding("listen-unencrypted", `--${flag}`, { url }));
   const isCluster = settings.initialCluster.length > 1;
   const advertised = (
     [
@@ -114,20 +90,16 @@ export function examineReach(settings: Settings): Finding[] {
     ] as const
   ).flatMap(([about, urls]) =>
     urls.flatMap((url): Finding[] => {
-      const text = unreachable(url, isCluster);
-      const remedy = "the address or name by which other machines reach this one";
-      return text === undefined ? [] : [found("warning", about, { text, remedy })];
+      const code = classifyAdvertised(url, isCluster);
+      return code === undefined ? [] : [finding(code, about, { url: url.href })];
     }),
   );
   return [...plain, ...advertised];
 }
 
-function unreachable(url: EtcdUrl, isCluster: boolean): string | undefined {
+function classifyAdvertised(url: EtcdUrl, isCluster: boolean): "advertise-wildcard" | "advertise-loopback" | undefined {
   if (url.kind === "unix") return undefined;
-  if (url.host === "0.0.0.0" || url.host === "::") {
-    return `${url.href} is no address that others can connect to`;
-  }
-  const isHere = url.host === "localhost" || url.host === "::1" || url.host.startsWith("127.");
-  const listed = isCluster ? `${url.href} leads other machines to themselves` : undefined;
-  return isHere ? listed : undefined;
+  if (url.host === "0.0.0.0" || url.host === "::") return "advertise-wildcard";
+  const isLoopback = url.host === "localhost" || url.host === "::1" || url.host.startsWith("127.");
+  return isLoopback && isCluster ? "advertise-loopback" : undefined;
 }

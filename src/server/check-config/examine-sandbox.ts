@@ -1,9 +1,10 @@
-// Whether the unit lets the service write where its settings want it to. The check itself runs outside of the unit.
+// Whether the unit lets the service write to the paths in its settings. The check itself runs outside of the unit.
 import { execFile } from "node:child_process";
 import { resolve } from "node:path";
 import { promisify } from "node:util";
-import { type Finding, found } from "../../platform/base/index.ts";
+import type { Finding } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
+import { finding } from "./catalog.ts";
 
 const execute = promisify(execFile);
 const properties = ["ProtectSystem", "ReadWritePaths", "StateDirectory", "LogsDirectory", "PrivateTmp"];
@@ -11,7 +12,7 @@ const properties = ["ProtectSystem", "ReadWritePaths", "StateDirectory", "LogsDi
 /** Names of the unit's properties and their values; undefined without systemd. */
 type UnitProperties = ReadonlyMap<string, string>;
 
-async function propertiesOf(unit: string): Promise<UnitProperties | undefined> {
+async function readUnitProperties(unit: string): Promise<UnitProperties | undefined> {
   try {
     const { stdout } = await execute("systemctl", ["show", unit, `--property=${properties.join(",")}`]);
     const lines = stdout.split("\n").filter((line) => line.includes("="));
@@ -24,7 +25,7 @@ async function propertiesOf(unit: string): Promise<UnitProperties | undefined> {
 const afterSign = (line: string) => line.slice(line.indexOf("=") + 1);
 
 export async function examineSandbox(settings: Settings): Promise<Finding[]> {
-  const unit = await propertiesOf("etcd.service");
+  const unit = await readUnitProperties("etcd.service");
   return unit === undefined ? [] : examineWritable(settings, unit);
 }
 
@@ -47,12 +48,7 @@ export function examineWritable(
   ];
   return wanted
     .filter(([, path]) => path.startsWith("/") && !writable.some((directory) => isIn(path, directory)))
-    .map(([about, path]) =>
-      found("problem", about, {
-        text: `the unit does not let the service write to ${path}`,
-        remedy: `systemctl edit etcd, and add: [Service] ReadWritePaths=${path}; or use a folder below ${writable.join(", ")}`,
-      }),
-    );
+    .map(([about, path]) => finding("sandbox-read-only", about, { path, writable }));
 }
 
 function isIn(path: string, directory: string): boolean {

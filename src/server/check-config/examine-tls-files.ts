@@ -1,7 +1,7 @@
 // Certificates and keys in the settings: readable, matching, valid now, and for the advertised names.
 import type { X509Certificate } from "node:crypto";
 import { readFile, stat } from "node:fs/promises";
-import { examineEnd, type Finding, found } from "../../platform/base/index.ts";
+import { examineEnd, type Finding } from "../../platform/base/index.ts";
 import { type EtcdUrl, type RunResolution, type Settings, tlsPairs } from "../../platform/config/index.ts";
 import { type Account, rejectionOf } from "../../platform/host/index.ts";
 import {
@@ -12,6 +12,7 @@ import {
   type TlsFile,
   TlsFileError,
 } from "../../platform/tls/index.ts";
+import { finding } from "./catalog.ts";
 
 interface Environment {
   readonly account: Account;
@@ -26,24 +27,24 @@ interface ReadFile {
 
 export async function examineTlsFiles(
   { settings, provenance }: RunResolution,
-  surroundings: Environment,
+  environment: Environment,
 ): Promise<Finding[]> {
   const findings: Finding[] = [];
   const read = async (name: keyof typeof provenance & keyof Settings) => {
     const file = { setting: `--${provenance[name].flag}`, path: String(settings[name]) };
-    return readOne(file, surroundings, findings);
+    return readOne(file, environment, findings);
   };
   for (const { cert, key } of tlsPairs) {
     const pair = { cert: await read(cert), key: await read(key) };
     if (pair.key !== undefined) findings.push(...(await examineKeyMode(pair.key.file)));
     const advertised = advertisedWith(settings, cert);
-    findings.push(...examinePair({ ...pair, advertised }, surroundings.now));
+    findings.push(...examinePair({ ...pair, advertised }, environment.now));
   }
   for (const name of ["trustedCaFile", "peerTrustedCaFile"] as const) {
     const caBundle = await read(name);
-    const all = caBundle && orFound(findings, caBundle, certificatesIn);
+    const all = caBundle && parseOrReport(findings, caBundle, certificatesIn);
     for (const certificate of all ?? []) {
-      findings.push(...examineValidity(caBundle!.file.setting, certificate, surroundings.now));
+      findings.push(...examineValidity(caBundle!.file.setting, certificate, environment.now));
     }
   }
   for (const name of ["clientCrlFile", "peerCrlFile"] as const) {
@@ -85,15 +86,11 @@ async function readOne(file: TlsFile, { account }: Environment, findings: Findin
 async function examineKeyMode({ path, setting }: TlsFile): Promise<Finding[]> {
   const { mode } = await stat(path);
   if ((mode & 0o007) === 0) return [];
-  const text = `all users of this machine can read the private key ${path} (mode ${(mode & 0o777).toString(8)})`;
-  return [found("warning", setting, { text, remedy: `chmod 600 ${path}` })];
+  return [finding("key-world-readable", setting, { path, mode: (mode & 0o777).toString(8) })];
 }
 
 function unreadable(about: string, reason: string): Finding {
-  return found("problem", about, {
-    text: `the file cannot be read: ${reason}`,
-    remedy: "a PEM file that the member's user may read",
-  });
+  return finding("tls-file-unreadable", about, { reason });
 }
 
 interface PemPair {
@@ -106,28 +103,18 @@ interface PemPair {
 /** Reads no file and no clock. */
 export function examinePair({ cert, key, advertised }: PemPair, now: Date): Finding[] {
   const findings: Finding[] = [];
-  const certificates = cert && orFound(findings, cert, certificatesIn);
-  const privateKey = key && orFound(findings, key, ({ file, bytes }) => readKey(file, bytes));
+  const certificates = cert && parseOrReport(findings, cert, certificatesIn);
+  const privateKey = key && parseOrReport(findings, key, ({ file, bytes }) => readKey(file, bytes));
   if (cert === undefined || certificates === undefined) return findings;
   const own = privateKey && certificates.find((one) => one.checkPrivateKey(privateKey));
   const certificate = own ?? certificates[0]!;
   findings.push(...examineValidity(cert.file.setting, certificate, now));
   for (const { host, href } of advertised.flatMap((url) => (url.kind === "tcp" ? [url] : []))) {
     if (isFor(certificate, host)) continue;
-    findings.push(
-      found("warning", cert.file.setting, {
-        text: `the certificate is not for ${host}, which is advertised as ${href}`,
-        remedy: "a certificate whose subject alternative names have every advertised host",
-      }),
-    );
+    findings.push(finding("certificate-host-mismatch", cert.file.setting, { host, url: href }));
   }
   if (key !== undefined && privateKey !== undefined && own === undefined) {
-    findings.push(
-      found("problem", key.file.setting, {
-        text: `this is not the key of the certificate in ${cert.file.setting}`,
-        remedy: "the key that the certificate was requested with",
-      }),
-    );
+    findings.push(finding("key-mismatch", key.file.setting, { certificateSetting: cert.file.setting }));
   }
   return findings;
 }
@@ -138,16 +125,11 @@ function certificatesIn({ file, bytes }: ReadFile): X509Certificate[] {
 
 function examineValidity(about: string, certificate: X509Certificate, now: Date): Finding[] {
   const { validFromDate: from, validToDate: end } = certificate;
-  if (from <= now) return [examineEnd(about, { what: "the certificate", end, now })];
-  return [
-    found("problem", about, {
-      text: `the certificate is valid only from ${from.toISOString()}`,
-      remedy: "wait until then, or set this machine's clock if it is wrong (date -u)",
-    }),
-  ];
+  if (from <= now) return [examineEnd(about, { end, now })];
+  return [finding("certificate-not-yet-valid", about, { validFrom: from.toISOString() })];
 }
 
-function orFound<T>(findings: Finding[], read: ReadFile, parse: (read: ReadFile) => T): T | undefined {
+function parseOrReport<T>(findings: Finding[], read: ReadFile, parse: (read: ReadFile) => T): T | undefined {
   try {
     return parse(read);
   } catch (error) {
@@ -158,8 +140,5 @@ function orFound<T>(findings: Finding[], read: ReadFile, parse: (read: ReadFile)
 
 function unusable({ file }: ReadFile, error: unknown): Finding {
   if (!(error instanceof TlsFileError)) throw error;
-  return found("problem", file.setting, {
-    text: `${file.path} cannot be used: ${error.reason}`,
-    remedy: "PEM: -----BEGIN CERTIFICATE----- or an unencrypted -----BEGIN PRIVATE KEY-----",
-  });
+  return finding("tls-file-invalid", file.setting, { path: file.path, reason: error.reason });
 }

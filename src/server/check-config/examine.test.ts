@@ -8,14 +8,14 @@ import { type TestContext, test } from "node:test";
 import { TestCa } from "../../client/core/testing/certificates.ts";
 import type { Finding } from "../../platform/base/index.ts";
 import { parseEtcdUrl, type RunResolution, resolveSettings } from "../../platform/config/index.ts";
-import { TestCa as TlsAuthority } from "../../platform/tls/testing/test-ca.ts";
+import { TestCa as TlsCa } from "../../platform/tls/testing/test-ca.ts";
 import { examineBootstrap } from "./examine-bootstrap.ts";
 import { examineClock } from "./examine-clock.ts";
-import { examineContent, examineDataDir, examineRoom } from "./examine-data-dir.ts";
+import { examineContent, examineDataDir, examineFreeSpace } from "./examine-data-dir.ts";
 import { examineListeners, examineReach } from "./examine-listeners.ts";
 import { examineWritable } from "./examine-sandbox.ts";
 import { examinePair, examineTlsFiles } from "./examine-tls-files.ts";
-import { findingOfWarning } from "./setting-findings.ts";
+import { warningToFinding } from "./setting-findings.ts";
 
 const root = { name: "root", uid: 0, gids: [0] };
 
@@ -31,17 +31,18 @@ async function resolve(...argv: string[]): Promise<RunResolution> {
   return resolution;
 }
 
-const told = (findings: readonly Finding[]) =>
+const describe = (findings: readonly Finding[]) =>
   findings.map(({ severity, about, text }) => `${severity} ${about} ${text}`);
 const severitiesOf = (findings: readonly Finding[]) => findings.map(({ severity }) => severity);
 
 test("a private key that all users can read causes a warning", async (t) => {
-  const ca = await TlsAuthority.create(t);
+  const ca = await TlsCa.create(t);
   const { cert, key } = await ca.issue("server");
   const listening = ["--listen-client-urls=https://localhost:0", `--cert-file=${cert}`];
   const advertising = "--advertise-client-urls=https://localhost:2379";
   const resolution = await resolve(...listening, advertising, `--key-file=${key}`);
-  const examine = async () => told(await examineTlsFiles(resolution, { account: root, now: new Date() })).join("\n");
+  const examine = async () =>
+    describe(await examineTlsFiles(resolution, { account: root, now: new Date() })).join("\n");
   assert.doesNotMatch(await examine(), /all users/);
   await chmod(key, 0o644);
   assert.match(await examine(), /^warning --key-file all users of this machine can read .* 644\)$/m);
@@ -63,12 +64,12 @@ test("addresses are bound together and released", async (t) => {
   const byText = (part: string) => findings.find(({ text }) => text.includes(part))?.severity;
   assert.equal(byText("address already in use"), "problem");
   assert.equal(byText("cannot assign requested address"), "problem");
-  assert.equal(byText(`unix://${path}/socket can`), "fine");
-  assert.equal(byText("cannot be made"), "problem");
-  assert.equal(byText("http://127.0.0.1:0 can"), "fine");
+  assert.equal(byText(`unix://${path}/socket is available`), "fine");
+  assert.equal(byText("cannot be created"), "problem");
+  assert.equal(byText("http://127.0.0.1:0 is available"), "fine");
   assert.deepEqual(await readdir(path), []);
   const running = await examineListeners(settings, { account: root, isRunning: true });
-  assert.match(told(running).join("\n"), /fine --listen-client-urls .* is in use, as a member runs/);
+  assert.match(describe(running).join("\n"), /fine --listen-client-urls .* is in use by the member/);
 });
 
 test("advertised URLs are checked, and plain HTTP that others can reach", async () => {
@@ -100,27 +101,27 @@ test("a certificate and its key are checked together", async (t) => {
   const advertised = ["https://m1.example:2379", "https://10.0.0.1:2379"].map(parseEtcdUrl);
   const read = (setting: string, pem: string | undefined) =>
     pem === undefined ? undefined : { file: { setting, path: "f" }, bytes: Buffer.from(pem) };
-  const look = (
+  const examine = (
     { certPem, keyPem }: { certPem?: string | undefined; keyPem?: string | undefined },
     urls = advertised,
   ) => {
     const pair = { cert: read("--cert-file", certPem), key: read("--key-file", keyPem) };
     return examinePair({ ...pair, advertised: urls }, new Date());
   };
-  assert.deepEqual(severitiesOf(look(good)), ["fine"]);
-  assert.match(told(look(old)).join(), /problem --cert-file the certificate ended on/);
-  assert.match(told(look(early)).join(), /problem --cert-file the certificate is valid only from/);
-  const mixed = look({ certPem: good.certPem, keyPem: old.keyPem });
-  assert.match(told(mixed).join(), /problem --key-file this is not the key/);
-  assert.match(told(look({ certPem: "none" })).join(), /problem --cert-file f cannot be used: .*not PEM/);
+  assert.deepEqual(severitiesOf(examine(good)), ["fine"]);
+  assert.match(describe(examine(old)).join(), /problem --cert-file the certificate expired on/);
+  assert.match(describe(examine(early)).join(), /problem --cert-file the certificate is valid only from/);
+  const mixed = examine({ certPem: good.certPem, keyPem: old.keyPem });
+  assert.match(describe(mixed).join(), /problem --key-file the key does not match/);
+  assert.match(describe(examine({ certPem: "none" })).join(), /problem --cert-file f cannot be used: .*not PEM/);
   assert.match(
-    told(look({ keyPem: good.certPem })).join(),
+    describe(examine({ keyPem: good.certPem })).join(),
     /problem --key-file f cannot be used: there is no private key in it, but CERTIFICATE/,
   );
   const elsewhere = [parseEtcdUrl("https://m2.example:2379"), parseEtcdUrl("https://10.0.0.2:1")];
-  const foreign = look(good, elsewhere);
+  const foreign = examine(good, elsewhere);
   assert.deepEqual(severitiesOf(foreign), ["fine", "warning", "warning"]);
-  assert.deepEqual(look({}), []);
+  assert.deepEqual(examine({}), []);
 });
 
 test("a data directory is checked and not created", async (t) => {
@@ -148,11 +149,11 @@ test("a data directory is checked and not created", async (t) => {
 test("the disk should be larger than the quota", () => {
   const gib = 1024 ** 3;
   const room = { usedBytes: 0, quotaBytes: 2 * gib };
-  assert.equal(examineRoom({ ...room, freeBytes: 3 * gib }).severity, "fine");
-  assert.equal(examineRoom({ ...room, freeBytes: 2 * gib }).severity, "warning");
-  assert.equal(examineRoom({ ...room, freeBytes: 2 * gib, usedBytes: gib }).severity, "fine");
+  assert.equal(examineFreeSpace({ ...room, freeBytes: 3 * gib }).severity, "fine");
+  assert.equal(examineFreeSpace({ ...room, freeBytes: 2 * gib }).severity, "warning");
+  assert.equal(examineFreeSpace({ ...room, freeBytes: 2 * gib, usedBytes: gib }).severity, "fine");
   const unlimited = { ...room, quotaBytes: Number.MAX_SAFE_INTEGER };
-  assert.equal(examineRoom({ ...unlimited, freeBytes: gib }).severity, "fine");
+  assert.equal(examineFreeSpace({ ...unlimited, freeBytes: gib }).severity, "fine");
 });
 
 test("a clock that went back causes a warning", () => {
@@ -165,28 +166,28 @@ test("a clock that went back causes a warning", () => {
 
 test("how a member without data finds its cluster", async () => {
   const lookup = async (host: string) => (host === "unknown" ? [] : [host]);
-  const look = async (holds: string, ...argv: string[]) =>
-    told(await examineBootstrap(await resolve("--name=a", ...argv), holds, lookup)).join("\n");
+  const examine = async (holds: string, ...argv: string[]) =>
+    describe(await examineBootstrap(await resolve("--name=a", ...argv), holds, lookup)).join("\n");
   const own = "a=http://localhost:2380";
-  assert.match(await look("member"), /^fine .* is not looked at/);
-  assert.match(await look("proxy"), /^fine .* asks for its members/);
-  assert.match(await look("empty", "--proxy=on"), /^fine .* asks for its members/);
-  assert.match(await look("empty"), /^fine .* this member alone/);
-  assert.match(await look("empty", "--initial-cluster=b=http://b:1"), /^problem .*local name "a"/);
-  assert.match(await look("empty", "--initial-cluster=a=http://a:1"), /^problem .*a=http:\/\/a:1/);
+  assert.match(await examine("member"), /^fine .* is ignored/);
+  assert.match(await examine("proxy"), /^fine .* is used by the proxy/);
+  assert.match(await examine("empty", "--proxy=on"), /^fine .* is used by the proxy/);
+  assert.match(await examine("empty"), /^fine .* single-member cluster/);
+  assert.match(await examine("empty", "--initial-cluster=b=http://b:1"), /^problem .*local name "a"/);
+  assert.match(await examine("empty", "--initial-cluster=a=http://a:1"), /^problem .*a=http:\/\/a:1/);
   const two = `--initial-cluster=${own},b=http://unknown:2380`;
-  assert.match(await look("empty", two), /^warning .*the host unknown\nwarning .*2 members/);
+  assert.match(await examine("empty", two), /^warning .*the host unknown\nwarning .*2 members/);
   const joining = "--initial-cluster-state=existing";
-  assert.match(await look("empty", two, joining), /note .* joins a running cluster of 1 others/);
-  assert.match(await look("empty", "--discovery-srv=example.com"), /^note .* discovery/);
+  assert.match(await examine("empty", two, joining), /note .* joins a running cluster of 1 others/);
+  assert.match(await examine("empty", "--discovery-srv=example.com"), /^note .* discovery/);
 });
 
 test("a warning includes its fields", () => {
-  const { text } = findingOfWarning({ message: "given twice", fields: { used: "a", none: undefined } });
+  const { text } = warningToFinding({ message: "given twice", fields: { used: "a", none: undefined } });
   assert.equal(text, "given twice: used a");
 });
 
-test("a folder that the unit does not let the service write to is a problem", () => {
+test("a directory that the unit does not let the service write to is a problem", () => {
   const unit = new Map([
     ["ProtectSystem", "strict"],
     ["ReadWritePaths", "-/srv -/mnt"],
@@ -194,7 +195,7 @@ test("a folder that the unit does not let the service write to is a problem", ()
     ["LogsDirectory", "etcd"],
   ]);
   const check = (dataDir: string, logOutputs = ["default"]) =>
-    told(examineWritable({ dataDir, walDir: "", logOutputs }, unit));
+    describe(examineWritable({ dataDir, walDir: "", logOutputs }, unit));
   assert.deepEqual(check("/var/lib/etcd/default"), []);
   assert.deepEqual(check("/srv/etcd", ["/var/log/etcd/one.log"]), []);
   assert.deepEqual(check("/srvother/etcd"), [
@@ -203,5 +204,5 @@ test("a folder that the unit does not let the service write to is a problem", ()
   assert.deepEqual(check("/srv/etcd", ["stderr", "/opt/etcd.log"]), [
     "problem --log-outputs the unit does not let the service write to /opt/etcd.log",
   ]);
-  assert.deepEqual(told(examineWritable({ dataDir: "/x", walDir: "", logOutputs: [] }, new Map())), []);
+  assert.deepEqual(describe(examineWritable({ dataDir: "/x", walDir: "", logOutputs: [] }, new Map())), []);
 });

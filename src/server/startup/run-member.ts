@@ -38,7 +38,7 @@ import {
 } from "../service/index.ts";
 import type { Tracing } from "../tracing/index.ts";
 import { connectPeers } from "./connect-peers.ts";
-import type { MemberConsoleDeps } from "./console/member-answers.ts";
+import type { MemberConsoleDeps } from "./console/member-api.ts";
 import { findClusterFor } from "./find-cluster.ts";
 import { Listeners } from "./listeners.ts";
 import { memberOptions } from "./member-options.ts";

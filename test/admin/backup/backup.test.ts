@@ -133,8 +133,8 @@ test("a failure is reported with its reason, and leaves old backups and the last
   changed[5000]! ^= 1;
   const nobody = await freeAddress();
   const failures: readonly (readonly [string, RegExp])[] = [
-    [nobody, /no endpoint gave a snapshot: .*connection refused/],
-    [(await serverOf(t, changed)).endpoint, /expected sha256 .*damaged on its way/],
+    [nobody, /no endpoint returned a snapshot: .*connection refused/],
+    [(await serverOf(t, changed)).endpoint, /expected sha256 .*corrupted in transit/],
     [(await serverOf(t, store)).endpoint, /sha256 checksum not found/],
     [(await serverOf(t, withSum(hollow))).endpoint, /test restore failed, so the snapshot is not kept: /],
     [(await serverOf(t, withSum(cut))).endpoint, /test restore failed, so the snapshot is not kept: .*bytes/],
@@ -154,7 +154,7 @@ test("a failure is reported with its reason, and leaves old backups and the last
   // If one endpoint fails, the next one may succeed.
   const { exit, stdout } = await place.run(`${nobody},${server.endpoint}`, []);
   assert.equal(exit, 0);
-  assert.ok(stdout.includes(`of ${server.endpoint}`));
+  assert.ok(stdout.includes(`from ${server.endpoint}`));
 });
 
 test("a backup that is interrupted leaves nothing", async (t) => {
@@ -183,7 +183,7 @@ test("a member without a quorum is backed up, with a warning", async (t) => {
   const { exit, stdout, stderr } = await place.run(alone.endpoint);
   assert.equal(exit, 0, stderr);
   assert.match(stdout, /^Backup saved at /);
-  assert.match(stderr, /^warning: no quorum answered \(.*no leader\): what this member has was saved/);
+  assert.match(stderr, /^warning: no quorum \(.*no leader\); saved this member's data/);
 });
 
 test("in the journal, lines have their priority", async (t) => {
@@ -213,7 +213,7 @@ test("files that root creates belong to the owner of the directory", async (t) =
   }
 });
 
-test("clients unknown to the server, and servers with another identity, are named", async (t) => {
+test("untrusted client and server certificates are reported", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const [directory, place] = [await temporaryDirectory(t), await BackupPlace.make(t)];
   const ca = new TestCa(directory);
@@ -229,7 +229,7 @@ test("clients unknown to the server, and servers with another identity, are name
   const env = { ...own, ETCDCTL_CACERT: stranger.caFile };
   const refused = await place.run(here, [], env);
   assert.equal(refused.exit, 1);
-  assert.match(refused.stderr, /^Error: backup failed: no endpoint gave a snapshot: .*certificate/);
+  assert.match(refused.stderr, /^Error: backup failed: no endpoint returned a snapshot: .*certificate/);
   assert.deepEqual(await place.names(), []);
   await place.made(here, [], { ...own, ETCDCTL_CACERT: ca.caFile });
 });
@@ -244,7 +244,7 @@ test("a disk without space is reported before anything is written", async (t) =>
     const metrics = { ETCD_BACKUP_METRICS_FILE: join(directory, "x.prom") };
     const { exit, stderr } = await place.run(server.endpoint, [], metrics);
     assert.equal(exit, 1);
-    assert.match(stderr, /backups has 3\d MB free, the backup and its test restore needs 1\d\d MB/);
+    assert.match(stderr, /backups has 3\d MB free, but the backup and its test restore need 1\d\d MB/);
     assert.deepEqual(await place.names(), []);
     disk.fill();
     const full = await place.run(server.endpoint);
@@ -254,7 +254,7 @@ test("a disk without space is reported before anything is written", async (t) =>
   }
 });
 
-test("only one backup runs at a time, and remains of a killed one are removed", async (t) => {
+test("only one backup runs at a time, and the files of a killed one are removed", async (t) => {
   const place = await BackupPlace.make(t);
   const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
   const first = await openBackupDirectory(place.path);
@@ -270,7 +270,7 @@ test("only one backup runs at a time, and remains of a killed one are removed", 
   assert.deepEqual(await place.names(), [basename(path)]);
 });
 
-test("a machine with a member needs no endpoint; mistakes in settings are named", async (t) => {
+test("a machine with a member needs no endpoint; invalid settings are reported", async (t) => {
   const place = await BackupPlace.make(t);
   const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
   const metrics = { ETCD_BACKUP_METRICS_FILE: place.metricsFile };
@@ -278,19 +278,19 @@ test("a machine with a member needs no endpoint; mistakes in settings are named"
   const io = fakeIo({ env: { ...env, ETCD_BACKUP_DIRECTORY: place.path } });
   assert.equal(await runEtcdctl(["backup"], io), 0, io.stderrText);
   assert.equal((await place.names()).length, 1);
-  const mistakes: readonly (readonly [Record<string, string>, RegExp])[] = [
-    [{ ETCD_BACKUP_KEP: "1" }, /ETCD_BACKUP_KEP is no setting of a backup: known are .*_KEEP,/],
+  const invalid: readonly (readonly [Record<string, string>, RegExp])[] = [
+    [{ ETCD_BACKUP_KEP: "1" }, /ETCD_BACKUP_KEP is not a backup setting; expected one of .*_KEEP,/],
     [{ ETCD_BACKUP_KEEP: "1O" }, /ETCD_BACKUP_KEEP: .*"1O": invalid syntax/],
     [{ ETCD_BACKUP_KEEP_FOR: "30d" }, /ETCD_BACKUP_KEEP_FOR: .*30d/],
     [{ ETCD_BACKUP_KEEP_AT_LEAST: "0" }, /--keep-at-least must be at least 1: current value is 0/],
     [{ ETCD_BACKUP_METRICS_FILE: "/tmp/x" }, /--metrics-file must end in \.prom/],
   ];
-  for (const [wrong, reason] of mistakes) {
+  for (const [wrong, reason] of invalid) {
     const { exit, stderr } = await place.run(server.endpoint, [], wrong);
     assert.equal(exit, 128);
     assert.match(stderr, reason);
   }
   const relative = await place.run(server.endpoint, ["--directory=backups"]);
-  assert.match(relative.stderr, /--directory must be a path from the root/);
+  assert.match(relative.stderr, /--directory must be an absolute path/);
   assert.equal((await place.names()).length, 1);
 });

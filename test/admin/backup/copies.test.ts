@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { chmod, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { copyMissing, fetchFor, openCopyStore } from "../../../src/admin/backup/copies.ts";
+import { copyMissing, fetchForRestore, openCopyStore } from "../../../src/admin/backup/copies.ts";
 import { partBytes } from "../../../src/admin/backup/limits.ts";
 import { S3Store, signedHeaders } from "../../../src/admin/backup/s3.ts";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
@@ -45,7 +45,7 @@ test("requests are signed as in AWS's example", () => {
   assert.match(headers.authorization!, /Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41$/);
 });
 
-test("a backup is copied to a bucket, and comes back on a machine without backups", async (t) => {
+test("a backup is copied to a bucket, and fetched on a machine without backups", async (t) => {
   const s3 = await S3Server.start(t, { pageSize: 1 });
   const place = await BackupPlace.make(t);
   const { server, client } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
@@ -67,18 +67,18 @@ test("a backup is copied to a bucket, and comes back on a machine without backup
     isVirtualHost: false,
     caFile: "",
   };
-  const store = await openCopyStore(settings, {});
+  const store = await openCopyStore(settings);
   assert.deepEqual(await copyMissing(place.path, store), []);
   const bytes = await readFile(join(place.path, name));
   await rm(place.path, { recursive: true });
-  assert.deepEqual(await fetchFor({ kind: "latest" }, place.path, store), [name]);
+  assert.deepEqual(await fetchForRestore({ kind: "latest" }, place.path, store), [name]);
   assert.deepEqual(await readdir(place.path), [name]);
   assert.deepEqual(await readFile(join(place.path, name)), bytes);
-  const wrong = await openCopyStore({ ...settings, region: "eu-1" }, {});
+  const wrong = await openCopyStore({ ...settings, region: "eu-1" });
   await assert.rejects(wrong.list(), /SignatureDoesNotMatch: for a test/);
 });
 
-test("a large file goes in parts, over TLS", async (t) => {
+test("a large file is uploaded in parts, over TLS", async (t) => {
   const directory = await temporaryDirectory(t);
   const ca = new TestCa(directory);
   await ca.writeCa();
@@ -92,7 +92,7 @@ test("a large file goes in parts, over TLS", async (t) => {
     isVirtualHost: false,
     caFile: ca.caFile,
   };
-  const store = await openCopyStore(settings, {});
+  const store = await openCopyStore(settings);
   const bytes = new SeededRandom(32).bytes(2 * partBytes + 5);
   await writeFile(join(directory, "large"), bytes);
   await store.put(join(directory, "large"), "large (1)");
@@ -100,7 +100,7 @@ test("a large file goes in parts, over TLS", async (t) => {
   assert.deepEqual(s3.objects.get("large (1)"), bytes);
   await store.get("large (1)", join(directory, "again"));
   assert.deepEqual(await readFile(join(directory, "again")), bytes);
-  const stranger = await openCopyStore({ ...settings, caFile: "" }, {});
+  const stranger = await openCopyStore({ ...settings, caFile: "" });
   await assert.rejects(stranger.list(), /certificate/);
 });
 
@@ -127,7 +127,7 @@ test("the bucket may be part of the host name", async (t) => {
   assert.deepEqual(new Set(hosts), new Set(["bucket.s3.test"]));
 });
 
-test("a command keeps copies", async (t) => {
+test("a command can store the copies", async (t) => {
   const directory = await temporaryDirectory(t);
   const program = join(directory, "keep");
   const kept = join(directory, "kept");
@@ -145,7 +145,7 @@ test("a command keeps copies", async (t) => {
   const bytes = await readFile(path);
   await rm(path);
   const settings = { to: program, region: "", isVirtualHost: false, caFile: "", credentialsFile: "" };
-  assert.deepEqual(await fetchFor({ kind: "latest" }, place.path, await openCopyStore(settings, {})), [name]);
+  assert.deepEqual(await fetchForRestore({ kind: "latest" }, place.path, await openCopyStore(settings)), [name]);
   assert.deepEqual(await readFile(path), bytes);
 });
 
@@ -157,5 +157,5 @@ test("a backup that cannot be copied is kept, and the command fails", async (t) 
   assert.match(stderr, /-r1.db is saved, but not copied: .*ENOENT/);
   assert.equal((await place.names()).length, 1);
   const refused = await place.run(server.endpoint, ["--copy-to", "bucket"]);
-  assert.match(refused.stderr, /--copy-to must be https:\/\/HOST\/BUCKET\/PREFIX or the path/);
+  assert.match(refused.stderr, /--copy-to must be https:\/\/HOST\/BUCKET\/PREFIX or the absolute path/);
 });

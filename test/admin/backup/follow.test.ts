@@ -23,7 +23,7 @@ function commandsFor(endpoint: string, flags: readonly string[] = []) {
   };
 }
 
-test("a recorder that was stopped goes on where it was", async (t) => {
+test("a recorder that was stopped resumes where it left off", async (t) => {
   const place = await BackupPlace.make(t);
   const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
   const run = commandsFor(server.endpoint);
@@ -44,11 +44,11 @@ test("a recorder that was stopped goes on where it was", async (t) => {
   assert.deepEqual([backup.revision, revision], [1, 4]);
   await assert.rejects(
     choosePoint(place.path, { kind: "time", atMs }),
-    /nobody recorded when revisions 3 to 3 were written/,
+    /revisions 3 to 3 were written at an unknown time/,
   );
 });
 
-test("changes continue with the next backup, and go with the old one", async (t) => {
+test("changes continue with the next backup, and are removed with the old one", async (t) => {
   const place = await BackupPlace.make(t);
   const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
   const run = commandsFor(server.endpoint);
@@ -72,7 +72,7 @@ test("changes continue with the next backup, and go with the old one", async (t)
   );
 });
 
-test("a compaction that was faster than the recorder is named, and followed by a backup", async (t) => {
+test("a compaction that was faster than the recorder is reported, and followed by a backup", async (t) => {
   const place = await BackupPlace.make(t);
   const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
   const run = commandsFor(server.endpoint);
@@ -82,7 +82,7 @@ test("a compaction that was faster than the recorder is named, and followed by a
   await run("compaction", "5");
   const recording = startRecording(t, { directory: place.path, endpoint: server.endpoint });
   await recording.begun(5);
-  assert.match(recording.stderrText, /revisions 3 to 5 were compacted before they were recorded: another/);
+  assert.match(recording.stderrText, /revisions 3 to 5 were compacted before they were recorded; taking a new backup/);
   await run("put", "a", "5");
   await recording.until(6);
   const { backup, revision } = await choosePoint(place.path, { kind: "latest" });

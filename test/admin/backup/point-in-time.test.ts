@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { choosePoint, type Wanted } from "../../../src/admin/backup/recorded.ts";
+import { choosePoint, type RestoreTarget } from "../../../src/admin/backup/recorded.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
@@ -23,7 +23,7 @@ const member = {
   advertisePeerUrls: "http://localhost:2380",
 };
 
-async function restoredTo(directory: string, wanted: Wanted, dataDir: string): Promise<number> {
+async function restoredTo(directory: string, wanted: RestoreTarget, dataDir: string): Promise<number> {
   const { memberTools, restorePoint } = await import("../../../src/store/datadir/index.ts");
   const { point, revision } = await choosePoint(directory, wanted);
   const tools = memberTools({ stderr: { isTerminal: false, write: () => {} } });

@@ -41,7 +41,7 @@ test("a second restore to the same point drops what was written since the first"
 
   // Restarts write nothing.
   await services.run("stop", "m1");
-  assert.match(await restoresTo(3_000_000_000), /nothing was written to them, so they stay/);
+  assert.match(await restoresTo(3_000_000_000), /has had no writes since, so its data is kept/);
 
   await m1.put("a", "3");
   const written = await m1.content();
@@ -76,7 +76,7 @@ test("a cluster is restored to the same point again, but not by the retry of one
   assert.deepEqual(await m2.content(), { keys, revision: 2_000_000_000 });
 });
 
-test("a machine with other backups is told what the first one was restored to", async (t) => {
+test("a machine with other backups reports the revision that the first one was restored to", async (t) => {
   const { machines, place } = await startMachines(t, "m1", "m2");
   const [m1, m2] = machines as [Machine, Machine];
   await m1.put("a", "1");
@@ -105,7 +105,7 @@ test("a machine with other backups is told what the first one was restored to", 
   assert.deepEqual((await m2.content()).keys, keys);
 });
 
-test("members that are restored to different data at the same moment are named", async (t) => {
+test("members that are restored to different data at the same moment are reported", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1", "m2");
   const [m1, m2] = machines as [Machine, Machine];
   await m1.put("a", "1");
@@ -124,7 +124,7 @@ test("members that are restored to different data at the same moment are named",
   const wrong = m2.restoring(first, "--wait=10s");
   for (const restoring of [waiting, wrong]) restoring.endInput();
   t.after(() => waiting.kill("SIGKILL"));
-  await waiting.until(/m2 runs with other data/);
+  await waiting.until(/m2 runs with different data/);
   assert.equal((await wrong.end()).exit, 1);
   const { exit, stderr } = await m2.restore(second, "--like", "m1");
   assert.equal(exit, 0, stderr);
@@ -151,7 +151,7 @@ test("a machine without backups restores from the copies", async (t) => {
   assert.deepEqual((await m1.content()).keys, keys);
 });
 
-test("a restore that is ended after any change can be run again", async (t) => {
+test("a restore that is killed after any change can be run again", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1");
   const [m1] = machines as [Machine];
   await m1.put("a", "1");
@@ -176,7 +176,7 @@ test("a restore that is ended after any change can be run again", async (t) => {
   assert.deepEqual((await m1.content()).keys, keys);
 });
 
-test("a member that does not start with the restored data gets its old ones back", async (t) => {
+test("a member that does not start with the restored data gets its previous data back", async (t) => {
   const { machines, place, services } = await startMachines(t, "m1");
   const [m1] = machines as [Machine];
   await m1.put("a", "1");
@@ -187,7 +187,7 @@ test("a member that does not start with the restored data gets its old ones back
   services.hook = (verb) => (verb === "start" && starts++ === 0 ? "fail" : undefined);
   const { exit, stderr } = await m1.restore("--directory", place.path, "--latest");
   assert.equal(exit, 1);
-  assert.match(stderr, /did not start with the restored data, and has its old data again/);
+  assert.match(stderr, /did not start with the restored data, so the previous data was put back/);
   await m1.healthy();
   assert.deepEqual(await m1.content(), before);
 });

@@ -6,7 +6,7 @@ import { startRecording } from "./recording.ts";
 import type { Machine } from "./restored-member.ts";
 import { startMachines } from "./start-machines.ts";
 
-test("a member comes back as it was just before a delete", async (t) => {
+test("a member is restored to its state just before a delete", async (t) => {
   const { machines, place } = await startMachines(t, "m1");
   const [m1] = machines as [Machine];
   await m1.put("a", "1");
@@ -36,7 +36,7 @@ test("a member comes back as it was just before a delete", async (t) => {
   assert.deepEqual(names.filter((name) => name.startsWith("member.before-")).length, 1);
   assert.ok(!names.includes("restored"));
   const again = await m1.restore(...from);
-  assert.match(again.stdout, /has had these data since/);
+  assert.match(again.stdout, /was restored to this point at/);
   assert.equal(again.exit, 0, again.stderr);
 });
 

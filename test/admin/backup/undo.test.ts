@@ -25,23 +25,20 @@ async function startServer(t: TestContext) {
   return { server, run, said };
 }
 
-test("a deleted key comes back, and the undo can be undone", async (t) => {
+test("a deleted key is restored, and the undo can be undone", async (t) => {
   const { run, said } = await startServer(t);
   await said("put", "a", "1");
   await said("put", "a", "2");
   await said("del", "a");
   const refused = await run(["undo", "a"]);
-  assert.match(refused.stderr, /without a terminal --yes is needed/);
+  assert.match(refused.stderr, /--yes is required without a terminal/);
   assert.equal(await said("get", "a"), "");
   const dry = await said("undo", "a", "--dry-run");
   assert.equal(
     dry,
     `As of revision 3, from the cluster's history:\n+ "a" "2"\nNothing was changed: this was a dry run.\n`,
   );
-  assert.match(
-    await said("undo", "a", "--yes"),
-    /1 key is as before. To take this back: etcdctl undo a --revision 4\n$/,
-  );
+  assert.match(await said("undo", "a", "--yes"), /1 key was reverted. To undo this: etcdctl undo a --revision 4\n$/);
   assert.equal(await said("get", "a"), "a\n2\n");
   await said("undo", "a", "--revision", "4", "--yes");
   assert.equal(await said("get", "a"), "");
@@ -50,7 +47,7 @@ test("a deleted key comes back, and the undo can be undone", async (t) => {
   assert.match(await said("undo", "a", "--revision", "2", "--yes"), /^Nothing to undo/);
 });
 
-test("a prefix comes back whole: deleted, changed and added keys", async (t) => {
+test("a whole prefix is reverted: deleted, changed and added keys", async (t) => {
   const { said } = await startServer(t);
   // More than fit into a transaction or an answer.
   for (let n = 0; n < 3; n++) await said("put", `app/${n}`, "old");
@@ -61,7 +58,7 @@ test("a prefix comes back whole: deleted, changed and added keys", async (t) => 
   await said("put", "app/9", "new");
   await said("put", "other", "new");
   const output = await said("undo", "--prefix", "app/", "--revision", revision, "--yes");
-  assert.match(output, /\+ "app\/0" "old"\n~ "app\/1" "new" -> "old"\n- "app\/9" "new"\n3 keys are/);
+  assert.match(output, /\+ "app\/0" "old"\n~ "app\/1" "new" -> "old"\n- "app\/9" "new"\n3 keys were reverted/);
   assert.equal(await said("get", "", "--prefix"), "app/0\nold\napp/1\nold\napp/2\nold\nother\nnew\n");
 });
 
@@ -100,7 +97,7 @@ function terminal(meanwhile: () => Promise<unknown>): CliIo["stdin"] {
   };
 }
 
-test("nothing is written over a change that somebody makes meanwhile", async (t) => {
+test("a concurrent change is not overwritten", async (t) => {
   const { server, said } = await startServer(t);
   const keys = Array.from({ length: 150 }, (_, n) => `k/${String(n).padStart(3, "0")}`);
   for (const key of keys) await said("put", key, "old");
@@ -110,10 +107,10 @@ test("nothing is written over a change that somebody makes meanwhile", async (t)
   const stdin = terminal(() => said("put", "k/120", "new"));
   const args = ["undo", "--prefix", "k/", "--revision", revision];
   assert.equal(await runEtcdctl(args, { ...io, stdin }), 1);
-  assert.match(io.stderrText, /"k\/120" changed meanwhile, and 100 keys are as before already: run the/);
+  assert.match(io.stderrText, /"k\/120" changed concurrently, and 100 keys were reverted before that; run the/);
   assert.equal(await said("get", "k/120"), "k/120\nnew\n");
   assert.equal(await said("get", "k/121"), "");
   // The next run does the rest.
-  assert.match(await said(...args, "--yes"), /50 keys are as before/);
+  assert.match(await said(...args, "--yes"), /50 keys were reverted/);
   assert.equal(await said("get", "--prefix", "k/"), keys.map((key) => `${key}\nold\n`).join(""));
 });

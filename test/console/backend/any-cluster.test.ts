@@ -69,7 +69,7 @@ for (const kind of ["ours", "upstream"] as const) {
       assert.equal(refused.headers["content-type"], "application/json");
     });
 
-    test("large values come whole", async (t) => {
+    test("large values arrive complete", async (t) => {
       if (isMissing(t)) return;
       const value = Buffer.alloc(1_000_000, "x").toString("base64");
       const keys = ["l1", "l2", "l3"].map(base64);
@@ -82,7 +82,7 @@ for (const kind of ["ours", "upstream"] as const) {
       );
     });
 
-    test("events come as they happen, by lines and by websocket", async (t) => {
+    test("events are streamed as JSON lines and over a websocket", async (t) => {
       if (isMissing(t)) return;
       const watched = base64("watched");
       const create = { create_request: { key: watched } };
@@ -109,7 +109,7 @@ for (const kind of ["ours", "upstream"] as const) {
       }
     });
 
-    test("the doctor speaks", async (t) => {
+    test("doctor reports its findings", async (t) => {
       if (isMissing(t)) return;
       const { findings } = await page.json<{ findings: { text: string }[] }>("api/doctor", { body: {} });
       assert.ok(findings.some(({ text }) => text.startsWith("a quorum answers")));
@@ -138,7 +138,7 @@ async function* messagesOf(socket: WebSocket): AsyncGenerator<string, void> {
   }
 }
 
-test("Ctrl-C ends it in the middle of a watch, and a port in use is an error that says so", async () => {
+test("Ctrl-C stops it during a watch, and a port in use is reported", async () => {
   const [server, program] = await start("ours");
   try {
     const { page } = program;

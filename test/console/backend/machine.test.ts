@@ -11,7 +11,7 @@ import { eventually } from "../../support/cluster/eventually.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { base64, startConsole } from "./console-program.ts";
 
-test("backups and writers are shown, and a browser opens, while no member answers", async (t) => {
+test("backups and writers are shown, and a browser opens, while no member responds", async (t) => {
   const directory = await temporaryDirectory(t);
   const backups = ["etcd-2030-06-15T021503Z-r48211.db", "etcd-2030-06-16T021503Z-r48300.db"];
   for (const name of [...backups, "etcd.db.part"]) await writeFile(join(directory, name), "12345");

@@ -47,7 +47,7 @@ test("it serves the page, which may load nothing from elsewhere", async () => {
   assert.equal((await page.ask("../console/main.tsx")).status, 404);
 });
 
-test("it answers for itself", async () => {
+test("a member serves its own data", async () => {
   const host = await page.json<ConsoleHost>("api/host");
   assert.equal(host.servedBy, "member");
   const { members } = await page.json<ConsoleMembers>("api/members");
@@ -62,7 +62,7 @@ test("it answers for itself", async () => {
   assert.equal(foreign.status, 403);
 });
 
-test("with users, it tells nobody more than the API does", async () => {
+test("with users, it reveals no more than the API does", async () => {
   const { client } = await startUsers(server.endpoint, { ann: [] });
   client.close();
   assert.equal((await page.json<ConsoleHost>("api/host")).needsLogin, true);
@@ -76,7 +76,7 @@ test("with users, it tells nobody more than the API does", async () => {
   assert.equal(members.length, 1);
 });
 
-test("findings are for every user, backups and writers for those who may do everything", async () => {
+test("findings are for every user, backups and writers for the root role", async () => {
   const backup = "etcd-2030-06-15T021503Z-r48211.db";
   await writeFile(join(directory, backup), "12345");
   const login = async (name: string, password: string) => {

@@ -8,7 +8,7 @@ import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
 const packedBytesMax = 300_000;
 
-test("the whole page, packed, has at most 300 kB", async (t) => {
+test("the whole pageis at most 300 kB compressed", async (t) => {
   const directory = join(await temporaryDirectory(t), "page");
   await bundleConsolePage(directory);
   const names = await readdir(directory);

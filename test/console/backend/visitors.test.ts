@@ -118,7 +118,7 @@ test("the password may be the operator's, and typed", async (t) => {
   assert.equal(typed.status, 303);
 });
 
-test("other sites, hosts and forms are refused", async () => {
+test("other sites, hosts and forms are rejected", async () => {
   const { page } = anonymous;
   const foreign: readonly [number, NonNullable<Asked["headers"]>][] = [
     [403, { Origin: "http://elsewhere.example" }],

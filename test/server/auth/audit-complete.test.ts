@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { constants } from "node:http2";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { Writers } from "../../../src/bin/etcdctl/history.ts";
+import { Writers } from "../../../src/admin/history/writers.ts";
 import { etcdserverpb, services, v3lockpb } from "../../../src/wire/protobuf/index.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { connectHttp2, framed, grpcStatus, openGrpc } from "../../support/raw-grpc.ts";

@@ -1,6 +1,6 @@
-import { backupFlags, followFlag } from "../../../admin/backup/settings.ts";
 import type { Command, Flag } from "../../../platform/cli/index.ts";
 import { snapshotRestore } from "../../etcdutl/index.ts";
+import { backupFlags, followFlag } from "../backup-flags.ts";
 import { clusterFlag, consistencyFlag, globalFlags } from "../global-flags.ts";
 import { caFlag, stepFlags } from "./operations.ts";
 
@@ -185,7 +185,7 @@ Each option can also be set by a variable, such as --keep-for by ETCD_BACKUP_KEE
 ETCD_ADVERTISE_CLIENT_URLS.
 `,
   flags: [...backupFlags, followFlag],
-  load: async () => (await import("../../../admin/backup/backup.ts")).backup,
+  load: async () => (await import("../backup.ts")).backup,
 };
 
 const loadChoices = ["s", "small", "m", "medium", "l", "large", "xl", "xLarge"];
@@ -263,7 +263,7 @@ The exit code is 1 if there is a problem; notes and warnings do not affect it.
       help: "a snapshot file or a directory of them, to check their age (default: the directory of etcd-backup.service)",
     },
   ],
-  load: async () => (await import("../../../admin/doctor/doctor.ts")).doctor,
+  load: async () => (await import("../doctor.ts")).doctor,
 };
 
 export const init: Command = {

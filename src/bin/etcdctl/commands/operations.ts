@@ -1,8 +1,8 @@
 // The commands that upstream etcdctl lacks: certificates, tasks on a whole cluster, restore and undo, and the console.
 
 import { backupDirectoryDefault } from "../../../admin/backup/settings.ts";
-import { revisionFlag, timeFlag } from "../../../admin/restore/target.ts";
 import type { Command, Flag } from "../../../platform/cli/index.ts";
+import { revisionFlag, timeFlag } from "../backup-flags.ts";
 
 export const stepFlags: readonly Flag[] = [
   { name: "dry-run", kind: "bool", help: "shows what would be done, and changes nothing" },
@@ -283,7 +283,7 @@ name of the first member to restore the others to the same revision.
     },
     { name: "wait", kind: "duration", initial: "10m", help: "how long to wait until the member is healthy" },
   ],
-  load: async () => (await import("../../../admin/restore/restore.ts")).restore,
+  load: async () => (await import("../restore.ts")).restore,
 };
 
 export const undo: Command = {
@@ -305,7 +305,7 @@ If a key is modified concurrently, the transaction that contains it writes nothi
     directoryFlag,
     memberFileFlag,
   ],
-  load: async () => (await import("../../../admin/restore/undo.ts")).undo,
+  load: async () => (await import("../undo.ts")).undo,
 };
 
 export const webConsole: Command = {

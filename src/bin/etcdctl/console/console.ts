@@ -3,23 +3,26 @@ import { readFile } from "node:fs/promises";
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { createServer as createSecureServer } from "node:tls";
+import { certificatesHere } from "../../../admin/certs/show.ts";
 import { ClusterGateway, serveCluster } from "../../../console/backend/cluster/index.ts";
+import { ClusterConsoleApi } from "../../../console/index.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, type FlagValues } from "../../../platform/cli/index.ts";
 import { listenUrlOf, openListener, parseListenUrl, RealClock } from "../../../platform/host/index.ts";
+import { readCertPaths } from "../cert-paths.ts";
 import { checkCredentials, type Setting, settingOf } from "../connection.ts";
+import { readLocalChecks } from "../doctor.ts";
 import { logWarning } from "../log-line.ts";
-import { ClusterAnswers } from "./cluster-answers.ts";
 import { openBrowser } from "./open-browser.ts";
 
 /** Shorter passwords can be guessed. */
 const passwordCharsMin = 12;
 
-/** Serves the page until a signal ends the program. @throws {CliError} if it cannot start */
+/** Serves the page until the program is interrupted. @throws {CliError} if it cannot start */
 export async function serveConsole(invocation: CliInvocation): Promise<void> {
   const { args, flags, io } = invocation;
   if (args.length > 0) throw badArguments("console command accepts no arguments");
   const setting = await settingOf(invocation);
-  const door = await doorOf(flags, setting);
+  const listen = await readListener(flags, setting);
   await checkCredentials(setting);
   const clock = new RealClock();
   const log = (message: string, fields = {}) => logWarning(io, message, fields);
@@ -28,26 +31,65 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
   // Connections wait for the server, which has to know the port.
   const { promise: served, resolve: serve } = Promise.withResolvers<Server>();
   const accept = (socket: Socket) => void served.then((server) => server.emit("connection", socket));
-  const onConnection = acceptWith(door, accept);
-  const listener = await orCliError(() => openListener(door.url, { setting: "--listen, --port", onConnection }));
+  const onConnection = acceptWith(listen, accept);
+  const listener = await orCliError(() => openListener(listen.url, { setting: "--listen, --port", onConnection }));
   const { port } = listener;
-  const { password } = door;
+  const { password } = listen;
   const hasPassword = password !== undefined;
-  const answers = new ClusterAnswers({ invocation, setting, gateway, hasPassword });
+  const api = new ClusterConsoleApi({
+    connect: setting,
+    gateway,
+    hasPassword,
+    command: formatCommand(flags),
+    ...readLocalChecks(flags),
+    auditLogs: flags.list("audit-log"),
+    now: () => io.date(),
+    listLocalCertificates: async () =>
+      (await certificatesHere({ ...readCertPaths(invocation.flags), now: invocation.io.date() })).map(
+        ({ name, ...facts }) => ({ ...facts, holder: name }),
+      ),
+  });
   const hostNames = flags.list("host-names").map((name) => name.toLowerCase());
-  const server = await orCliError(() => serveCluster({ answers, gateway, hostNames, password, port, clock, logger }));
+  const server = await orCliError(() => serveCluster({ api, gateway, hostNames, password, port, clock, logger }));
   serve(server);
   // Only a generated password is printed.
   const shown = flags.text("password-file") === "" ? password : undefined;
-  const link = linkOf(listener.url, { password: shown, name: hostNames[0] });
+  const link = formatLink(listener.url, { password: shown, name: hostNames[0] });
   const interrupted = io.interrupted();
-  io.stdout.write(`The console is at ${link}\nPress Ctrl-C to end it.\n`);
+  io.stdout.write(`The console is at ${link}\nPress Ctrl-C to stop it.\n`);
   const cleanUp = flags.bool("open") ? await openBrowser(link, io) : undefined;
   await interrupted;
   await cleanUp?.();
   await listener.close();
   server.closeAllConnections();
   gateway.close();
+}
+
+/** Flags that decide which cluster is reached, and as whom. */
+const connecting = [
+  "endpoints",
+  "discovery-srv",
+  "discovery-srv-name",
+  "insecure-discovery",
+  "cacert",
+  "cert",
+  "key",
+  "insecure-transport",
+  "insecure-skip-tls-verify",
+];
+
+/** The beginning of a command for the same cluster, without the password. */
+function formatCommand(flags: FlagValues): string {
+  const given = connecting.flatMap((name) =>
+    flags.isGiven(name) ? [`--${name}=${quoted(String(flags.shown(name)))}`] : [],
+  );
+  const [user = ""] = flags.text("user").split(":");
+  return ["etcdctl", ...given, ...(user === "" ? [] : [`--user=${quoted(user)}`])].join(" ");
+}
+
+/** Quotes text for a shell. */
+function quoted(text: string): string {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
 /** Where the page is served, and to whom. */
@@ -59,12 +101,12 @@ interface Listener {
 }
 
 /** @throws {CliError} */
-async function doorOf(flags: FlagValues, { clientOptions }: Setting): Promise<Listener> {
+async function readListener(flags: FlagValues, { clientOptions }: Setting): Promise<Listener> {
   const [listen, certFile, keyFile, passwordFile] = [
     ...["listen", "cert-file", "key-file", "password-file"].map((name) => flags.text(name)),
   ] as [string, string, string, string];
   if ((certFile === "") !== (keyFile === "")) {
-    throw badArguments("want --cert-file and --key-file together");
+    throw badArguments("--cert-file and --key-file must be given together");
   }
   const isSecure = certFile !== "";
   const host = listen.includes(":") && !listen.startsWith("[") ? `[${listen}]` : listen;
@@ -77,7 +119,7 @@ async function doorOf(flags: FlagValues, { clientOptions }: Setting): Promise<Li
   const isLocal = isLoopback(url);
   if (!isLocal && !isSecure && passwordFile === "") {
     throw badArguments(
-      `other machines reach ${listen} (--listen): want TLS (--cert-file, --key-file) or a password (--password-file)`,
+      `${listen} (--listen) is reachable from other machines; this requires TLS (--cert-file, --key-file) or a password (--password-file)`,
     );
   }
   const { credentials, tls } = clientOptions;
@@ -89,7 +131,7 @@ async function doorOf(flags: FlagValues, { clientOptions }: Setting): Promise<Li
     certificate: isSecure
       ? { cert: await read(certFile, "--cert-file"), key: await read(keyFile, "--key-file") }
       : undefined,
-    password: needsPassword ? await passwordIn(passwordFile) : undefined,
+    password: needsPassword ? await readPassword(passwordFile) : undefined,
   };
 }
 
@@ -98,12 +140,12 @@ function isLoopback(url: string): boolean {
   return target.kind === "tcp" && /^(127\.|::1$)/.test(target.host);
 }
 
-async function passwordIn(file: string): Promise<string> {
+async function readPassword(file: string): Promise<string> {
   if (file === "") return randomBytes(16).toString("base64url");
   const password = (await read(file, "--password-file")).toString().trim();
   if (password.length >= passwordCharsMin) return password;
   throw badArguments(
-    `the password in ${file} (--password-file) has ${password.length} characters: want ${passwordCharsMin} or more`,
+    `the password in ${file} (--password-file) has ${password.length} characters; expected at least ${passwordCharsMin}`,
   );
 }
 
@@ -127,7 +169,7 @@ function acceptWith({ certificate }: Listener, accept: (socket: Socket) => void)
 }
 
 /** A console that listens on all addresses has no address of its own. */
-function linkOf(
+function formatLink(
   url: string,
   { password, name = "localhost" }: { readonly password?: string | undefined; name?: string | undefined },
 ): string {

@@ -18,7 +18,7 @@ interface Connected {
   readonly handler: HttpHandler;
 }
 
-interface Asking {
+interface GatewayCallOptions {
   /** The token of a logged-in visitor. */
   readonly token: string | undefined;
   readonly timeoutMs: number;
@@ -42,7 +42,7 @@ export class ClusterGateway {
   }
 
   /** @param endpoints - of one member; the whole cluster by default */
-  answer(endpoints?: readonly string[]): HttpHandler {
+  handler(endpoints?: readonly string[]): HttpHandler {
     return (request) => {
       const sent = request.headers.get("authorization");
       if (sent === undefined) return this.#connect(sent, endpoints).handler(request);
@@ -54,10 +54,10 @@ export class ClusterGateway {
   }
 
   /** @throws {StatusError} */
-  ask<Request, Response>(
+  call<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     request: Request,
-    { token, timeoutMs, endpoints }: Asking,
+    { token, timeoutMs, endpoints }: GatewayCallOptions,
   ): Promise<Response> {
     const metadata = token === undefined ? [] : [["token", token] as const];
     const { cluster } = this.#connect(token, endpoints);

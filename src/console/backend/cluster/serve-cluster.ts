@@ -3,21 +3,21 @@ import type { Server } from "node:http";
 import type { Clock, Logger } from "../../../platform/base/index.ts";
 import { type HttpHandler, type HttpResponse, http1Server, notFound } from "../../../wire/http/index.ts";
 import {
-  type ConsoleAnswers,
+  type ConsoleApi,
+  checkRequestOrigin,
+  checkWebsocketOrigin,
   consoleHandler,
-  foreignRequest,
-  foreignWebsocket,
+  forbidden,
   isKnownHost,
   PageFiles,
   pageDirectory,
-  refused,
-  withoutMarkup,
+  withSecurityHeaders,
 } from "../../index.ts";
 import type { ClusterGateway } from "./cluster-gateway.ts";
-import { Visitors } from "./visitors.ts";
+import { Sessions } from "./sessions.ts";
 
 interface ServeOptions {
-  readonly answers: ConsoleAnswers;
+  readonly api: ConsoleApi;
   readonly gateway: ClusterGateway;
   /** Names in lower case by which browsers may reach it, besides addresses and localhost. */
   readonly hostNames: readonly string[];
@@ -28,37 +28,37 @@ interface ServeOptions {
   readonly logger: Logger;
 }
 
-const toTheConsole: HttpResponse = { status: 307, headers: { Location: "console/" }, body: "" };
+const consoleRedirect: HttpResponse = { status: 307, headers: { Location: "console/" }, body: "" };
 
 /** The server receives sockets through its "connection" event. @throws {Error} without the page */
 export async function serveCluster(options: ServeOptions): Promise<Server> {
-  const { answers, gateway, hostNames, password, port, clock, logger } = options;
+  const { api, gateway, hostNames, password, port, clock, logger } = options;
   const files = await PageFiles.read(await pageDirectory());
-  const console = consoleHandler({ files, answers });
-  const visitors = password === undefined ? undefined : new Visitors({ password, port, clock });
-  const cluster = gateway.answer();
+  const console = consoleHandler({ files, api });
+  const sessions = password === undefined ? undefined : new Sessions({ password, port, clock });
+  const cluster = gateway.handler();
   const answer: HttpHandler = async (request) => {
     const { host, isWebsocket, path } = request;
     // A websocket was already authorized at the upgrade.
     if (isWebsocket) return cluster(request);
     if (!isKnownHost(host, hostNames)) {
-      return { ...refused(`the host ${JSON.stringify(host)} is unknown: add it to --host-names`), status: 421 };
+      return { ...forbidden(`the host ${JSON.stringify(host)} is unknown: add it to --host-names`), status: 421 };
     }
-    if (path === "/") return toTheConsole;
+    if (path === "/") return consoleRedirect;
     if (path === "/console") return console(request);
-    if (visitors?.isKnown(request) === false) return visitors.receive(request);
+    if (sessions?.isAuthenticated(request) === false) return sessions.logIn(request);
     if (path.startsWith("/console/")) return console(request);
     if (!path.startsWith("/v3/")) return notFound;
-    const reason = foreignRequest(request);
-    return reason === undefined ? withoutMarkup(await cluster(request)) : refused(reason);
+    const reason = checkRequestOrigin(request);
+    return reason === undefined ? withSecurityHeaders(await cluster(request)) : forbidden(reason);
   };
   const endpoints = {
     answer,
     takesWebsocket: (request: Parameters<HttpHandler>[0]) =>
       request.path.startsWith("/v3/") &&
       isKnownHost(request.host, hostNames) &&
-      visitors?.isKnown(request) !== false &&
-      foreignWebsocket(request) === undefined,
+      sessions?.isAuthenticated(request) !== false &&
+      checkWebsocketOrigin(request) === undefined,
   };
   return http1Server(endpoints, logger);
 }

@@ -66,7 +66,7 @@ function isComplaint({ severity }: ConsoleFinding): boolean {
 export function Findings() {
   const { t, format } = useApp();
   const loaded = useReport<ConsoleFindings>("doctor", {});
-  const findings = loaded.value?.findings ?? [];
+  const findings = (loaded.value?.findings ?? []).map((finding) => t.finding(finding, format));
   const fine = findings.filter((finding) => !isComplaint(finding));
   return (
     <Report title={t.findings} question="doctor" loaded={loaded}>
@@ -76,8 +76,8 @@ export function Findings() {
           <li key={at}>
             <Note kind={findingKinds[severity]}>
               <div>
-                <b>{t.severities[severity]}</b> {t.finding(about)}: {t.finding(text)}
-                {remedy !== undefined && <small>{t.finding(remedy)}</small>}
+                <b>{t.severities[severity]}</b> {about}: {text}
+                {remedy !== undefined && <small>{remedy}</small>}
               </div>
             </Note>
           </li>
@@ -89,7 +89,7 @@ export function Findings() {
           <ul class="fine">
             {fine.map(({ about, text }, at) => (
               <li key={at}>
-                {t.finding(about)}: {t.finding(text)}
+                {about}: {text}
               </li>
             ))}
           </ul>

@@ -1,5 +1,7 @@
 // All UI strings. Every other language is a table of the same type. A count is passed twice: as a number, for
 // pluralization, and formatted for display.
+import type { ConsoleFinding } from "../../contract.ts";
+import type { Formatter } from "./formatter.ts";
 
 const keys = (count: number, shown: string) => `${shown} ${count === 1 ? "key" : "keys"}`;
 
@@ -388,8 +390,8 @@ export const english = {
   findings: "Findings",
   fineChecks: (count: number, shown: string) => (count === 1 ? "1 check passed" : `${shown} checks passed`),
   allWell: "etcdctl doctor found no problems.",
-  /** Translates a finding of etcdctl doctor, which reports in English. */
-  finding: (text: string): string => text,
+  /** Findings arrive in English. */
+  finding: (finding: ConsoleFinding, _format: Formatter): ConsoleFinding => finding,
   severities: { fine: "OK", note: "Note", warning: "Warning", problem: "Problem" },
   certificates: "Certificates",
   noCertificates: "The cluster does not use certificates.",

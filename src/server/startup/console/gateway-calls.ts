@@ -11,15 +11,15 @@ import type { AnyMessage, Codec } from "../../../wire/protobuf/index.ts";
  * @param path - below /v3/
  * @throws {StatusError}
  */
-export async function askGateway<Response extends AnyMessage>(
+export async function callGateway<Response extends AnyMessage>(
   gateway: HttpHandler,
   { path, response }: { readonly path: string; readonly response: Codec<Response> },
   { request }: Visitor,
 ): Promise<Response> {
   const body = Readable.from([Buffer.from("{}")]);
-  const asked = { ...request, method: "POST", path: `/v3/${path}`, body };
-  const { status, body: answer } = await gateway(asked);
-  const text = await wholeText(answer);
+  const call = { ...request, method: "POST", path: `/v3/${path}`, body };
+  const { status, body: responseBody } = await gateway(call);
+  const text = await readBody(responseBody);
   if (status !== 200) {
     const { code, message } = JSON.parse(text) as { code: StatusCode; message?: string };
     throw new StatusError(code, message ?? "");
@@ -31,7 +31,7 @@ export async function askGateway<Response extends AnyMessage>(
   }
 }
 
-async function wholeText(body: string | Buffer | AsyncIterable<string | Buffer>): Promise<string> {
+async function readBody(body: string | Buffer | AsyncIterable<string | Buffer>): Promise<string> {
   if (typeof body === "string" || Buffer.isBuffer(body)) return String(body);
   let text = "";
   for await (const piece of body) text += piece;

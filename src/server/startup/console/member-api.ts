@@ -4,7 +4,8 @@ import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { LightClient, type TlsOptions } from "../../../client/light/index.ts";
 import {
-  type ConsoleAnswers,
+  backupVariableName,
+  type ConsoleApi,
   type ConsoleBackups,
   type ConsoleCertificate,
   type ConsoleCertificates,
@@ -13,8 +14,12 @@ import {
   type ConsoleMembers,
   type ConsoleWriters,
   type ConsoleWritersRequest,
-  shownCertificate,
-  shownMembers,
+  findBackupDirectory,
+  findWriters,
+  listBackups,
+  runDoctor,
+  toConsoleCertificate,
+  toConsoleMembers,
   type Visitor,
 } from "../../../console/index.ts";
 import { applianceVersion, type Clock } from "../../../platform/base/index.ts";
@@ -25,7 +30,7 @@ import type { HttpHandler } from "../../../wire/http/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import type { Member } from "../../core/index.ts";
 import { tlsAsClient } from "../../service/index.ts";
-import { askGateway } from "./gateway-calls.ts";
+import { callGateway } from "./gateway-calls.ts";
 
 const memberList = { path: "cluster/member/list", response: services["etcdserverpb.Cluster"].MemberList.response };
 /** Only the role root may see all users. */
@@ -38,16 +43,15 @@ export interface MemberConsoleDeps {
   readonly clock: Clock;
 }
 
-interface AnswersDeps extends MemberConsoleDeps {
+interface MemberApiDeps extends MemberConsoleDeps {
   readonly gateway: HttpHandler;
-  readonly reports: typeof import("../../../console/backend/reports.ts");
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
 /** About 300,000 requests. Reading them is interleaved with the member's other work. */
 const auditBytesMax = 64 * 1024 * 1024;
 
-const elsewhere = "a member acts only for itself; etcdctl console reaches all members";
+const elsewhere = "a member's console can only manage that member; use etcdctl console for the others";
 
 /** The command that shows who changed a key. */
 function writersCommand({ auditLog }: Settings): string {
@@ -56,10 +60,10 @@ function writersCommand({ auditLog }: Settings): string {
     : "etcdctl history KEY --audit-log FILE";
 }
 
-export class MemberAnswers implements ConsoleAnswers {
-  readonly #deps: AnswersDeps;
+export class MemberConsoleApi implements ConsoleApi {
+  readonly #deps: MemberApiDeps;
 
-  constructor(deps: AnswersDeps) {
+  constructor(deps: MemberApiDeps) {
     this.#deps = deps;
   }
 
@@ -78,55 +82,54 @@ export class MemberAnswers implements ConsoleAnswers {
 
   async members(visitor: Visitor): Promise<ConsoleMembers> {
     const { member, gateway, settings } = this.#deps;
-    const { members } = await askGateway(gateway, memberList, visitor);
-    const own = await askGateway(gateway, status, visitor);
+    const { members } = await callGateway(gateway, memberList, visitor);
+    const own = await callGateway(gateway, status, visitor);
     const tls = tlsAsClient(settings);
-    const asked = await Promise.all(
+    const queried = await Promise.all(
       members.map(async (each) => ({
-        ...(each.id === member.id ? { status: own } : await statusOf(each, tls)),
+        ...(each.id === member.id ? { status: own } : await queryStatus(each, tls)),
         member: each,
       })),
     );
-    return shownMembers(asked);
+    return toConsoleMembers(queried);
   }
 
   /** Runs with the visitor's permissions. */
   async doctor(visitor: Visitor): Promise<ConsoleFindings> {
-    const { gateway, settings, reports } = this.#deps;
-    const { members } = await askGateway(gateway, memberList, visitor);
-    const isAdmitted = await this.#admitRoot(visitor).then(
+    const { gateway, settings } = this.#deps;
+    const { members } = await callGateway(gateway, memberList, visitor);
+    const isRoot = await this.#requireRoot(visitor).then(
       () => true,
       () => false,
     );
-    const findings = await reports.findingsFor({
+    const findings = await runDoctor({
       endpoints: members.flatMap(({ clientUrls }) => clientUrls.slice(0, 1)),
       tls: tlsAsClient(settings),
       token: visitor.token,
-      backupDirectory: isAdmitted ? this.#backupDirectory : undefined,
+      backupDirectory: isRoot ? this.#backupDirectory : undefined,
     });
     return { findings };
   }
 
   /** Requires the root role, like taking a snapshot. */
   async backups(visitor: Visitor): Promise<ConsoleBackups> {
-    await this.#admitRoot(visitor);
-    const { reports } = this.#deps;
-    return reports.backupsIn(this.#backupDirectory, { setting: reports.backupVariableName });
+    await this.#requireRoot(visitor);
+    return listBackups(this.#backupDirectory, { setting: backupVariableName });
   }
 
   /** Requires the root role: the response reveals the names of other users. */
   async writers(visitor: Visitor, request: ConsoleWritersRequest): Promise<ConsoleWriters> {
-    const { settings, reports } = this.#deps;
-    await this.#admitRoot(visitor);
+    const { settings } = this.#deps;
+    await this.#requireRoot(visitor);
     if (!this.#hasAuditFile) {
       throw new StatusError(StatusCode.unimplemented, writersCommand(settings));
     }
-    return reports.findWriters([settings.auditLog], request, { bytesMax: auditBytesMax });
+    return findWriters([settings.auditLog], request, { bytesMax: auditBytesMax });
   }
 
   get #backupDirectory(): string {
-    const { settings, reports, env } = this.#deps;
-    return reports.backupDirectoryOf(settings.dataDir, env);
+    const { settings, env } = this.#deps;
+    return findBackupDirectory(settings.dataDir, env);
   }
 
   get #hasAuditFile(): boolean {
@@ -134,16 +137,16 @@ export class MemberAnswers implements ConsoleAnswers {
   }
 
   /** @throws {StatusError} unless the visitor has the root role or authentication is disabled */
-  async #admitRoot(visitor: Visitor): Promise<void> {
+  async #requireRoot(visitor: Visitor): Promise<void> {
     const { member, gateway } = this.#deps;
     const { users } = member;
-    // Every user's page sends this request. Check here first: a refusal by the gateway would be audited as an attempt
+    // Every user's page sends this request. Check here first: a rejection by the gateway would be audited as an attempt
     // by the user.
     if (users.isAuthEnabled) {
       const shown = { token: visitor.token, commonName: () => undefined };
       users.check(users.identify(shown), { to: "administer" });
     }
-    await askGateway(gateway, userList, visitor);
+    await callGateway(gateway, userList, visitor);
   }
 
   async member(id: bigint): Promise<HttpHandler> {
@@ -154,7 +157,7 @@ export class MemberAnswers implements ConsoleAnswers {
   /** Requires permission to list members, which every authenticated user has. */
   async certificates(visitor: Visitor): Promise<ConsoleCertificates> {
     const { gateway, settings } = this.#deps;
-    await askGateway(gateway, memberList, visitor);
+    await callGateway(gateway, memberList, visitor);
     const { certFile, peerCertFile, trustedCaFile, peerTrustedCaFile } = settings;
     const wanted = new Map<string, ConsoleCertificate["kind"]>([
       ...[trustedCaFile, peerTrustedCaFile].map((file) => [file, "authority"] as const),
@@ -181,17 +184,17 @@ export class MemberAnswers implements ConsoleAnswers {
     const subject = certificate.subject.replaceAll("\n", ", ");
     const holder = kind === "authority" ? subject : settings.name;
     const end = certificate.validToDate;
-    return shownCertificate({ holder, kind, hosts: [...dns, ...ip], end }, clock.wallMs());
+    return toConsoleCertificate({ holder, kind, hosts: [...dns, ...ip], end }, clock.wallMs());
   }
 }
 
 const { Status } = services["etcdserverpb.Maintenance"];
 
 /** Status timeout. A member that exceeds it is shown without its state. */
-const responseMs = 3_000;
+const requestTimeoutMs = 3_000;
 
 /** The status of another member, which is available to any client that can connect. */
-async function statusOf(
+async function queryStatus(
   member: etcdserverpb.Member,
   tls: TlsOptions,
 ): Promise<{ readonly status: etcdserverpb.StatusResponse } | { readonly failure: string }> {
@@ -199,7 +202,7 @@ async function statusOf(
   const client = new LightClient({ endpoints: member.clientUrls, tls, whenUnreachable: "fail" });
   try {
     const request = etcdserverpb.StatusRequest.create();
-    return { status: await client.unary(Status, request, { timeoutMs: responseMs }) };
+    return { status: await client.unary(Status, request, { timeoutMs: requestTimeoutMs }) };
   } catch (error) {
     const { cause, message } = error as Error;
     return { failure: cause instanceof Error ? cause.message : message };

@@ -4,8 +4,8 @@ import { mkdtemp, open, readdir, readFile, rm, stat, writeFile } from "node:fs/p
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { PowerCut } from "../../platform/host/testing/power-cut.ts";
-import { saveWithSum } from "./snapshot.ts";
+import { PowerCut } from "../platform/host/testing/power-cut.ts";
+import { saveSnapshotFile } from "./snapshot-file.ts";
 
 const store = Buffer.alloc(4096, 7);
 const sum = createHash("sha256").update(store).digest();
@@ -17,7 +17,7 @@ async function place(t: TestContext): Promise<{ directory: string; path: string 
   return { directory, path: join(directory, "x.db") };
 }
 
-async function* piecesOf(bytes: Buffer, size: number): AsyncGenerator<Buffer> {
+async function* chunksOf(bytes: Buffer, size: number): AsyncGenerator<Buffer> {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
 }
 
@@ -25,7 +25,7 @@ test("a file gets its name when it is complete, and only its owner can read it",
   for (const size of [5, 31, 33, 4096, 10_000]) {
     const { directory, path } = await place(t);
     const bytes = Buffer.concat([store, sum]);
-    assert.equal(await saveWithSum(path, piecesOf(bytes, size), quiet), bytes.length);
+    assert.equal(await saveSnapshotFile(path, chunksOf(bytes, size), quiet), bytes.length);
     assert.deepEqual(await readFile(path), bytes);
     assert.equal((await stat(path)).mode & 0o777, 0o600);
     assert.deepEqual(await readdir(directory), ["x.db"]);
@@ -39,7 +39,7 @@ test("after a power cut at any moment the file is the old or the new one, and in
   const bytes = Buffer.concat([store, sum]);
   const seen = new Set<string | undefined>();
   power.atEveryStep((left) => seen.add(left["x.db"]));
-  await saveWithSum(path, piecesOf(bytes, 1000), quiet);
+  await saveSnapshotFile(path, chunksOf(bytes, 1000), quiet);
   assert.deepEqual([...seen], ["yesterday's", bytes.toString("latin1")]);
 });
 
@@ -50,7 +50,7 @@ test("a snapshot can be saved where directories cannot be synced", async (t) => 
     if (synced === directory) throw Object.assign(new Error("invalid argument"), { code: "EINVAL" });
   });
   const bytes = Buffer.concat([store, sum]);
-  assert.equal(await saveWithSum(path, piecesOf(bytes, 1000), quiet), bytes.length);
+  assert.equal(await saveSnapshotFile(path, chunksOf(bytes, 1000), quiet), bytes.length);
 });
 
 test("an interrupted download leaves no file, and does not change an older one", async (t) => {
@@ -59,10 +59,10 @@ test("an interrupted download leaves no file, and does not change an older one",
     yield store;
     throw new Error("the connection was cut");
   }
-  await assert.rejects(saveWithSum(path, broken(), quiet), /the connection was cut/);
+  await assert.rejects(saveSnapshotFile(path, broken(), quiet), /the connection was cut/);
   assert.deepEqual(await readdir(directory), []);
   await writeFile(path, "yesterday's");
-  await assert.rejects(saveWithSum(path, broken(), quiet), /the connection was cut/);
+  await assert.rejects(saveSnapshotFile(path, broken(), quiet), /the connection was cut/);
   assert.deepEqual(await readdir(directory), ["x.db"]);
   assert.equal(await readFile(path, "utf8"), "yesterday's");
 });
@@ -70,11 +70,11 @@ test("an interrupted download leaves no file, and does not change an older one",
 test("a missing or wrong checksum leaves no file", async (t) => {
   const { directory, path } = await place(t);
   const damaged = Buffer.concat([Buffer.alloc(4096, 8), sum]);
-  await assert.rejects(saveWithSum(path, piecesOf(damaged, 100), quiet), /expected sha256/);
+  await assert.rejects(saveSnapshotFile(path, chunksOf(damaged, 100), quiet), /expected sha256/);
   const missing = /sha256 checksum not found \[bytes: 4096\]/;
-  await assert.rejects(saveWithSum(path, piecesOf(store, 100), quiet), missing);
+  await assert.rejects(saveSnapshotFile(path, chunksOf(store, 100), quiet), missing);
   const nothing = /sha256 checksum not found \[bytes: 0\]/;
-  await assert.rejects(saveWithSum(path, piecesOf(Buffer.alloc(0), 1), quiet), nothing);
+  await assert.rejects(saveSnapshotFile(path, chunksOf(Buffer.alloc(0), 1), quiet), nothing);
   assert.deepEqual(await readdir(directory), []);
 });
 
@@ -86,7 +86,7 @@ test("a full disk leaves no file", async (t) => {
   );
   await handle.close();
   const bytes = Buffer.concat([store, sum]);
-  await assert.rejects(saveWithSum(path, piecesOf(bytes, 100), quiet), /no space left on device/);
+  await assert.rejects(saveSnapshotFile(path, chunksOf(bytes, 100), quiet), /no space left on device/);
   assert.deepEqual(await readdir(directory), []);
 });
 
@@ -104,23 +104,23 @@ test("of two concurrent saves to one name the later one succeeds, with a complet
   async function* overtaken(): AsyncGenerator<Buffer> {
     yield store;
     await new Promise<string>((onOpened) => {
-      later = saveWithSum(path, late(), { onOpened });
+      later = saveSnapshotFile(path, late(), { onOpened });
     });
     yield sum;
   }
-  const taken = /another process saves to .*x\.db\.part/;
-  await assert.rejects(saveWithSum(path, overtaken(), quiet), taken);
+  const taken = /another process is also saving to .*x\.db\.part/;
+  await assert.rejects(saveSnapshotFile(path, overtaken(), quiet), taken);
   end();
   await later;
   assert.deepEqual(await readFile(path), other);
   assert.deepEqual(await readdir(directory), ["x.db"]);
 });
 
-test("the remains of a killed process are replaced", async (t) => {
+test("the partial file of a killed process is replaced", async (t) => {
   const { directory, path } = await place(t);
   await writeFile(`${path}.part`, Buffer.alloc(100_000));
   const bytes = Buffer.concat([store, sum]);
-  await saveWithSum(path, piecesOf(bytes, 100), quiet);
+  await saveSnapshotFile(path, chunksOf(bytes, 100), quiet);
   assert.deepEqual(await readFile(path), bytes);
   assert.deepEqual(await readdir(directory), ["x.db"]);
 });
@@ -129,7 +129,7 @@ test("an error names a path that cannot be written to", async (t) => {
   const { directory } = await place(t);
   const path = join(directory, "no", "x.db");
   await assert.rejects(
-    saveWithSum(path, piecesOf(store, 100), quiet),
+    saveSnapshotFile(path, chunksOf(store, 100), quiet),
     new Error(`could not open ${path}.part (open ${path}.part: no such file or directory)`),
   );
 });

@@ -1,37 +1,37 @@
-// Access control for the console of an etcdctl with its own credentials. Visitors need its password, typed or from the
+// Access control for the console of an etcdctl with its own credentials. Sessions need its password, typed or from the
 // printed link.
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import type { Clock } from "../../../platform/base/index.ts";
 import type { HttpRequest, HttpResponse } from "../../../wire/http/index.ts";
 import { type ConsoleError, pageHeaders } from "../../index.ts";
 
-/** Wrong passwords are answered one at a time after this delay, to slow down guessing. */
+/** Wrong passwords are rejected one at a time after this delay, to slow down guessing. */
 const wrongPauseMs = 1_000;
-/** Maximum number of delayed attempts. Further attempts are refused immediately. */
+/** Maximum number of delayed attempts. Further attempts are rejected immediately. */
 const waitingMax = 100;
 const formBytesMax = 4_096;
 
-interface VisitorsOptions {
+interface SessionsOptions {
   readonly password: string;
   /** Browsers send a cookie to all ports of a host. */
   readonly port: number;
   readonly clock: Clock;
 }
 
-export class Visitors {
-  readonly #options: VisitorsOptions;
+export class Sessions {
+  readonly #options: SessionsOptions;
   readonly #session = randomBytes(32).toString("base64url");
   #lastWrong: Promise<void> = Promise.resolve();
   #waiting = 0;
 
-  constructor(options: VisitorsOptions) {
+  constructor(options: SessionsOptions) {
     this.#options = options;
   }
 
   /**
    * A request with the password in its URL always logs in again, so that the password is removed from the address bar.
    */
-  isKnown({ headers, query }: HttpRequest): boolean {
+  isAuthenticated({ headers, query }: HttpRequest): boolean {
     if (query.has("password")) return false;
     const cookies = (headers.get("cookie") ?? "").split(/;\s*/);
     const prefix = `${this.#cookie}=`;
@@ -40,20 +40,20 @@ export class Visitors {
   }
 
   /** Handles unauthenticated visitors: `/console/?password=...` and the form at `/console/`. */
-  async receive(request: HttpRequest): Promise<HttpResponse> {
+  async logIn(request: HttpRequest): Promise<HttpResponse> {
     if (request.path !== "/console/") return unknownVisitor;
     const isForm = request.method === "POST";
     const given = isForm ? await formPassword(request) : request.query.get("password");
     if (given === null) return form(401, "");
-    if (isEqual(given, this.#options.password)) return this.#welcome(request);
-    return (await this.#delay()) ? form(401, "This is not the password.") : form(429, "Wait.");
+    if (isEqual(given, this.#options.password)) return this.#startSession(request);
+    return (await this.#delay()) ? form(401, "Wrong password.") : form(429, "Too many attempts. Try again later.");
   }
 
   get #cookie(): string {
     return `etcd-console-${this.#options.port}`;
   }
 
-  #welcome({ isTls, query }: HttpRequest): HttpResponse {
+  #startSession({ isTls, query }: HttpRequest): HttpResponse {
     const cookie = `${this.#cookie}=${this.#session}; Path=/; HttpOnly; SameSite=Strict`;
     const headers = { ...pageHeaders, "Set-Cookie": isTls ? `${cookie}; Secure` : cookie };
     if (!query.has("from-file")) {

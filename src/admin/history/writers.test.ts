@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Writers } from "./history.ts";
+import { Writers } from "./writers.ts";
 
 const line = (fields: Readonly<Record<string, unknown>>): string =>
   JSON.stringify({ time: "now", remote: "r", outcome: "OK", ...fields });

@@ -1,0 +1,20 @@
+// What backup, restore and undo share: their dependencies on the host, and how they report unexpected failures.
+import { InvariantError } from "../../platform/base/index.ts";
+
+export interface OperationClock {
+  /** Monotonic time. */
+  nowMs(): number;
+  /** Wall-clock time. */
+  date(): Date;
+}
+
+/** Receives the log of a temporary store. Only a terminal gets informational messages. */
+export interface StoreLog {
+  readonly isTerminal: boolean;
+  write(text: string): void;
+}
+
+/** Whether this is a failure of a disk, a server or the input, as opposed to a bug in this program. */
+export function isOperationalError(error: unknown): error is Error {
+  return error instanceof Error && !(error instanceof InvariantError || error instanceof TypeError);
+}

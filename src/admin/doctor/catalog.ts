@@ -1,0 +1,206 @@
+// The findings of `etcdctl doctor`, by code. Scripts rely on the codes and parameter names: never change or reuse one.
+import {
+  type CatalogParams,
+  certificateExpiryCatalog,
+  type FindingCatalog,
+  findingFactory,
+  humanBytes,
+} from "../../platform/base/index.ts";
+
+type ClusterEndpoints = { readonly id: string; readonly endpoints: readonly string[] };
+
+const diskRemedy =
+  "use a faster disk (SSD) dedicated to etcd; a slow disk delays every write and causes leader elections";
+const backupRemedy =
+  "run systemctl enable --now etcd-backup.timer, or etcdctl snapshot save FILE daily and after every membership change";
+
+/** A p99 is null if it exceeds the largest bucket of its histogram. */
+function formatP99(p99Ms: number | null): string {
+  return p99Ms === null ? "above the measurable range" : `${p99Ms} ms`;
+}
+
+function formatSize({ sizeBytes, quotaBytes }: { sizeBytes: number; quotaBytes: number }): string {
+  return `the database uses ${humanBytes(sizeBytes)} of its ${humanBytes(quotaBytes)} quota`;
+}
+
+function formatTolerance({ voters, tolerated }: { voters: number; tolerated: number }): string {
+  return `${voters} voting members tolerate ${tolerated} ${tolerated === 1 ? "failure" : "failures"}`;
+}
+
+export const doctorCatalog = {
+  // One server.
+  "server-unreachable": (p: { reason: string | null }) => ({
+    severity: "problem",
+    text: `does not respond: ${p.reason ?? "unknown reason"}`,
+    remedy: "check that it is running (systemctl status etcd) and that the address and certificates are correct",
+  }),
+  "server-no-leader": () => ({
+    severity: "problem",
+    text: "has no leader",
+    remedy: "check the network between the members, and that a majority of them is running",
+  }),
+  "server-error": (p: { message: string }) => ({
+    severity: "problem",
+    text: p.message,
+    remedy: "see the server's log",
+  }),
+  "metrics-unavailable": () => ({
+    severity: "note",
+    text: "metrics are not available at the client URL: disk latency, quota and open files are unknown",
+    remedy: "see the server's --listen-metrics-urls",
+  }),
+  "connection-unencrypted": () => ({
+    severity: "warning",
+    text: "traffic is not encrypted, including passwords",
+    remedy: "configure TLS on the servers (--cert-file, --key-file) and clients (--cacert)",
+  }),
+  "database-size-ok": (p: { sizeBytes: number; quotaBytes: number }) => ({ severity: "fine", text: formatSize(p) }),
+  "database-near-quota": (p: { sizeBytes: number; quotaBytes: number }) => ({
+    severity: "warning",
+    text: formatSize(p),
+    remedy:
+      "run etcdctl compaction <revision> and etcdctl defrag, set --auto-compaction-retention, or raise --quota-backend-bytes; etcdctl du shows the usage by prefix",
+  }),
+  "database-fragmented": (p: { sizeBytes: number; quotaBytes: number; freeBytes: number }) => ({
+    severity: "note",
+    text: `${formatSize(p)}; ${humanBytes(p.freeBytes)} of that is free space`,
+    remedy: "run etcdctl defrag on one member at a time to reclaim it",
+  }),
+  "wal-fsync-ok": (p: { p99Ms: number }) => ({ severity: "fine", text: `WAL fsync p99 is ${p.p99Ms} ms` }),
+  "wal-fsync-slow": (p: { p99Ms: number | null; limitMs: number }) => ({
+    severity: "warning",
+    text: `WAL fsync p99 is ${formatP99(p.p99Ms)}; it should be below ${p.limitMs} ms`,
+    remedy: diskRemedy,
+  }),
+  "backend-commit-ok": (p: { p99Ms: number }) => ({ severity: "fine", text: `backend commit p99 is ${p.p99Ms} ms` }),
+  "backend-commit-slow": (p: { p99Ms: number | null; limitMs: number }) => ({
+    severity: "warning",
+    text: `backend commit p99 is ${formatP99(p.p99Ms)}; it should be below ${p.limitMs} ms`,
+    remedy: diskRemedy,
+  }),
+  "file-descriptors-high": (p: { open: number; limit: number }) => ({
+    severity: "warning",
+    text: `${p.open} of ${p.limit} file descriptors are in use`,
+    remedy: "raise the limit (LimitNOFILE= in the unit), or find the client that opens so many connections",
+  }),
+
+  // This machine.
+  "tls-verification-disabled": () => ({
+    severity: "warning",
+    text: "server certificates are not verified (--insecure-skip-tls-verify): anyone can impersonate a server",
+    remedy: "use --cacert",
+  }),
+  "backup-recent": (p: { path: string; ageHours: number }) => ({
+    severity: "fine",
+    text: `the newest, ${p.path}, is ${p.ageHours} hours old`,
+  }),
+  "backup-stale": (p: { path: string; ageHours: number }) => ({
+    severity: "warning",
+    text: `the newest, ${p.path}, is ${p.ageHours} hours old`,
+    remedy: backupRemedy,
+  }),
+  "backup-missing": (p: { path: string }) => ({
+    severity: "problem",
+    text: `there is no snapshot file at ${p.path}`,
+    remedy: backupRemedy,
+  }),
+  "backup-not-configured": (p: { setting: string }) => ({
+    severity: "note",
+    text: "none found on this machine",
+    remedy: `enable daily backups with systemctl enable --now etcd-backup.timer, or specify their location with ${p.setting}`,
+  }),
+  "backup-unreadable": (p: { reason: string; setting: string }) => ({
+    severity: "note",
+    text: `their age is unknown: ${p.reason}`,
+    remedy: `run doctor as root, or specify another location with ${p.setting}`,
+  }),
+
+  // The cluster.
+  "cluster-id-mismatch": (p: { clusters: readonly ClusterEndpoints[] }) => ({
+    severity: "problem",
+    text: `these endpoints belong to ${p.clusters.length} different clusters: ${p.clusters.map(({ id, endpoints }) => `${id} at ${endpoints.join(", ")}`).join("; ")}`,
+    remedy:
+      "stop the cluster that was created by accident (often an empty one, started by a member that lost its data), and add its member to the other cluster",
+  }),
+  "quorum-ok": () => ({
+    severity: "fine",
+    text: "the cluster has a quorum, and all queried members follow the same leader",
+  }),
+  "quorum-lost": (p: { reason: string }) => ({
+    severity: "problem",
+    text: `no quorum: ${p.reason}`,
+    remedy:
+      "start members until a majority is running; if they are permanently lost, restore a snapshot (etcdutl snapshot restore)",
+  }),
+  "leader-mismatch": () => ({
+    severity: "warning",
+    text: "members report different leaders",
+    remedy: "run doctor again; if this persists, check the network between the members",
+  }),
+  "voters-ok": (p: { voters: number; tolerated: number }) => ({ severity: "fine", text: formatTolerance(p) }),
+  "voters-single": () => ({
+    severity: "note",
+    text: "only one member: if it fails, the cluster is unavailable",
+    remedy: "add two members (etcdctl member add) to tolerate a failure",
+  }),
+  "voters-even": (p: { voters: number; tolerated: number }) => ({
+    severity: "warning",
+    text: `${formatTolerance(p)}, no more than ${p.voters - 1} would`,
+    remedy: "add or remove one member",
+  }),
+  "voters-too-many": (p: { voters: number; quorum: number; limit: number }) => ({
+    severity: "warning",
+    text: `${p.voters} voting members: every write waits for ${p.quorum} of them`,
+    remedy: `remove members until there are ${p.limit} or fewer`,
+  }),
+  "member-unstarted": (p: { memberId: string; peerUrls: readonly string[] }) => ({
+    severity: "warning",
+    text: `member ${p.memberId} (${p.peerUrls.join(", ")}) was added and never started`,
+    remedy: `start it, or remove it: etcdctl member remove ${p.memberId}`,
+  }),
+  "members-not-queried": (p: { skipped: number; members: number }) => ({
+    severity: "note",
+    text: `${p.skipped} of ${p.members} members were not queried`,
+    remedy: "list all endpoints, or use --cluster",
+  }),
+  "alarms-none": () => ({ severity: "fine", text: "no alarm is raised" }),
+  "alarm-nospace": (p: { memberId: string }) => ({
+    severity: "problem",
+    text: `member ${p.memberId} is out of space: the cluster rejects writes`,
+    remedy:
+      "run etcdctl compaction <revision> and etcdctl defrag --cluster, or raise --quota-backend-bytes; then run etcdctl alarm disarm",
+  }),
+  "alarm-corrupt": (p: { memberId: string }) => ({
+    severity: "problem",
+    text: `the data of member ${p.memberId} differs from that of the other members`,
+    remedy:
+      "compare etcdctl endpoint hashkv --cluster; remove the member, delete its data and add it again; then run etcdctl alarm disarm",
+  }),
+  "versions-ok": (p: { version: string }) => ({
+    severity: "fine",
+    text: `all queried members run version ${p.version}`,
+  }),
+  "versions-mixed": (p: { versions: readonly string[] }) => ({
+    severity: "warning",
+    text: `members run different versions: ${p.versions.join(", ")}`,
+    remedy: "finish the upgrade, one member at a time",
+  }),
+  "clocks-ok": () => ({ severity: "fine", text: "clocks agree, to the second" }),
+  "clocks-unknown": () => ({
+    severity: "note",
+    text: "clocks could not be compared: not every server reports its time",
+    remedy: "compare them on the machines: date -u",
+  }),
+  "clock-skew": (p: { endpoint: string; aheadMs: number }) => ({
+    severity: "warning",
+    text: `the clock of ${p.endpoint} is ${(Math.abs(p.aheadMs) / 1_000).toFixed(1)} s ${p.aheadMs > 0 ? "ahead of" : "behind"} this machine's`,
+    remedy:
+      "run a time service (chrony, systemd-timesyncd) on every machine: certificates and tokens depend on the time",
+  }),
+
+  ...certificateExpiryCatalog,
+} satisfies FindingCatalog;
+
+export type DoctorParams = CatalogParams<typeof doctorCatalog>;
+
+export const finding = findingFactory(doctorCatalog);

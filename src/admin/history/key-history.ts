@@ -1,0 +1,82 @@
+// Lists the revisions of a key by watching it from the oldest revision that is not compacted.
+import { setTimeout as pause } from "node:timers/promises";
+import { type Client, WatchCanceled } from "../../client/core/index.ts";
+import type { CallOptions } from "../../client/light/index.ts";
+import { etcdserverpb, mvccpb, services } from "../../wire/protobuf/index.ts";
+import type { Change } from "./writers.ts";
+
+const { Range } = services["etcdserverpb.KV"];
+const { RangeRequest } = etcdserverpb;
+
+/**
+ * Servers before 3.4.25 and 3.5.8 respond to a progress request before a new watch has caught up, which takes up to
+ * 100 ms.
+ */
+const catchUpMs = 200;
+
+export interface KeyChange extends Change {
+  /** Size of the value. */
+  readonly bytes: number;
+}
+
+export interface OpenClient {
+  readonly client: Client;
+  readonly options: CallOptions;
+}
+
+/** The revisions of a key that no compaction has removed, in order. */
+export async function readKeyHistory({ client, options }: OpenClient, key: Buffer): Promise<KeyChange[]> {
+  const at = async (revision: number) => {
+    const request = RangeRequest.create({ key, revision: BigInt(revision) });
+    const { kvs, header } = await client.unary(Range, request, options);
+    return { kv: kvs[0], revision: header?.revision ?? 0 };
+  };
+  const now = await at(0);
+  const end = { revision: now.revision, last: now.kv?.modRevision };
+  try {
+    return await changesFrom(client, { key, startRevision: 1 }, end);
+  } catch (error) {
+    const compacted = error instanceof WatchCanceled ? error.answer.compactRevision : 0;
+    if (compacted === 0) throw error;
+    const { kv } = await at(compacted);
+    const later = await changesFrom(client, { key, startRevision: compacted }, end);
+    const isListed = kv === undefined || kv.modRevision >= compacted;
+    return isListed ? later : [toKeyChange(kv, "PUT"), ...later];
+  }
+}
+
+interface End {
+  /** Later changes are ignored. */
+  readonly revision: number;
+  /** Revision of the last put; undefined if the key does not exist. */
+  readonly last: number | undefined;
+}
+
+async function changesFrom(
+  client: Client,
+  range: { readonly key: Buffer; readonly startRevision: number },
+  end: End,
+): Promise<KeyChange[]> {
+  const changes: KeyChange[] = [];
+  if ((end.last ?? end.revision) < range.startRevision) return changes;
+  let quietResponses = 0;
+  if (end.last === undefined) client.requestProgress();
+  for await (const { events } of client.watch(range)) {
+    quietResponses = events.length === 0 ? quietResponses + 1 : 0;
+    for (const { type, kv } of events) {
+      const change = toKeyChange(kv!, type === mvccpb.EventType.DELETE ? "DELETE" : "PUT");
+      if (change.revision <= end.revision) changes.push(change);
+      if (change.revision >= (end.last ?? end.revision)) return changes;
+    }
+    if (end.last !== undefined) continue;
+    if (quietResponses === 2) return changes;
+    if (events.length > 0) continue;
+    await pause(catchUpMs);
+    client.requestProgress();
+  }
+  return changes;
+}
+
+function toKeyChange({ modRevision, value }: mvccpb.KeyValue, type: Change["type"]): KeyChange {
+  return { revision: modRevision, type, bytes: value.length };
+}

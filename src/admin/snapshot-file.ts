@@ -1,0 +1,102 @@
+// A snapshot file is a member's database followed by its 32-byte SHA-256 (etcd: client/v3/snapshot).
+// It gets its name only when it is complete, checked and durable.
+import { createHash } from "node:crypto";
+import { type FileHandle, open, rename, rm, stat } from "node:fs/promises";
+import { type Account, actAs, findOwnerOfName, hostDisk, makeNamesDurable } from "../platform/host/index.ts";
+
+const sumBytes = 32;
+/** The size of the database is a multiple of this, the smallest sector of a disk. */
+const sectorBytes = 512;
+/** Owner only: a snapshot contains all secrets of the cluster. */
+const fileMode = 0o600;
+
+interface SaveOptions {
+  onOpened(partPath: string): void;
+  /** The account that root writes the file as. */
+  readonly owner?: Account | undefined;
+}
+
+/**
+ * Writes the chunks and returns their total size. If it fails, the file of that name is unchanged or absent.
+ * @throws {Error}
+ */
+export async function saveSnapshotFile(
+  path: string,
+  chunks: AsyncIterable<Buffer>,
+  { onOpened, owner }: SaveOptions,
+): Promise<number> {
+  const partPath = `${path}.part`;
+  // Not throughout: the connection may need a key that only root can read.
+  const account = owner ?? (await findOwnerOfName(path));
+  const file = await actAs(account, () => openPart(partPath));
+  try {
+    // The snapshot stays root's, as with upstream's etcdctl, where the file system allows that.
+    if (account !== undefined && owner === undefined) await file.chown(0, 0).catch(() => undefined);
+    onOpened(partPath);
+    const bytes = await writeChecked(file, chunks);
+    await file.sync();
+    if (!(await isOwn(file, partPath))) throw new Error(`another process is also saving to ${partPath}`);
+    await actAs(account, () => rename(partPath, path)).catch((error: unknown) => {
+      const text = `could not rename ${partPath} to ${path} (${describeErrno(error)})`;
+      throw new Error(text, { cause: error });
+    });
+    await makeNamesDurable(hostDisk(), path);
+    return bytes;
+  } finally {
+    if (await isOwn(file, partPath)) await actAs(account, () => rm(partPath, { force: true }));
+    await file.close();
+  }
+}
+
+/** Opens a new file in place of an existing one: two processes that write to one file would mix their data. */
+async function openPart(partPath: string): Promise<FileHandle> {
+  try {
+    await rm(partPath, { force: true });
+    return await open(partPath, "wx", fileMode);
+  } catch (error) {
+    const text = `could not open ${partPath} (open ${partPath}: ${describeErrno(error)})`;
+    throw new Error(text, { cause: error });
+  }
+}
+
+/** Whether the name still refers to the open file. */
+async function isOwn(file: FileHandle, path: string): Promise<boolean> {
+  const [own, named] = [await file.stat(), await stat(path).catch(() => undefined)];
+  return named !== undefined && named.ino === own.ino && named.dev === own.dev;
+}
+
+/** @throws {Error} if the checksum at the end is missing or wrong */
+async function writeChecked(file: FileHandle, chunks: AsyncIterable<Buffer>): Promise<number> {
+  const hash = createHash("sha256");
+  let bytes = 0;
+  /** The last bytes received, which may be the checksum. */
+  let tail = Buffer.alloc(0);
+  for await (const chunk of chunks) {
+    await writeAll(file, chunk);
+    bytes += chunk.length;
+    const known = Buffer.concat([tail, chunk]);
+    const end = Math.max(0, known.length - sumBytes);
+    hash.update(known.subarray(0, end));
+    tail = known.subarray(end);
+  }
+  if (bytes % sectorBytes !== sumBytes) {
+    throw new Error(`sha256 checksum not found [bytes: ${bytes}]`);
+  }
+  const sum = hash.digest();
+  if (!sum.equals(tail)) {
+    const [expected, got] = [tail, sum].map((value) => value.toString("hex"));
+    throw new Error(`expected sha256 ${expected}, got ${got}: the snapshot was corrupted in transit`);
+  }
+  return bytes;
+}
+
+async function writeAll(file: FileHandle, bytes: Buffer): Promise<void> {
+  for (let at = 0; at < bytes.length; ) {
+    at += (await file.write(bytes, at)).bytesWritten;
+  }
+}
+
+/** The C library's message, which Go's errors end in too: Node's are `ENOSPC: no space left on device, write`. */
+function describeErrno(error: unknown): string {
+  return (error as Error).message.replace(/^E[A-Z0-9]+: /, "").replace(/, \w+( '.*')?$/, "");
+}

@@ -1,0 +1,184 @@
+import { isAbsolute } from "node:path";
+import type { FollowReporter } from "../../admin/backup/follow.ts";
+import { type BackupResult, createBackup } from "../../admin/backup/make-backup.ts";
+import {
+  type BackupSettings,
+  backupVariable,
+  backupVariablePrefix,
+  parseCopySettings,
+} from "../../admin/backup/settings.ts";
+import { humanBytes } from "../../platform/base/index.ts";
+import {
+  badArguments,
+  CliError,
+  type CliInvocation,
+  type CliIo,
+  interruption,
+  QuietExit,
+  unsupported,
+} from "../../platform/cli/index.ts";
+import { fromAdminError } from "./admin-adapter.ts";
+import { backupFlags } from "./backup-flags.ts";
+import { settingOf } from "./connection.ts";
+import { isToJournal, writeServiceLine } from "./log-line.ts";
+
+export async function backup(invocation: CliInvocation): Promise<void> {
+  const { io } = invocation;
+  try {
+    await runBackup(invocation);
+  } catch (thrown) {
+    const error = fromAdminError(thrown);
+    if (!(error instanceof CliError) || !isToJournal(io.env)) throw error;
+    writeServiceLine(io, "error", `Error: ${error.message}`);
+    throw new QuietExit(error.exitCode);
+  }
+}
+
+async function runBackup(invocation: CliInvocation): Promise<void> {
+  if (invocation.args.length > 0) throw badArguments("backup command accepts no arguments");
+  const { flags, io } = invocation;
+  const settings = readSettings(invocation);
+  useAdvertisedEndpoints(invocation);
+  const { output, ...connect } = await settingOf(invocation);
+  const options = { settings, connect, clock: io, storeLog: io.stderr, reporter: createServiceReporter(io) };
+  if (flags.bool("follow")) {
+    const { followChanges } = await import("../../admin/backup/follow.ts");
+    return followChanges({ ...options, signal: interruption(io) });
+  }
+  const { format, text } = output;
+  if (format !== "simple" && format !== "json") throw unsupported(format);
+  const begunMs = io.nowMs();
+  const made = await createBackup({ ...options, signal: interruption(io) });
+  warnIfHeld(made, settings.directory, io);
+  const tookMs = io.nowMs() - begunMs;
+  text.line(format === "json" ? formatJson(made, settings, tookMs) : formatText(made, settings, tookMs));
+  text.flush();
+}
+
+/** Writes everything to standard error, with priorities if that is the journal. */
+function createServiceReporter(io: CliIo): FollowReporter {
+  return {
+    info: (line) => io.stderr.write(`${line}\n`),
+    warn: (line) => writeServiceLine(io, "warn", line),
+    error: (line) => writeServiceLine(io, "error", line),
+  };
+}
+
+/**
+ * Reads flags, then variables. A misspelled variable or a bad value is an error: falling back to the default might
+ * remove backups that were meant to be kept.
+ * @throws {CliError}
+ */
+function readSettings({ flags, io: { env } }: CliInvocation): BackupSettings {
+  const variables = new Map(backupFlags.map(({ name }) => [backupVariable(name), name]));
+  for (const [variable, text = ""] of Object.entries(env)) {
+    if (!variable.startsWith(backupVariablePrefix)) continue;
+    const name = variables.get(variable);
+    if (name === undefined) {
+      const known = [...variables.keys()].join(", ");
+      throw badArguments(`${variable} is not a backup setting; expected one of ${known}`);
+    }
+    if (text === "" || flags.isGiven(name)) continue;
+    try {
+      flags.set(name, text);
+    } catch (error) {
+      throw badArguments(`${variable}: ${(error as Error).message}`, { cause: error });
+    }
+  }
+  const metricsFile = flags.text("metrics-file");
+  if (metricsFile !== "" && !metricsFile.endsWith(".prom")) {
+    throw badArguments(`--metrics-file must end in .prom: current value is ${metricsFile}`);
+  }
+  return {
+    directory: absolute(flags.text("directory")),
+    retention: {
+      countMax: flags.number("keep"),
+      ageMsMax: atLeast(0, "keep-for", flags.durationMs("keep-for")),
+      countMin: atLeast(1, "keep-at-least", flags.number("keep-at-least")),
+    },
+    metricsFile: metricsFile === "" ? undefined : metricsFile,
+    isContinuous: yesOrNo("continuous", flags.text("continuous")),
+    copies: parseCopySettings((name) => flags.text(name), env),
+  };
+}
+
+function absolute(path: string): string {
+  if (isAbsolute(path)) return path;
+  throw badArguments(`--directory must be an absolute path: current value is "${path}"`);
+}
+
+function yesOrNo(name: string, value: string): boolean {
+  if (value === "yes" || value === "no") return value === "yes";
+  throw badArguments(`--${name} must be yes or no: current value is ${JSON.stringify(value)}`);
+}
+
+function atLeast(min: number, name: string, value: number): number {
+  if (value >= min) return value;
+  throw badArguments(`--${name} must be at least ${min}: current value is ${value}`);
+}
+
+/** The default on a machine that runs a member. */
+function useAdvertisedEndpoints({ flags, io: { env } }: CliInvocation): void {
+  const advertised = env.ETCD_ADVERTISE_CLIENT_URLS ?? "";
+  if (advertised === "" || flags.isGiven("endpoints")) return;
+  if (env.ETCDCTL_ENDPOINTS !== undefined) return;
+  flags.set("endpoints", advertised);
+  if (advertised.includes("https://")) useMemberCertificate({ flags, env });
+}
+
+/** Uses the member's certificate unless another one is configured. Member certificates are also valid for clients. */
+function useMemberCertificate({ flags, env }: Pick<CliInvocation, "flags"> & Pick<CliIo, "env">): void {
+  const named = ["cacert", "cert", "key"].some(
+    (flag) => flags.isGiven(flag) || env[`ETCDCTL_${flag.toUpperCase()}`] !== undefined,
+  );
+  const files = {
+    cacert: env.ETCD_TRUSTED_CA_FILE ?? "",
+    cert: env.ETCD_CERT_FILE ?? "",
+    key: env.ETCD_KEY_FILE ?? "",
+  };
+  if (named || files.cacert === "" || files.cert === "") return;
+  for (const [flag, path] of Object.entries(files)) flags.set(flag, path);
+}
+
+function warnIfHeld({ backup, pruning }: BackupResult, path: string, io: CliIo): void {
+  if (pruning.kind !== "hold") return;
+  const { ahead } = pruning;
+  const text = `nothing was removed, since ${ahead.name} is ahead of revision ${backup.revision}: the cluster was restored to an earlier state, or is a different cluster. Move the old backups out of ${path} when they are no longer needed`;
+  writeServiceLine(io, "warn", `warning: ${text}`);
+}
+
+function listRemoved({ pruning }: BackupResult): string[] {
+  return pruning.kind === "remove" ? pruning.surplus.map(({ name }) => name) : [];
+}
+
+function formatText(made: BackupResult, { copies, directory }: BackupSettings, tookMs: number): string {
+  const { backup, verified, sizeBytes, endpoint } = made;
+  const removed = listRemoved(made);
+  const facts = [
+    `revision ${backup.revision}`,
+    `${verified.status.totalKeys} keys`,
+    humanBytes(sizeBytes),
+    `from ${endpoint}`,
+    `restored and compared`,
+    ...(copies === undefined ? [] : [`copied to ${copies.to}`]),
+    `in ${(tookMs / 1_000).toFixed(1)} s`,
+  ];
+  const rest = removed.length === 0 ? "" : `; removed ${removed.join(", ")}`;
+  return `Backup saved at ${directory}/${backup.name}: ${facts.join(", ")}${rest}`;
+}
+
+function formatJson(made: BackupResult, { directory }: BackupSettings, tookMs: number): string {
+  const { backup, verified, sizeBytes, endpoint, pruning } = made;
+  return JSON.stringify({
+    path: `${directory}/${backup.name}`,
+    endpoint,
+    revision: backup.revision,
+    hash: verified.store.hash,
+    totalKey: verified.status.totalKeys,
+    totalSize: sizeBytes,
+    durationMs: Math.round(tookMs),
+    removed: listRemoved(made),
+    isHeld: pruning.kind === "hold",
+    copied: made.copied,
+  });
+}

@@ -1,0 +1,64 @@
+import { applyUndo, type Difference, describeReverted, planUndo } from "../../admin/restore/undo.ts";
+import { badArguments, type CliInvocation, goQuote, unsupported } from "../../platform/cli/index.ts";
+import { settingOf, withClientFor } from "./connection.ts";
+import { confirm, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
+
+/** Lines of the difference that are shown. */
+const shownKeysMax = 100;
+const shownValueChars = 60;
+
+/** Reverts a key or a prefix to an earlier state. */
+export async function undo(invocation: CliInvocation): Promise<void> {
+  const { args, flags, io } = invocation;
+  const [name, ...others] = args;
+  if (name === undefined || others.length > 0) {
+    throw badArguments("undo command needs one key, or --prefix and one prefix");
+  }
+  const isPrefix = flags.bool("prefix");
+  const key = Buffer.from(name);
+  const setting = await settingOf(invocation);
+  // A compacted revision is expected here, so failed attempts are not logged.
+  const clientOptions = { ...setting.clientOptions, onFailedAttempt() {} };
+  await withClientFor({ ...setting, clientOptions }, async (connection) => {
+    const { format, text } = connection.output;
+    if (format !== "simple") throw unsupported(format);
+    const print = (line: string): void => {
+      text.line(line);
+      text.flush();
+    };
+    const { revision, currentRevision, backupPath, differences } = await planUndo(connection, {
+      key,
+      isPrefix,
+      target: readRestoreTarget(flags, io.date()),
+      lookup: readBackupLookup(invocation),
+      storeLog: io.stderr,
+    });
+    if (differences.length === 0) return print(`Nothing to undo: ${goQuote(key)} is as it was at revision ${revision}`);
+    print(`As of revision ${revision}, from ${backupPath ?? "the cluster's history"}:`);
+    for (const difference of differences.slice(0, shownKeysMax)) print(formatDifference(difference));
+    const rest = differences.length - shownKeysMax;
+    if (rest > 0) print(`and ${rest} more`);
+    if (flags.bool("dry-run")) return print("Nothing was changed: this was a dry run.");
+    await confirm(invocation, "Write this?");
+    await applyUndo(connection, differences);
+    const command = `etcdctl undo ${isPrefix ? "--prefix " : ""}${shellWord(name)} --revision ${currentRevision}`;
+    print(`${describeReverted(differences.length)}. To undo this: ${command}`);
+  });
+}
+
+function shellWord(text: string): string {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+}
+
+/** `+` is restored, `-` is deleted, `~` changes. */
+function formatDifference({ key, before, now }: Difference): string {
+  const name = goQuote(key);
+  if (before === undefined) return `- ${name} ${shown(now!.value)}`;
+  if (now === undefined) return `+ ${name} ${shown(before.value)}`;
+  return `~ ${name} ${shown(now.value)} -> ${shown(before.value)}`;
+}
+
+function shown(value: Buffer): string {
+  if (value.length <= shownValueChars) return goQuote(value);
+  return `${goQuote(value.subarray(0, shownValueChars))}... (${value.length} bytes)`;
+}

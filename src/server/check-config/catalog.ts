@@ -1,0 +1,252 @@
+// The findings of `etcd --check-config`, by code. Scripts rely on the codes and parameter names: never change or reuse
+// one.
+import {
+  certificateExpiryCatalog,
+  type FindingCatalog,
+  findingFactory,
+  humanBytes,
+} from "../../platform/base/index.ts";
+
+const advertiseRemedy = "advertise the address or name that other machines use to reach this one";
+const clockRemedy = "set the clock, and keep it synchronized with a time service (chrony, systemd-timesyncd)";
+const ownerRemedy = "use a directory that belongs to the member's user (chown, mode 700)";
+
+function formatWarning({ message, fields }: { message: string; fields: Readonly<Record<string, string>> }): string {
+  const details = Object.entries(fields)
+    .map(([key, value]) => `${key} ${value}`)
+    .join(", ");
+  return details === "" ? message : `${message}: ${details}`;
+}
+
+function listenRemedy(errno: string): string {
+  if (errno === "EADDRINUSE") return "stop the process that listens there (ss -ltnp), or choose another port";
+  if (errno === "EADDRNOTAVAIL") return "use an address of this machine (ip -brief address)";
+  return "use an address of this machine and a port above 1023";
+}
+
+export const checkConfigCatalog = {
+  // Settings.
+  "setting-invalid": (p: {
+    setting: string;
+    value: string;
+    from: string;
+    reason: string;
+    allowed: string;
+    hint: string | null;
+  }) => ({
+    severity: "problem",
+    text: `${p.reason}: value ${JSON.stringify(p.value)} from ${p.from}`,
+    remedy: p.hint === null ? `allowed: ${p.allowed}` : `allowed: ${p.allowed}; ${p.hint}`,
+  }),
+  "setting-warning": (p: { message: string; fields: Readonly<Record<string, string>> }) => ({
+    severity: "warning",
+    text: formatWarning(p),
+    remedy: "remove settings that have no effect; etcd --help lists the names and values",
+  }),
+  "settings-file-unreadable": (p: { reason: string }) => ({
+    severity: "problem",
+    text: p.reason,
+    remedy: "run the check as root, or pass other settings: etcd --check-config <flags>",
+  }),
+  "limits-file-invalid": (p: { reason: string }) => ({
+    severity: "problem",
+    text: p.reason,
+    remedy: "correct the file",
+  }),
+
+  // Listeners.
+  "listen-ok": (p: { url: string }) => ({ severity: "fine", text: `${p.url} is available` }),
+  "listen-in-use-by-member": (p: { url: string }) => ({
+    severity: "fine",
+    text: `${p.url} is in use by the member that runs with this data directory`,
+  }),
+  "listen-failed": (p: { url: string; reason: string; errno: string }) => ({
+    severity: "problem",
+    text: p.reason,
+    remedy: listenRemedy(p.errno),
+  }),
+  "listen-privileged-port": (p: { url: string; account: string }) => ({
+    severity: "warning",
+    text: `${p.url} has a port below 1024, which ${p.account} cannot bind without a capability`,
+    remedy: "use another port, or set AmbientCapabilities=CAP_NET_BIND_SERVICE in the unit",
+  }),
+  "listen-unencrypted": (p: { url: string }) => ({
+    severity: "warning",
+    text: `${p.url} is plain HTTP on a network address: anyone on that network can read and change all data`,
+    remedy: "listen on localhost only, or restrict access to members and clients with a firewall",
+  }),
+  "socket-path-too-long": (p: { url: string; limitBytes: number }) => ({
+    severity: "problem",
+    text: `the path of ${p.url} is too long`,
+    remedy: `use a path of at most ${p.limitBytes} bytes`,
+  }),
+  "socket-not-creatable": (p: { url: string; reason: string }) => ({
+    severity: "problem",
+    text: `${p.url} cannot be created: ${p.reason}`,
+    remedy: "use a path in a directory that the member can write to",
+  }),
+  "socket-path-occupied": (p: { url: string }) => ({
+    severity: "problem",
+    text: `${p.url} exists and is not a socket`,
+    remedy: "use another path; only a socket is replaced",
+  }),
+  "advertise-wildcard": (p: { url: string }) => ({
+    severity: "warning",
+    text: `${p.url} is a wildcard address, which other machines cannot connect to`,
+    remedy: advertiseRemedy,
+  }),
+  "advertise-loopback": (p: { url: string }) => ({
+    severity: "warning",
+    text: `${p.url} is a loopback address, which other machines cannot reach`,
+    remedy: advertiseRemedy,
+  }),
+
+  // TLS files.
+  "tls-file-unreadable": (p: { reason: string }) => ({
+    severity: "problem",
+    text: `the file cannot be read: ${p.reason}`,
+    remedy: "use a PEM file that the member's user can read",
+  }),
+  "tls-file-invalid": (p: { path: string; reason: string }) => ({
+    severity: "problem",
+    text: `${p.path} cannot be used: ${p.reason}`,
+    remedy: "use PEM: -----BEGIN CERTIFICATE----- or an unencrypted -----BEGIN PRIVATE KEY-----",
+  }),
+  "key-world-readable": (p: { path: string; mode: string }) => ({
+    severity: "warning",
+    text: `all users of this machine can read the private key ${p.path} (mode ${p.mode})`,
+    remedy: `chmod 600 ${p.path}`,
+  }),
+  "key-mismatch": (p: { certificateSetting: string }) => ({
+    severity: "problem",
+    text: `the key does not match the certificate in ${p.certificateSetting}`,
+    remedy: "use the key that the certificate was requested with",
+  }),
+  "certificate-host-mismatch": (p: { host: string; url: string }) => ({
+    severity: "warning",
+    text: `the certificate is not valid for ${p.host}, which is advertised as ${p.url}`,
+    remedy: "use a certificate whose SANs include every advertised host",
+  }),
+  "certificate-not-yet-valid": (p: { validFrom: string }) => ({
+    severity: "problem",
+    text: `the certificate is valid only from ${p.validFrom}`,
+    remedy: "wait until then, or set this machine's clock if it is wrong (date -u)",
+  }),
+
+  // The data directory.
+  "data-dir-missing": (p: { path: string }) => ({ severity: "fine", text: `${p.path} will be created` }),
+  "data-dir-empty": (p: { path: string }) => ({ severity: "fine", text: `${p.path} is empty: a new member` }),
+  "data-dir-member": (p: { path: string; isRunning: boolean }) => ({
+    severity: "fine",
+    text: `${p.path} holds a member of the appliance${p.isRunning ? ", which is running" : ""}`,
+  }),
+  "data-dir-proxy": (p: { path: string }) => ({
+    severity: "note",
+    text: `${p.path} holds a proxy, which takes precedence over --proxy`,
+    remedy: "to run a member, use another directory or move this one away",
+  }),
+  "data-dir-upstream": (p: { path: string }) => ({
+    severity: "problem",
+    text: `${p.path} holds a member of upstream etcd`,
+    remedy: "import it with --import-official-data or etcdutl import; both keep the original",
+  }),
+  "data-dir-import-pending": (p: { path: string }) => ({
+    severity: "fine",
+    text: `${p.path} holds upstream etcd's data, which will be imported`,
+  }),
+  "data-dir-import-unfinished": (p: { path: string }) => ({
+    severity: "note",
+    text: `an import of upstream etcd's data in ${p.path} was interrupted`,
+    remedy: "no action is needed: the next start completes it",
+  }),
+  "data-dir-conflict": (p: { message: string }) => ({
+    severity: "problem",
+    text: p.message,
+    remedy: "use the same directory in both places, or move away the one that is no longer needed",
+  }),
+  "data-dir-unreadable": (p: { reason: string }) => ({
+    severity: "problem",
+    text: p.reason,
+    remedy: "run the check as the member's user or as root, or use another directory",
+  }),
+  "data-dir-permissive": (p: { path: string; mode: string }) => ({
+    severity: "warning",
+    text: `${p.path} has mode ${p.mode}: other users can access it`,
+    remedy: `chmod 700 ${p.path}`,
+  }),
+  "data-dir-foreign-files": (p: { path: string; names: readonly string[] }) => ({
+    severity: "warning",
+    text: `${p.path} has files that are not etcd's: ${p.names.join(", ")}`,
+    remedy: "move them away, or give the member a dedicated directory",
+  }),
+  "directory-not-creatable": (p: { path: string; reason: string }) => ({
+    severity: "problem",
+    text: `${p.path} cannot be created: ${p.reason}`,
+    remedy: ownerRemedy,
+  }),
+  "directory-inaccessible": (p: { path: string; reason: string }) => ({
+    severity: "problem",
+    text: `${p.path} cannot be used: ${p.reason}`,
+    remedy: ownerRemedy,
+  }),
+  "sandbox-read-only": (p: { path: string; writable: readonly string[] }) => ({
+    severity: "problem",
+    text: `the unit does not let the service write to ${p.path}`,
+    remedy: `systemctl edit etcd, and add: [Service] ReadWritePaths=${p.path}; or use a directory below ${p.writable.join(", ")}`,
+  }),
+  "disk-space-ok": (p: { freeBytes: number }) => ({
+    severity: "fine",
+    text: `the disk has ${humanBytes(p.freeBytes)} free, enough for the quota and the WAL`,
+  }),
+  "disk-space-low": (p: { freeBytes: number; quotaBytes: number | null; quotaBytesMax: number }) => ({
+    severity: "warning",
+    text: `the disk has ${humanBytes(p.freeBytes)} free and ${p.quotaBytes === null ? "there is no quota" : `the quota is ${humanBytes(p.quotaBytes)}`}: it may fill up before the quota is reached`,
+    remedy: `use a larger disk${p.quotaBytesMax > 0 ? `, or a quota of at most ${p.quotaBytesMax} bytes` : ""}`,
+  }),
+
+  // Bootstrap.
+  "bootstrap-proxy": () => ({ severity: "fine", text: "is used by the proxy to discover and refresh the member list" }),
+  "bootstrap-ignored": () => ({
+    severity: "fine",
+    text: "is ignored: the existing data directory defines the cluster",
+  }),
+  "bootstrap-discovery": () => ({
+    severity: "note",
+    text: "members are found through discovery, which is queried only at startup",
+    remedy: "no action is needed if the discovery service is reachable from this machine",
+  }),
+  "bootstrap-host-unresolved": (p: { host: string }) => ({
+    severity: "warning",
+    text: `cannot resolve the host ${p.host}`,
+    remedy: "add the name to DNS or /etc/hosts, or use an IP address",
+  }),
+  "bootstrap-join": (p: { others: number }) => ({
+    severity: "note",
+    text: `this member joins a running cluster of ${p.others} others, which are contacted only at startup`,
+    remedy: "run etcdctl member add, if you have not yet",
+  }),
+  "bootstrap-single": () => ({ severity: "fine", text: "a new single-member cluster" }),
+  "bootstrap-new": (p: { members: number }) => ({ severity: "fine", text: `a new cluster of ${p.members} members` }),
+  "bootstrap-even": (p: { members: number; tolerated: number }) => ({
+    severity: "warning",
+    text: `${p.members} members tolerate ${p.tolerated} ${p.tolerated === 1 ? "failure" : "failures"}, no more than ${p.members - 1} would`,
+    remedy: "use an odd number of members",
+  }),
+
+  // The clock.
+  "clock-ok": (p: { now: string }) => ({ severity: "fine", text: `it is ${p.now}` }),
+  "clock-implausible": (p: { now: string }) => ({
+    severity: "warning",
+    text: `it is ${p.now} on this machine`,
+    remedy: clockRemedy,
+  }),
+  "clock-behind-data": (p: { now: string; writtenAt: string }) => ({
+    severity: "warning",
+    text: `it is ${p.now} on this machine, but data was written at ${p.writtenAt}`,
+    remedy: clockRemedy,
+  }),
+
+  ...certificateExpiryCatalog,
+} satisfies FindingCatalog;
+
+export const finding = findingFactory(checkConfigCatalog);
