@@ -25,11 +25,11 @@ function round(run: () => unknown): number {
 }
 
 /** The best round of each; they alternate, so that a busy machine affects both. */
-function compare(name: string, ours: () => unknown, theirs: () => unknown): void {
+function compare(name: string, appliance: () => unknown, theirs: () => unknown): void {
   let best = Number.POSITIVE_INFINITY;
   let bestTheirs = Number.POSITIVE_INFINITY;
   for (let i = 0; i < roundsPerCase; i++) {
-    best = Math.min(best, round(ours));
+    best = Math.min(best, round(appliance));
     bestTheirs = Math.min(bestTheirs, round(theirs));
   }
   const ratio = (bestTheirs / best).toFixed(2);

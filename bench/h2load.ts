@@ -27,7 +27,7 @@ export async function runH2load(load: H2load): Promise<LoadResult> {
     const body = Buffer.concat([Buffer.alloc(5), load.message]);
     body.writeUInt32BE(load.message.length, 1);
     writeFileSync(join(dir, "body"), body);
-    return together(await Promise.all(load.ports.map((port) => runOne(load, port, dir))));
+    return mergeResults(await Promise.all(load.ports.map((port) => runOne(load, port, dir))));
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }
@@ -77,7 +77,7 @@ function parse(text: string, log: string): Part {
 }
 
 /** The slowest part determines the end: the rates of members with different speeds cannot be added. */
-function together(parts: readonly Part[]): LoadResult {
+function mergeResults(parts: readonly Part[]): LoadResult {
   const seconds = Math.max(...parts.map((part) => part.seconds));
   const latencies = Float64Array.from(parts.flatMap((part) => part.latenciesMs)).sort();
   return {

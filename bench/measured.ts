@@ -12,7 +12,7 @@ export interface Measured {
 }
 
 /** Runs `load` and adds the resources used by the server or cluster meanwhile. */
-export async function used(
+export async function measureUsage(
   subject: { readonly kind: ServerKind; usage(): Usage },
   load: () => Promise<LoadResult>,
 ): Promise<Measured & { readonly result: LoadResult }> {

@@ -10,7 +10,7 @@ import { etcdserverpb } from "../src/wire/protobuf/index.ts";
 import { runH2load } from "./h2load.ts";
 import { runLoad } from "./load/closed-loop.ts";
 import { H2Client } from "./load/h2-client.ts";
-import { type Measured, used } from "./measured.ts";
+import { type Measured, measureUsage } from "./measured.ts";
 import { paths, putMessage, rangeMessage } from "./messages.ts";
 import type { Row } from "./row.ts";
 import { processUsage, programOf, Server, type ServerKind, type Usage } from "./servers.ts";
@@ -56,7 +56,7 @@ class ProxyProcess {
     const child = spawn(programOf(kind), flags, { stdio: "ignore" });
     const proxy = new ProxyProcess(kind, port, { child, dir });
     const deadlineMs = performance.now() + startWithinMs;
-    while (!(await answers(port))) {
+    while (!(await isServing(port))) {
       if (performance.now() > deadlineMs) throw new Error(`The ${kind} proxy did not start`);
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
@@ -75,7 +75,7 @@ class ProxyProcess {
   }
 }
 
-async function answers(port: number): Promise<boolean> {
+async function isServing(port: number): Promise<boolean> {
   try {
     const response = await fetch(`http://127.0.0.1:${port}/health`);
     return (await response.text()).includes('"health":"true"');
@@ -106,7 +106,7 @@ function requests(load: { readonly path: string; readonly message: Buffer }): Ro
     withProxy(kind, async (proxy) => {
       const all = { ports: [proxy.port], connections: 10, concurrency: 100, ...load };
       await runH2load({ ...all, requests: 20_000 });
-      return used(proxy, () => runH2load({ ...all, requests: 100_000 }));
+      return measureUsage(proxy, () => runH2load({ ...all, requests: 100_000 }));
     });
 }
 
@@ -120,7 +120,7 @@ function addedLatency(load: { path: string; message: (n: number) => Buffer }): R
         return runLoad({ ...all, ports: [port], requests: 5_000 });
       };
       const direct = await measure(server.port);
-      const measured = await used(proxy, () => measure(proxy.port));
+      const measured = await measureUsage(proxy, () => measure(proxy.port));
       return { ...measured, value: measured.result.p50Ms - direct.p50Ms };
     });
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { lineOf, type Outcome, pageWith, resultsMark, tableHead } from "./report.ts";
+import { formatRow, type Outcome, addResultToPage, resultsMark, tableHead } from "./report.ts";
 
 function outcomeOf(name: string, value: number): Outcome {
   const usage = { cpuSeconds: 1, rssBytes: 50e6 };
@@ -16,32 +16,32 @@ const empty = `# Benchmarks\n\n${resultsMark}\n`;
 const run = { conditions: "On Monday.", machine: "small", command: "bench", order: ["puts", "puts with TLS"] };
 
 test("a line has the ratio, and shows whether it reaches the target", () => {
-  assert.match(lineOf(outcomeOf("puts", 200)), /\| 2\.00 x \| >= 2 x \| reached \|/);
-  assert.match(lineOf(outcomeOf("puts", 199)), /\| 1\.99 x \| >= 2 x \| MISSED \|/);
-  assert.match(lineOf({ ...outcomeOf("puts", 199), upstream: undefined }), /\| - \| >= 2 x \| - \|/);
+  assert.match(formatRow(outcomeOf("puts", 200)), /\| 2\.00 x \| >= 2 x \| reached \|/);
+  assert.match(formatRow(outcomeOf("puts", 199)), /\| 1\.99 x \| >= 2 x \| MISSED \|/);
+  assert.match(formatRow({ ...outcomeOf("puts", 199), upstream: undefined }), /\| - \| >= 2 x \| - \|/);
 });
 
 test("a page has the newest result of each row in the rows' order, and every command", () => {
   const [secure, puts] = [outcomeOf("puts with TLS", 150), outcomeOf("puts", 300)];
-  let page = pageWith(empty, { ...run, outcome: secure });
-  page = pageWith(page, { ...run, outcome: outcomeOf("puts", 200) });
-  page = pageWith(page, { ...run, command: "bench again", outcome: puts });
-  const table = [tableHead, lineOf(puts), lineOf(secure)].join("\n");
+  let page = addResultToPage(empty, { ...run, outcome: secure });
+  page = addResultToPage(page, { ...run, outcome: outcomeOf("puts", 200) });
+  page = addResultToPage(page, { ...run, command: "bench again", outcome: puts });
+  const table = [tableHead, formatRow(puts), formatRow(secure)].join("\n");
   assert.equal(page, `${empty}\nOn Monday.\n\nMachine 1: small\n\n    bench\n    bench again\n\n${table}\n`);
 });
 
 test("each row names the machine that it was measured on", () => {
   const [secure, puts] = [outcomeOf("puts with TLS", 150), outcomeOf("puts", 300)];
-  let page = pageWith(empty, { ...run, outcome: secure });
-  page = pageWith(page, { ...run, machine: "large", command: "bench puts", outcome: puts });
-  page = pageWith(page, { ...run, outcome: secure });
+  let page = addResultToPage(empty, { ...run, outcome: secure });
+  page = addResultToPage(page, { ...run, machine: "large", command: "bench puts", outcome: puts });
+  page = addResultToPage(page, { ...run, outcome: secure });
   const machines = "Machine 1: small\n\n    bench\n\nMachine 2: large\n\n    bench puts";
-  const table = [tableHead, lineOf(puts, 2), lineOf(secure, 1)].join("\n");
+  const table = [tableHead, formatRow(puts, 2), formatRow(secure, 1)].join("\n");
   assert.equal(page, `${empty}\nOn Monday.\n\n${machines}\n\n${table}\n`);
 });
 
 test("results of another day are removed from the page", () => {
-  const page = pageWith(empty, { ...run, outcome: outcomeOf("puts with TLS", 150) });
+  const page = addResultToPage(empty, { ...run, outcome: outcomeOf("puts with TLS", 150) });
   const next = { ...run, conditions: "On Tuesday.", outcome: outcomeOf("puts", 300) };
-  assert.equal(pageWith(page, next), pageWith(empty, next));
+  assert.equal(addResultToPage(page, next), addResultToPage(empty, next));
 });

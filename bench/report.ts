@@ -35,7 +35,7 @@ export function ratioOf({ upstream, appliance }: Outcome): number {
 }
 
 /** @param machine - Its number on the page. */
-export function lineOf(outcome: Outcome, machine = 1): string {
+export function formatRow(outcome: Outcome, machine = 1): string {
   const { row, rounds, upstream, appliance } = outcome;
   const both = (cell: (measured: Measured) => string): string[] => [
     upstream === undefined ? "-" : cell(upstream),
@@ -48,7 +48,7 @@ export function lineOf(outcome: Outcome, machine = 1): string {
     ...both(({ value }) => `${value.toFixed(value >= 100 ? 0 : 2)} ${row.unit}`),
     Number.isFinite(ratio) ? `${ratio.toFixed(2)} x` : "-",
     `${sign} ${row.target} ${row.targetOf === "appliance" ? row.unit : "x"}`,
-    verdictOf(outcome),
+    formatVerdict(outcome),
     ...both(quantiles),
     ...both(({ cpuSeconds }) => cpuSeconds.toFixed(2)),
     ...both(({ rssBytes }) => (rssBytes / 1e6).toFixed(0)),
@@ -57,7 +57,7 @@ export function lineOf(outcome: Outcome, machine = 1): string {
   ]);
 }
 
-function verdictOf(outcome: Outcome): string {
+function formatVerdict(outcome: Outcome): string {
   const { better, target, targetOf } = outcome.row;
   const found = targetOf === "appliance" ? outcome.appliance.value : ratioOf(outcome);
   if (Number.isNaN(found)) return "-";
@@ -86,19 +86,19 @@ interface Result {
 }
 
 /** The machines of a page in the order of their numbers, each with the commands that ran on it. */
-function machinesOf(results: string): Map<string, Set<string>> {
+function parseMachines(results: string): Map<string, Set<string>> {
   const blocks = results.matchAll(/^Machine \d+: (.*)\n\n((?: {4}.*\n)+)/gm);
   return new Map(blocks.map(([, machine, commands]) => [machine!, new Set(commands!.trimEnd().split("\n"))]));
 }
 
 /** The page with one more result. Its other rows stay only if they were measured under the same conditions. */
-export function pageWith(page: string, result: Result): string {
+export function addResultToPage(page: string, result: Result): string {
   const { conditions, machine, command, order, outcome } = result;
   const [prose, results = ""] = page.split(resultsMark);
   const kept = results.includes(conditions) ? results : "";
-  const machines = machinesOf(kept);
+  const machines = parseMachines(kept);
   machines.getOrInsert(machine, new Set()).add(`    ${command}`);
-  const lines = [lineOf(outcome, [...machines.keys()].indexOf(machine) + 1), ...kept.split("\n")];
+  const lines = [formatRow(outcome, [...machines.keys()].indexOf(machine) + 1), ...kept.split("\n")];
   const rows = order.flatMap((name) => lines.find((line) => line.startsWith(`| ${name} |`)) ?? []);
   const blocks = [...machines].map(
     ([name, commands], place) => `Machine ${place + 1}: ${name}\n\n${[...commands].join("\n")}`,

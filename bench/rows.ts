@@ -4,7 +4,7 @@ import { runH2load } from "./h2load.ts";
 import { runLoad } from "./load/closed-loop.ts";
 import { ordered } from "./load/key-order.ts";
 import { watchFanOut } from "./load/watch-fan-out.ts";
-import { type Measured, used } from "./measured.ts";
+import { type Measured, measureUsage } from "./measured.ts";
 import { paths, putMessage, rangeMessage, txnMessage } from "./messages.ts";
 import { type Row, sharedRun } from "./row.ts";
 import { onServer, type Server } from "./servers.ts";
@@ -36,7 +36,7 @@ async function h2loadRow(
 ): Promise<Measured> {
   await warmUp(server);
   const connections = load.concurrency === 1 ? 1 : 10;
-  return used(server, () => runH2load({ ports: [server.port], connections, ...load }));
+  return measureUsage(server, () => runH2load({ ports: [server.port], connections, ...load }));
 }
 
 async function loopRow(
@@ -45,7 +45,7 @@ async function loopRow(
 ): Promise<Measured> {
   await warmUp(server);
   const connections = load.concurrency === 1 ? 1 : 10;
-  return used(server, () => runLoad({ ports: [server.port], connections, ...load }));
+  return measureUsage(server, () => runLoad({ ports: [server.port], connections, ...load }));
 }
 
 const unit = "req/s";
@@ -116,7 +116,7 @@ export const rows: readonly Row[] = [
       const message = RangeRequest.encode(RangeRequest.create({ key, rangeEnd }));
       const load = { path: paths.range, message: () => message, requests: 100, connections: 1, concurrency: 1 };
       await runLoad({ ports: [server.port], ...load });
-      return used(server, () => runLoad({ ports: [server.port], ...load }));
+      return measureUsage(server, () => runLoad({ ports: [server.port], ...load }));
     }),
   },
   {

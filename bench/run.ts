@@ -8,7 +8,7 @@ import { rows as manyKeysRows } from "./many-keys.ts";
 import type { Measured } from "./measured.ts";
 import { options } from "./options.ts";
 import { rows as proxyRows } from "./proxy.ts";
-import { lineOf, type Outcome, pageWith, ratioOf, tableHead } from "./report.ts";
+import { formatRow, type Outcome, addResultToPage, ratioOf, tableHead } from "./report.ts";
 import type { Row } from "./row.ts";
 import { rows } from "./rows.ts";
 import { type ServerKind, upstreamVersion } from "./servers.ts";
@@ -56,8 +56,8 @@ function describeCommand(): string {
 
 function figuresOf(outcome: Outcome): object {
   const { name, unit, target } = outcome.row;
-  const { upstream, appliance: ours } = outcome;
-  return { name, unit, target, ratio: ratioOf(outcome), upstream, ours };
+  const { upstream, appliance } = outcome;
+  return { name, unit, target, ratio: ratioOf(outcome), upstream, appliance };
 }
 
 const order = allRows.map(({ name }) => name);
@@ -81,9 +81,9 @@ for (const row of chosen) {
     return undefined;
   });
   if (outcome === undefined) continue;
-  console.log(lineOf(outcome));
+  console.log(formatRow(outcome));
   figures.push(figuresOf(outcome));
-  if (options.write) writeFileSync(page, pageWith(readFileSync(page, "utf8"), { ...run, outcome }));
+  if (options.write) writeFileSync(page, addResultToPage(readFileSync(page, "utf8"), { ...run, outcome }));
   if (options.json !== undefined) writeFileSync(options.json, JSON.stringify(figures, null, 2));
 }
 // The clients of a row that failed may still be connecting.

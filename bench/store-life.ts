@@ -31,7 +31,7 @@ export interface StoreLife {
 export async function storeLife(kind: ServerKind, keys: number): Promise<StoreLife> {
   const server = await Server.start(kind);
   try {
-    const writing = await costOf(server, () => send(server, keys, podPuts(keyOrder(keys))));
+    const writing = await measureCost(server, () => send(server, keys, podPuts(keyOrder(keys))));
     await server.stop();
     const seconds = await server.run();
     // Measured from the start of the process.
@@ -39,9 +39,9 @@ export async function storeLife(kind: ServerKind, keys: number): Promise<StoreLi
     await expectKeys(server, keys);
     if (options.brief) return { writing, restart };
     const doomed = keyOrder(keys, 1).subarray(0, keys / 2);
-    const deleting = await costOf(server, () => send(server, doomed.length, podDeletes(doomed)));
+    const deleting = await measureCost(server, () => send(server, doomed.length, podDeletes(doomed)));
     const revision = await expectKeys(server, keys - doomed.length);
-    const compacting = await costOf(server, () => compact(server, revision));
+    const compacting = await measureCost(server, () => compact(server, revision));
     return { writing, restart, deleting, compacting };
   } finally {
     await server.remove();
@@ -56,7 +56,7 @@ async function send(server: Server, keys: number, message: (n: number) => Buffer
   return result;
 }
 
-async function costOf(server: Server, work: () => Promise<Partial<LoadResult>>): Promise<Measured> {
+async function measureCost(server: Server, work: () => Promise<Partial<LoadResult>>): Promise<Measured> {
   const before = server.usage();
   const { p50Ms, p99Ms } = await work();
   const { cpuSeconds, rssBytes } = await whenIdle(server);
@@ -78,21 +78,21 @@ async function whenIdle(server: Server): Promise<Omit<Measured, "value">> {
 /** @returns the revision of the store */
 async function expectKeys(server: Server, keys: number): Promise<number> {
   const request = RangeRequest.create({ ...everyPod, countOnly: true });
-  const { count, header } = await ask(server, (client) => client.unary(KV.Range, request, { timeoutMs }));
+  const { count, header } = await withClient(server, (client) => client.unary(KV.Range, request, { timeoutMs }));
   if (Number(count) !== keys) throw new Error(`the store has ${count} keys instead of ${keys}`);
   return Number(header!.revision);
 }
 
 async function compact(server: Server, revision: number): Promise<Partial<LoadResult>> {
   const request = CompactionRequest.create({ revision: BigInt(revision), physical: true });
-  await ask(server, (client) => client.unary(KV.Compact, request, { timeoutMs }));
+  await withClient(server, (client) => client.unary(KV.Compact, request, { timeoutMs }));
   return {};
 }
 
-async function ask<T>(server: Server, question: (client: LightClient) => Promise<T>): Promise<T> {
+async function withClient<T>(server: Server, call: (client: LightClient) => Promise<T>): Promise<T> {
   const client = new LightClient({ endpoints: [`127.0.0.1:${server.port}`] });
   try {
-    return await question(client);
+    return await call(client);
   } finally {
     client.close();
   }

@@ -23,7 +23,7 @@ const clock: Clock = {
 };
 
 /** CPU time of this thread in milliseconds: other programs on the machine do not count. */
-function workedMs(): number {
+function threadCpuMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;
 }
@@ -68,13 +68,13 @@ async function putAll(store: Store, backend: Backend): Promise<number> {
   let commit = Promise.resolve();
   let putMs = 0;
   for (let n = 0; n < keys; ) {
-    const startMs = workedMs();
+    const startMs = threadCpuMs();
     for (const end = Math.min(keys, n + commitEveryPuts); n < end; n++) {
       const txn = store.write();
       txn.put(keyOf(n), value, 0n);
       txn.end();
     }
-    putMs += workedMs() - startMs;
+    putMs += threadCpuMs() - startMs;
     await commit;
     commit = backend.commit();
     await clock.yield();
@@ -84,13 +84,13 @@ async function putAll(store: Store, backend: Backend): Promise<number> {
 }
 
 function rangeMicroseconds(store: Store, rounds: number, revision: number): number {
-  const startMs = workedMs();
+  const startMs = threadCpuMs();
   for (let n = 0; n < rounds; n++) {
     const query = { key: keyOf(n), end: "", revision, limit: 0, countOnly: false };
     const found = store.range(query);
     if (found.kind !== "found" || found.count !== 1) throw new Error("a key is missing");
   }
-  return ((workedMs() - startMs) * 1000) / rounds;
+  return ((threadCpuMs() - startMs) * 1000) / rounds;
 }
 
 async function main(): Promise<void> {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { runH2load } from "./h2load.ts";
-import { type Measured, used } from "./measured.ts";
+import { type Measured, measureUsage } from "./measured.ts";
 import { paths, putMessage, rangeMessage } from "./messages.ts";
 import type { Row } from "./row.ts";
 import { Server, type ServerKind } from "./servers.ts";
@@ -83,7 +83,7 @@ function requestsOver(load: { readonly path: string; readonly message: Buffer })
     withServer({ kind, keys: "ECDSA P-256", isMutual: false }, (server) => {
       const all = { ports: [server.securePort], isTls: true, connections: 10, concurrency: 100 };
       const run = (requests: number) => runH2load({ ...all, ...load, requests });
-      return run(20_000).then(() => used(server, () => run(200_000)));
+      return run(20_000).then(() => measureUsage(server, () => run(200_000)));
     });
 }
 
@@ -121,7 +121,7 @@ function newConnections(keys: KeyKind, protocol: "gRPC" | "HTTP/1.1"): Row {
         return { ...rest, requestsPerSecond: made / rest.seconds };
       };
       await connect(connectionSeconds);
-      return used(server, () => connect(connectionSeconds));
+      return measureUsage(server, () => connect(connectionSeconds));
     });
   return {
     name: `TLS: new connections with client certificates, 100 clients, ${keys}, ${protocol}`,

@@ -47,7 +47,7 @@ async function addUsers(client: LightClient): Promise<void> {
   await client.unary(Auth.RoleGrantPermission, request);
 }
 
-async function tokenOf(client: LightClient, { user, password }: typeof root): Promise<string> {
+async function authenticate(client: LightClient, { user, password }: typeof root): Promise<string> {
   const request = AuthenticateRequest.create({ name: user, password });
   return (await client.unary(Auth.Authenticate, request)).token;
 }
@@ -64,7 +64,7 @@ async function shareWithToken(server: Server): Promise<number> {
     for (let turn = 0; turn < turns; turn++) {
       seconds.without += (await runLoad(puts)).seconds;
       await nobody.unary(Auth.AuthEnable, AuthEnableRequest.create());
-      const token = await tokenOf(nobody, writer);
+      const token = await authenticate(nobody, writer);
       const result = await runLoad({ ...puts, token });
       if (result.failed > 0) throw new Error(`${result.failed} puts with a token failed`);
       seconds.with += result.seconds;
@@ -127,7 +127,7 @@ async function delayByLogins(server: Server): Promise<Measured> {
   try {
     await addUsers(client);
     await client.unary(Auth.AuthEnable, AuthEnableRequest.create());
-    const token = await tokenOf(client, writer);
+    const token = await authenticate(client, writer);
     const puts = await PacedLoad.start({
       ports,
       path: paths.put,

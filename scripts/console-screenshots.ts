@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
 import { startBrowser } from "../test/console/page/browser.ts";
-import { ask, putAll, ServedPage, toBase64 } from "../test/console/page/served-page.ts";
+import { callApi, putAll, ServedPage, toBase64 } from "../test/console/page/served-page.ts";
 import { Cluster } from "../test/support/cluster/cluster.ts";
 
 const directory = process.argv[2] ?? fileURLToPath(new URL("../docs/images", import.meta.url));
@@ -30,9 +30,9 @@ async function putLeased(
   endpoint: string,
   { name, value, seconds }: { name: (lease: string) => string; value: string; seconds: number },
 ): Promise<void> {
-  const { ID } = await ask<{ ID: string }>(endpoint, "lease/grant", { TTL: seconds });
+  const { ID } = await callApi<{ ID: string }>(endpoint, "lease/grant", { TTL: seconds });
   const key = toBase64(name(BigInt(ID).toString(16)));
-  await ask(endpoint, "kv/put", { key, value: toBase64(value), lease: ID });
+  await callApi(endpoint, "kv/put", { key, value: toBase64(value), lease: ID });
 }
 
 async function fill(endpoint: string): Promise<void> {
@@ -82,7 +82,7 @@ const views: readonly {
 ];
 
 const names = ["etcd-1", "etcd-2", "etcd-3"];
-const cluster = await Cluster.start({ members: names.map((name) => ({ kind: "ours", name })) });
+const cluster = await Cluster.start({ members: names.map((name) => ({ kind: "appliance", name })) });
 const endpoints = cluster.members.map(({ clientUrl }) => clientUrl);
 const served = await ServedPage.start(endpoints.join(","));
 const browser = await startBrowser(size);

@@ -10,7 +10,7 @@ import { debianPackages } from "./image/debian-packages.ts";
 import { imageCompressions, ociArchive } from "./image/oci-archive.ts";
 import { systemFiles, usedPackages } from "./image/system-files.ts";
 import type { TarEntry } from "./image/tar.ts";
-import { chosen, sourceEpoch } from "./package/arguments.ts";
+import { selectValues, sourceEpoch } from "./package/arguments.ts";
 import { packageContents } from "./package/contents.ts";
 import type { Entry } from "./package/entries.ts";
 import { type Architecture, architectures, identity, root } from "./package/identity.ts";
@@ -69,7 +69,7 @@ async function programFiles({ machine, dist, work, epoch }: BuildOptions): Promi
 }
 
 /** As in upstream's image: no entry point, so that a command is a program with its arguments. */
-function configOf(versions: readonly string[]): object {
+function buildImageConfig(versions: readonly string[]): object {
   return {
     Cmd: ["/usr/local/bin/etcd"],
     WorkingDir: "/var/lib/etcd",
@@ -92,8 +92,8 @@ async function main(): Promise<void> {
     options: { out: { type: "string" }, arch: { type: "string" }, compression: { type: "string", default: "gzip" } },
   });
   const names = architectures.map(({ deb }) => deb);
-  const archs = chosen("architecture", values.arch, names);
-  const compression = chosen("compression", values.compression, imageCompressions)[0]!;
+  const archs = selectValues("architecture", values.arch, names);
+  const compression = selectValues("compression", values.compression, imageCompressions)[0]!;
   const outDir = resolve(values.out ?? join(root, "dist", "images"));
   const work = `${outDir}.work`;
   const epoch = sourceEpoch();
@@ -116,7 +116,7 @@ async function main(): Promise<void> {
         { purpose: "Node", entries: programs.filter(isRuntime) },
         { purpose: "etcd, etcdctl, etcdutl", entries: programs.filter((file) => !isRuntime(file)) },
       ],
-      config: configOf(packages.map(({ name, version }) => `${name}=${version}`)),
+      config: buildImageConfig(packages.map(({ name, version }) => `${name}=${version}`)),
     });
     const target = join(outDir, `${repository}_${identity.version}_${machine.deb}.tar`);
     await writeFile(target, archive);

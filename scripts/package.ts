@@ -5,7 +5,7 @@ import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { buildFromSource } from "./build.ts";
-import { chosen, sourceEpoch } from "./package/arguments.ts";
+import { selectValues, sourceEpoch } from "./package/arguments.ts";
 import { type Format, packageContents } from "./package/contents.ts";
 import { buildDeb, compressions } from "./package/deb.ts";
 import { architectures, root } from "./package/identity.ts";
@@ -24,9 +24,9 @@ async function main(): Promise<void> {
     },
   });
   const names = architectures.map(({ deb }) => deb);
-  const archs = chosen("architecture", values.arch, names);
-  const formats = chosen<Format>("format", values.format, ["deb", "rpm"]);
-  const compression = chosen("compression", values.compression, compressions)[0]!;
+  const archs = selectValues("architecture", values.arch, names);
+  const formats = selectValues<Format>("format", values.format, ["deb", "rpm"]);
+  const compression = selectValues("compression", values.compression, compressions)[0]!;
   const outDir = resolve(values.out ?? join(root, "dist", "packages"));
   const work = `${outDir}.work`;
   const epoch = sourceEpoch();

@@ -29,16 +29,16 @@ async function search(mutant: Mutant): Promise<Verdict> {
   const env = { ...process.env, MUTANT: mutant.name };
   const child = spawn(process.execPath, run, { cwd: root, env, stdio: ["ignore", "pipe", "pipe"] });
   let output = "";
-  let complaints = "";
+  let stderr = "";
   child.stdout.on("data", (chunk) => {
     output += chunk;
   });
   child.stderr.on("data", (chunk) => {
-    complaints += chunk;
+    stderr += chunk;
   });
   await new Promise((resolve) => child.on("close", resolve));
   const found = output.match(/seed (\d+): (?:trace \w+ )?FAILED: (.*)/);
-  if (found === null && !/simulated hours|replicas agree/.test(output)) throw new Error(complaints);
+  if (found === null && !/simulated hours|replicas agree/.test(output)) throw new Error(stderr);
   const seconds = (Date.now() - startMs) / 1_000;
   return { mutant, seed: found?.[1], check: found?.[2], seconds };
 }

@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { skipOutsideCi } from "../test/support/skip.ts";
 import { root } from "./package/identity.ts";
-import { isThere } from "./package/tools.ts";
+import { isInstalled } from "./package/tools.ts";
 
 test("shellcheck finds no errors in the test of the packages", (t) => {
-  if (!isThere("shellcheck")) return skipOutsideCi(t, "shellcheck is missing: apt-get install shellcheck");
+  if (!isInstalled("shellcheck")) return skipOutsideCi(t, "shellcheck is missing: apt-get install shellcheck");
   const appliance = join(root, "test/appliance");
   const sections = readdirSync(join(appliance, "sections")).map((name) => `sections/${name}`);
   const files = ["checks", "host", "in-container", "load", "run-section", ...sections];

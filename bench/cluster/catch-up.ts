@@ -5,7 +5,7 @@ import { PacedLoad } from "../load/paced-load.ts";
 import { SteadyLoad } from "../load/steady-load.ts";
 import type { Measured } from "../measured.ts";
 import { paths, putMessage } from "../messages.ts";
-import { type Cluster, caughtUp } from "./cluster.ts";
+import { type Cluster, waitForCatchUp } from "./cluster.ts";
 
 const beforeMs = 5_000;
 const afterMs = 5_000;
@@ -37,7 +37,7 @@ export async function catchUp(cluster: Cluster, missed: Missed): Promise<CatchUp
   const startedMs = performance.now();
   const perSecondMeanwhile = await during(
     steady,
-    away.run().then(() => caughtUp(away, leader)),
+    away.run().then(() => waitForCatchUp(away, leader)),
   );
   const seconds = (performance.now() - startedMs) / 1000;
   const usage = cluster.usage();
@@ -78,7 +78,7 @@ export async function catchUpAtPace(cluster: Cluster, missed: Missed, perSecond:
   await sleep(beforeMs);
   const usageBefore = cluster.usage();
   const startedMs = performance.now();
-  const { answeredPercent, ...latencies } = await paced.during(away.run().then(() => caughtUp(away, leader)));
+  const { answeredPercent, ...latencies } = await paced.during(away.run().then(() => waitForCatchUp(away, leader)));
   const seconds = (performance.now() - startedMs) / 1000;
   const usage = cluster.usage();
   await paced.stop();

@@ -34,7 +34,7 @@ export class Cluster {
     const untilMs = performance.now() + leaderTimeoutMs;
     while (performance.now() < untilMs) {
       for (const server of this.servers) {
-        const status = await statusOf(server).catch(() => undefined);
+        const status = await fetchStatus(server).catch(() => undefined);
         if (status !== undefined && status.leader === status.header?.memberId) return server;
       }
       await new Promise((resolve) => setTimeout(resolve, pollMs));
@@ -44,7 +44,7 @@ export class Cluster {
 
   /** Revision of the leader's store. */
   async revision(): Promise<number> {
-    return (await statusOf(await this.leader())).header!.revision;
+    return (await fetchStatus(await this.leader())).header!.revision;
   }
 
   /** Resource usage of all running members. */
@@ -62,18 +62,18 @@ export class Cluster {
 }
 
 /** Resolves when `behind` has applied everything that `ahead` had committed at the time of the call. */
-export async function caughtUp(behind: Server, ahead: Server): Promise<void> {
+export async function waitForCatchUp(behind: Server, ahead: Server): Promise<void> {
   const untilMs = performance.now() + catchUpTimeoutMs;
   while (performance.now() < untilMs) {
-    const wanted = (await statusOf(ahead)).raftIndex;
-    const found = await statusOf(behind).catch(() => undefined);
+    const wanted = (await fetchStatus(ahead)).raftIndex;
+    const found = await fetchStatus(behind).catch(() => undefined);
     if (found !== undefined && found.raftAppliedIndex >= wanted) return;
     await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
   throw new Error(`A member of the ${behind.kind} cluster did not catch up`);
 }
 
-export function statusOf(server: Server): Promise<etcdserverpb.StatusResponse> {
+export function fetchStatus(server: Server): Promise<etcdserverpb.StatusResponse> {
   const client = new LightClient({ endpoints: [`127.0.0.1:${server.port}`] });
   const timeoutMs = askTimeoutMs;
   return client.unary(Status, StatusRequest.create({}), { timeoutMs }).finally(() => client.close());

@@ -3,7 +3,7 @@ import { performance } from "node:perf_hooks";
 import { H2Client } from "../load/h2-client.ts";
 import type { Measured } from "../measured.ts";
 import { paths, putMessage } from "../messages.ts";
-import { type Cluster, caughtUp } from "./cluster.ts";
+import { type Cluster, waitForCatchUp } from "./cluster.ts";
 
 const times = 10;
 /** A client that retries at this interval finds the new leader with at most this delay. */
@@ -25,7 +25,7 @@ export async function failover(cluster: Cluster): Promise<Measured> {
     for (const client of clients) client.close();
     await gone;
     await leader.run();
-    await caughtUp(leader, others[0]!);
+    await waitForCatchUp(leader, others[0]!);
     await new Promise((resolve) => setTimeout(resolve, restMs));
   }
   foundMs.sort((a, b) => a - b);

@@ -6,7 +6,7 @@ import { runLoad } from "../load/closed-loop.ts";
 import { keyOrder } from "../load/key-order.ts";
 import type { Measured } from "../measured.ts";
 import { keyOf, paths, putsMessage } from "../messages.ts";
-import { type Cluster, statusOf } from "./cluster.ts";
+import { type Cluster, fetchStatus } from "./cluster.ts";
 
 const { DeleteRangeRequest, RangeRequest } = etcdserverpb;
 const KV = services["etcdserverpb.KV"];
@@ -34,7 +34,7 @@ export async function largeDelete(cluster: Cluster): Promise<LargeDelete> {
     concurrency: 12,
   });
   const leader = await cluster.leader();
-  const { raftTerm } = await statusOf(leader);
+  const { raftTerm } = await fetchStatus(leader);
   const endpoints = [`127.0.0.1:${leader.port}`];
   const [deleter, reader] = [new LightClient({ endpoints }), new LightClient({ endpoints })];
   const everything = { key: keyOf(0), rangeEnd: keyOf(keys) };
@@ -56,7 +56,7 @@ export async function largeDelete(cluster: Cluster): Promise<LargeDelete> {
   const seconds = (performance.now() - startedMs) / 1000;
   await asked;
   const usage = cluster.usage();
-  const after = await statusOf(leader);
+  const after = await fetchStatus(leader);
   for (const client of [deleter, reader]) client.close();
   if (after.raftTerm !== raftTerm) throw new Error("the cluster lost its leader over a delete");
   waits.sort((a, b) => a - b);

@@ -3,7 +3,7 @@
 import { runH2load } from "../h2load.ts";
 import { runLoad } from "../load/closed-loop.ts";
 import { ordered } from "../load/key-order.ts";
-import { type Measured, used } from "../measured.ts";
+import { type Measured, measureUsage } from "../measured.ts";
 import { largePutMessage, paths, putMessage, rangeMessage } from "../messages.ts";
 import { type Row, sharedRun } from "../row.ts";
 import type { ServerKind } from "../servers.ts";
@@ -12,7 +12,7 @@ import { Cluster, members } from "./cluster.ts";
 import { failover } from "./failover.ts";
 import { followerReads } from "./follower-reads.ts";
 import { largeDelete } from "./large-delete.ts";
-import { OwnProcessors } from "./own-processors.ts";
+import { CpuQuotas } from "./cpu-quotas.ts";
 
 interface Setup {
   readonly flags?: readonly string[];
@@ -26,7 +26,7 @@ function onCluster<Figures>(
   { flags = [], ownProcessors = false }: Setup = {},
 ): (kind: ServerKind) => Promise<Figures> {
   return async (kind) => {
-    const processors = ownProcessors ? OwnProcessors.make(members + 1) : undefined;
+    const processors = ownProcessors ? CpuQuotas.make(members + 1) : undefined;
     try {
       processors?.move(process.pid, members);
       const started = (pid: number, member: number): void => processors?.move(pid, member);
@@ -69,7 +69,7 @@ const pace = 5_000;
 const atPace = `at ${pace.toLocaleString("en")} puts a second`;
 
 /** Prefix of rows whose members and load have their own CPU quota. */
-const apart = `cluster, ${OwnProcessors.shareOf(members + 1).toFixed(2)} processors each`;
+const apart = `cluster, ${CpuQuotas.shareOf(members + 1).toFixed(2)} processors each`;
 
 interface H2loadRow {
   readonly path: string;
@@ -87,7 +87,7 @@ async function warmUp(cluster: Cluster): Promise<void> {
 
 async function h2loadRow(cluster: Cluster, load: H2loadRow): Promise<Measured> {
   await warmUp(cluster);
-  return used(cluster, () => runH2load({ ports: cluster.ports, ...load }));
+  return measureUsage(cluster, () => runH2load({ ports: cluster.ports, ...load }));
 }
 
 /** h2load counts a gRPC error as a success: the revision shows whether every put was executed. */
@@ -98,7 +98,7 @@ async function h2loadPuts(
   await warmUp(cluster);
   const before = await cluster.revision();
   const put = { path: paths.put, message: putMessage(1) };
-  const measured = await used(cluster, () => runH2load({ ...put, ...load }));
+  const measured = await measureUsage(cluster, () => runH2load({ ...put, ...load }));
   const done = (await cluster.revision()) - before;
   if (done !== load.requests) throw new Error(`${done} of ${load.requests} puts were done`);
   return measured;
@@ -152,7 +152,7 @@ export const clusterRows: readonly Row[] = [
       await warmUp(cluster);
       const load = { path: paths.put, message: ordered(100_000, putMessage) };
       const size = { requests: 100_000, connections: 12, concurrency: 96 };
-      return used(cluster, () => runLoad({ ports: cluster.ports, ...load, ...size }));
+      return measureUsage(cluster, () => runLoad({ ports: cluster.ports, ...load, ...size }));
     }),
   },
   {
@@ -178,7 +178,7 @@ export const clusterRows: readonly Row[] = [
       // With many clients at once, code that runs once per event loop iteration rather than per request is hardly
       // compiled.
       await runLoad({ ...load, requests: warmUpInSequence });
-      return used(cluster, () => runLoad({ ...load, requests: 5_000 }));
+      return measureUsage(cluster, () => runLoad({ ...load, requests: 5_000 }));
     }),
   },
   {
@@ -263,13 +263,13 @@ export const clusterRows: readonly Row[] = [
       },
       {
         ...seconds,
-        unavailable: OwnProcessors.unavailable,
+        unavailable: CpuQuotas.unavailable,
         name: `${apart}: ${behind} behind until caught up, by ${how}`,
         run: ofApart((figures) => figures.seconds),
       },
       {
         ...kept,
-        unavailable: OwnProcessors.unavailable,
+        unavailable: CpuQuotas.unavailable,
         name: `${apart}: puts kept while one catches up with ${behind}, by ${how}`,
         run: ofApart((figures) => figures.keptPercent),
       },

@@ -37,10 +37,10 @@ test("a member's first start uses the bytecode of a whole start, and loads no TL
   t.after(() => member.kill());
   const serves = await member.log.shows(/ready to serve client requests/, { withinMs: 60_000 });
   assert.ok(serves, member.log.tail);
-  const told = /bytecode of (\d+) bytes, rejected: false/.exec(member.log.text);
-  assert.ok(told !== null, member.log.text);
+  const match = /bytecode of (\d+) bytes, rejected: false/.exec(member.log.text);
+  assert.ok(match !== null, member.log.text);
   // That of etcd --version alone has less than a fifth of it.
-  assert.ok(Number(told[1]) > 1_500_000, told[0]);
+  assert.ok(Number(match[1]) > 1_500_000, match[0]);
   assert.match(member.log.text, /^loads node:sqlite$/m);
   assert.doesNotMatch(member.log.text, /^loads node:(https|tls)$/m);
 });

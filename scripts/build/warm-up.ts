@@ -31,7 +31,7 @@ const warmUps: Readonly<Record<string, (endpoint: string) => readonly (readonly 
 
 /** @param program path of the launcher @throws {Error} If it fails. */
 export async function warmUp(name: string, program: string): Promise<void> {
-  const server = await startStandIn();
+  const server = await startStubServer();
   try {
     const { port } = server.address() as AddressInfo;
     for (const args of warmUps[name]?.(`127.0.0.1:${port}`) ?? []) {
@@ -55,7 +55,7 @@ const range = RangeResponse.encode(RangeResponse.create({ kvs: [pair], count: 1 
 const renewal = LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ id: 1n, ttl: 1n }));
 
 /** Responds to every gRPC call: with a key, or a renewed lease. */
-async function startStandIn(): Promise<Http2Server> {
+async function startStubServer(): Promise<Http2Server> {
   const server = createServer();
   server.on("stream", (stream: ServerHttp2Stream, headers) => {
     const message = headers[":path"]?.includes("Lease") ? renewal : range;

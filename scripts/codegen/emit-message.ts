@@ -188,7 +188,7 @@ function emitCase(message: MessageSchema, field: FieldSchema): string {
   const store = field.repeated ? `(${field.name} ??= []).push(${value});` : `${field.name} = ${value};`;
   const enter = `const outer = reader.enter(${where});`;
   const body = field.type.kind === "message" ? `${enter} ${store} reader.leave(outer);` : store;
-  const statements = `${forgetRivals(message, field)} ${body} break;`;
+  const statements = `${clearOtherOneofFields(message, field)} ${body} break;`;
   const single = `case ${tagOf(field, code.wireType)}: ${scoped(statements)}`;
   if (!field.repeated || code.wireType !== 0) return single;
   return `${single}
@@ -200,7 +200,7 @@ function scoped(statements: string): string {
 }
 
 /** The last member of a oneof on the wire wins. */
-function forgetRivals(message: MessageSchema, field: FieldSchema): string {
+function clearOtherOneofFields(message: MessageSchema, field: FieldSchema): string {
   if (field.oneof === undefined) return "";
   const rivals = message.fields.filter((other) => other.oneof === field.oneof && other !== field);
   return `${rivals.map((rival) => `${rival.name} = `).join("")}undefined;`;

@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import type { Architecture } from "../package/identity.ts";
-import { type TarEntry, tarOf } from "./tar.ts";
+import { type TarEntry, createTar } from "./tar.ts";
 
 /** `none` is for tests, as compression takes most of the time. */
 export const imageCompressions = ["gzip", "none"] as const;
@@ -45,7 +45,7 @@ export function ociArchive(options: ImageOptions): Buffer {
   };
   const addJson = (value: object, mediaType: string): Descriptor => add(Buffer.from(JSON.stringify(value)), mediaType);
   const created = new Date(epoch * 1000).toISOString();
-  const tars = layers.map(({ entries }) => tarOf(entries, epoch));
+  const tars = layers.map(({ entries }) => createTar(entries, epoch));
   const layerType = `${media}.layer.v1.tar${compression === "gzip" ? "+gzip" : ""}`;
   const packed = tars.map((tar) =>
     // Node writes no time into the header.
@@ -85,7 +85,7 @@ export function ociArchive(options: ImageOptions): Buffer {
   };
   const layout = json("oci-layout", { imageLayoutVersion: "1.0.0" });
   const entries = [...blobs.values(), layout, json("index.json", index)];
-  return tarOf([...entries, json("manifest.json", forDocker)], epoch);
+  return createTar([...entries, json("manifest.json", forDocker)], epoch);
 }
 
 function sha256(bytes: Buffer): string {

@@ -21,7 +21,7 @@ const blockBytes = 512;
 const typeFlags = { file: "0", link: "2", directory: "5" } as const;
 
 /** Directories that no entry names belong to root. @param epoch seconds since 1970 */
-export function tarOf(entries: readonly TarEntry[], epoch: number): Buffer {
+export function createTar(entries: readonly TarEntry[], epoch: number): Buffer {
   const named = new Map<string, TarEntry>();
   for (const entry of entries) {
     for (let at = entry.path.lastIndexOf("/"); at > 0; at = entry.path.lastIndexOf("/", at - 1)) {

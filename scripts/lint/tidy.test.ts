@@ -61,8 +61,8 @@ test("findDirectoryCycles lists the directories of a cycle, and ignores imports 
 
 test("tidy rejects an import of a later layer within a module", () => {
   const text = 'import { Member } from "../member/member.ts";\n';
-  const complaints = tidy([{ path: "src/server/core/peers/link.ts", text }]);
-  assert.match(complaints.join(), /a later layer/);
+  const violations = tidy([{ path: "src/server/core/peers/link.ts", text }]);
+  assert.match(violations.join(), /a later layer/);
   assert.deepEqual(tidy([{ path: "src/server/core/start/start.ts", text }]), []);
 });
 
@@ -71,7 +71,7 @@ test("tidy rejects two exported types with the same name in a member", () => {
     tidy([
       { path: "src/server/peer/link.ts", text: "export class Link {}\n" },
       { path, text: "export interface Link {}\n" },
-    ]).some((complaint) => complaint.includes("src/server/peer/link.ts exports Link too"));
+    ]).some((violation) => violation.includes("src/server/peer/link.ts exports Link too"));
   assert.equal(sharesName("src/server/core/peers/link.ts"), true);
   assert.equal(sharesName("src/admin/link.ts"), false);
 });

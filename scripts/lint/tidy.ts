@@ -88,7 +88,7 @@ function layerOf(path: string, module: string): number | undefined {
 }
 
 /** Cycles of a graph, each as the list of nodes in it. */
-function cyclesOf(graph: ReadonlyMap<string, Iterable<string>>): string[][] {
+function findCycles(graph: ReadonlyMap<string, Iterable<string>>): string[][] {
   const cycles: string[][] = [];
   const state = new Map<string, "open" | "done">();
   const stack: string[] = [];
@@ -122,7 +122,7 @@ export function findDirectoryCycles(files: readonly SourceFile[]): string[][] {
       }
     }
   }
-  return cyclesOf(graph);
+  return findCycles(graph);
 }
 
 function checkLines(file: SourceFile, rules: readonly LineRule[]): string[] {

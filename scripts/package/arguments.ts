@@ -13,7 +13,7 @@ export function sourceEpoch(): number {
 }
 
 /** The requested value, or all known values by default. @throws {Error} listing the known values */
-export function chosen<T extends string>(what: string, given: string | undefined, known: readonly T[]): T[] {
+export function selectValues<T extends string>(what: string, given: string | undefined, known: readonly T[]): T[] {
   const found = known.filter((name) => given === undefined || name === given);
   if (found.length === 0) throw new Error(`Unknown ${what} "${given}": allowed are ${known.join(", ")}`);
   return found;

@@ -1,6 +1,6 @@
 // The second half of etc/etcd.conf: every setting that is missing in the first half, which is written by hand. It is
 // generated from the table, so that none is missing and no default is wrong.
-import { notesOf } from "../../src/platform/config/help.ts";
+import { formatNotes } from "../../src/platform/config/help.ts";
 import { type Group, groups, variableOf } from "../../src/platform/config/table/setting.ts";
 import { rowOf, type SettingName, settingNames } from "../../src/platform/config/table/settings-table.ts";
 
@@ -11,10 +11,10 @@ export const tailMark = "## All other settings\n";
 
 /** Variables that have an effect in the file. */
 export function fileVariables(): string[] {
-  return settingNames.filter(isOfFile).map((name) => variableOf(rowOf(name).flag));
+  return settingNames.filter(isFileSetting).map((name) => variableOf(rowOf(name).flag));
 }
 
-function isOfFile(name: SettingName): boolean {
+function isFileSetting(name: SettingName): boolean {
   const { environment, yaml } = rowOf(name);
   return environment !== false && yaml !== null;
 }
@@ -26,17 +26,17 @@ export function withTail(conf: string): string {
   const written = new Set([...head.matchAll(/^#(ETCD_[A-Z0-9_]+)=/gm)].map((match) => match[1]!));
   const sections = (Object.keys(groups) as Group[]).flatMap((group) => {
     const blocks = settingNames
-      .filter((name) => rowOf(name).group === group && isOfFile(name))
+      .filter((name) => rowOf(name).group === group && isFileSetting(name))
       .filter((name) => !written.has(variableOf(rowOf(name).flag)))
-      .map(blockOf);
+      .map(formatSetting);
     return blocks.length === 0 ? [] : [`### ${groups[group]}`, ...blocks];
   });
   return `${[head, tailMark.trimEnd(), ...sections].join("\n\n")}\n`;
 }
 
-function blockOf(name: SettingName): string {
+function formatSetting(name: SettingName): string {
   const row = rowOf(name);
-  return `${commented(`${notesOf(row)}.`)}\n#${variableOf(row.flag)}=${row.default}`;
+  return `${commented(`${formatNotes(row)}.`)}\n#${variableOf(row.flag)}=${row.default}`;
 }
 
 function commented(text: string): string {

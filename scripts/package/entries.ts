@@ -46,13 +46,13 @@ export async function writeTree(directory: string, entries: readonly Entry[], ep
     await chmod(target, mode);
     await utimes(target, epoch, epoch);
   }
-  await settleDirectories(directory, epoch);
+  await finalizeDirectories(directory, epoch);
 }
 
 /** Directories come last, since writing into one changes its time. */
-async function settleDirectories(directory: string, epoch: number): Promise<void> {
+async function finalizeDirectories(directory: string, epoch: number): Promise<void> {
   for (const entry of await readdir(directory, { withFileTypes: true })) {
-    if (entry.isDirectory()) await settleDirectories(join(directory, entry.name), epoch);
+    if (entry.isDirectory()) await finalizeDirectories(join(directory, entry.name), epoch);
   }
   await chmod(directory, 0o755);
   await utimes(directory, epoch, epoch);

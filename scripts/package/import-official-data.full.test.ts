@@ -84,8 +84,8 @@ function machineOf({ directory }: Upstream, place: string, conf: (at: Paths) => 
 type Paths = Pick<Machine, "dataDir" | "walDir">;
 const isKept = (name: string): boolean => /official-\d{4}-\d\d-\d\dT\d{6}Z$/.test(name);
 
-async function assertOurs(t: TestContext, { dataDir, walDir }: Machine, hash: FoundHash) {
-  const { client, server } = await startOn(t, "ours", dataDir, ["--wal-dir", walDir]);
+async function assertImported(t: TestContext, { dataDir, walDir }: Machine, hash: FoundHash) {
+  const { client, server } = await startOn(t, "appliance", dataDir, ["--wal-dir", walDir]);
   assert.deepEqual(await client.hash(), hash);
   assert.deepEqual(await client.leases(), ["7"]);
   await server.stop();
@@ -110,7 +110,7 @@ test("data and WAL directories are found through flags and variables, and both o
     assert.deepEqual([member[0], member.length], [`member.${log[0]}`, 1]);
     assert.ok(readdirSync(join(machine.walDir, log[0]!)).some((name) => name.endsWith(".wal")));
     assert.match(machine.run().said, /contains no upstream etcd data: nothing to do/);
-    await assertOurs(t, machine, theirs.hash);
+    await assertImported(t, machine, theirs.hash);
     assert.ok(readdirSync(machine.walDir).includes("lost+found"));
   }
 });
@@ -134,7 +134,7 @@ test("an import interrupted at any rename is completed by the next start", async
       assert.equal(failing, 1, said);
       assert.equal(machine.run().status, 0);
     } else assert.match(machine.run().said, /interrupted before its last step; etcd completes it/);
-    await assertOurs(t, machine, theirs.hash);
+    await assertImported(t, machine, theirs.hash);
   }
 });
 

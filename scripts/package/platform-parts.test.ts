@@ -7,7 +7,7 @@ import { skipOutsideCi } from "../../test/support/skip.ts";
 import { prebuiltClassicLevel } from "../build.ts";
 import { debControl } from "./deb.ts";
 import { architectures, root } from "./identity.ts";
-import { isThere } from "./tools.ts";
+import { isInstalled } from "./tools.ts";
 
 /** Library to the packages that contain it. The others belong to glibc. */
 const packagesOf: Readonly<Record<string, { deb: string; rpm: string }>> = {
@@ -35,7 +35,7 @@ function objdump(what: "-p" | "-T", file: string): string {
 }
 
 test("packages require every library that their programs are linked with", (t) => {
-  if (!isThere("objdump")) return skipOutsideCi(t, "objdump is missing: apt-get install binutils");
+  if (!isInstalled("objdump")) return skipOutsideCi(t, "objdump is missing: apt-get install binutils");
   const control = debControl(architectures[0]!, 1);
   const recipe = readFileSync(join(root, "packaging/rpm/etcd.spec.in"), "utf8");
   for (const file of shipped) {
@@ -50,7 +50,7 @@ test("packages require every library that their programs are linked with", (t) =
 });
 
 test("packages require a glibc that is new enough", (t) => {
-  if (!isThere("objdump")) return skipOutsideCi(t, "objdump is missing: apt-get install binutils");
+  if (!isInstalled("objdump")) return skipOutsideCi(t, "objdump is missing: apt-get install binutils");
   assert.ok(debControl(architectures[0]!, 1).includes(`libc6 (>= 2.${glibcMost})`));
   for (const file of shipped.filter((path) => !path.includes("arm64"))) {
     for (const [, minor] of objdump("-T", file).matchAll(/\bGLIBC_2\.(\d+)/g)) {

@@ -18,17 +18,17 @@ const packageOf: Readonly<Record<string, string>> = {
   "x86_64-linux-gnu-g++": "g++-x86-64-linux-gnu",
 };
 
-export function isThere(program: string): boolean {
+export function isInstalled(program: string): boolean {
   return spawnSync("sh", ["-c", 'command -v "$1"', "sh", program]).status === 0;
 }
 
 /** Installs missing programs in CI. @throws {Error} with the packages to install, anywhere else */
 export function requireTools(programs: readonly string[]): void {
-  const missing = programs.filter((program) => !isThere(program));
+  const missing = programs.filter((program) => !isInstalled(program));
   if (missing.length === 0) return;
   const packages = [...new Set(missing.map((program) => packageOf[program] ?? program))];
   const command = `apt-get install --no-install-recommends ${packages.join(" ")}`;
-  const mayInstall = process.env.CI === "true" && process.getuid?.() === 0 && isThere("apt-get");
+  const mayInstall = process.env.CI === "true" && process.getuid?.() === 0 && isInstalled("apt-get");
   if (!mayInstall) {
     throw new Error(`Cannot build packages without ${missing.join(", ")}: run "${command}" as root`);
   }

@@ -27,7 +27,7 @@ export function baseCommit(root: string, requested?: string): string | undefined
   return fork !== undefined && fork !== commit("HEAD") ? fork : commit("HEAD~");
 }
 
-export function pathspecsOf(root: string, suite: string): string[] {
+export function readPathspecs(root: string, suite: string): string[] {
   const lines = readFileSync(join(root, suite, "gate-inputs"), "utf8").split("\n");
   return [suite, ...lines.map((line) => line.replace(/#.*/, "").trim()).filter(Boolean)];
 }
@@ -40,7 +40,7 @@ export function suitesWithChangedInputs(root: string, base: string | undefined):
   const suites = globSync("{test,scripts}/**/gate-inputs", { cwd: root }).map(dirname).sort();
   if (base === undefined) return suites;
   return suites.filter((suite) => {
-    const pathspecs = ["--", ...pathspecsOf(root, suite)];
+    const pathspecs = ["--", ...readPathspecs(root, suite)];
     const changed = git(root, ["diff", "--name-only", base, ...pathspecs]);
     const added = git(root, ["ls-files", "--others", "--exclude-standard", ...pathspecs]);
     return changed !== "" || added !== "";

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
-import { baseCommit, pathspecsOf, suitesWithChangedInputs } from "./changed-inputs.ts";
+import { baseCommit, readPathspecs, suitesWithChangedInputs } from "./changed-inputs.ts";
 import { findTestFiles, tierOf } from "./tiers.ts";
 import { schedule } from "./weight.ts";
 
@@ -112,7 +112,7 @@ test("the base is the requested commit, the fork from origin/main or the parent;
 test("every input of a slow suite exists, so that a move cannot disconnect it", () => {
   const suites = suitesWithChangedInputs(repository, undefined);
   assert.ok(suites.includes("test/appliance"));
-  for (const pathspec of suites.flatMap((suite) => pathspecsOf(repository, suite))) {
+  for (const pathspec of suites.flatMap((suite) => readPathspecs(repository, suite))) {
     assert.notEqual(git(repository, "ls-files", "--", pathspec), "", pathspec);
   }
 });

@@ -5,7 +5,7 @@ import {
   type ClientOptions,
   LightClient,
   type UnaryCaller,
-  upstreamText,
+  formatUpstreamError,
 } from "../client/light/index.ts";
 import { AdminError, type AdminErrorKind, invalidArgument } from "./error.ts";
 
@@ -68,5 +68,5 @@ function openClient<C>(open: () => C): C {
 
 /** A failed call becomes an `AdminError` with upstream's message; other errors are unchanged. */
 function rethrow(error: unknown, kind: AdminErrorKind): never {
-  throw error instanceof ClientError ? new AdminError(upstreamText(error), { kind, cause: error }) : error;
+  throw error instanceof ClientError ? new AdminError(formatUpstreamError(error), { kind, cause: error }) : error;
 }

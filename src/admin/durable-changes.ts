@@ -8,19 +8,19 @@ let listener: Listener = () => undefined;
 let count = 0;
 
 /** Call this after a file, a service or the cluster was changed. */
-export function changed(what: string): void {
+export function recordChange(what: string): void {
   count++;
   listener(what);
 }
 
 /** Runs a step. A step that reports no change is itself counted as one change. */
-export async function changedBy<T>(step: string, run: () => Promise<T>): Promise<T> {
+export async function runAsChange<T>(step: string, run: () => Promise<T>): Promise<T> {
   const before = count;
   const result = await run();
-  if (count === before) changed(step);
+  if (count === before) recordChange(step);
   return result;
 }
 
-export function onLastingChange(called: Listener): void {
+export function onDurableChange(called: Listener): void {
   listener = called;
 }

@@ -1,7 +1,7 @@
 // HTTP requests to the client and peer URLs of a member.
 import type { X509Certificate } from "node:crypto";
-import { type ClientOptions, httpGet, settingsOf } from "../client/light/index.ts";
-import { namesOf } from "../platform/tls/index.ts";
+import { type ClientOptions, httpGet, resolveClientSettings } from "../client/light/index.ts";
+import { parseSans } from "../platform/tls/index.ts";
 
 /** Far above the largest page that a server sends. */
 const pageBytesMax = 16 * 1024 * 1024;
@@ -28,7 +28,7 @@ export async function fetchPage(
   options: ClientOptions,
   { path, timeoutMs }: { readonly path: string; readonly timeoutMs: number },
 ): Promise<Page> {
-  const { endpoints, tls } = settingsOf(options);
+  const { endpoints, tls } = resolveClientSettings(options);
   const request = { path, tls, timeoutMs, bodyBytesMax: pageBytesMax };
   const { status, text, headers, certificate } = await httpGet(endpoints[0]!, request);
   const { date, "x-etcd-cluster-id": clusterId } = headers;
@@ -42,6 +42,6 @@ export async function fetchPage(
 }
 
 function describeCertificate(certificate: X509Certificate): ServerCertificate {
-  const { dns, ip } = namesOf(certificate);
+  const { dns, ip } = parseSans(certificate);
   return { end: certificate.validToDate, hosts: [...dns, ...ip] };
 }

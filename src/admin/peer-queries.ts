@@ -12,7 +12,7 @@ export interface PeerTls {
   readonly keyFile: string;
 }
 
-export function peerTlsOf({ peerCertFile, peerKeyFile, peerTrustedCaFile }: Settings): PeerTls {
+export function getPeerTls({ peerCertFile, peerKeyFile, peerTrustedCaFile }: Settings): PeerTls {
   return { caFile: peerTrustedCaFile, certFile: peerCertFile, keyFile: peerKeyFile };
 }
 
@@ -27,7 +27,7 @@ export function queryPeer(tls: PeerTls | undefined, peerUrl: string, path: strin
  * Peer URLs at which this machine's member may be listening.
  * @param address - An additional address of this machine.
  */
-export function ownPeerUrls({ listenPeerUrls }: Settings, address?: string): readonly string[] {
+export function localPeerUrls({ listenPeerUrls }: Settings, address?: string): readonly string[] {
   const places = listenPeerUrls.flatMap(({ href }) => {
     const { hostname, port, protocol } = new URL(href);
     const isEverywhere = hostname === "0.0.0.0" || hostname === "[::]";
@@ -48,7 +48,7 @@ export interface ListedMember {
 }
 
 /** The member list according to the member at `peerUrl`. @throws {Error} */
-export async function membersAt(tls: PeerTls | undefined, peerUrl: string): Promise<readonly ListedMember[]> {
+export async function queryPeerMembers(tls: PeerTls | undefined, peerUrl: string): Promise<readonly ListedMember[]> {
   const { status, text } = await queryPeer(tls, peerUrl, "/members");
   if (status !== 200) throw new Error(`${peerUrl} returned status ${status}`);
   return (await import("../store/membership/index.ts")).decodeMembers(text);
@@ -80,7 +80,7 @@ export interface PeerState {
 }
 
 /** "silent": no response. "unknown": the member does not report its state, as with upstream etcd. */
-export async function stateAt(tls: PeerTls | undefined, peerUrl: string): Promise<PeerState | "silent" | "unknown"> {
+export async function queryPeerState(tls: PeerTls | undefined, peerUrl: string): Promise<PeerState | "silent" | "unknown"> {
   try {
     const { clusterId, status, text } = await queryPeer(tls, peerUrl, "/appliance/state");
     if (status !== 200) return "unknown";
@@ -91,7 +91,7 @@ export async function stateAt(tls: PeerTls | undefined, peerUrl: string): Promis
 }
 
 /** The version of an upstream etcd member, such as `3.5.35`. Undefined for an appliance. @throws {Error} */
-export async function upstreamVersionAt(tls: PeerTls | undefined, peerUrl: string): Promise<string | undefined> {
+export async function queryUpstreamVersion(tls: PeerTls | undefined, peerUrl: string): Promise<string | undefined> {
   const { text } = await queryPeer(tls, peerUrl, "/version");
   const versions = JSON.parse(text) as { readonly etcdserver: string; readonly appliance?: string };
   return versions.appliance === undefined ? versions.etcdserver : undefined;

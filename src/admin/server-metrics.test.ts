@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseMetrics, quantileOf } from "./server-metrics.ts";
+import { parseMetrics, estimateQuantile } from "./server-metrics.ts";
 
 const page = `# HELP d Distribution.
 # TYPE d histogram
@@ -22,8 +22,8 @@ test("a page of metrics is parsed", () => {
 
 test("a quantile is the bound below which that share lies", () => {
   const metrics = parseMetrics(page);
-  assert.equal(quantileOf(metrics, "d", 0.5), 0.001);
-  assert.equal(quantileOf(metrics, "d", 0.99), 0.01);
-  assert.equal(quantileOf(metrics, "d", 1), Number.POSITIVE_INFINITY);
-  assert.equal(quantileOf(metrics, "nothing", 0.99), undefined);
+  assert.equal(estimateQuantile(metrics, "d", 0.5), 0.001);
+  assert.equal(estimateQuantile(metrics, "d", 0.99), 0.01);
+  assert.equal(estimateQuantile(metrics, "d", 1), Number.POSITIVE_INFINITY);
+  assert.equal(estimateQuantile(metrics, "nothing", 0.99), undefined);
 });

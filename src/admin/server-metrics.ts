@@ -25,7 +25,7 @@ export function parseMetrics(text: string): Metrics {
  * An upper bound for this quantile of a histogram's observations; Infinity above its last bound, undefined without
  * observations.
  */
-export function quantileOf(metrics: Metrics, name: string, share: number): number | undefined {
+export function estimateQuantile(metrics: Metrics, name: string, share: number): number | undefined {
   const bounds: { readonly bound: number; readonly count: number }[] = [];
   for (const [key, count] of metrics) {
     const le = key.startsWith(`${name}_bucket{`) ? /le="([^"]+)"/.exec(key)?.[1] : undefined;

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { basename, dirname } from "node:path";
 import { serviceFiles } from "../platform/config/index.ts";
-import { changed } from "./durable-changes.ts";
+import { recordChange } from "./durable-changes.ts";
 
 export interface Service {
   /** `etcd` or `etcd@NAME` */
@@ -15,7 +15,7 @@ export interface Service {
 }
 
 /** The service that reads a settings file; undefined for a file that none of the installed units reads. */
-export function serviceOf(file: string): string | undefined {
+export function findUnitName(file: string): string | undefined {
   if (serviceFiles.includes(file)) return "etcd";
   const isInstance = dirname(file) === dirname(serviceFiles[0]!) && file.endsWith(".conf");
   return isInstance ? `etcd@${basename(file, ".conf")}` : undefined;
@@ -43,7 +43,7 @@ export async function findService(name: string): Promise<Service | undefined> {
 
 async function runSystemctl(args: readonly string[]): Promise<void> {
   const { exitCode, stderr } = await systemctl(args);
-  if (exitCode === 0) return changed(`systemctl ${args.join(" ")}`);
+  if (exitCode === 0) return recordChange(`systemctl ${args.join(" ")}`);
   throw new Error(`systemctl ${args.join(" ")}: ${stderr.trim() || `exit status ${exitCode}`}`);
 }
 

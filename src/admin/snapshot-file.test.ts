@@ -46,7 +46,7 @@ test("after a power cut at any moment the file is the old or the new one, and in
 test("a snapshot can be saved where directories cannot be synced", async (t) => {
   const { directory, path } = await place(t);
   const power = await PowerCut.watch(t, directory);
-  power.refuseSync((synced) => {
+  power.onBeforeSync((synced) => {
     if (synced === directory) throw Object.assign(new Error("invalid argument"), { code: "EINVAL" });
   });
   const bytes = Buffer.concat([store, sum]);

@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { LightClient } from "../client/light/index.ts";
 import { ConfigError, type RunResolution, resolveSettings, type Settings, tlsPairs } from "../platform/config/index.ts";
-import { dataDirLockName, keepAliveDuring, Log, lookAtDataDir, RealClock } from "../platform/host/index.ts";
+import { dataDirLockName, keepAliveDuring, Log, inspectDataDir, RealClock } from "../platform/host/index.ts";
 import { guardKeys } from "../platform/tls/index.ts";
 import {
   becomeOwnUser,
@@ -28,8 +28,8 @@ const programs = "/usr/bin";
 const configFiles = ["etcd.yaml", "etcd.conf.yml"].map((name) => `/opt/bitnami/etcd/conf/${name}`);
 
 /** Timeout for joining a cluster. On expiry the container exits and is restarted. */
-const joinWithinMs = 60_000;
-const joinPauseMs = 1_000;
+const joinTimeoutMs = 60_000;
+const joinRetryMs = 1_000;
 
 const clock = new RealClock();
 const log = new Log({ clock });
@@ -40,7 +40,7 @@ async function main(): Promise<void> {
   const given = withFileContents(process.env, (path) => readFileSync(path, "utf8"));
   const { env, notes } = translateBitnami(given, configFiles.find(existsSync));
   for (const note of notes) logger.warn(note);
-  const resolution = await settingsOf(argv, env);
+  const resolution = await resolveRunSettings(argv, env);
   const changed = resolution === undefined ? env : { ...env, ...(await prepare(resolution, given)) };
   await log.close();
   const defined = Object.entries(changed).filter(([, value]) => value !== undefined);
@@ -48,7 +48,7 @@ async function main(): Promise<void> {
 }
 
 /** undefined if no server starts. The server itself reports configuration errors. */
-async function settingsOf(argv: readonly string[], env: Environment): Promise<RunResolution | undefined> {
+async function resolveRunSettings(argv: readonly string[], env: Environment): Promise<RunResolution | undefined> {
   try {
     const resolution = await resolveSettings({ argv, env, readFile });
     return resolution.kind === "run" ? resolution : undefined;
@@ -63,7 +63,7 @@ async function prepare(resolution: RunResolution, given: Environment): Promise<E
   const { settings } = resolution;
   requireRootPassword(given);
   const isNew = isForBitnami(given) && (await isEmpty(settings));
-  const filled = isNew ? await fill(settings, given) : {};
+  const filled = isNew ? await initializeMember(settings, given) : {};
   // Drop privileges last: the snapshot may be readable only by root.
   if (process.getuid!() === 0) {
     const reason = await becomeOwnUser(neededPaths(resolution));
@@ -114,14 +114,14 @@ function warnUnreachable({ listenClientUrls }: Settings): void {
 }
 
 async function isEmpty({ dataDir }: Settings): Promise<boolean> {
-  const options = { lockName: dataDirLockName, ourStore: storeDir };
-  return (await lookAtDataDir(dataDir, options)).holds === "empty";
+  const options = { lockName: dataDirLockName, applianceStore: storeDir };
+  return (await inspectDataDir(dataDir, options)).holds === "empty";
 }
 
 /**
  * Initializes a member without data as Bitnami's variables specify: restores a snapshot, or joins a running cluster.
  */
-async function fill(settings: Settings, given: Environment): Promise<Environment> {
+async function initializeMember(settings: Settings, given: Environment): Promise<Environment> {
   if (isYes(given.ETCD_START_FROM_SNAPSHOT)) {
     restoreSnapshot(settings, given);
     return {};
@@ -135,7 +135,7 @@ async function fill(settings: Settings, given: Environment): Promise<Environment
     ...(password !== "" && { credentials: { user: "root", password } }),
   });
   try {
-    const initialCluster = await repeated(() => joinCluster(caller, settings, logger));
+    const initialCluster = await withRetries(() => joinCluster(caller, settings, logger));
     if (initialCluster === undefined) return {};
     logger.info("joining the running cluster", { "initial-cluster": initialCluster });
     return { ETCD_INITIAL_CLUSTER: initialCluster, ETCD_INITIAL_CLUSTER_STATE: "existing" };
@@ -145,15 +145,15 @@ async function fill(settings: Settings, given: Environment): Promise<Environment
 }
 
 /** Retries for `joinWithinMs`: a cluster rejects membership changes for some seconds after it loses a member. */
-async function repeated<Result>(attempt: () => Promise<Result>): Promise<Result> {
-  const endMs = clock.monotonicMs() + joinWithinMs;
+async function withRetries<Result>(attempt: () => Promise<Result>): Promise<Result> {
+  const endMs = clock.monotonicMs() + joinTimeoutMs;
   for (;;) {
     try {
       return await attempt();
     } catch (error) {
       if (clock.monotonicMs() > endMs) throw error;
       logger.info("the cluster does not accept this member yet", { error: String(error) });
-      await new Promise<void>((resolve) => clock.after(joinPauseMs, resolve));
+      await new Promise<void>((resolve) => clock.after(joinRetryMs, resolve));
     }
   }
 }

@@ -35,7 +35,7 @@ export interface ConsoleError {
 }
 
 /** Queries that a host may not support. */
-export type ConsoleQuestion =
+export type ConsoleQuery =
   | "members"
   | "doctor"
   | "certificates"
@@ -60,7 +60,7 @@ export interface ConsoleHost {
    * Why each unsupported query is unavailable, or for `writers` the command to run instead. Queries not listed are
    * supported.
    */
-  readonly unanswered: Readonly<Partial<Record<ConsoleQuestion, string>>>;
+  readonly unanswered: Readonly<Partial<Record<ConsoleQuery, string>>>;
 }
 
 export interface ConsoleMembers {

@@ -8,7 +8,7 @@ const options = { preVote: true, checkQuorum: true };
 const { preVote, preVoteResp } = MessageType;
 
 /** Member 1 of three, in the middle of a pre-vote; its log has one entry. */
-function asking() {
+function preCandidate() {
   const member = new LoneMember(3, options, 1);
   member.node.campaign();
   member.settle();
@@ -45,14 +45,14 @@ test("when all survivors of five campaign at once, one of them is elected in tha
 });
 
 test("a pre-candidate keeps campaigning if the other has a higher id and will withdraw", () => {
-  const { member, ask } = asking();
+  const { member, ask } = preCandidate();
   const [response] = ask(2, { context: lowerIdFirst });
   assert.equal(response?.reject, false);
   assert.equal(member.node.role, "preCandidate");
 });
 
 test("a pre-candidate withdraws for a member that does not know the rule, and leaves no trace", () => {
-  const { member, term, ask } = asking();
+  const { member, term, ask } = preCandidate();
   const [response] = ask(2);
   assert.deepEqual([response?.type, response?.reject], [preVoteResp, false]);
   assert.deepEqual([member.node.role, member.node.leader], ["follower", 0n]);
@@ -60,21 +60,21 @@ test("a pre-candidate withdraws for a member that does not know the rule, and le
 });
 
 test("a vote that arrives after the withdrawal does not count", () => {
-  const { member, term, ask } = asking();
+  const { member, term, ask } = preCandidate();
   ask(2);
   assert.deepEqual(member.receive(3, term + 1, { type: preVoteResp }), []);
   assert.deepEqual([member.node.role, member.node.term], ["follower", term]);
 });
 
 test("a pre-candidate does not withdraw for a member whose pre-vote it rejects", () => {
-  const { member, ask } = asking();
+  const { member, ask } = preCandidate();
   const [response] = ask(2, { index: 0 });
   assert.equal(response?.reject, true);
   assert.equal(member.node.role, "preCandidate");
 });
 
 test("after withdrawing, a member campaigns again at the next election timeout", () => {
-  const { member, ask } = asking();
+  const { member, ask } = preCandidate();
   ask(2);
   const sent = member.tick(20);
   assert.equal(member.node.role, "preCandidate");

@@ -34,7 +34,7 @@ function campaign(core: Core, kind: CampaignKind): void {
   if (preElection) becomePreCandidate(core);
   else becomeCandidate(core);
   // Counted before it is durable: the requests are sent only after it is, so no other vote can arrive earlier.
-  recordBallot(core, core.id, true);
+  recordVote(core, core.id, true);
   if (core.role.kind !== (preElection ? "preCandidate" : "candidate")) return;
   for (const to of votersOf(core.membership)) {
     if (to === core.id) continue;
@@ -69,7 +69,7 @@ export function withdrawFor(core: Core, { from, context }: Message): void {
 }
 
 /** Counts a member's vote in the current campaign and moves on if the campaign is won. */
-export function recordBallot(core: Core, from: bigint, granted: boolean): "lost" | "open" {
+export function recordVote(core: Core, from: bigint, granted: boolean): "lost" | "open" {
   const role = core.role;
   if (role.kind !== "candidate" && role.kind !== "preCandidate") return "open";
   if (!role.ballots.has(from)) role.ballots.set(from, granted);

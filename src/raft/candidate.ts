@@ -1,6 +1,6 @@
-import { recordBallot } from "./campaign.ts";
+import { recordVote } from "./campaign.ts";
 import type { CampaignState, Core } from "./core.ts";
-import { heedLeader } from "./follower.ts";
+import { handleLeaderMessage } from "./follower.ts";
 import { becomeFollower } from "./transitions.ts";
 import { type Message, MessageType, noMember } from "./types.ts";
 
@@ -13,10 +13,10 @@ export function stepCandidate(core: Core, campaign: CampaignState, message: Mess
     case MessageType.snap:
       // Another member was elected in this term.
       becomeFollower(core, message.term, message.from);
-      heedLeader(core, message);
+      handleLeaderMessage(core, message);
       return;
     case awaited:
-      if (recordBallot(core, message.from, !message.reject) === "lost") {
+      if (recordVote(core, message.from, !message.reject) === "lost") {
         becomeFollower(core, core.term, noMember);
       }
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../platform/base/testing/fast-check.ts";
-import { changeMembership, changeSimply, enterJoint, leaveJoint } from "./conf-change.ts";
+import { changeMembership, applySimpleChange, enterJoint, leaveJoint } from "./conf-change.ts";
 import { RaftError } from "./errors.ts";
 import { confStateOf, type Membership, membershipFrom } from "./membership.ts";
 import { describeConfState } from "./testing/describe.ts";
@@ -39,7 +39,7 @@ const start = fc.tuple(fc.subarray([2n, 3n, 4n, 5n, 6n]), fc.subarray([2n, 3n, 4
 test("single changes and a joint configuration lead to the same result", () => {
   fc.assert(
     fc.property(start, changes, (from, list) => {
-      const simply = list.reduce((state, change) => changeSimply(state, [change]), from);
+      const simply = list.reduce((state, change) => applySimpleChange(state, [change]), from);
       const jointly = leaveJoint(enterJoint(from, list, false));
       assert.equal(described(jointly), described(simply));
     }),
@@ -91,13 +91,13 @@ test("the transition and the number of changes decide between a simple and a joi
 test("changes that do not fit the configuration are rejected with their reason", () => {
   const joint = enterJoint(membership([1n, 2n]), [single("removeNode", 2n)], false);
   const cases: [() => Membership, RegExp][] = [
-    [() => changeSimply(membership([1n]), [single("removeNode", 1n)]), /removes all voters/],
-    [() => changeSimply(membership([1n]), [single("addLearnerNode", 1n)]), /removes all voters/],
-    [() => changeSimply(joint, [single("addNode", 3n)]), /cannot be applied to a joint/],
+    [() => applySimpleChange(membership([1n]), [single("removeNode", 1n)]), /removes all voters/],
+    [() => applySimpleChange(membership([1n]), [single("addLearnerNode", 1n)]), /removes all voters/],
+    [() => applySimpleChange(joint, [single("addNode", 3n)]), /cannot be applied to a joint/],
     [() => enterJoint(joint, [single("addNode", 3n)], false), /already joint/],
     [() => enterJoint(membership([]), [single("addNode", 3n)], false), /without voters/],
     [() => leaveJoint(membership([1n])), /not joint cannot be left/],
-    [() => changeSimply(membership([1n]), [single("addNode", 2n), single("addNode", 3n)]), /more than one voter/],
+    [() => applySimpleChange(membership([1n]), [single("addNode", 2n), single("addNode", 3n)]), /more than one voter/],
   ];
   for (const [change, message] of cases) {
     assert.throws(change, (error) => error instanceof RaftError && message.test(error.message));
@@ -106,6 +106,6 @@ test("changes that do not fit the configuration are rejected with their reason",
 
 test("a change of member 0 has been rejected by the state machine and has no effect", () => {
   const from = membership([1n], [2n]);
-  const next = changeSimply(from, [single("removeNode", 0n)]);
+  const next = applySimpleChange(from, [single("removeNode", 0n)]);
   assert.equal(described(next), described(from));
 });

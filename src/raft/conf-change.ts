@@ -39,14 +39,14 @@ export function changeMembership(membership: Membership, change: ConfChangeV2): 
   if (explicit || implicit || change.changes.length > 1) {
     return enterJoint(membership, change.changes, !explicit);
   }
-  return changeSimply(membership, change.changes);
+  return applySimpleChange(membership, change.changes);
 }
 
-export function changeSimply(membership: Membership, changes: readonly ConfChangeSingle[]): Membership {
-  if (isJoint(membership)) refuse("a simple change cannot be applied to a joint configuration");
+export function applySimpleChange(membership: Membership, changes: readonly ConfChangeSingle[]): Membership {
+  if (isJoint(membership)) reject("a simple change cannot be applied to a joint configuration");
   const next = withChanges(membership, changes);
   if (membership.voters.symmetricDifference(next.voters).size > 1) {
-    refuse("more than one voter changed without entering a joint configuration");
+    reject("more than one voter changed without entering a joint configuration");
   }
   assertMembership(next);
   return next;
@@ -57,8 +57,8 @@ export function enterJoint(
   changes: readonly ConfChangeSingle[],
   autoLeave: boolean,
 ): Membership {
-  if (isJoint(membership)) refuse("the configuration is already joint");
-  if (membership.voters.size === 0) refuse("a configuration without voters cannot become joint");
+  if (isJoint(membership)) reject("the configuration is already joint");
+  if (membership.voters.size === 0) reject("a configuration without voters cannot become joint");
   const outgoing = { ...membership, votersOutgoing: new Set(membership.voters), autoLeave };
   const next = withChanges(outgoing, changes);
   assertMembership(next);
@@ -66,7 +66,7 @@ export function enterJoint(
 }
 
 export function leaveJoint(membership: Membership): Membership {
-  if (!isJoint(membership)) refuse("a configuration that is not joint cannot be left");
+  if (!isJoint(membership)) reject("a configuration that is not joint cannot be left");
   const next: Membership = {
     voters: membership.voters,
     votersOutgoing: new Set(),
@@ -97,13 +97,13 @@ function withChanges(membership: Membership, changes: readonly ConfChangeSingle[
       const next = !wasLearner && membership.votersOutgoing.has(nodeId);
       (next ? learnersNext : learners).add(nodeId);
     } else if (type !== ConfChangeType.removeNode) {
-      refuse(`unknown kind of configuration change: ${type}`);
+      reject(`unknown kind of configuration change: ${type}`);
     }
   }
-  if (voters.size === 0) refuse("the change removes all voters");
+  if (voters.size === 0) reject("the change removes all voters");
   return { ...membership, voters, learners, learnersNext };
 }
 
-function refuse(reason: string): never {
+function reject(reason: string): never {
   throw new RaftError("invalidConfChange", `Cannot apply the configuration change because ${reason}`);
 }

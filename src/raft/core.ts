@@ -124,7 +124,7 @@ export class Core {
   }
 
   /** Returns a confirmed read to the member that requested it. */
-  answerRead(request: ReadRequest, index: number): void {
+  respondToRead(request: ReadRequest, index: number): void {
     if (request.from === noMember || request.from === this.id) {
       this.readStates.push({ index, context: request.context });
       return;

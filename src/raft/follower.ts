@@ -12,7 +12,7 @@ export function stepFollower(core: Core, follower: FollowerState, message: Messa
     case MessageType.snap:
       core.electionElapsed = 0;
       follower.leader = message.from;
-      heedLeader(core, message);
+      handleLeaderMessage(core, message);
       return;
     case MessageType.prop:
     case MessageType.readIndex:
@@ -32,7 +32,7 @@ export function stepFollower(core: Core, follower: FollowerState, message: Messa
 }
 
 /** Handles appends, heartbeats and snapshots of this term's leader. The role must be follower already. */
-export function heedLeader(core: Core, message: Message): void {
+export function handleLeaderMessage(core: Core, message: Message): void {
   switch (message.type) {
     case MessageType.app:
       handleAppend(core, message);
@@ -116,7 +116,7 @@ function restore(core: Core, message: Message): boolean {
   const { index, term, confState } = snapshot.metadata;
   if (index <= core.log.committed) return false;
   // A snapshot that omits this member is a bug in the sender: after restoring it, this member would never catch up.
-  if (!names(confState, core.id)) return false;
+  if (!includesMember(confState, core.id)) return false;
   if (core.log.matches(index, term)) {
     core.log.commitTo(index);
     return false;
@@ -127,7 +127,7 @@ function restore(core: Core, message: Message): boolean {
   return true;
 }
 
-function names(confState: ConfState, id: bigint): boolean {
+function includesMember(confState: ConfState, id: bigint): boolean {
   const { voters, learners, votersOutgoing } = confState;
   return voters.includes(id) || learners.includes(id) || votersOutgoing.includes(id);
 }

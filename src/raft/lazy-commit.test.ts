@@ -13,13 +13,13 @@ function entry(text: string): Entry {
 }
 
 /** The messages that carry only a commit index, as (receiver, commit index). */
-function toldOnly(messages: readonly Message[]): [bigint, number][] {
+function commitOnlyMessages(messages: readonly Message[]): [bigint, number][] {
   return messages
     .filter(({ type, entries }) => type === app && entries.length === 0)
     .map(({ to, commit }) => [to, commit]);
 }
 
-function toldOf(messages: readonly Message[], type: MessageType): [bigint, number][] {
+function commitsSent(messages: readonly Message[], type: MessageType): [bigint, number][] {
   return messages.filter((m) => m.type === type).map(({ to, commit }) => [to, commit]);
 }
 
@@ -30,7 +30,7 @@ function leaderOfThree(options = {}): LoneMember {
   leader.settle();
   leader.receive(2, 1, { type: voteResp });
   acknowledge(leader, 1);
-  leader.node.tellCommit();
+  leader.node.sendCommit();
   leader.settle();
   return leader;
 }
@@ -52,7 +52,7 @@ test("a commit index that nobody waits for is piggybacked on the next append", (
   propose(leader, "a");
   assert.deepEqual(acknowledge(leader, 2), []);
   assert.equal(leader.node.owesCommit, true);
-  assert.deepEqual(toldOf(propose(leader, "b"), app), [
+  assert.deepEqual(commitsSent(propose(leader, "b"), app), [
     [2n, 2],
     [3n, 2],
   ]);
@@ -63,13 +63,13 @@ test("sendCommit sends the commit index on its own, once", () => {
   const leader = leaderOfThree();
   propose(leader, "a");
   acknowledge(leader, 2);
-  leader.node.tellCommit();
-  assert.deepEqual(toldOnly(leader.settle()), [
+  leader.node.sendCommit();
+  assert.deepEqual(commitOnlyMessages(leader.settle()), [
     [2n, 2],
     [3n, 2],
   ]);
   assert.equal(leader.node.owesCommit, false);
-  leader.node.tellCommit();
+  leader.node.sendCommit();
   assert.deepEqual(leader.settle(), []);
 });
 
@@ -77,18 +77,18 @@ test("a heartbeat still carries the commit index", () => {
   const leader = leaderOfThree();
   propose(leader, "a");
   acknowledge(leader, 2);
-  assert.deepEqual(toldOf(leader.tick(1), MessageType.heartbeat), [
+  assert.deepEqual(commitsSent(leader.tick(1), MessageType.heartbeat), [
     [2n, 2],
     [3n, 2],
   ]);
-  leader.node.tellCommit();
+  leader.node.sendCommit();
   assert.deepEqual(leader.settle(), []);
 });
 
 test("a follower learns at once that its own proposal is committed, and no other follower does", () => {
   const leader = leaderOfThree();
   leader.receive(3, 0, { type: prop, entries: [entry("a")] });
-  assert.deepEqual(toldOnly(acknowledge(leader, 2)), [[3n, 2]]);
+  assert.deepEqual(commitOnlyMessages(acknowledge(leader, 2)), [[3n, 2]]);
   assert.equal(leader.node.owesCommit, true, "the other one has not been told yet");
   propose(leader, "b");
   assert.deepEqual(acknowledge(leader, 3), [], "it no longer waits");
@@ -98,8 +98,8 @@ test("a follower with two proposals learns of the first commit before the second
   const leader = leaderOfThree();
   leader.receive(3, 0, { type: prop, entries: [entry("a")] });
   leader.receive(3, 0, { type: prop, entries: [entry("b")] });
-  assert.deepEqual(toldOnly(acknowledge(leader, 2)), [[3n, 2]]);
-  assert.deepEqual(toldOnly(acknowledge(leader, 3)), [[3n, 3]]);
+  assert.deepEqual(commitOnlyMessages(acknowledge(leader, 2)), [[3n, 2]]);
+  assert.deepEqual(commitOnlyMessages(acknowledge(leader, 3)), [[3n, 3]]);
 });
 
 test("a follower that gets a read index learns at once that it is committed", () => {
@@ -108,7 +108,7 @@ test("a follower that gets a read index learns at once that it is committed", ()
   // Member 3 confirms the read; member 2, whose read it is, has not stored the entry when the heartbeat leaves.
   leader.receive(3, 1, { type: appResp, index: 2 });
   const asked = leader.receive(2, 0, { type: readIndex, entries: [entry("r")] });
-  assert.deepEqual(toldOf(asked, MessageType.heartbeat), [
+  assert.deepEqual(commitsSent(asked, MessageType.heartbeat), [
     [2n, 1],
     [3n, 2],
   ]);
@@ -117,7 +117,7 @@ test("a follower that gets a read index learns at once that it is committed", ()
     answered.filter(({ type }) => type === MessageType.readIndexResp).map(({ to, index }) => [to, index]),
     [[2n, 2]],
   );
-  assert.deepEqual(toldOnly(answered), [[2n, 2]]);
+  assert.deepEqual(commitOnlyMessages(answered), [[2n, 2]]);
 });
 
 test("all followers learn at once that a configuration change is committed", () => {
@@ -126,7 +126,7 @@ test("all followers learn at once that a configuration change is committed", () 
   leader.node.proposeConfChange(change, Buffer.from("v1 remove 3"));
   leader.settle();
   const messages = leader.receive(2, 1, { type: appResp, index: 2 });
-  assert.deepEqual(toldOnly(messages), [
+  assert.deepEqual(commitOnlyMessages(messages), [
     [2n, 2],
     [3n, 2],
   ]);
@@ -139,10 +139,10 @@ test("a paused follower is owed no commit index until it can be sent one", () =>
   leader.receive(2, 1, { type: appResp, index: 2 });
   leader.receive(2, 1, { type: appResp, index: 3 });
   assert.equal(leader.node.committedIndex, 3);
-  leader.node.tellCommit();
-  assert.deepEqual(toldOnly(leader.settle()), [[2n, 3]], "member 3 has an append to answer first");
+  leader.node.sendCommit();
+  assert.deepEqual(commitOnlyMessages(leader.settle()), [[2n, 3]], "member 3 has an append to answer first");
   assert.equal(leader.node.owesCommit, false);
-  assert.deepEqual(toldOf(leader.receive(3, 1, { type: appResp, index: 2 }), app), [[3n, 3]]);
+  assert.deepEqual(commitsSent(leader.receive(3, 1, { type: appResp, index: 2 }), app), [[3n, 3]]);
 });
 
 test("a deposed leader owes no commit index", () => {
@@ -152,14 +152,14 @@ test("a deposed leader owes no commit index", () => {
   assert.equal(leader.node.owesCommit, true);
   leader.receive(2, 2, { type: MessageType.heartbeat });
   assert.equal(leader.node.owesCommit, false);
-  leader.node.tellCommit();
+  leader.node.sendCommit();
   assert.deepEqual(leader.settle(), []);
 });
 
 test("without the option all followers learn a commit index at once", () => {
   const leader = leaderOfThree({ lazyCommit: false });
   propose(leader, "a");
-  assert.deepEqual(toldOnly(acknowledge(leader, 2)), [
+  assert.deepEqual(commitOnlyMessages(acknowledge(leader, 2)), [
     [2n, 2],
     [3n, 2],
   ]);

@@ -62,7 +62,7 @@ function handleAcknowledgement(
   const wasPaused = progress.paused;
   const probed = progress.state.kind === "probe" && progress.match === index;
   if (!progress.maybeUpdate(index) && !probed) return;
-  moveOn(core, progress, index);
+  advanceProgress(core, progress, index);
   maybeCommit(core, leader);
   // A paused follower may also have missed a new commit index.
   if (wasPaused || progress.next <= core.log.lastIndex) leader.broadcastDue = true;
@@ -72,7 +72,7 @@ function handleAcknowledgement(
 }
 
 /** Switches a follower to the replicate state once it has acknowledged a probe or caught up through a snapshot. */
-function moveOn(core: Core, progress: Progress, index: number): void {
+function advanceProgress(core: Core, progress: Progress, index: number): void {
   const { state } = progress;
   switch (state.kind) {
     case "probe":

@@ -36,7 +36,7 @@ const forwarded: ReadonlySet<number> = new Set<number>([
  * its own disk writes them (raft thesis 10.2.1). Only the term must be durable: a member that forgot it could lead, or
  * follow another leader, in the same term again.
  */
-const promisingTermOnly: ReadonlySet<number> = new Set<number>([
+const needsDurableTermOnly: ReadonlySet<number> = new Set<number>([
   MessageType.app,
   MessageType.snap,
   MessageType.heartbeat,
@@ -55,7 +55,7 @@ export class Outbox {
   #afterSync: Message[] = [];
 
   add(message: Message, termIsDurable: boolean): void {
-    const free = forwarded.has(message.type) || (termIsDurable && promisingTermOnly.has(message.type));
+    const free = forwarded.has(message.type) || (termIsDurable && needsDurableTermOnly.has(message.type));
     (free ? this.#beforeSync : this.#afterSync).push(message);
   }
 

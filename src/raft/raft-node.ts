@@ -9,7 +9,7 @@ import { type RaftOptions, settingsFrom } from "./options.ts";
 import { type PersistedState, restoreLog } from "./persisted-state.ts";
 import { maybeLeaveJoint, normal, type ProposeResult, proposeHere } from "./proposals.ts";
 import { requestRead } from "./reads.ts";
-import { type Ready, ReadyMaker } from "./ready.ts";
+import { type Ready, ReadyBuilder } from "./ready.ts";
 import { applyConfChange } from "./reconfigure.ts";
 import { maybeCommit } from "./replication.ts";
 import { type RaftStatus, statusOf } from "./status.ts";
@@ -42,7 +42,7 @@ export type ReadIndexResult =
  */
 export class RaftNode {
   readonly #core: Core;
-  readonly #readies: ReadyMaker;
+  readonly #readies: ReadyBuilder;
 
   /**
    * @throws {RangeError} If an option is out of its range.
@@ -56,7 +56,7 @@ export class RaftNode {
       membership: membershipFrom(from.confState),
     });
     this.#core.snapshot = from.snapshot;
-    this.#readies = new ReadyMaker(this.#core, from.hardState);
+    this.#readies = new ReadyBuilder(this.#core, from.hardState);
   }
 
   get id(): bigint {
@@ -185,7 +185,7 @@ export class RaftNode {
   }
 
   /** Sends the commit index to all followers with the next Ready. */
-  tellCommit(): void {
+  sendCommit(): void {
     const { role } = this.#core;
     if (role.kind !== "leader") return;
     role.commitDue = true;

@@ -33,12 +33,12 @@ export function acknowledgeReads(
   from: { readonly id: bigint; readonly context: Buffer },
 ): void {
   const confirmed = leader.readOnly.acknowledge(from.id, from.context, core.membership);
-  for (const { request, index } of confirmed) answer(core, leader, { request, index });
+  for (const { request, index } of confirmed) respond(core, leader, { request, index });
 }
 
 /** A follower that gets a read index learns at once that it is committed. */
-function answer(core: Core, leader: LeaderState, { request, index }: ConfirmedRead): void {
-  core.answerRead(request, index);
+function respond(core: Core, leader: LeaderState, { request, index }: ConfirmedRead): void {
+  core.respondToRead(request, index);
   const progress = leader.progress.get(request.from);
   if (progress === undefined || progress.sentCommit >= index) return;
   progress.awaitedCommit = Math.max(progress.awaitedCommit, index);
@@ -49,7 +49,7 @@ function confirmRead(core: Core, leader: LeaderState, request: ReadRequest): boo
   const index = core.log.committed;
   const alone = quorumVote(core.membership, (id) => id === core.id || undefined) === "won";
   if (alone) {
-    answer(core, leader, { request, index });
+    respond(core, leader, { request, index });
     return true;
   }
   if (leader.readOnly.size >= pendingReadsMax) return false;

@@ -57,7 +57,7 @@ const noMessages: readonly Message[] = [];
 const noReadStates: readonly ReadState[] = [];
 
 /** Compares the core with what was handed out before, and tracks the write in flight. */
-export class ReadyMaker {
+export class ReadyBuilder {
   readonly #core: Core;
   #role: Role = "follower";
   #leader = 0n;

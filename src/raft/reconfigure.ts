@@ -21,7 +21,7 @@ export function applyConfChange(core: Core, change: ConfChange | ConfChangeV2): 
 
 function reconfigureLeader(core: Core, leader: LeaderState): void {
   const { membership } = core;
-  followMembership(core, leader, membership);
+  syncProgress(core, leader, membership);
   const removed = !leader.progress.has(core.id);
   if (removed || membership.learners.has(core.id)) {
     // A removed leader may keep leading: it does not count its own vote, and its caller stops it once the others know.
@@ -38,7 +38,7 @@ function reconfigureLeader(core: Core, leader: LeaderState): void {
 /**
  * A new member is probed from the end of the log. It counts as active, so that check-quorum gives it time to respond.
  */
-function followMembership(core: Core, leader: LeaderState, membership: Membership): void {
+function syncProgress(core: Core, leader: LeaderState, membership: Membership): void {
   for (const id of leader.progress.keys()) {
     if (!isMember(membership, id)) leader.progress.delete(id);
   }

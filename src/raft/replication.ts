@@ -21,14 +21,14 @@ export function broadcastAppend(core: Core, leader: LeaderState): void {
   leader.commitOwed = false;
   for (const [to, progress] of leader.progress) {
     if (to === core.id) continue;
-    const isTold = toAll || waitsForCommit(leader, progress);
-    sendOutstanding(core, { to, progress, evenIfEmpty: isTold && commitIsNews(core, progress) });
-    if (!isTold && !progress.paused && commitIsNews(core, progress)) leader.commitOwed = true;
+    const sendsCommit = toAll || waitsForCommit(leader, progress);
+    sendOutstanding(core, { to, progress, evenIfEmpty: sendsCommit && hasUnsentCommit(core, progress) });
+    if (!sendsCommit && !progress.paused && hasUnsentCommit(core, progress)) leader.commitOwed = true;
   }
 }
 
 /** The follower has entries that it does not know to be committed. */
-function commitIsNews(core: Core, progress: Progress): boolean {
+function hasUnsentCommit(core: Core, progress: Progress): boolean {
   return Math.min(core.log.committed, progress.next - 1) > progress.sentCommit;
 }
 

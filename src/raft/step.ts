@@ -40,7 +40,7 @@ export function step(core: Core, received: ReceivedMessage): void {
   if (message.term > core.term) {
     if (!admitNewerTerm(core, message)) return;
   } else if (message.term < core.term && message.term !== 0) {
-    answerOlderTerm(core, message);
+    handleOlderTerm(core, message);
     return;
   }
   if (message.type === MessageType.vote || message.type === MessageType.preVote) {
@@ -96,8 +96,8 @@ function wellFormed(message: Message): boolean {
 /** Enters the newer term if the message calls for it; false if the message is to be ignored. */
 function admitNewerTerm(core: Core, message: Message): boolean {
   const { type, from, term } = message;
-  const asksForVote = type === MessageType.vote || type === MessageType.preVote;
-  if (asksForVote && inLease(core) && message.context?.equals(campaignTransfer) !== true) {
+  const isVoteRequest = type === MessageType.vote || type === MessageType.preVote;
+  if (isVoteRequest && inLease(core) && message.context?.equals(campaignTransfer) !== true) {
     core.info("ignored a vote request: the leader's lease has not expired", { from: hex(from) });
     return false;
   }
@@ -117,7 +117,7 @@ function inLease(core: Core): boolean {
   return core.settings.checkQuorum && core.leader !== noMember && core.electionElapsed < core.settings.electionTicks;
 }
 
-function answerOlderTerm(core: Core, message: Message): void {
+function handleOlderTerm(core: Core, message: Message): void {
   const { type, from } = message;
   const { checkQuorum, preVote } = core.settings;
   if ((type === MessageType.heartbeat || type === MessageType.app) && (checkQuorum || preVote)) {

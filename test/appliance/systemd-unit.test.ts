@@ -8,7 +8,7 @@ import { skipOutsideCi } from "../support/skip.ts";
 const path = join(import.meta.dirname, "../../systemd/etcd.service");
 
 /** Assignments of a unit file; a setting given twice has two values. */
-function settingsOf(text: string): Map<string, string[]> {
+function parseUnit(text: string): Map<string, string[]> {
   const settings = new Map<string, string[]>();
   for (const line of text.split("\n")) {
     const match = /^([A-Za-z]+)=(.*)$/.exec(line);
@@ -17,7 +17,7 @@ function settingsOf(text: string): Map<string, string[]> {
   return settings;
 }
 
-const settings = settingsOf(readFileSync(path, "utf8"));
+const settings = parseUnit(readFileSync(path, "utf8"));
 
 test("the unit is ready when the member is, and has a watchdog", () => {
   assert.deepEqual(settings.get("Type"), ["notify"]);
@@ -71,11 +71,11 @@ test("systemd-analyze verify accepts the unit", (t) => {
     return;
   }
   const result = spawnSync("systemd-analyze", ["verify", "--man=no", path], { encoding: "utf8" });
-  const complaints = result.stderr
+  const warnings = result.stderr
     .split("\n")
     // The programs are installed by the package, not by a checkout.
     .filter((line) => line !== "" && !/\/usr\/\S*etcd\S* is not executable/.test(line));
-  assert.deepEqual(complaints, []);
+  assert.deepEqual(warnings, []);
 });
 
 test("the units are as hardened as V8 allows", (t) => {

@@ -102,7 +102,7 @@ const interruptions: readonly Interruption[] = [
   },
 ];
 
-for (const kind of ["upstream", "ours"] as const) {
+for (const kind of ["upstream", "appliance"] as const) {
   for (const { what, interrupt, exit, left, stderr } of interruptions) {
     test(`a snapshot of ${kind} etcd does not get its name when ${what} meanwhile`, async (t) => {
       if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return;
@@ -123,7 +123,7 @@ for (const kind of ["upstream", "ours"] as const) {
 
 test("a snapshot without enough space does not get its name, and reports that", async (t) => {
   if (!mayMount()) return skipOutsideCi(t, "mounting needs root");
-  const server = await filledServer(t, "ours");
+  const server = await filledServer(t, "appliance");
   const directory = await temporaryDirectory(t);
   const disk = new SmallDisk(join(directory, "disk"), carriedBytes);
   try {

@@ -62,7 +62,7 @@ function page(firstRevision: number): BucketEntry {
   return { key: pageKey({ main: firstRevision, sub: 0 }), value: own };
 }
 
-function madeUpStore(storeBytes: number, live: LiveBytes): BackendSnapshot {
+function syntheticStore(storeBytes: number, live: LiveBytes): BackendSnapshot {
   return {
     consistentIndex: { index: 9, term: 1 },
     async *entries(bucket) {
@@ -82,7 +82,7 @@ function madeUpStore(storeBytes: number, live: LiveBytes): BackendSnapshot {
 async function serve(t: TestContext, storeBytes: number, live: LiveBytes): Promise<string> {
   const clock = new RealClock();
   const { live: state } = await openLive();
-  state.backend.snapshot = () => Promise.resolve(madeUpStore(storeBytes, live));
+  state.backend.snapshot = () => Promise.resolve(syntheticStore(storeBytes, live));
   const snapshots = new ClientSnapshots({ state, raft: { confState, lastIndex: 0 }, clock });
   const open = (): ReturnType<ClientSnapshots["open"]> => {
     const snapshot = snapshots.open();
@@ -123,7 +123,7 @@ async function bytesOf(stream: ClientHttp2Stream): Promise<number> {
 }
 
 /** The maximum while all allowed snapshots are taken: some as fast as possible, others not read at first. */
-async function highestOf(t: TestContext, storeBytes: number): Promise<number> {
+async function measurePeakBytes(t: TestContext, storeBytes: number): Promise<number> {
   const live = new LiveBytes();
   const url = await serve(t, storeBytes, live);
   const streams = Array.from({ length: clientSnapshotsMax }, () => begin(t, url));
@@ -135,8 +135,8 @@ async function highestOf(t: TestContext, storeBytes: number): Promise<number> {
 }
 
 test("four snapshots at once use a few megabytes, whether the store is large or small", async (t) => {
-  const small = await highestOf(t, 24 << 20);
-  const large = await highestOf(t, 96 << 20);
+  const small = await measurePeakBytes(t, 24 << 20);
+  const large = await measurePeakBytes(t, 96 << 20);
   assert.ok(large <= memoryBytesMax, `${large} bytes were held`);
   // The order of events may double it; the store is four times as large.
   assert.ok(large <= 2 * small, `${small} bytes were held of the small store, ${large} of the large`);

@@ -85,10 +85,10 @@ async function contentOf(path: string): Promise<Content> {
 }
 
 /** Entries that differ, as `bucket/key`. */
-function differences(ours: Content, theirs: Content): string[] {
+function differences(appliance: Content, theirs: Content): string[] {
   const found: string[] = [];
-  for (const bucket of new Set([...Object.keys(ours), ...Object.keys(theirs)])) {
-    const [own, other] = [ours[bucket] ?? {}, theirs[bucket] ?? {}];
+  for (const bucket of new Set([...Object.keys(appliance), ...Object.keys(theirs)])) {
+    const [own, other] = [appliance[bucket] ?? {}, theirs[bucket] ?? {}];
     for (const key of new Set([...Object.keys(own), ...Object.keys(other)])) {
       if (own[key] !== other[key]) found.push(`${bucket}/${key}`);
     }
@@ -125,8 +125,8 @@ test("after the same requests the file is upstream etcd's, and upstream tools re
   assert.deepEqual([subject.status.hash, subject.status.totalKey], [upstream.status.hash, upstream.status.totalKey]);
 });
 
-async function startOurs(t: TestContext): Promise<TestServer> {
-  const server = await TestServer.start("ours");
+async function startAppliance(t: TestContext): Promise<TestServer> {
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   return server;
 }
@@ -143,7 +143,7 @@ async function hashOf(endpoint: string): Promise<unknown> {
 test("upstream etcd verifies and restores the file, and has the same hash", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   if (requireUpstream(t, "etcdctl") === undefined) return;
-  const server = await startOurs(t);
+  const server = await startAppliance(t);
   await fill(server);
   const dir = await temporaryDirectory(t);
   const path = join(dir, "saved.db");
@@ -158,7 +158,7 @@ test("upstream etcd verifies and restores the file, and has the same hash", asyn
 
 test("a file taken during writes is of one revision, and complete up to it", async (t) => {
   if (requireUpstream(t, "etcdctl") === undefined) return;
-  const server = await startOurs(t);
+  const server = await startAppliance(t);
   const client = new GrpcClient(server.endpoint);
   let isSaving = true;
   const requestPut = (n: number, key: string) => ({
@@ -196,7 +196,7 @@ async function endedSnapshots(server: TestServer): Promise<number> {
 }
 
 test("snapshots of clients that disconnect are aborted at once", async (t) => {
-  const server = await startOurs(t);
+  const server = await startAppliance(t);
   const filler = new GrpcClient(server.endpoint);
   for (let n = 0; n < 40; n++) {
     const put = { key: Buffer.from(`key ${n}`), value: Buffer.alloc(1_000_000, n) };

@@ -30,7 +30,7 @@ type ProgramName = "etcdctl" | "etcdutl";
 const upstream: Readonly<Record<ProgramName, UpstreamProgram>> = JSON.parse(
   readFileSync(new URL("testdata/commands.json", import.meta.url), "utf8"),
 );
-const ours: Readonly<Record<ProgramName, Command>> = { etcdctl, etcdutl };
+const appliance: Readonly<Record<ProgramName, Command>> = { etcdctl, etcdutl };
 
 /** Commands that only explain why they do nothing. */
 const refused: Readonly<Record<string, string>> = {
@@ -106,7 +106,7 @@ function pathsBelow(path: readonly Command[]): (readonly Command[])[] {
 
 for (const program of ["etcdctl", "etcdutl"] as const) {
   const { globalFlags, commands } = upstream[program];
-  const root = ours[program];
+  const root = appliance[program];
 
   test(`${program} has every global flag of the upstream one`, () => {
     for (const flag of globalFlags) assertSame(program, flag, root.sharedFlags ?? []);
@@ -150,7 +150,7 @@ test("commands that only explain themselves, and the appliance's additions, exis
   const isThere = (text: string): boolean => {
     const [words = "", flag] = text.split(" --");
     const [program, ...rest] = words.split(" ");
-    const path = pathOf(ours[program as ProgramName], rest.join(" "));
+    const path = pathOf(appliance[program as ProgramName], rest.join(" "));
     if (path === undefined || flag === undefined) return path !== undefined;
     return flagsAt(path).some(({ name }) => name === flag);
   };

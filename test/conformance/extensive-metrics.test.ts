@@ -26,7 +26,7 @@ async function added(t: TestContext, kind: ServerKind): Promise<Set<string>> {
 
 test("extensive metrics are those of upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const own = await added(t, "ours");
+  const own = await added(t, "appliance");
   const upstream = await added(t, "upstream");
   assert.ok(upstream.size > 500);
   assert.deepEqual([...upstream.difference(own)], []);

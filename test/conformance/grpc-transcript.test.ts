@@ -14,5 +14,5 @@ function withoutErrorOrder(transcript: string): string {
 
 test("fixed sequences of requests get the responses and watch events of upstream etcd 3.7.4", async () => {
   const recorded = readFileSync(grpcRecordingFile, "utf8");
-  assertSameTranscript(withoutErrorOrder(await grpcTranscript("ours")), withoutErrorOrder(recorded));
+  assertSameTranscript(withoutErrorOrder(await grpcTranscript("appliance")), withoutErrorOrder(recorded));
 });

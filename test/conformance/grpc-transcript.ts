@@ -2,7 +2,7 @@
 // upstream etcd: a line `> <request>`, then a line `< <response>` for each response.
 import { join } from "node:path";
 import { fc } from "../../src/platform/base/testing/fast-check.ts";
-import type { Answer } from "../support/grpc-client.ts";
+import type { GrpcResult } from "../support/grpc-client.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
 import { Lockstep } from "./lockstep.ts";
 import { runSequence, sequences } from "./random-sequences.ts";
@@ -20,7 +20,7 @@ const usualHeader =
   /"header":\{"cluster_id":"14841639068965178418","member_id":"10276657743932975437","revision":"?(\d+)"?,"raft_term":"2"\}/g;
 
 /** Removes what depends on the clock, on the order of a Go map, or on the format of the database. */
-function formatResponse(rpc: string, response: Answer): string {
+function formatResponse(rpc: string, response: GrpcResult): string {
   if (!("message" in response)) return `error ${response.code} ${response.details}`;
   const message = { ...response.message };
   if (rpc.endsWith("/LeaseTimeToLive")) {

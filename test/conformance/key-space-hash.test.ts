@@ -96,9 +96,9 @@ async function compareHashes(upstream: Upstream, store: Store): Promise<void> {
   // 3.4 rejects the compact revision itself, which 3.5 accepts.
   const from = Math.max(2, store.compactRevision + 1);
   for (let revision = from; revision <= store.currentRevision; revision++) {
-    const ours = await store.hashKv(revision);
+    const appliance = await store.hashKv(revision);
     assert.equal(
-      ours.hash,
+      appliance.hash,
       await upstream.hashKv(revision),
       `revision ${revision}, compacted at ${store.compactRevision}`,
     );

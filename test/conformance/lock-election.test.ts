@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../src/wire/protobuf/index.ts";
-import type { Answer, GrpcClient } from "../support/grpc-client.ts";
+import type { GrpcResult, GrpcClient } from "../support/grpc-client.ts";
 import { startPair, stopPair } from "../support/pair.ts";
 import type { PlainMessage } from "../support/plain-message.ts";
 import { requireUpstream } from "../support/upstream.ts";
@@ -49,7 +49,7 @@ async function untilKeys(lockstep: Lockstep, count: number): Promise<void> {
   await Promise.all([counted(lockstep.subject), counted(lockstep.upstream)]);
 }
 
-function keyOf(response: Answer): Buffer {
+function keyOf(response: GrpcResult): Buffer {
   assert.ok("message" in response, JSON.stringify(response));
   return Buffer.from(String(response.message.key));
 }

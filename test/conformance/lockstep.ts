@@ -1,10 +1,10 @@
 // Sends every request to both servers at the same time and compares the responses.
 import assert from "node:assert/strict";
 import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
-import { type Answer, GrpcClient } from "../support/grpc-client.ts";
+import { type GrpcResult, GrpcClient } from "../support/grpc-client.ts";
 import { type PlainMessage, plainOf } from "../support/plain-message.ts";
 import { hideKnownDifferences } from "./known-differences.ts";
-import type { Deps } from "./random-requests.ts";
+import type { Revisions } from "./random-requests.ts";
 
 const { KV, Lease, Maintenance } = {
   KV: services["etcdserverpb.KV"],
@@ -40,7 +40,7 @@ interface Transcribed {
 export interface Transcript {
   request(line: string): void;
   /** Everything that is compared if there are two servers. */
-  response(rpc: string, response: Answer): void;
+  response(rpc: string, response: GrpcResult): void;
 }
 
 export class Lockstep {
@@ -50,7 +50,7 @@ export class Lockstep {
   /** One for each server: the subject is the first, and upstream etcd the last. */
   readonly clients: readonly GrpcClient[];
   readonly transcript: Transcript | undefined;
-  readonly deps: Deps = { revision: 1, compacted: 0 };
+  readonly deps: Revisions = { revision: 1, compacted: 0 };
   #journal: string[] = [];
   /** Upstream etcd's database may still contain compacted data, which a hash would include. */
   #isRemovalPending = false;
@@ -97,25 +97,25 @@ export class Lockstep {
   }
 
   /** @throws {assert.AssertionError} If the responses differ. */
-  async call<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Answer> {
+  async call<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<GrpcResult> {
     this.note(method.name, plainOf(method.request, request));
     const responses = await Promise.all(this.clients.map((client) => client.call(method, request)));
     return this.compare(method.path, responses);
   }
 
   /** Takes one response for each of `clients`, and returns that of upstream etcd. */
-  compare(rpc: string, responses: readonly Answer[]): Answer {
-    const [subject, official] = [responses[0]!, responses.at(-1)!];
+  compare(rpc: string, responses: readonly GrpcResult[]): GrpcResult {
+    const [subject, reference] = [responses[0]!, responses.at(-1)!];
     this.transcript?.response(rpc, subject);
-    const [own, upstream] = [subject, official].map((response) => {
+    const [own, upstream] = [subject, reference].map((response) => {
       if ("message" in response || !this.#isUpstreamProxied) return shown(rpc, response);
       return { ...response, code: 0 };
     });
     assert.deepEqual(own, upstream, rpc);
-    if (!("message" in official)) return official;
-    const header = official.message.header as PlainMessage | undefined;
+    if (!("message" in reference)) return reference;
+    const header = reference.message.header as PlainMessage | undefined;
     this.deps.revision = Math.max(this.deps.revision, Number(header?.revision ?? 0));
-    return official;
+    return reference;
   }
 
   async range(request: etcdserverpb.RangeRequest): Promise<void> {
@@ -183,7 +183,7 @@ export class Lockstep {
   }
 }
 
-function shown(rpc: string, response: Answer): Answer {
+function shown(rpc: string, response: GrpcResult): GrpcResult {
   return "message" in response ? { message: hideKnownDifferences(rpc, response.message) } : response;
 }
 

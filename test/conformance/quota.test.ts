@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { type Answer, GrpcClient } from "../support/grpc-client.ts";
+import { type GrpcResult, GrpcClient } from "../support/grpc-client.ts";
 import { TestServer } from "../support/server.ts";
 
 const {
@@ -26,7 +26,7 @@ const noSpace = { code: 8, details: "etcdserver: mvcc: database space exceeded" 
 let server: TestServer | undefined;
 let client: GrpcClient;
 before(async () => {
-  server = await TestServer.start("ours", ["--quota-backend-bytes", String(quotaBytes)]);
+  server = await TestServer.start("appliance", ["--quota-backend-bytes", String(quotaBytes)]);
   client = new GrpcClient(server.endpoint);
 });
 after(async () => {
@@ -34,7 +34,7 @@ after(async () => {
   await server?.stop();
 });
 
-function put(): Promise<Answer> {
+function put(): Promise<GrpcResult> {
   return client.call(kv.Put, PutRequest.create({ key, value }));
 }
 
@@ -50,7 +50,7 @@ async function health(): Promise<string> {
 
 test("a full key space rejects growth, and a compaction frees space", async () => {
   const puts = Math.ceil(quotaBytes / value.length) + 2;
-  const responses: Answer[] = [];
+  const responses: GrpcResult[] = [];
   for (let n = 0; n < puts; n++) responses.push(await put());
   assert.ok("message" in responses[0]!);
   assert.deepEqual(responses.at(-1), noSpace);

@@ -4,12 +4,12 @@ import { fc } from "../../src/platform/base/testing/fast-check.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 
 /** The current state of both servers. */
-export interface Deps {
+export interface Revisions {
   revision: number;
   compacted: number;
 }
 
-export type Build<T> = (deps: Deps) => T;
+export type Build<T> = (deps: Revisions) => T;
 
 const bytes = (latin1: string) => Buffer.from(latin1, "latin1");
 
@@ -37,7 +37,7 @@ const lease = fc.oneof(
 );
 const rarely = fc.nat(9).map((n) => n === 0);
 
-function revisionNear(base: (deps: Deps) => number, from: number, to: number) {
+function revisionNear(base: (deps: Revisions) => number, from: number, to: number) {
   return fc.integer({ min: from, max: to }).map(
     (offset): Build<bigint> =>
       (deps) =>
@@ -146,17 +146,17 @@ const compare: fc.Arbitrary<Build<etcdserverpb.Compare>> = fc
 function requestOpOf(levels: number): fc.Arbitrary<Build<etcdserverpb.RequestOp>> {
   const { RequestOp } = etcdserverpb;
   const flat = [
-    { weight: 5, arbitrary: put.map((build) => (deps: Deps) => RequestOp.create({ requestPut: build(deps) })) },
-    { weight: 4, arbitrary: range.map((build) => (deps: Deps) => RequestOp.create({ requestRange: build(deps) })) },
+    { weight: 5, arbitrary: put.map((build) => (deps: Revisions) => RequestOp.create({ requestPut: build(deps) })) },
+    { weight: 4, arbitrary: range.map((build) => (deps: Revisions) => RequestOp.create({ requestRange: build(deps) })) },
     {
       weight: 3,
-      arbitrary: deleteRange.map((build) => (deps: Deps) => RequestOp.create({ requestDeleteRange: build(deps) })),
+      arbitrary: deleteRange.map((build) => (deps: Revisions) => RequestOp.create({ requestDeleteRange: build(deps) })),
     },
   ];
   if (levels === 0) return fc.oneof(...flat);
   return fc.oneof(...flat, {
     weight: 2,
-    arbitrary: txnOf(levels - 1).map((build) => (deps: Deps) => RequestOp.create({ requestTxn: build(deps) })),
+    arbitrary: txnOf(levels - 1).map((build) => (deps: Revisions) => RequestOp.create({ requestTxn: build(deps) })),
   });
 }
 

@@ -35,7 +35,7 @@ async function startFilled(t: TestContext, kind: ServerKind): Promise<EtcdClient
 }
 
 const list = { key: Buffer.from("list/"), rangeEnd: Buffer.from("list0") };
-const asked: Readonly<Record<string, Partial<etcdserverpb.RangeRequest>>> = {
+const rangeCases: Readonly<Record<string, Partial<etcdserverpb.RangeRequest>>> = {
   everything: list,
   "a page": { ...list, limit: 600n },
   "a limit that cuts nothing": { ...list, limit: BigInt(keys) },
@@ -54,7 +54,7 @@ const asked: Readonly<Record<string, Partial<etcdserverpb.RangeRequest>>> = {
 };
 
 /** Short, so that differences are readable. */
-function factsOf(response: etcdserverpb.RangeResponse) {
+function summarize(response: etcdserverpb.RangeResponse) {
   const { header, more, count, kvs } = response;
   const sum = createHash("sha1").update(RangeResponse.encode(RangeResponse.create({ kvs })));
   return { revision: header?.revision, more, count, pairs: kvs.length, sum: sum.digest("hex") };
@@ -72,26 +72,26 @@ async function streamed(client: EtcdClient, fields: Partial<etcdserverpb.RangeRe
   const merged = RangeResponse.decode(Buffer.concat(parts.map((one) => RangeResponse.encode(one))));
   const whole = await client.ask(Range, request);
   assert.deepEqual(merged.header, whole.header);
-  assert.deepEqual(factsOf(merged), factsOf(whole));
-  return factsOf(merged);
+  assert.deepEqual(summarize(merged), summarize(whole));
+  return summarize(merged);
 }
 
-async function said(client: EtcdClient): Promise<Record<string, unknown>> {
+async function collectResponses(client: EtcdClient): Promise<Record<string, unknown>> {
   const responses: Record<string, unknown> = {};
-  for (const [name, fields] of Object.entries(asked)) responses[name] = await streamed(client, fields);
+  for (const [name, fields] of Object.entries(rangeCases)) responses[name] = await streamed(client, fields);
   return responses;
 }
 
 test("a streamed range is the response of Range in parts, and is rejected in the same cases", async (t) => {
-  const client = await startFilled(t, "ours");
-  const ours = await said(client);
-  assert.deepEqual(ours.descending, { code: 12, details: "RangeStream does not support custom sort orders" });
+  const client = await startFilled(t, "appliance");
+  const appliance = await collectResponses(client);
+  assert.deepEqual(appliance.descending, { code: 12, details: "RangeStream does not support custom sort orders" });
   if (upstreamMinor() < 7) return;
-  assert.deepEqual(ours, await said(await startFilled(t, "upstream")));
+  assert.deepEqual(appliance, await collectResponses(await startFilled(t, "upstream")));
 });
 
 test("a compaction meanwhile removes nothing from the list", async (t) => {
-  const client = await startFilled(t, "ours");
+  const client = await startFilled(t, "appliance");
   const streams = Array.from({ length: 8 }, () => client.collect(RangeStream, RangeRequest.create(list)));
   const key = Buffer.from("list/00000");
   const { header } = await client.ask(Put, PutRequest.create({ key }));
@@ -104,9 +104,9 @@ test("a compaction meanwhile removes nothing from the list", async (t) => {
 });
 
 test("etcdctl get --stream prints the same as get, in every format", async (t) => {
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
-  const run = (...words: string[]) => etcdctlOf.ours(["--endpoints", server.endpoint, ...words], {});
+  const run = (...words: string[]) => etcdctlOf.appliance(["--endpoints", server.endpoint, ...words], {});
   for (let n = 0; n < 5; n++) await run("put", `list/${n}`, "v".repeat(n * 100_000));
   const forms = ["simple", "simple --print-value-only", "simple --text-json", "json", "fields"];
   const requests = ["list/ --prefix", "list/ --prefix --limit=2", "list/3", "none", "list/ list/2"];

@@ -12,7 +12,7 @@ const unimplemented = 12;
 
 let server: TestServer | undefined;
 before(async () => {
-  server = await TestServer.start("ours");
+  server = await TestServer.start("appliance");
 });
 after(() => server?.stop());
 

@@ -9,8 +9,8 @@ import { TestServer } from "../support/server.ts";
 const { Put } = services["etcdserverpb.KV"];
 
 /** The log line about a slow put, from a server with this limit; undefined if there is none. */
-async function complaintWith(limit: string): Promise<string | undefined> {
-  const server = await TestServer.start("ours", [`--warning-unary-request-duration=${limit}`]);
+async function findSlowCallLog(limit: string): Promise<string | undefined> {
+  const server = await TestServer.start("appliance", [`--warning-unary-request-duration=${limit}`]);
   const client = new GrpcClient(server.endpoint);
   try {
     const key = Buffer.from("key");
@@ -24,12 +24,12 @@ async function complaintWith(limit: string): Promise<string | undefined> {
 }
 
 test("a put that takes longer than the limit is logged", async () => {
-  const line = await complaintWith("1ns");
+  const line = await findSlowCallLog("1ns");
   const { level, remote, "response type": method } = JSON.parse(line ?? "{}");
   assert.deepEqual([level, method], ["warn", Put.path]);
   assert.match(remote, /^127\.0\.0\.1:\d+$/);
 });
 
 test("a put within the limit is not logged", async () => {
-  assert.equal(await complaintWith("20s"), undefined);
+  assert.equal(await findSlowCallLog("20s"), undefined);
 });

@@ -4,7 +4,7 @@
 // come in the same order; watchers that start now or later get one response for each revision.
 import assert from "node:assert/strict";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import type { Answer, GrpcClient, GrpcStream } from "../support/grpc-client.ts";
+import type { GrpcResult, GrpcClient, GrpcStream } from "../support/grpc-client.ts";
 import { type PlainMessage, plainOf } from "../support/plain-message.ts";
 import { upstreamMinor } from "../support/upstream.ts";
 import type { Lockstep } from "./lockstep.ts";
@@ -39,7 +39,7 @@ class WatchSide {
   }
 
   /** Reads until the awaited response arrives, and keeps that one too. */
-  async until(isAwaited: (response: PlainMessage) => boolean): Promise<Answer> {
+  async until(isAwaited: (response: PlainMessage) => boolean): Promise<GrpcResult> {
     for (;;) {
       const response = await this.#stream.next();
       if (!("message" in response)) return response;
@@ -98,7 +98,7 @@ export class WatchPair {
   }
 
   async create(fields: Partial<etcdserverpb.WatchCreateRequest>): Promise<void> {
-    const request = this.#answerable(etcdserverpb.WatchCreateRequest.create(fields));
+    const request = this.#makeObservable(etcdserverpb.WatchCreateRequest.create(fields));
     this.#lockstep.note("Watch create", plainOf(etcdserverpb.WatchCreateRequest, request));
     const { startRevision } = request;
     const isBehind = startRevision > 0n && startRevision <= BigInt(this.#lockstep.deps.revision);
@@ -116,7 +116,7 @@ export class WatchPair {
   }
 
   /** If a watcher filters out all events, nothing shows whether it has caught up: it starts now. */
-  #answerable(request: etcdserverpb.WatchCreateRequest): etcdserverpb.WatchCreateRequest {
+  #makeObservable(request: etcdserverpb.WatchCreateRequest): etcdserverpb.WatchCreateRequest {
     if (request.filters.length < 2) return request;
     return etcdserverpb.WatchCreateRequest.create({ ...request, startRevision: 0n });
   }

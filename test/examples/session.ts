@@ -33,7 +33,7 @@ export class Session {
   }
 
   static async start(t: TestContext, launchers: readonly Launcher[]): Promise<Session> {
-    const member = await ClusterMember.create({ kind: "ours", name: "m1" });
+    const member = await ClusterMember.create({ kind: "appliance", name: "m1" });
     const session = new Session(t, member, launchers);
     t.after(async () => {
       for (const job of session.#jobs) job.kill("SIGKILL");

@@ -16,15 +16,15 @@ for (const archive of readdirSync(testdata)) {
       const directory = await temporaryDirectory(t);
       execFileSync("tar", ["--extract", "--no-same-owner", "--file", join(testdata, archive)], { cwd: directory });
       const recorded: Contents = JSON.parse(readFileSync(join(directory, `${ending}.json`), "utf8"));
-      const questions = Object.keys(recorded);
-      const { server } = await startOn(t, "ours", join(directory, ending));
-      assert.deepEqual(await contentsOf(server, questions), recorded);
+      const queries = Object.keys(recorded);
+      const { server } = await startOn(t, "appliance", join(directory, ending));
+      assert.deepEqual(await contentsOf(server, queries), recorded);
       assert.ok(!readdirSync(join(directory, ending, "member")).includes("store.damaged"));
       await etcdctl(server, "put new value");
-      const changed = await contentsOf(server, questions);
+      const changed = await contentsOf(server, queries);
       await server.kill();
-      const again = await startOn(t, "ours", join(directory, ending));
-      assert.deepEqual(await contentsOf(again.server, questions), changed);
+      const again = await startOn(t, "appliance", join(directory, ending));
+      assert.deepEqual(await contentsOf(again.server, queries), changed);
     });
   }
 }

@@ -18,7 +18,7 @@ async function fill(server: TestServer): Promise<string[]> {
   );
   writes.push(`put large ${"x".repeat(100_000)}`, `put leased é --lease ${lease}`);
   writes.push("compaction --physical 12", "put key/0 last");
-  const questions = [
+  const queries = [
     "get --from-key a -w fields",
     "get --from-key a -w fields --rev 12",
     `lease timetolive ${lease} --keys`,
@@ -28,16 +28,16 @@ async function fill(server: TestServer): Promise<string[]> {
   if (format >= 2) {
     writes.push("user add ann:password", "role add readers", "user grant-role ann readers");
     writes.push("role grant-permission readers read key/ --prefix");
-    questions.push("user get ann", "role get readers");
+    queries.push("user get ann", "role get readers");
   }
   for (const command of writes) await etcdctl(server, command);
-  return questions;
+  return queries;
 }
 
 const directory = mkdtempSync(join(tmpdir(), "etcd-format-"));
 for (const ending of endings) {
   const flags = ["--data-dir", join(directory, ending), "--snapshot-count=20"];
-  const server = await TestServer.start("ours", flags);
+  const server = await TestServer.start("appliance", flags);
   const contents = await contentsOf(server, await fill(server));
   writeFileSync(join(directory, `${ending}.json`), JSON.stringify(contents));
   if (ending === "killed") await server.kill();

@@ -52,7 +52,7 @@ test("every error is reported with its source, also as JSON", async (t) => {
 });
 
 test("a running member's own address and data directory are not reported as in use", async (t) => {
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   const args = [`--listen-client-urls=http://${server.endpoint}`, advertised];
   const own = check(["--check-config", anyPort[0]!, ...args, "--data-dir", server.dataDir]);

@@ -4,10 +4,10 @@ import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { pprof } from "../../src/wire/protobuf/index.ts";
 import { TestServer } from "../support/server.ts";
-import { askJson } from "./json-gateway/json-client.ts";
+import { requestJson } from "./json-gateway/json-client.ts";
 
 test("a member with --enable-pprof serves profiles of its CPU time and heap", async (t) => {
-  const server = await TestServer.start("ours", ["--enable-pprof", "--enable-v2"]);
+  const server = await TestServer.start("appliance", ["--enable-pprof", "--enable-v2"]);
   t.after(() => server.stop());
   const get = async (path: string) => {
     const response = await fetch(`http://${server.endpoint}/debug/pprof/${path}`);
@@ -24,7 +24,7 @@ test("a member with --enable-pprof serves profiles of its CPU time and heap", as
   const done = cpu.then(() => {
     isDone = true;
   });
-  while (!isDone) await askJson(server.endpoint, { path: "/v3/kv/range", body: '{"key":"YQ=="}' });
+  while (!isDone) await requestJson(server.endpoint, { path: "/v3/kv/range", body: '{"key":"YQ=="}' });
   await done;
   assert.deepEqual(profileOf(await cpu), ["samples", "cpu"]);
   // A heap profile has one random sample per MiB in use. The v2 store keeps its values on the JavaScript heap.
@@ -41,7 +41,7 @@ test("a member with --enable-pprof serves profiles of its CPU time and heap", as
 });
 
 test("without it there are none", async (t) => {
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   assert.equal((await fetch(`http://${server.endpoint}/debug/pprof/`)).status, 404);
 });

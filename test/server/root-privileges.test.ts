@@ -30,7 +30,7 @@ async function succeeds(name: "etcdctl" | "etcdutl", ...args: string[]): Promise
 
 async function setUp(t: TestContext) {
   const tree = await SharedTree.make(t);
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   const endpoints = ["--endpoints", server.endpoint];
   /** Only root can read it. */

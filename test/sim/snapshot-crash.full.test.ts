@@ -18,7 +18,7 @@ import {
   type ReceivedMessage,
   type Snapshot,
 } from "../../src/raft/index.ts";
-import { messageInTest } from "../../src/raft/testing/message-in-test.ts";
+import { testMessage } from "../../src/raft/testing/test-message.ts";
 import { noPeers, type RunningMember, startMember } from "../../src/server/core/index.ts";
 import { plainCredentials } from "../../src/server/core/testing/plain-credentials.ts";
 import { bytesOf, type Found, fillRandomly, inPieces, openLive } from "../../src/server/core/testing/random-state.ts";
@@ -92,7 +92,7 @@ async function filesOf({ live }: Found, snapshot: Snapshot): Promise<Buffer> {
   return sent;
 }
 
-const blank = messageInTest({ to: own, from: leader, term });
+const blank = testMessage({ to: own, from: leader, term });
 
 type Fate = "power-cut" | "EIO";
 

@@ -121,14 +121,14 @@ export class BareMember {
   async until(what: string, condition: () => boolean, timeoutMs = 20_000): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       const timer = setTimeout(() => reject(new Error(`never: ${what}; ${this.warnings.join("\n")}`)), timeoutMs);
-      const look = (): void => {
+      const poll = (): void => {
         if (!condition()) return;
         clearTimeout(timer);
-        this.#waiters.delete(look);
+        this.#waiters.delete(poll);
         resolve();
       };
-      this.#waiters.add(look);
-      look();
+      this.#waiters.add(poll);
+      poll();
     });
   }
 
@@ -160,7 +160,7 @@ export class BareMember {
       for (const entry of ready.committed) this.#apply(entry);
     }
     this.#settling = false;
-    for (const look of [...this.#waiters]) look();
+    for (const poll of [...this.#waiters]) poll();
   }
 
   #send(messages: readonly Message[]): void {

@@ -94,7 +94,7 @@ function answer(query: Buffer, { a, srv }: Zone): Buffer {
  *
  * @returns the start of a command line
  */
-export async function withNamesOf(t: TestContext, zone: Zone): Promise<readonly string[]> {
+export async function withDnsZone(t: TestContext, zone: Zone): Promise<readonly string[]> {
   const socket: Socket = createSocket("udp4");
   socket.on("message", (query, { port, address }) => {
     socket.send(answer(query, zone), port, address);

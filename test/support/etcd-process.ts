@@ -114,12 +114,12 @@ export class EtcdProcess {
   async stop(withinMs = stopWithinMs): Promise<ProcessExit | undefined> {
     this.child.kill("SIGTERM");
     let isLate = false;
-    const impatience = setTimeout(() => {
+    const killTimer = setTimeout(() => {
       isLate = true;
       this.child.kill("SIGKILL");
     }, withinMs);
     const exit = await this.exited;
-    clearTimeout(impatience);
+    clearTimeout(killTimer);
     return isLate ? undefined : exit;
   }
 }

@@ -7,7 +7,7 @@ import { type PlainMessage, plainOf } from "./plain-message.ts";
 const responseWithinMs = 20_000;
 
 /** The response: a message, or the status of an error. */
-export type Answer = { readonly message: PlainMessage } | { readonly code: number; readonly details: string };
+export type GrpcResult = { readonly message: PlainMessage } | { readonly code: number; readonly details: string };
 
 export class GrpcClient {
   readonly #client: EtcdClient;
@@ -22,7 +22,7 @@ export class GrpcClient {
   }
 
   /** A unary call. Error statuses are responses; only errors without a status throw. */
-  async call<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Answer> {
+  async call<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<GrpcResult> {
     const outcome = await this.#client.call(method, request);
     if (outcome.kind !== "answered") return outcome.error;
     let plain: PlainMessage | undefined;
@@ -44,7 +44,7 @@ export class GrpcClient {
 export class GrpcStream<Request, Response> {
   readonly #call: ClientDuplexStream<Request, Response>;
   readonly #codec: Codec<Response>;
-  readonly #received: Answer[] = [];
+  readonly #received: GrpcResult[] = [];
   #wake: (() => void) | undefined;
   #isClosed = false;
 
@@ -62,7 +62,7 @@ export class GrpcStream<Request, Response> {
   }
 
   /** The next response. @throws {Error} If there is none in time. */
-  async next(timeoutMs = responseWithinMs): Promise<Answer> {
+  async next(timeoutMs = responseWithinMs): Promise<GrpcResult> {
     if (this.#received.length === 0) await this.#arrival(timeoutMs);
     const response = this.#received.shift();
     if (response === undefined) throw new Error(`no answer on the stream within ${timeoutMs} ms`);
@@ -74,7 +74,7 @@ export class GrpcStream<Request, Response> {
     this.#call.cancel();
   }
 
-  #receive(response: Answer): void {
+  #receive(response: GrpcResult): void {
     this.#received.push(response);
     this.#wake?.();
   }

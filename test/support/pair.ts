@@ -8,7 +8,7 @@ export interface ServerPair {
 }
 
 function subjectKind(): ServerKind {
-  return process.env.ETCD_TEST_SUBJECT === "upstream" ? "upstream" : "ours";
+  return process.env.ETCD_TEST_SUBJECT === "upstream" ? "upstream" : "appliance";
 }
 
 /** Both with new data. The caller stops them. */

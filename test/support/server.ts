@@ -7,14 +7,14 @@ import { getText } from "./get-text.ts";
 import { ownCommand } from "./own-command.ts";
 import { upstreamEtcd } from "./upstream.ts";
 
-export type ServerKind = "ours" | "upstream";
+export type ServerKind = "appliance" | "upstream";
 
 const readyWithinMs = 30_000;
 const stopWithinMs = 10_000;
 
 /** The program and its first arguments. */
 export function serverCommand(kind: ServerKind, nodeArgs: readonly string[] = []): readonly string[] {
-  return kind === "ours" ? ownCommand("etcd", nodeArgs) : [upstreamEtcd];
+  return kind === "appliance" ? ownCommand("etcd", nodeArgs) : [upstreamEtcd];
 }
 
 /**

@@ -2,13 +2,13 @@
 
 import { backupVariable } from "../../../src/admin/backup/settings.ts";
 import { backupFlags } from "../../../src/bin/etcdctl/backup-flags.ts";
-import { shownInitial } from "../../../src/platform/cli/flag.ts";
+import { formatDefault } from "../../../src/platform/cli/flag.ts";
 import { bold, italic, item, page, paragraph, section, verbatim } from "./roff.ts";
 import type { PageDate } from "./settings-pages.ts";
 
 const settings = backupFlags.map((flag) => {
   const text = flag.help.charAt(0).toUpperCase() + flag.help.slice(1);
-  const initial = shownInitial(flag);
+  const initial = formatDefault(flag);
   return item(
     `${bold(backupVariable(flag.name))}=${italic(flag.kind)}`,
     `${text}.${initial === "" ? "" : ` Default: ${initial}.`}`,

@@ -1,6 +1,6 @@
 // etcdctl(1) and etcdutl(1), from the tables of their commands.
 import { type Command, commandPath, flagsOf } from "../../../src/platform/cli/command.ts";
-import { type Flag, shownInitial, valueWhenBare } from "../../../src/platform/cli/flag.ts";
+import { type Flag, formatDefault, valueWhenBare } from "../../../src/platform/cli/flag.ts";
 import { bold, escaped, italic, item, page, paragraph, section, subsection, verbatim } from "./roff.ts";
 import type { PageDate } from "./settings-pages.ts";
 
@@ -16,9 +16,9 @@ export function runnable(path: readonly Command[]): (readonly Command[])[] {
 function flagItem(flag: Flag): string {
   const short = flag.short === undefined ? "" : `${bold(`-${flag.short}`)}, `;
   const value = valueWhenBare(flag) === undefined ? `=${italic(flag.kind)}` : "";
-  const initial = shownInitial(flag);
-  const isTelling = !["", "[]", "false", "0", "0s"].includes(initial);
-  const text = `${flag.help || flag.name}${isTelling ? ` (default: ${initial})` : ""}`;
+  const initial = formatDefault(flag);
+  const showsDefault = !["", "[]", "false", "0", "0s"].includes(initial);
+  const text = `${flag.help || flag.name}${showsDefault ? ` (default: ${initial})` : ""}`;
   return item(`${short}${bold(`--${flag.name}`)}${value}`, text);
 }
 

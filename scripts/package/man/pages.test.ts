@@ -11,7 +11,7 @@ import { variableOf } from "../../../src/platform/config/table/setting.ts";
 import { flagsOf, rowOf, settingNames } from "../../../src/platform/config/table/settings-table.ts";
 import { skipOutsideCi } from "../../../test/support/skip.ts";
 import { pages } from "../contents.ts";
-import { isThere } from "../tools.ts";
+import { isInstalled } from "../tools.ts";
 import { runnable } from "./command-page.ts";
 import { bold, escaped, item, page, paragraph, section } from "./roff.ts";
 
@@ -50,7 +50,7 @@ test("man and mandoc report no errors in any page", (t) => {
     ["mandoc", "-Tlint", "-Wwarning"],
     ["man", "--warnings", "-E", "UTF-8", "-l"],
   ];
-  const there = checkers.filter(([program]) => isThere(program));
+  const there = checkers.filter(([program]) => isInstalled(program));
   if (there.length === 0) return skipOutsideCi(t, "neither mandoc nor man is here: apt-get install mandoc");
   const directory = mkdtempSync(join(tmpdir(), "etcd-pages-"));
   t.after(() => rmSync(directory, { recursive: true }));

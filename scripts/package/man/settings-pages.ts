@@ -1,5 +1,5 @@
 // etcd(8) and etcd.conf(5), from the table of settings.
-import { notesOf } from "../../../src/platform/config/help.ts";
+import { formatNotes } from "../../../src/platform/config/help.ts";
 import { type Group, groups, variableOf } from "../../../src/platform/config/table/setting.ts";
 import {
   flagsOf,
@@ -16,7 +16,7 @@ export interface PageDate {
   readonly source: string;
 }
 
-function ofGroups(itemOf: (name: SettingName) => string): string {
+function formatGroups(itemOf: (name: SettingName) => string): string {
   const parts = (Object.keys(groups) as Group[]).map((group) => {
     const items = settingNames.filter((name) => rowOf(name).group === group).map(itemOf);
     return items.join("") === "" ? "" : subsection(groups[group]) + items.join("");
@@ -31,7 +31,7 @@ function flagItem(name: SettingName): string {
     .slice(1)
     .map((flag) => `--${flag}`);
   const notes = [
-    `${notesOf(row)}.`,
+    `${formatNotes(row)}.`,
     ...(row.default === "" ? [] : [`Default: ${row.default}.`]),
     ...(row.environment === false ? [] : [`Variable: ${variableOf(row.flag)}.`]),
     ...(also.length === 0 ? [] : [`Also: ${also.join(", ")}.`]),
@@ -43,7 +43,7 @@ function variableItem(name: SettingName): string {
   const row = rowOf(name);
   if (row.environment === false) return "";
   const fallback = row.default === "" ? "" : ` Default: ${row.default}.`;
-  return item(`${bold(variableOf(row.flag))}=${italic(row.kind.name)}`, `${notesOf(row)}.${fallback}`);
+  return item(`${bold(variableOf(row.flag))}=${italic(row.kind.name)}`, `${formatNotes(row)}.${fallback}`);
 }
 
 export function etcdPage(dated: PageDate): string {
@@ -61,7 +61,7 @@ export function etcdPage(dated: PageDate): string {
     paragraph(
       "A flag has one dash or two, and overrides the configuration file, which overrides the environment variable of the same setting. A boolean flag is set by its name alone or with =true or =false. Durations are written as 300ms, 5s or 1h30m.",
     ),
-    ofGroups(flagItem),
+    formatGroups(flagItem),
     subsection("Accepted without effect"),
     paragraph(ignoredFlags.map((flag) => `--${flag}`).join(", ")),
     section("Signals"),
@@ -110,7 +110,7 @@ export function confPage(dated: PageDate): string {
       `${bold("DAEMON_ARGS")}=${italic("flags")}`,
       "Flags for etcd, used by the systemd units only. They override variables.",
     ),
-    ofGroups(variableItem),
+    formatGroups(variableItem),
     section("Examples"),
     paragraph("One of three members:"),
     verbatim(

@@ -16,10 +16,10 @@ import {
   handOver,
   hostDisk,
   isRoot,
-  isThere,
+  pathExists,
   makeDurableDirectory,
   makeNamesDurable,
-  may,
+  hasPermission,
   rejectUntrustedLinks,
   tryLock,
 } from "../../platform/host/index.ts";
@@ -40,10 +40,10 @@ const backupNames = /^\.?etcd-/;
  */
 export async function prepareBackupDirectory(path: string): Promise<Account | undefined> {
   const account = await findOwner(path);
-  if (account !== undefined && isRoot() && (await isThere(path))) {
+  if (account !== undefined && isRoot() && (await pathExists(path))) {
     await handOver(path, { account, names: backupNames });
     const found = await stat(path);
-    if (found.uid !== account.uid && !may(account, found, "write")) {
+    if (found.uid !== account.uid && !hasPermission(account, found, "write")) {
       // A directory of root with unrelated files in it.
       await rejectUntrustedLinks(path);
       return undefined;

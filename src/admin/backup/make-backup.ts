@@ -1,7 +1,7 @@
 // Makes one backup: the snapshot, its test restore, the removal of old ones, and the metrics.
 
 import { Client } from "../../client/core/index.ts";
-import { ClientError, upstreamText } from "../../client/light/index.ts";
+import { ClientError, formatUpstreamError } from "../../client/light/index.ts";
 import { actAs, asOwnerOfName, replaceFile } from "../../platform/host/index.ts";
 import type { TestRestore } from "../../store/datadir/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
@@ -200,7 +200,7 @@ function describeRejection(error: unknown): string | undefined {
 
 /** The root cause, which is more specific than an unreachable endpoint. */
 function innermost(error: ClientError): string {
-  return error.cause instanceof ClientError ? innermost(error.cause) : upstreamText(error);
+  return error.cause instanceof ClientError ? innermost(error.cause) : formatUpstreamError(error);
 }
 
 async function downloadFrom(
@@ -242,7 +242,7 @@ async function checkQuorum(client: Client, timeoutMs: number | undefined): Promi
     return undefined;
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    const reason = upstreamText(error);
+    const reason = formatUpstreamError(error);
     // A permission error also proves that there is a quorum.
     return reason.includes("permission denied") ? undefined : reason;
   }

@@ -251,7 +251,7 @@ function chosen(directory: string, backup: Backup, { revision, atMs }: Reached):
       }
       throw new Error(`revision ${revision} is no longer recorded`);
     },
-    leaseTerm: (id) => terms.get(id) || undefined,
+    leaseTtl: (id) => terms.get(id) || undefined,
   };
   return { backup, revision, atMs, point };
 }

@@ -9,10 +9,10 @@ import { lchown, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import {
   type Account,
-  accountOf,
+  resolveAccount,
   asOwnerOfName,
   isRoot,
-  isThere,
+  pathExists,
   makeDurableDirectory,
   replaceFile,
 } from "../../platform/host/index.ts";
@@ -33,7 +33,7 @@ export class Distributor {
 
   /** @param host - Undefined if this machine has no member. */
   static async begin(ca: Ca, settingsFile: string, host: OwnMember | undefined): Promise<Distributor> {
-    const owner = isRoot() ? await accountOf({ isService: true }) : undefined;
+    const owner = isRoot() ? await resolveAccount({ isService: true }) : undefined;
     return new Distributor(ca, { settingsFile, host, owner });
   }
 
@@ -108,7 +108,7 @@ async function checkFiles({ pairs, caBundle, revoked }: MemberFiles, known: read
   for (const path of revoked) await checkReplaceable(path, (bytes) => isRevocationListOf(known, bytes));
   for (const { cert, key } of pairs) {
     await checkReplaceable(cert, (bytes) => isSignedBy(known, bytes));
-    if (!(await isThere(cert))) await checkReplaceable(key, () => false);
+    if (!(await pathExists(cert))) await checkReplaceable(key, () => false);
   }
 }
 
@@ -157,13 +157,13 @@ function ownership({ uid, gids }: Account): { readonly uid: number; readonly gid
 
 /** An existing directory keeps its owner and mode. */
 async function makeDirectory(path: string, owner: Account | undefined): Promise<void> {
-  if (await isThere(path)) return;
+  if (await pathExists(path)) return;
   await makeDurableDirectory(path, { mode: 0o700 });
   if (owner !== undefined) await lchown(path, owner.uid, owner.gids[0]!);
 }
 
-async function checkReplaceable(path: string, isOurs: (bytes: Buffer) => boolean): Promise<void> {
-  if (!(await isThere(path)) || isOurs(await readFile(path))) return;
+async function checkReplaceable(path: string, isAppliance: (bytes: Buffer) => boolean): Promise<void> {
+  if (!(await pathExists(path)) || isAppliance(await readFile(path))) return;
   const advice = "move it away, or configure another path";
   throw new AdminError(`${path} was not issued by this CA and will not be replaced: ${advice}`);
 }

@@ -11,7 +11,7 @@ import {
   type SettingsCheck,
   serviceFiles,
 } from "../../platform/config/index.ts";
-import { isThere } from "../../platform/host/index.ts";
+import { pathExists } from "../../platform/host/index.ts";
 import { AdminError } from "../error.ts";
 import { memberSan } from "./ca.ts";
 
@@ -74,7 +74,7 @@ export function tlsSettings({ pairs, caBundle, revoked }: MemberFiles): [string,
 
 /** Undefined if the file does not exist. @throws {AdminError} for invalid settings */
 export async function readHostSettings(file: string): Promise<HostSettings | undefined> {
-  if (!(await isThere(file))) return undefined;
+  if (!(await pathExists(file))) return undefined;
   const settings = await readMemberSettings(file);
   const { name, advertiseClientUrls, initialCluster } = settings;
   const urls = [
@@ -100,8 +100,8 @@ export async function readHostSettings(file: string): Promise<HostSettings | und
 
 /** Everything that a member with this settings file uses. @throws {AdminError} for invalid settings */
 export async function readMemberSettings(file: string): Promise<Settings> {
-  const { mistakes, resolution } = await resolveSettings(file);
-  if (resolution === undefined) throw new AdminError(mistakes[0]!.message);
+  const { errors, resolution } = await resolveSettings(file);
+  if (resolution === undefined) throw new AdminError(errors[0]!.message);
   return resolution.settings;
 }
 

@@ -1,5 +1,5 @@
 import { dirname, join, resolve } from "node:path";
-import { isThere } from "../../platform/host/index.ts";
+import { pathExists } from "../../platform/host/index.ts";
 
 /** Where this machine keeps its member's settings and the CA. */
 export interface CertPaths {
@@ -14,5 +14,5 @@ export function resolveCaDirectory(settingsFile: string, given: string): string 
 }
 
 export function hasCaIn(directory: string): Promise<boolean> {
-  return isThere(join(directory, "authority.json"));
+  return pathExists(join(directory, "authority.json"));
 }

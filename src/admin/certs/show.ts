@@ -2,9 +2,9 @@
 
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { examineEnd, type Finding, found, worstFirst } from "../../platform/base/index.ts";
+import { examineCertificateExpiry, type Finding, createFinding, sortBySeverity } from "../../platform/base/index.ts";
 import { serviceFiles } from "../../platform/config/index.ts";
-import { namesOf } from "../../platform/tls/index.ts";
+import { parseSans } from "../../platform/tls/index.ts";
 import { checkConf } from "../check-conf.ts";
 import { AdminError } from "../error.ts";
 import type { Environment } from "../run-child.ts";
@@ -39,7 +39,7 @@ export async function inspectCertificates(
   const host = await readHostSettings(settingsFile);
   const hasCa = await hasCaIn(caDirectory);
   const certificates = hasCa ? await listIssued(caDirectory, now) : await readLocalCertificate(host);
-  const findings = worstFirst([
+  const findings = sortBySeverity([
     ...certificates.flatMap((one) => examine(one, now)),
     ...(host === undefined ? [] : await examineHost(host, options)),
   ]).filter(({ severity }) => severity !== "fine");
@@ -47,7 +47,7 @@ export async function inspectCertificates(
 }
 
 /** The certificates issued by this machine's CA or, without a CA, its member's certificate. @throws {AdminError} */
-export async function certificatesHere({ caDirectory, now, settingsFile }: ListOptions): Promise<CertificateInfo[]> {
+export async function listCertificates({ caDirectory, now, settingsFile }: ListOptions): Promise<CertificateInfo[]> {
   if (await hasCaIn(caDirectory)) return listIssued(caDirectory, now);
   return readLocalCertificate(await readHostSettings(settingsFile));
 }
@@ -82,7 +82,7 @@ async function readLocalCertificate(host: HostSettings | undefined): Promise<Cer
   const bytes = path === undefined ? undefined : await readFile(path).catch(() => undefined);
   if (bytes === undefined) return [];
   const certificate = new X509Certificate(bytes);
-  const { dns, ip } = namesOf(certificate);
+  const { dns, ip } = parseSans(certificate);
   const hosts = [...ip, ...dns].filter((name) => name !== memberSan);
   const end = certificate.validToDate;
   return [{ name: host!.name, kind: "member", hosts, end, isRevoked: false }];
@@ -90,7 +90,7 @@ async function readLocalCertificate(host: HostSettings | undefined): Promise<Cer
 
 function examine({ name, kind, end, isRevoked }: CertificateInfo, now: Date): Finding[] {
   if (isRevoked) return [];
-  const finding = examineEnd(name, { end, now });
+  const finding = examineCertificateExpiry(name, { end, now });
   if (finding.severity === "fine") return [];
   return [{ ...finding, remedy: `etcdctl certs ${kind === "authority" ? "rotate-ca" : `renew ${name}`}` }];
 }
@@ -106,7 +106,7 @@ async function examineHost(
   if (!isSecure) {
     const text = `${file} configures no certificate: connections are not encrypted`;
     const remedy = "use etcdctl init for a new cluster, or see tls.md for a running one";
-    return [found("note", name, { text, remedy })];
+    return [createFinding("note", name, { text, remedy })];
   }
   const args = file === serviceFiles[0] ? [] : ["--config-file", file];
   try {
@@ -115,6 +115,6 @@ async function examineHost(
   } catch (error) {
     if (!(error instanceof AdminError)) throw error;
     const remedy = "run this where the appliance's etcd is installed";
-    return [found("note", name, { text: "its files were not checked", remedy })];
+    return [createFinding("note", name, { text: "its files were not checked", remedy })];
   }
 }

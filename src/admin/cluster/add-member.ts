@@ -1,9 +1,9 @@
 // Adds a member as a learner, and promotes it once it has caught up. Each step is idempotent.
 
 import { setTimeout as pause } from "node:timers/promises";
-import { ClientError, upstreamText } from "../../client/light/index.ts";
+import { ClientError, formatUpstreamError } from "../../client/light/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { changed } from "../durable-changes.ts";
+import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
 import { pollUntil } from "./poll.ts";
@@ -68,11 +68,11 @@ export async function promoteLearner(access: ClusterAccess, id: bigint, timeoutM
   for (;;) {
     try {
       await access.call(MemberPromote, request);
-      changed(`member ${id.toString(16)} votes`);
+      recordChange(`member ${id.toString(16)} votes`);
       return;
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      const text = upstreamText(error);
+      const text = formatUpstreamError(error);
       if (!retryableError.test(text)) {
         if (/can only promote a learner/.test(text)) return;
         throw new AdminError(text, { cause: error });

@@ -1,9 +1,9 @@
 // The cluster as seen from this machine: its members, their reachable endpoints and their status.
 
-import { ClientError, type UnaryCaller, upstreamText } from "../../client/light/index.ts";
+import { ClientError, type UnaryCaller, formatUpstreamError } from "../../client/light/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
-import { changed } from "../durable-changes.ts";
+import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
 import { readMetrics } from "../server-metrics.ts";
@@ -68,7 +68,7 @@ export class ClusterAccess {
       try {
         return await this.callAt(endpoint, method, request);
       } catch (error) {
-        if (!(error instanceof ClientError && error.isPassing)) throw error;
+        if (!(error instanceof ClientError && error.isTransient)) throw error;
         if (last?.endpoint === undefined || error.endpoint !== undefined) last = error;
       }
     }
@@ -92,17 +92,17 @@ export class ClusterAccess {
       poll: async () => {
         try {
           const response = await this.call(method, request);
-          changed(`the cluster accepted ${method.name} ${formatRequest(request)}`);
-          return { response: response };
+          recordChange(`the cluster accepted ${method.name} ${formatRequest(request)}`);
+          return { response };
         } catch (error) {
           if (!(error instanceof ClientError)) throw error;
-          if (error.isPassing || transientError.test(error.message)) throw error;
+          if (error.isTransient || transientError.test(error.message)) throw error;
           return { rejection: error };
         }
       },
     });
     if (outcome.response !== undefined) return outcome.response;
-    throw new AdminError(upstreamText(outcome.rejection!));
+    throw new AdminError(formatUpstreamError(outcome.rejection!));
   }
 
   /** @param linearizable - false also works without a quorum. @throws {AdminError} if no endpoint responds */
@@ -110,7 +110,7 @@ export class ClusterAccess {
     const request = etcdserverpb.MemberListRequest.create({ linearizable });
     const list = await this.call(MemberList, request).catch((error: unknown) => {
       if (!(error instanceof ClientError)) throw error;
-      const text = `cannot get the members from ${this.endpoints.join(", ")}: ${upstreamText(error)}`;
+      const text = `cannot get the members from ${this.endpoints.join(", ")}: ${formatUpstreamError(error)}`;
       throw new AdminError(text, { kind: "unreachable", cause: error });
     });
     const given = await Promise.all(this.endpoints.map((endpoint) => this.#getStatus(endpoint)));
@@ -159,7 +159,7 @@ export class ClusterAccess {
       return { endpoint, status, failure: undefined };
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      return { endpoint: undefined, status: undefined, failure: upstreamText(error) };
+      return { endpoint: undefined, status: undefined, failure: formatUpstreamError(error) };
     }
   }
 

@@ -2,12 +2,12 @@
 // member.
 
 import { join } from "node:path";
-import { accountOf, isThere, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
-import { changed } from "../durable-changes.ts";
+import { resolveAccount, pathExists, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
+import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
 import { type JoinPlan, url } from "../init/plan.ts";
-import { type ListedMember, membersAt } from "../peer-queries.ts";
+import { type ListedMember, queryPeerMembers } from "../peer-queries.ts";
 import type { Reporter } from "../reporter.ts";
 import { type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import {
@@ -32,7 +32,7 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
   await rejectOtherMember(options, plan.name);
   const files = Object.entries(file.certificates);
   const tls = tlsOfMember(plan);
-  if (files.length === 0 && tls !== undefined && !(await isThere(tls.certFile))) {
+  if (files.length === 0 && tls !== undefined && !(await pathExists(tls.certFile))) {
     const command = `etcdctl certs issue member ${plan.name}=${plan.address}`;
     throw invalidArgument(`there is no ${tls.certFile} yet: run "${command}" on the machine with the CA`);
   }
@@ -95,14 +95,14 @@ async function writeCertificates(
   directory: string,
   files: readonly (readonly [name: string, base64: string])[],
 ): Promise<undefined> {
-  const account = process.getuid!() === 0 ? await accountOf({ isService: true }) : undefined;
+  const account = process.getuid!() === 0 ? await resolveAccount({ isService: true }) : undefined;
   const owner = account && { uid: account.uid, gid: account.gids[0]! };
   await makeDurableDirectory(directory);
   for (const [name, base64] of files) {
     const mode = name.endsWith(".key") ? 0o600 : 0o644;
     await replaceFile(join(directory, name), Buffer.from(base64, "base64"), { mode, owner });
   }
-  changed(`the files in ${directory} are written`);
+  recordChange(`the files in ${directory} are written`);
 }
 
 /** Members are added one after the other, as a cluster has only one learner at a time. */
@@ -139,7 +139,7 @@ async function membersAtAny(peerUrls: readonly string[], plan: JoinPlan): Promis
   let last = new Error("the join file lists no member");
   for (const peerUrl of peerUrls) {
     try {
-      return await membersAt(tlsOfMember(plan), peerUrl);
+      return await queryPeerMembers(tlsOfMember(plan), peerUrl);
     } catch (error) {
       last = error as Error;
     }

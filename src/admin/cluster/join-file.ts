@@ -4,7 +4,7 @@
 import { readFile } from "node:fs/promises";
 import { type MovedPeers, replaceFile } from "../../platform/host/index.ts";
 import { certificateDirectory, filesIn } from "../certs/host-settings.ts";
-import { changed } from "../durable-changes.ts";
+import { recordChange } from "../durable-changes.ts";
 import { invalidArgument, ioFailure } from "../error.ts";
 import { type JoinPlan, type Ports, url } from "../init/plan.ts";
 import { parseHosts } from "../init/validate.ts";
@@ -37,7 +37,7 @@ const fileMode = 0o600;
 export async function writeJoinFile(path: string, file: JoinFile): Promise<void> {
   try {
     await replaceFile(path, `${JSON.stringify(file, undefined, 2)}\n`, { mode: fileMode });
-    changed(`${path} is written`);
+    recordChange(`${path} is written`);
   } catch (error) {
     throw ioFailure(`cannot write ${path}: ${(error as Error).message}`);
   }

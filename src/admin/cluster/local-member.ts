@@ -4,14 +4,14 @@ import { access, readFile, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { actAs, asOwnerOfName, dataDirLockName, tryLock } from "../../platform/host/index.ts";
 import { type HostSettings, readHostSettings } from "../certs/host-settings.ts";
-import { changed } from "../durable-changes.ts";
+import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { checkStaged } from "../init/check-staged.ts";
 import { existingConf, fillConf, quotedValue, StagedConf } from "../init/conf-file.ts";
 import { type ConfValues, type JoinPlan, joinSettings } from "../init/plan.ts";
 import type { Reporter } from "../reporter.ts";
 import { type Environment, runChild } from "../run-child.ts";
-import { serviceOf } from "../service.ts";
+import { findUnitName } from "../service.ts";
 import type { MemberReport } from "./cluster-access.ts";
 import type { LocalOptions, SetupOptions } from "./options.ts";
 
@@ -36,7 +36,7 @@ export async function writeJoinSettings(
     throw error;
   }
   const kept = await staged.putInPlace(kind === "changed", now());
-  changed(`${file} is written`);
+  recordChange(`${file} is written`);
   return kept === undefined ? `wrote ${file}` : `wrote ${file}; the old file is kept as ${kept}`;
 }
 
@@ -58,7 +58,7 @@ export async function hasData(dataDir: string): Promise<boolean> {
 
 /** Stops the service, and moves its data aside. @throws {AdminError} if another process uses them */
 export async function clearData({ env, now, settingsFile }: LocalOptions, dataDir: string): Promise<string> {
-  const unit = serviceOf(settingsFile);
+  const unit = findUnitName(settingsFile);
   if (unit !== undefined) await systemctl(env, "stop", unit);
   const { findDataOwner } = await import("../../store/datadir/index.ts");
   const lock = await actAs(await findDataOwner(dataDir), async () => tryLock(join(dataDir, dataDirLockName)));
@@ -71,7 +71,7 @@ export async function clearData({ env, now, settingsFile }: LocalOptions, dataDi
     .replace(/[-:]|\.\d+/g, "");
   const aside = `${dataDir}.before-${time}`;
   await asOwnerOfName(dataDir, () => rename(dataDir, aside));
-  changed(`${dataDir} is moved aside`);
+  recordChange(`${dataDir} is moved aside`);
   return `; the old data is kept in ${aside}`;
 }
 
@@ -99,7 +99,7 @@ export async function changeSettings(file: string, settings: ConfValues): Promis
 
 export async function writeSettings(file: string, text: string): Promise<void> {
   await (await StagedConf.write(file, text)).putInPlace(false, new Date());
-  changed(`${file} is changed`);
+  recordChange(`${file} is changed`);
 }
 
 /**
@@ -111,7 +111,7 @@ export async function startLocalMember(
   { env, settingsFile: file }: LocalOptions,
   how?: "without waiting",
 ): Promise<string> {
-  const unit = serviceOf(file);
+  const unit = findUnitName(file);
   if (unit === undefined) return `start it: etcd --config-file ${file}`;
   await systemctl(env, "enable", unit);
   await systemctl(env, "restart", ...(how === undefined ? [] : ["--no-block"]), unit);
@@ -120,7 +120,7 @@ export async function startLocalMember(
 
 async function systemctl(env: Environment, ...args: string[]): Promise<void> {
   const end = await runChild(["systemctl", ...args], env);
-  if (end.kind === "succeeded") return changed(`systemctl ${args.join(" ")}`);
+  if (end.kind === "succeeded") return recordChange(`systemctl ${args.join(" ")}`);
   throw new AdminError(`systemctl ${args.join(" ")}: ${end.text}`);
 }
 

@@ -7,7 +7,7 @@ import { Distributor } from "../certs/distributor.ts";
 import { ensureCertificate } from "../certs/ensure-certificate.ts";
 import { readHostSettings, withLoopbackHosts } from "../certs/host-settings.ts";
 import { hasCaIn } from "../certs/paths.ts";
-import { changed } from "../durable-changes.ts";
+import { recordChange } from "../durable-changes.ts";
 import type { NewMember } from "./add-member.ts";
 import { type JoinFile, peerUrlOf, writeJoinFile } from "./join-file.ts";
 import type { JoinFileOptions, LocalOptions } from "./options.ts";
@@ -79,7 +79,7 @@ export async function issueForMachines(
     for (const { name, address } of machines) {
       const holder = { name, hosts: withLoopbackHosts([address]), kind: "member" } as const;
       await ensureCertificate({ ...holder, days: validDays }, options);
-      changed(`${name} has a certificate for ${address}`);
+      recordChange(`${name} has a certificate for ${address}`);
       const { caBundle, pairs, revoked } = distributor.filesOf(holder);
       const paths = [...caBundle, ...revoked, ...pairs.flatMap(({ cert, key }) => [cert, key])];
       const read = async (path: string) => [basename(path), (await readFile(path)).toString("base64")];

@@ -8,10 +8,10 @@ import { join } from "node:path";
 import type { Settings } from "../../platform/config/index.ts";
 import { actAs, isRoot, type MovedPeers, movedPeersPath, replaceFile } from "../../platform/host/index.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
-import { changed } from "../durable-changes.ts";
+import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
-import { type ListedMember, membersAt, ownPeerUrls, type PeerTls, peerTlsOf, stateAt } from "../peer-queries.ts";
+import { type ListedMember, queryPeerMembers, localPeerUrls, type PeerTls, getPeerTls, queryPeerState } from "../peer-queries.ts";
 import { type JoinFile, peerUrlOf, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import { addressSettings, changeSettings, startLocalMember } from "./local-member.ts";
 import { filesStep, issueForMachines, joinInstructions } from "./machine-files.ts";
@@ -60,15 +60,15 @@ function remoteInstructions(options: JoinFileOptions, others: readonly JoinFile[
 
 /** The member list according to this machine's member, running or stopped. @throws {AdminError} */
 async function recordedMembers(settings: Settings, hosts: readonly Host[]): Promise<readonly ListedMember[]> {
-  const tls = peerTlsOf(settings);
+  const tls = getPeerTls(settings);
   const address = hosts.find(({ name }) => name === settings.name)?.address;
   const { DataInUseError, stoppedMembers } = await import("../../store/datadir/index.ts");
   return pollUntil({
     what: "this machine's member to report the member list",
     timeoutMs: startMs,
     async poll() {
-      for (const peerUrl of ownPeerUrls(settings, address)) {
-        const running = await membersAt(tls, peerUrl).catch(() => undefined);
+      for (const peerUrl of localPeerUrls(settings, address)) {
+        const running = await queryPeerMembers(tls, peerUrl).catch(() => undefined);
         if (running?.some(({ name }) => name === settings.name)) return running;
       }
       try {
@@ -108,8 +108,8 @@ function checkAddressIsLocal({ address, name }: JoinFile): void {
 async function checkNoQuorum(settings: Settings, own: JoinFile): Promise<void> {
   const advertised = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   if (advertised.includes(peerUrlOf(own))) return;
-  for (const peerUrl of ownPeerUrls(settings)) {
-    const state = await stateAt(peerTlsOf(settings), peerUrl);
+  for (const peerUrl of localPeerUrls(settings)) {
+    const state = await queryPeerState(getPeerTls(settings), peerUrl);
     if (typeof state === "string" || state.leader === "0") continue;
     const text = "the cluster has a leader: omit --offline to move the members while it runs";
     throw new AdminError(text);
@@ -159,7 +159,7 @@ async function writeMoved(dataDir: string, moved: MovedPeers): Promise<void> {
     const owner = isRoot() ? { gid, uid } : undefined;
     return replaceFile(path, JSON.stringify(moved), { mode: 0o600, owner });
   });
-  changed("the member is told where the others are");
+  recordChange("the member is told where the others are");
 }
 
 /** Resolves when the cluster has recorded all addresses. @throws {AdminError} */
@@ -170,10 +170,10 @@ function waitForQuorum(file: JoinFile, tls: PeerTls | undefined, timeoutMs: numb
     what: "a quorum",
     timeoutMs,
     async poll() {
-      const state = await stateAt(tls, peerUrl);
+      const state = await queryPeerState(tls, peerUrl);
       if (state === "silent") throw new Error(`${file.name} does not respond at ${peerUrl}`);
       if (state === "unknown" || state.leader === "0") throw new Error("there is no leader yet");
-      const members = await membersAt(tls, peerUrl);
+      const members = await queryPeerMembers(tls, peerUrl);
       const isAt = ({ id, peerUrls }: ListedMember, place: "from" | "via" | "to") =>
         moved.get(id.toString(16))?.[place]?.join() === peerUrls.join();
       const isLeft = (member: ListedMember) => isAt(member, "from") || isAt(member, "via");

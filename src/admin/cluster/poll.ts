@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { ClientError, Status as StatusCode, upstreamText } from "../../client/light/index.ts";
+import { ClientError, Status as StatusCode, formatUpstreamError } from "../../client/light/index.ts";
 import { AdminError } from "../error.ts";
 
 const pollIntervalMs = 200;
@@ -25,7 +25,7 @@ export async function pollUntil<T>({ what, timeoutMs, poll }: PollOptions<T>): P
     } catch (error) {
       if (error instanceof AdminError && error.kind !== "unreachable" && error.kind !== "authentication") throw error;
       if (error instanceof ClientError && error.code === StatusCode.permissionDenied) throw error;
-      reason = `: ${error instanceof ClientError ? upstreamText(error) : (error as Error).message}`;
+      reason = `: ${error instanceof ClientError ? formatUpstreamError(error) : (error as Error).message}`;
     }
     if (performance.now() > deadlineMs) {
       const seconds = Math.round(timeoutMs / 1_000);

@@ -4,9 +4,9 @@ import { readFile, rm } from "node:fs/promises";
 import type { Settings } from "../../platform/config/index.ts";
 import { replaceFile } from "../../platform/host/index.ts";
 import type { ConnectOptions } from "../connection.ts";
-import { changed } from "../durable-changes.ts";
+import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
-import { membersAt, ownPeerUrls, peerTlsOf } from "../peer-queries.ts";
+import { queryPeerMembers, localPeerUrls, getPeerTls } from "../peer-queries.ts";
 import { addMemberStep } from "./add-member.ts";
 import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
 import { type JoinFile, movedFile, peerUrlOf } from "./join-file.ts";
@@ -155,7 +155,7 @@ async function forceNewClusterStep(context: Context): Promise<Step> {
     text: `restart ${own.shown} as the only member, with all its data`,
     async run(reporter) {
       await replaceFile(statePath, JSON.stringify(note), { mode: 0o600 });
-      changed(`${statePath} is written`);
+      recordChange(`${statePath} is written`);
       await changeSettings(file, new Map([[forcing, "true"]]));
       await restarter.restart(own, reporter);
       await pollUntil({
@@ -174,9 +174,9 @@ async function forceNewClusterStep(context: Context): Promise<Step> {
 }
 
 async function isAlone(settings: Settings): Promise<boolean> {
-  const tls = peerTlsOf(settings);
-  for (const peerUrl of ownPeerUrls(settings)) {
-    const members = await membersAt(tls, peerUrl).catch(() => []);
+  const tls = getPeerTls(settings);
+  for (const peerUrl of localPeerUrls(settings)) {
+    const members = await queryPeerMembers(tls, peerUrl).catch(() => []);
     if (members.length === 1) return true;
   }
   return false;

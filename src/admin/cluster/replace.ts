@@ -3,7 +3,7 @@
 import { readFile, rm } from "node:fs/promises";
 import { replaceFile } from "../../platform/host/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { changed } from "../durable-changes.ts";
+import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
 import { type JoinPlan, url } from "../init/plan.ts";
@@ -96,7 +96,7 @@ function removeStep({ access, statePath }: Context, dead: MemberReport): Step {
     text: `remove the dead member ${dead.shown} from the cluster`,
     async run() {
       await replaceFile(statePath, dead.id.toString(16), { mode: 0o600 });
-      changed(`${statePath} is written`);
+      recordChange(`${statePath} is written`);
       await access.change(MemberRemove, etcdserverpb.MemberRemoveRequest.create({ id: dead.id }));
       return undefined;
     },

@@ -5,7 +5,7 @@ import { mkdir, readFile, rm } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { replaceFile } from "../../platform/host/index.ts";
-import { changed } from "../durable-changes.ts";
+import { recordChange } from "../durable-changes.ts";
 import type { TaskOptions } from "./options.ts";
 
 /** Older progress is ignored, and a new restart begins. */
@@ -57,7 +57,7 @@ export class RestartProgress {
   async save(): Promise<void> {
     await mkdir(join(this.#path, ".."), { recursive: true });
     await replaceFile(this.#path, JSON.stringify(this.#begun), { mode: 0o600 });
-    changed("the restart is noted");
+    recordChange("the restart is noted");
   }
 
   async remove(): Promise<void> {

@@ -5,12 +5,12 @@ import { readdir } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
 import { readHostSettings } from "../certs/host-settings.ts";
-import { changed } from "../durable-changes.ts";
+import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { serviceFile } from "../init/plan.ts";
 import type { Reporter } from "../reporter.ts";
 import { type Environment, runChild } from "../run-child.ts";
-import { serviceOf } from "../service.ts";
+import { findUnitName } from "../service.ts";
 import type { MemberReport } from "./cluster-access.ts";
 
 /** Only matching values are substituted into a command: names and URLs come from the members and are untrusted. */
@@ -47,7 +47,7 @@ export async function createRestarter({ restartCommand: given, env }: RestarterO
         return;
       }
       const end = await runChild(["/bin/sh", "-c", command], env);
-      if (end.kind === "succeeded") return changed(`${member.name} is restarted`);
+      if (end.kind === "succeeded") return recordChange(`${member.name} is restarted`);
       throw new AdminError(`"${command}" failed: ${end.text}`);
     },
   };
@@ -69,7 +69,7 @@ async function findLocalUnits(): Promise<ReadonlyMap<string, string>> {
   const files = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith(".conf"));
   const units = new Map<string, string>();
   for (const file of files.map((name) => join(directory, name))) {
-    const unit = serviceOf(file)!;
+    const unit = findUnitName(file)!;
     // The unit names the member after the file, unless the file has a name.
     const settings = await readHostSettings(file).catch(() => undefined);
     const isNamed = settings?.name !== undefined && settings.name !== "default";

@@ -1,6 +1,6 @@
 // A cluster operation is planned as a list of steps, which run in order and are rolled back on failure.
 
-import { changedBy } from "../durable-changes.ts";
+import { runAsChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { UnstartableError } from "../init/check-staged.ts";
 import type { Reporter } from "../reporter.ts";
@@ -36,7 +36,7 @@ export async function runTask(task: Task, reporter: Reporter): Promise<void> {
     reporter.info(`[${at + 1}/${steps.length}] ${step.text}`);
     try {
       const isLast = at === steps.length - 1;
-      const result = await (isLast ? step.run(details) : changedBy(step.text, () => step.run(details)));
+      const result = await (isLast ? step.run(details) : runAsChange(step.text, () => step.run(details)));
       if (result !== undefined) details.info(result);
     } catch (error) {
       await rollBack(steps.slice(0, at + 1), details);

@@ -6,13 +6,13 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Settings } from "../../platform/config/index.ts";
 import {
   type ListedMember,
-  membersAt,
-  ownPeerUrls,
+  queryPeerMembers,
+  localPeerUrls,
   type PeerState,
   type PeerTls,
-  peerTlsOf,
-  stateAt,
-  upstreamVersionAt,
+  getPeerTls,
+  queryPeerState,
+  queryUpstreamVersion,
 } from "../peer-queries.ts";
 import { describeMember } from "./cluster-access.ts";
 import { pollUntil } from "./poll.ts";
@@ -61,11 +61,11 @@ export function surveyFrom(settings: Settings): Promise<Survey> {
 }
 
 async function surveyOnce(settings: Settings): Promise<Survey> {
-  const tls = peerTlsOf(settings);
-  for (const peerUrl of ownPeerUrls(settings)) {
-    const state = await stateAt(tls, peerUrl);
+  const tls = getPeerTls(settings);
+  for (const peerUrl of localPeerUrls(settings)) {
+    const state = await queryPeerState(tls, peerUrl);
     if (typeof state === "string") continue;
-    const listed = await membersAt(tls, peerUrl);
+    const listed = await queryPeerMembers(tls, peerUrl);
     const members = await Promise.all(
       listed.map(async (member): Promise<Survivor> => {
         const isOwn = member.id.toString(16) === state.member;
@@ -92,10 +92,10 @@ function fromPeerState(state: PeerState): Found {
 async function probeMember({ id, peerUrls }: ListedMember, tls: PeerTls): Promise<Found> {
   let found: Found = { has: "lost", upstreamVersion: undefined };
   for (const peerUrl of peerUrls) {
-    const state = await stateAt(tls, peerUrl);
+    const state = await queryPeerState(tls, peerUrl);
     if (state === "silent") continue;
     if (state === "unknown") {
-      found = { has: "unreported", upstreamVersion: await upstreamVersionAt(tls, peerUrl) };
+      found = { has: "unreported", upstreamVersion: await queryUpstreamVersion(tls, peerUrl) };
     } else if (state.member === id.toString(16)) {
       return fromPeerState(state);
     }
@@ -114,7 +114,7 @@ export async function awaitVoteRequests(
   settings: Settings,
   { isAwaited, timeoutMs }: AwaitOptions,
 ): Promise<Survey> {
-  const tls = peerTlsOf(settings);
+  const tls = getPeerTls(settings);
   const isMissing = (member: Survivor) => member.has === "unreported" && isAwaited(member);
   const startedMs = performance.now();
   let members = surveyed;
@@ -122,7 +122,7 @@ export async function awaitVoteRequests(
   while (members.some(isMissing) && performance.now() < endMs) {
     await pause(pollIntervalMs);
     const askedMs = performance.now();
-    const state = await stateAt(tls, survey.peerUrl);
+    const state = await queryPeerState(tls, survey.peerUrl);
     const candidates = typeof state === "string" ? [] : (state.candidates ?? []);
     // Ignore earlier vote requests: the candidate's log may have grown since.
     const fresh = candidates.filter(({ agoMs }) => askedMs - agoMs > startedMs);

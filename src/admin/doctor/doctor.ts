@@ -1,5 +1,5 @@
-import { ClientError, parseEndpoint, type UnaryCaller, upstreamText } from "../../client/light/index.ts";
-import { type Finding, worstFirst } from "../../platform/base/index.ts";
+import { ClientError, parseEndpoint, type UnaryCaller, formatUpstreamError } from "../../client/light/index.ts";
+import { type Finding, sortBySeverity } from "../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withCaller } from "../connection.ts";
 import { fetchPage, type Page } from "../fetch-page.ts";
@@ -35,7 +35,7 @@ interface DoctorOptions {
 export async function diagnose(options: DoctorOptions): Promise<Finding[]> {
   const { clientTls, backups } = options;
   const facts = await gatherFacts(options);
-  return worstFirst([
+  return sortBySeverity([
     ...examineCluster(facts),
     ...facts.servers.flatMap((server) => examineServer(server, facts.now)),
     ...(clientTls === undefined ? [] : await examineSettings(clientTls, facts.now)),
@@ -80,7 +80,7 @@ async function settle<T>(call: Promise<T>): Promise<Outcome<T>> {
     return { response: await call, failure: undefined };
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    return { response: undefined, failure: upstreamText(error) };
+    return { response: undefined, failure: formatUpstreamError(error) };
   }
 }
 

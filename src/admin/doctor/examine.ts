@@ -3,10 +3,10 @@
 import { X509Certificate } from "node:crypto";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { examineEnd, type Finding } from "../../platform/base/index.ts";
+import { examineCertificateExpiry, type Finding } from "../../platform/base/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { backupDirectoryDefault } from "../backup/settings.ts";
-import { type Metrics, quantileOf } from "../server-metrics.ts";
+import { type Metrics, estimateQuantile } from "../server-metrics.ts";
 import { finding } from "./catalog.ts";
 
 const { AlarmType } = etcdserverpb;
@@ -20,7 +20,7 @@ export function examineServer(server: ServerFacts, now: Date): Finding[] {
     ...(status.leader === 0n ? [finding("server-no-leader", endpoint)] : []),
     ...status.errors.map((error) => finding("server-error", endpoint, { message: error })),
     ...examineEncryption(server),
-    ...(certificateEnd === undefined ? [] : [examineEnd(endpoint, { end: certificateEnd, now })]),
+    ...(certificateEnd === undefined ? [] : [examineCertificateExpiry(endpoint, { end: certificateEnd, now })]),
     ...examineSpace(server),
     ...(metrics === undefined ? [finding("metrics-unavailable", endpoint)] : examineMetrics(endpoint, metrics)),
   ];
@@ -64,7 +64,7 @@ const openFilesShareMax = 0.8;
 function examineMetrics(endpoint: string, metrics: Metrics): Finding[] {
   const findings: Finding[] = [];
   for (const { metric, name, limitMs } of diskLatencies) {
-    const seconds = quantileOf(metrics, metric, 0.99);
+    const seconds = estimateQuantile(metrics, metric, 0.99);
     if (seconds === undefined) continue;
     const p99Ms = seconds * 1_000;
     // Bucket bounds are powers of two in milliseconds, so the first one above the limit still counts as within it.
@@ -96,7 +96,7 @@ export async function examineSettings(
   const findings = skipsVerification ? [finding("tls-verification-disabled", about)] : [];
   for (const file of certificateFiles) {
     const { validTo } = new X509Certificate(await readFile(file));
-    findings.push(examineEnd(about, { file, end: new Date(validTo), now }));
+    findings.push(examineCertificateExpiry(about, { file, end: new Date(validTo), now }));
   }
   return findings;
 }

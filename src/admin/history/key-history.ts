@@ -36,7 +36,7 @@ export async function readKeyHistory({ client, options }: OpenClient, key: Buffe
   try {
     return await changesFrom(client, { key, startRevision: 1 }, end);
   } catch (error) {
-    const compacted = error instanceof WatchCanceled ? error.answer.compactRevision : 0;
+    const compacted = error instanceof WatchCanceled ? error.response.compactRevision : 0;
     if (compacted === 0) throw error;
     const { kv } = await at(compacted);
     const later = await changesFrom(client, { key, startRevision: compacted }, end);

@@ -1,6 +1,6 @@
 // Checks settings before they are installed.
 
-import { findingText, worstFirst } from "../../platform/base/index.ts";
+import { formatFinding, sortBySeverity } from "../../platform/base/index.ts";
 import { type CheckResult, checkConf } from "../check-conf.ts";
 import { AdminError } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
@@ -9,9 +9,9 @@ import type { StagedConf } from "./conf-file.ts";
 
 /** Formats the findings that are not "fine", the most severe first. */
 export function formatFindings({ findings }: CheckResult): string[] {
-  return worstFirst(findings)
+  return sortBySeverity(findings)
     .filter(({ severity }) => severity !== "fine")
-    .map(findingText);
+    .map(formatFinding);
 }
 
 /** No member could start with the settings. The reasons have already been reported. */

@@ -1,6 +1,6 @@
 // The next steps after the file is written. Pure functions.
 
-import { serviceOf } from "../service.ts";
+import { findUnitName } from "../service.ts";
 import { quotedValue } from "./conf-file.ts";
 import { type ClusterPlan, clusterSettings, type Plan, url } from "./plan.ts";
 import type { Secured } from "./secure-cluster.ts";
@@ -52,7 +52,7 @@ export function nextSteps(written: Written): string[] {
 }
 
 export function startCommand(file: string): string {
-  const unit = serviceOf(file);
+  const unit = findUnitName(file);
   return unit === undefined ? `etcd --config-file ${file}` : `systemctl enable --now ${unit}`;
 }
 

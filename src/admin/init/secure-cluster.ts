@@ -2,7 +2,7 @@
 // joining member must already have its own.
 
 import { basename, join } from "node:path";
-import { isThere, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
+import { pathExists, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
 import { Ca } from "../certs/ca.ts";
 import { Distributor } from "../certs/distributor.ts";
 import { ensureCertificate } from "../certs/ensure-certificate.ts";
@@ -81,7 +81,7 @@ export async function secureJoining({
   if (certificates === undefined) return undefined;
   const files = filesIn(certificates, name);
   const { cert, key } = files.pairs[0]!;
-  if (!(await isThere(cert))) {
+  if (!(await pathExists(cert))) {
     const command = `etcdctl certs issue member ${name}=${address}`;
     throw invalidArgument(
       `there is no ${cert} yet: run "${command}" on the machine with the CA, then the command that it prints`,

@@ -10,7 +10,7 @@
 import { mkdir, rename, rmdir, stat } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import {
-  accountOf,
+  resolveAccount,
   actAs,
   asOwnerOf,
   asOwnerOfName,
@@ -20,7 +20,7 @@ import {
   handOver,
   hostDisk,
   isRoot,
-  isThere,
+  pathExists,
   type MemberPaths,
   makeDurableDirectory,
   makeNamesDurable,
@@ -30,7 +30,7 @@ import {
   replaceFile,
   restoreNotePath,
 } from "../../platform/host/index.ts";
-import { changed } from "../durable-changes.ts";
+import { recordChange } from "../durable-changes.ts";
 
 const unfinishedName = "restored";
 
@@ -88,7 +88,7 @@ export class MemberData {
 
   /** Creates the data directory if a disk was lost, and hands over what root has left in it. */
   async prepare(): Promise<void> {
-    const isNew = !(await isThere(this.dataDir));
+    const isNew = !(await pathExists(this.dataDir));
     const owner = await findOwner(this.dataDir);
     if (isNew) await actAs(owner, () => makeDurableDirectory(this.dataDir, { mode: 0o700 }));
     if (isNew || owner !== undefined) await this.#handOver();
@@ -116,7 +116,7 @@ export class MemberData {
   /** Stores the note with the restored data. */
   async finish(note: RestoreNote): Promise<void> {
     await writeNote(this.unfinished.dataDir, { ...note, isUnconfirmed: true });
-    changed("the data are restored beside those in use");
+    recordChange("the data are restored beside those in use");
   }
 
   /** Records that the command has completed the restore of the current data. */
@@ -133,9 +133,9 @@ export class MemberData {
    * @throws {Error} without changing anything, if a member is using the data
    */
   async replace(time: string): Promise<Replacement> {
-    const { memberTools, takeDataDir } = await import("../../store/datadir/index.ts");
+    const { memberTools, acquireDataDir } = await import("../../store/datadir/index.ts");
     const inDataDir = <T>(work: () => Promise<T>): Promise<T> => asOwnerOf(this.dataDir, work);
-    const lock = await inDataDir(() => takeDataDir(this.dataDir, memberTools({ stderr: quiet })));
+    const lock = await inDataDir(() => acquireDataDir(this.dataDir, memberTools({ stderr: quiet })));
     const { dataDir, walDir } = this.unfinished;
     const inUse = join(this.dataDir, "member");
     const renameAsOwner = (from: string, to: string): Promise<void> =>
@@ -144,10 +144,10 @@ export class MemberData {
         : inDataDir(() => rename(from, to));
     const undo: [from: string, to: string][] = [];
     const move = async (from: string, to: string): Promise<void> => {
-      if (!(await isThere(from))) return;
+      if (!(await pathExists(from))) return;
       await renameAsOwner(from, to);
       undo.unshift([to, from]);
-      changed(`${from} is renamed`);
+      recordChange(`${from} is renamed`);
     };
     const putBack = async (): Promise<void> => {
       await inDataDir(() => mkdir(dataDir, { recursive: true, mode: 0o700 }));
@@ -179,7 +179,7 @@ export class MemberData {
   async #freeSuffix(time: string): Promise<string> {
     for (let count = 1; ; count++) {
       const suffix = `.before-${time}${count === 1 ? "" : `-${count}`}`;
-      if (!(await isThere(join(this.dataDir, `member${suffix}`)))) return suffix;
+      if (!(await pathExists(join(this.dataDir, `member${suffix}`)))) return suffix;
     }
   }
 
@@ -191,9 +191,9 @@ export class MemberData {
     if (!isRoot()) return;
     const { gid, uid } = await stat(this.dataDir);
     const owner = await findOwner(this.dataDir);
-    const account = owner ?? (uid === 0 ? await accountOf({ isService: true }) : await findAccountById({ uid, gid }));
+    const account = owner ?? (uid === 0 ? await resolveAccount({ isService: true }) : await findAccountById({ uid, gid }));
     await handOver(this.dataDir, { account, names, isDedicated: owner !== undefined });
-    if (this.#walDir === undefined || !(await isThere(this.#walDir))) return;
+    if (this.#walDir === undefined || !(await pathExists(this.#walDir))) return;
     await handOver(this.#walDir, { account, names: dataNames });
   }
 }

@@ -4,7 +4,7 @@ import type { ClientOptions } from "../../client/light/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
-import { ownPeerUrls, type PeerState, peerTlsOf, queryPeer, stateAt } from "../peer-queries.ts";
+import { localPeerUrls, type PeerState, getPeerTls, queryPeer, queryPeerState } from "../peer-queries.ts";
 import type { Service } from "../service.ts";
 
 const requestTimeoutMs = 3_000;
@@ -77,7 +77,7 @@ export class LocalMember {
 
   /** Undefined if there is no response. */
   async #clusterAt(peerUrl: string): Promise<string | undefined> {
-    const response = queryPeer(peerTlsOf(this.#settings), peerUrl, "/members");
+    const response = queryPeer(getPeerTls(this.#settings), peerUrl, "/members");
     return (await response.catch(() => undefined))?.clusterId;
   }
 
@@ -110,7 +110,7 @@ export async function queryRestoreParameters(settings: Settings, like: string): 
     const names = settings.initialCluster.map(({ name }) => name).join(", ");
     throw invalidArgument(`--like must be one of ${names}, or a peer URL: ${JSON.stringify(like)}`);
   }
-  const state = await stateAt(peerTlsOf(settings), member?.peerUrls[0]?.href ?? like);
+  const state = await queryPeerState(getPeerTls(settings), member?.peerUrls[0]?.href ?? like);
   if (typeof state === "string" || state.restored === undefined) {
     const text = state === "silent" ? "does not respond" : "has no restored data";
     throw new AdminError(`${like} ${text}: restore it first`);
@@ -121,18 +121,18 @@ export async function queryRestoreParameters(settings: Settings, like: string): 
 
 /** Members that this restore would have to form a cluster with, and which have been restored already. */
 async function restoredOthers(settings: Settings): Promise<readonly RestoredMember[]> {
-  const tls = peerTlsOf(settings);
+  const tls = getPeerTls(settings);
   const states = await Promise.all(
     settings.initialCluster.map(async ({ name, peerUrls }) => ({
       name,
-      state: name === settings.name ? "silent" : await stateAt(tls, peerUrls[0]!.href),
+      state: name === settings.name ? "silent" : await queryPeerState(tls, peerUrls[0]!.href),
     })),
   );
   const found = states.flatMap(({ name, state }) =>
     typeof state === "string" || state.restored === undefined ? [] : [{ name, state, restored: state.restored }],
   );
   if (found.length === 0) return [];
-  const own = await Promise.all(ownPeerUrls(settings).map((peerUrl) => stateAt(tls, peerUrl)));
+  const own = await Promise.all(localPeerUrls(settings).map((peerUrl) => queryPeerState(tls, peerUrl)));
   const ownCluster = own.find((state) => typeof state !== "string")?.clusterId;
   // Skip members of the cluster being replaced: their data is from an earlier restore.
   return found.filter(({ state }) =>

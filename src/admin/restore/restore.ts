@@ -7,7 +7,7 @@ import { isOperationalError, type OperationClock, type StoreLog } from "../backu
 import { type ChosenPoint, formatTime, type RestoreTarget } from "../backup/recorded.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
-import { findService, type Service, serviceOf } from "../service.ts";
+import { findService, type Service, findUnitName } from "../service.ts";
 import { type BackupLookup, findPoint } from "./find-point.ts";
 import { MemberData, type Replacement, type RestoreNote } from "./member-data.ts";
 import { LocalMember, rejectDifferentData } from "./query-members.ts";
@@ -54,7 +54,7 @@ export interface RestorePlan {
 /** Collects the state of the member, its service and its data. @throws {AdminError} */
 export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
   const { memberFile, settings, initialCluster, chosen, clientOptions } = options;
-  const serviceName = options.serviceName ?? serviceOf(memberFile);
+  const serviceName = options.serviceName ?? findUnitName(memberFile);
   try {
     const data = new MemberData(settings.dataDir, settings.walDir);
     const member = new LocalMember(clientOptions, settings);
@@ -287,6 +287,6 @@ async function readSnapshotPoint(path: string): Promise<ChosenPoint> {
     backup: { name: basename(path), revision, takenAtMs: writtenAt.getTime() },
     revision,
     atMs: undefined,
-    point: { snapshot: path, withOpenFiles: (work) => work(), async *changes() {}, leaseTerm: () => undefined },
+    point: { snapshot: path, withOpenFiles: (work) => work(), async *changes() {}, leaseTtl: () => undefined },
   };
 }

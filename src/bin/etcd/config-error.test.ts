@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fstatSync } from "node:fs";
 import { test } from "node:test";
 import { ConfigError } from "../../platform/config/index.ts";
-import { settingsMistake } from "./config-error.ts";
+import { formatConfigError } from "./config-error.ts";
 
 const mistake = new ConfigError({
   setting: "election-timeout",
@@ -19,7 +19,7 @@ const texts: Readonly<Record<string, string>> = {
 };
 
 function told(env: Record<string, string>): Promise<string> {
-  return settingsMistake(mistake, {
+  return formatConfigError(mistake, {
     env,
     readFile: async (path) => {
       const text = texts[path];

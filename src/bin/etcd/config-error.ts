@@ -1,10 +1,10 @@
-import { type ConfigError, placedInFiles, serviceFiles } from "../../platform/config/index.ts";
+import { type ConfigError, locateInFiles, serviceFiles } from "../../platform/config/index.ts";
 import { isJournal, priorities, RealClock } from "../../platform/host/index.ts";
 import {
   type Environment,
   FailedStarts,
   readSettingsFiles,
-  wrongSettingsExitCode,
+  configErrorExitCode,
 } from "../../server/service/index.ts";
 
 const hints = {
@@ -14,26 +14,26 @@ const hints = {
 
 /**
  * Writes the report to standard error.
- * @param canHeal - the settings are consistent, but conflict with external state that may change
+ * @param isTransient - the settings are consistent, but conflict with external state that may change
  * @returns the exit code
  */
-export async function reportMistake(error: ConfigError, surroundings: Environment, canHeal: boolean): Promise<number> {
-  process.stderr.write(await settingsMistake(error, surroundings));
-  const isUnit = (await readSettingsFiles(surroundings)).length > 0;
-  if (canHeal || !isUnit) return error.exitCode;
-  const { env } = surroundings;
+export async function reportConfigError(error: ConfigError, environment: Environment, isTransient: boolean): Promise<number> {
+  process.stderr.write(await formatConfigError(error, environment));
+  const isUnit = (await readSettingsFiles(environment)).length > 0;
+  if (isTransient || !isUnit) return error.exitCode;
+  const { env } = environment;
   new FailedStarts({ clock: new RealClock(), env }).add(error.message);
-  return wrongSettingsExitCode;
+  return configErrorExitCode;
 }
 
 /**
  * The report for settings that prevent a start. Under the appliance's units, it names the file with the error, and
  * its lines in the journal have a priority.
  */
-export async function settingsMistake(error: ConfigError, surroundings: Environment): Promise<string> {
-  const files = await readSettingsFiles(surroundings);
+export async function formatConfigError(error: ConfigError, environment: Environment): Promise<string> {
+  const files = await readSettingsFiles(environment);
   const isService = files.some(({ path }) => serviceFiles.includes(path));
-  const lines = [placedInFiles(error, files).message, hints[isService ? "service" : "program"]];
-  const priority = isJournal(2, surroundings.env.JOURNAL_STREAM) ? `<${priorities.error}>` : "";
+  const lines = [locateInFiles(error, files).message, hints[isService ? "service" : "program"]];
+  const priority = isJournal(2, environment.env.JOURNAL_STREAM) ? `<${priorities.error}>` : "";
   return lines.map((line) => `${priority}${line}\n`).join("");
 }

@@ -3,7 +3,7 @@
 import { Agent, request } from "node:http";
 import { connect, isIP, Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { openTunnel, webProxyFor } from "../../platform/host/index.ts";
+import { openTunnel, findHttpProxy } from "../../platform/host/index.ts";
 import type { SecureAgent, TunnelTo } from "../../platform/tls/index.ts";
 import type { ProxyDeps } from "../../proxy/reverse/index.ts";
 import { type PeerDialer, peerDialer } from "../../server/peer/index.ts";
@@ -14,7 +14,7 @@ const idleConnectionsMax = 128;
 /** Idle connections are closed before a firewall drops their state. */
 const idleMaxMs = 60_000;
 
-interface MemberConnections extends Pick<ProxyDeps, "dial" | "wayTo"> {
+interface MemberConnections extends Pick<ProxyDeps, "dial" | "transportFor"> {
   readonly dialPeer: PeerDialer;
 }
 
@@ -23,7 +23,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export function memberConnections(tls: ProxyTls, env: Environment): MemberConnections {
   /** As in gRPC for Go, `https_proxy` applies to gRPC with and without TLS. */
   const tunnelTo = (target: string): Promise<Duplex> | undefined => {
-    const proxy = webProxyFor(new URL(`https://${target}`), env);
+    const proxy = findHttpProxy(new URL(`https://${target}`), env);
     return proxy === undefined ? undefined : openTunnel(proxy, target);
   };
   const pooling = { keepAlive: true, maxFreeSockets: idleConnectionsMax, timeout: idleMaxMs };
@@ -33,7 +33,7 @@ export function memberConnections(tls: ProxyTls, env: Environment): MemberConnec
   /** Agents by HTTP proxy URL. Requests to a HTTP proxy carry absolute URLs (RFC 9112 section 3.2.2). */
   const throughProxy = new Map<string, Agent>();
   const plainAgentFor = (url: URL): Agent => {
-    const proxy = webProxyFor(url, env)?.href;
+    const proxy = findHttpProxy(url, env)?.href;
     if (proxy === undefined) return plain;
     const known = throughProxy.get(proxy);
     const agent = known ?? new Agent({ ...pooling, proxyEnv: { HTTP_PROXY: proxy } });
@@ -42,7 +42,7 @@ export function memberConnections(tls: ProxyTls, env: Environment): MemberConnec
   };
   return {
     dial: (url) => dialMember(url, { agent: tls.http2Agent, tunnelTo }),
-    wayTo(url) {
+    transportFor(url) {
       if (/^(https|unixs):$/.test(url.protocol)) return { agent: secure, host: undefined };
       const agent = plainAgentFor(url);
       // A HTTP proxy needs the host to route the request to the member.

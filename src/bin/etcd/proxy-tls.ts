@@ -50,11 +50,11 @@ export async function openProxyTls(resolved: Resolved, deps: TlsDeps): Promise<P
     makeMemberAgent: (options, tunnelTo) => agentOf(toMembers, options, { tunnelTo }),
     makePeerAgent: (options, tunnelTo) => agentOf(peer, options, { tunnelTo }),
     async reload() {
-      await Promise.all(sides.map(({ keeper }) => keeper.reload()));
+      await Promise.all(sides.map(({ reloader }) => reloader.reload()));
     },
     stop() {
-      for (const { keeper, timers } of sides) {
-        keeper.stop();
+      for (const { reloader, timers } of sides) {
+        reloader.stop();
         for (const timer of timers) timer.cancel();
       }
     },

@@ -17,10 +17,10 @@ export async function runEtcd(): Promise<number> {
     process.exit(await runSubProgram(argv));
   }
   const input = { argv, env: process.env, readFile };
-  let canHeal = false;
+  let isTransient = false;
   try {
     const resolution = await resolveSettings(input);
-    canHeal = true;
+    isTransient = true;
     if (resolution.kind === "check") {
       const { checkConfig } = await import("../../server/check-config/check-config.ts");
       return await checkConfig(resolution.form, input);
@@ -41,7 +41,7 @@ export async function runEtcd(): Promise<number> {
     return untilExit;
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const { reportMistake } = await import("./config-error.ts");
-    return reportMistake(error, input, canHeal);
+    const { reportConfigError } = await import("./config-error.ts");
+    return reportConfigError(error, input, isTransient);
   }
 }

@@ -9,7 +9,7 @@ import type { RunResolution, Settings } from "../../platform/config/index.ts";
 import {
   compileSooner,
   dataDirLockName,
-  dieOf,
+  exitWithSignal,
   internalErrorReporter,
   type Listener,
   type Log,
@@ -40,7 +40,7 @@ import { openProxyTls, type ProxyTls } from "./proxy-tls.ts";
 /** How long running requests may take to finish when the proxy stops. */
 const stopGraceMs = 1_000;
 /** Timeout for a request to a peer URL. */
-const peerResponseMs = 5_000;
+const peerTimeoutMs = 5_000;
 
 /** Runs a reverse proxy to the cluster until it is told to stop. */
 export async function runProxy(resolution: RunResolution): Promise<void> {
@@ -68,13 +68,13 @@ async function serve(
       logger.error("cannot reload the TLS files", { error: String(error) });
     });
   });
-  await prepareDataDir(settings.dataDir, { lockName: dataDirLockName, ourStore: storeDir });
+  await prepareDataDir(settings.dataDir, { lockName: dataDirLockName, applianceStore: storeDir });
   const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
   const directory = join(settings.dataDir, "proxy");
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const file = join(directory, "cluster");
-  const deps = depsOf(settings, { clock, logger, metrics, tls, file });
-  const options = await optionsOf(resolution, { clock, logger: log.logger("proxy"), file });
+  const deps = createProxyDeps(settings, { clock, logger, metrics, tls, file });
+  const options = await loadProxyOptions(resolution, { clock, logger: log.logger("proxy"), file });
   const proxy = new ClusterProxy(options, deps);
   const listeners = await listen(settings, proxy, tls);
   for (const { url } of listeners) logger.info("serving client traffic", { address: url });
@@ -105,7 +105,7 @@ async function serve(
         logger.info("closed the proxy", { "data-dir": settings.dataDir });
         notify.close();
         await log.close();
-        dieOf(signal);
+        exitWithSignal(signal);
       })();
     },
     forced: () => log.flushNow(),
@@ -119,7 +119,7 @@ function statusLine({ proxy: mode }: Settings, proxy: ClusterProxy): string {
   return `${kind} to ${members.length} of ${proxy.memberCount} members: ${members.join(", ")}`;
 }
 
-async function optionsOf(
+async function loadProxyOptions(
   { settings, provenance }: RunResolution,
   { clock, logger, file }: { readonly clock: Clock; readonly logger: Logger; readonly file: string },
 ): Promise<ProxyOptions> {
@@ -162,7 +162,7 @@ interface Environment {
   readonly file: string;
 }
 
-function depsOf(settings: Settings, { clock, logger, metrics, tls, file }: Environment): ProxyDeps {
+function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file }: Environment): ProxyDeps {
   const { dialPeer, ...connections } = memberConnections(tls, process.env);
   const resolver = new Resolver();
   // The lookup repeats every second while no member is reachable, so it logs at debug level. The proxy logs each
@@ -184,15 +184,15 @@ function depsOf(settings: Settings, { clock, logger, metrics, tls, file }: Envir
       if (clientUrls.length > 0) return { peerUrls: [], clientUrls };
       return listUrls(settings, { logger: quiet, lookupSrv: (name) => resolver.resolveSrv(name) });
     },
-    async askPeer(url) {
-      const asked = { clock, dial: dialPeer, timeoutMs: peerResponseMs };
+    async queryPeer(url) {
+      const asked = { clock, dial: dialPeer, timeoutMs: peerTimeoutMs };
       const { clusterId, membersJson } = await fetchMembers(url, asked);
       return { clusterId, members: decodeMembers(membersJson) };
     },
     save: (known) => replaceFile(file, encodeKnownCluster(known), { mode: 0o600 }),
     metrics: async () => (await metrics.scrape()).text,
     onInternalError: internalErrorReporter({ clock, logger, metrics: etcd }),
-    answered(sentMethod, status, trouble) {
+    onResponse(sentMethod, status, trouble) {
       if (sentMethod === "POST" && status === 200 && trouble === undefined) {
         asked.inc();
         handled.inc();
@@ -251,7 +251,7 @@ const memberOnly = [
   "forceNewCluster",
   "heartbeatIntervalMs",
   "electionTimeoutMs",
-  "importOfficialData",
+  "importUpstreamData",
   "maxRequestBytes",
   "maxTxnOps",
   "quotaBackendBytes",

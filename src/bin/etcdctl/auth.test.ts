@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { answering, FakeServer, Rejection } from "../../client/core/testing/fake-server.ts";
+import { unaryHandler, FakeServer, Rejection } from "../../client/core/testing/fake-server.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { runEtcdctl } from "./commands.ts";
@@ -11,7 +11,7 @@ const header = { clusterId: 11n, memberId: 12n, revision: 2, raftTerm: 3 };
 
 async function statusOf(t: TestContext, enabled: boolean, format: string) {
   const response = AuthStatusResponse.create({ header: ResponseHeader.create(header), enabled });
-  const method = answering(AuthStatus, () => ({ ...response, authRevision: 1 }));
+  const method = unaryHandler(AuthStatus, () => ({ ...response, authRevision: 1 }));
   const { endpoint } = await FakeServer.start(t, [method]);
   const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: endpoint } });
   const exit = await runEtcdctl(["auth", "status", "-w", format], io);
@@ -46,7 +46,7 @@ test("auth status has neither a table nor fields", async (t) => {
 
 test("a server of 3.4 does not support auth status", async (t) => {
   const text = "unknown method AuthStatus for service etcdserverpb.Auth";
-  const method = answering(AuthStatus, () => {
+  const method = unaryHandler(AuthStatus, () => {
     throw new Rejection(12, text);
   });
   const { endpoint } = await FakeServer.start(t, [method]);

@@ -50,16 +50,16 @@ export async function callAuth<Request, Response extends AuthResponse>(
 }
 
 /** For responses with only a header. */
-export function headerAlone(): void {}
+export function headerOnly(): void {}
 
 /** @param usageMessage error message for a wrong number of operands @throws {CliError} */
-export function operandsOf({ args }: CliInvocation, count: number, sentence: string): readonly string[] {
-  if (args.length !== count) throw badArguments(sentence);
+export function requireOperands({ args }: CliInvocation, count: number, usageMessage: string): readonly string[] {
+  if (args.length !== count) throw badArguments(usageMessage);
   return args;
 }
 
 export async function enableAuth(invocation: CliInvocation): Promise<void> {
-  operandsOf(invocation, 0, "auth enable command does not accept any arguments");
+  requireOperands(invocation, 0, "auth enable command does not accept any arguments");
   await withConnection(invocation, async ({ caller, options }) => {
     const enable = () => caller.unary(AuthEnable, AuthEnableRequest.create(), options);
     await enable().catch(async (error: unknown) => {
@@ -82,7 +82,7 @@ async function makeRoot(caller: UnaryCaller, options: CallOptions): Promise<void
 }
 
 export async function disableAuth(invocation: CliInvocation): Promise<void> {
-  operandsOf(invocation, 0, "auth disable command does not accept any arguments");
+  requireOperands(invocation, 0, "auth disable command does not accept any arguments");
   await withConnection(invocation, async ({ caller, options }) => {
     await caller.unary(AuthDisable, etcdserverpb.AuthDisableRequest.create(), options);
     invocation.io.stdout.write("Authentication Disabled\n");
@@ -90,7 +90,7 @@ export async function disableAuth(invocation: CliInvocation): Promise<void> {
 }
 
 export async function authStatus(invocation: CliInvocation): Promise<void> {
-  operandsOf(invocation, 0, "auth status command does not accept any arguments");
+  requireOperands(invocation, 0, "auth status command does not accept any arguments");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].AuthStatus,
     request: etcdserverpb.AuthStatusRequest.create(),

@@ -19,7 +19,7 @@ import {
 } from "../../platform/cli/index.ts";
 import { fromAdminError } from "./admin-adapter.ts";
 import { backupFlags } from "./backup-flags.ts";
-import { settingOf } from "./connection.ts";
+import { loadCommandConfig } from "./connection.ts";
 import { isToJournal, writeServiceLine } from "./log-line.ts";
 
 export async function backup(invocation: CliInvocation): Promise<void> {
@@ -39,7 +39,7 @@ async function runBackup(invocation: CliInvocation): Promise<void> {
   const { flags, io } = invocation;
   const settings = readSettings(invocation);
   useAdvertisedEndpoints(invocation);
-  const { output, ...connect } = await settingOf(invocation);
+  const { output, ...connect } = await loadCommandConfig(invocation);
   const options = { settings, connect, clock: io, storeLog: io.stderr, reporter: createServiceReporter(io) };
   if (flags.bool("follow")) {
     const { followChanges } = await import("../../admin/backup/follow.ts");

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
-import { namesOf, readCertificates, readRevocationList } from "../../platform/tls/index.ts";
+import { parseSans, readCertificates, readRevocationList } from "../../platform/tls/index.ts";
 import { TestCa } from "../../platform/tls/testing/test-ca.ts";
 import { runEtcdctl } from "./commands.ts";
 
@@ -54,7 +54,7 @@ test("members get certificates for all names in the settings, and files where th
   assert.match((await run("show")).stdout, /m1: its files were not checked|--cert-file/);
   const printed = await certs("issue", "member");
   const own = await certificate("pki", "m1.crt");
-  assert.deepEqual(namesOf(own), {
+  assert.deepEqual(parseSans(own), {
     dns: ["m1.test", "localhost", "etcd-member"],
     ip: ["10.0.0.1", "127.0.0.1", "0:0:0:0:0:0:0:1"],
   });

@@ -4,7 +4,7 @@ import type { HolderRequest } from "../../admin/certs/ca.ts";
 import { tlsSettings, withLoopbackHosts } from "../../admin/certs/host-settings.ts";
 import { CertManager } from "../../admin/certs/manager.ts";
 import { type CertificateInfo, inspectCertificates } from "../../admin/certs/show.ts";
-import { findingText } from "../../platform/base/index.ts";
+import { formatFinding } from "../../platform/base/index.ts";
 import {
   badArguments,
   type CliInvocation,
@@ -166,7 +166,7 @@ export async function show(invocation: CliInvocation): Promise<void> {
     }
     const width = Math.max(0, ...certificates.map(({ name }) => name.length));
     for (const one of certificates) text.line(`${one.name.padEnd(width)}  ${formatCertificate(one, now)}`);
-    for (const finding of findings) text.line(findingText(finding));
+    for (const finding of findings) text.line(formatFinding(finding));
   }
   text.flush();
   if (findings.some(({ severity }) => severity === "problem")) throw new QuietExit(exitCodes.error);

@@ -1,14 +1,14 @@
 // Output and side effects of the checks, at a server that stores keys and does not report its memory.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { answering, FakeServer, Rejection } from "../../client/core/testing/fake-server.ts";
+import { unaryHandler, FakeServer, Rejection } from "../../client/core/testing/fake-server.ts";
 import { ClientError, type UnaryCaller } from "../../client/light/index.ts";
 import { type CliInvocation, type Command, FlagValues, QuietExit, TextOutput } from "../../platform/cli/index.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { etcdserverpb, mvccpb, services } from "../../wire/protobuf/index.ts";
 import { checkDatascale, checkPerf, type WriteLoad, writeLoad } from "./check.ts";
 import { check } from "./commands/cluster.ts";
-import type { Setting } from "./connection.ts";
+import type { CommandConfig } from "./connection.ts";
 
 const { Compact, DeleteRange, Put, Range } = services["etcdserverpb.KV"];
 const { Defragment } = services["etcdserverpb.Maintenance"];
@@ -25,25 +25,25 @@ async function serve(t: TestContext, { refuses = false } = {}) {
   const within = (key: Buffer, end: Buffer): string[] =>
     [...keys].filter((text) => text >= key.toString("latin1") && text < end.toString("latin1"));
   const server = await FakeServer.start(t, [
-    answering(Put, ({ key }) => {
+    unaryHandler(Put, ({ key }) => {
       clockMs += 10;
       if (refuses) throw new Rejection(8, "etcdserver: too many requests");
       keys.add(key.toString("latin1"));
       return PutResponse.create();
     }),
-    answering(Range, ({ key, rangeEnd }) =>
+    unaryHandler(Range, ({ key, rangeEnd }) =>
       RangeResponse.create({ kvs: within(key, rangeEnd).map(() => mvccpb.KeyValue.create()) }),
     ),
-    answering(DeleteRange, ({ key, rangeEnd }) => {
+    unaryHandler(DeleteRange, ({ key, rangeEnd }) => {
       for (const text of within(key, rangeEnd)) keys.delete(text);
       const header = etcdserverpb.ResponseHeader.create({ revision: 77 });
       return DeleteRangeResponse.create({ header });
     }),
-    answering(Compact, ({ revision }) => {
+    unaryHandler(Compact, ({ revision }) => {
       done.push(`compact ${revision}`);
       return CompactionResponse.create();
     }),
-    answering(Defragment, () => {
+    unaryHandler(Defragment, () => {
       done.push("defragment");
       return DefragmentResponse.create();
     }),
@@ -70,7 +70,7 @@ function invoke(
     argsBeforeDash: undefined,
   };
   const text = new TextOutput(io.stdout);
-  const setting: Setting = {
+  const setting: CommandConfig = {
     output: { format: "simple", isHex: false, text },
     clientOptions: { endpoints: [endpoint] },
     options: { timeoutMs: 5_000 },

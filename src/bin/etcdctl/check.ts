@@ -7,7 +7,7 @@ import {
   LightClient,
   prefixRange,
   type UnaryCaller,
-  upstreamText,
+  formatUpstreamError,
 } from "../../client/light/index.ts";
 import {
   badArguments,
@@ -23,11 +23,11 @@ import {
   QuietExit,
 } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { asCliError, type Setting, settingOf } from "./connection.ts";
+import { asCliError, type CommandConfig, loadCommandConfig } from "./connection.ts";
 
 export async function checkPerformance(invocation: CliInvocation): Promise<void> {
-  const load = perfLoads[loadNameOf(invocation.flags)];
-  const setting = await settingOf(invocation);
+  const load = perfLoads[parseLoadName(invocation.flags)];
+  const setting = await loadCommandConfig(invocation);
   try {
     await checkPerf(invocation, setting, { load, seconds: perfSeconds });
   } catch (error) {
@@ -38,7 +38,7 @@ export async function checkPerformance(invocation: CliInvocation): Promise<void>
 /** Exported for tests, which cannot take a minute. */
 export async function checkPerf(
   { io, flags }: CliInvocation,
-  { clientOptions, options }: Setting,
+  { clientOptions, options }: CommandConfig,
   { load, seconds }: { readonly load: PerfLoad; readonly seconds: number },
 ): Promise<void> {
   const prefix = flags.text("prefix");
@@ -80,23 +80,23 @@ const deviationSecondsMax = 0.1;
 /** @returns whether the servers passed */
 function printVerdict(summary: Summary, load: PerfLoad, io: CliIo): boolean {
   let hasPassed = !printErrors(summary.errors, io);
-  const judge = (isGood: boolean, sentences: { good: string; bad: string }): void => {
-    io.stdout.write(`${isGood ? sentences.good : sentences.bad}\n`);
+  const report = (isGood: boolean, messages: { good: string; bad: string }): void => {
+    io.stdout.write(`${isGood ? messages.good : messages.bad}\n`);
     hasPassed &&= isGood;
   };
   const { requestsPerSecond, slowestSeconds, standardDeviationSeconds } = summary;
   const rate = Math.floor(requestsPerSecond) + 1;
-  judge(requestsPerSecond / load.writesPerSecond > throughputShareMin, {
+  report(requestsPerSecond / load.writesPerSecond > throughputShareMin, {
     good: `PASS: Throughput is ${rate} writes/s`,
     bad: `FAIL: Throughput too low: ${rate} writes/s`,
   });
   const slowest = slowestSeconds.toFixed(6);
-  judge(slowestSeconds <= slowestSecondsMax, {
+  report(slowestSeconds <= slowestSecondsMax, {
     good: `PASS: Slowest request took ${slowest}s`,
     bad: `Slowest request took too long: ${slowest}s`,
   });
   const deviation = standardDeviationSeconds.toFixed(6);
-  judge(standardDeviationSeconds <= deviationSecondsMax, {
+  report(standardDeviationSeconds <= deviationSecondsMax, {
     good: `PASS: Stddev is ${deviation}s`,
     bad: `Stddev too high: ${deviation}s`,
   });
@@ -107,8 +107,8 @@ function printVerdict(summary: Summary, load: PerfLoad, io: CliIo): boolean {
 const metricsTimeoutMs = 10_000;
 
 export async function checkDataScale(invocation: CliInvocation): Promise<void> {
-  const load = datascaleLoads[loadNameOf(invocation.flags)];
-  const setting = await settingOf(invocation);
+  const load = datascaleLoads[parseLoadName(invocation.flags)];
+  const setting = await loadCommandConfig(invocation);
   try {
     await checkDatascale(invocation, setting, load);
   } catch (error) {
@@ -119,7 +119,7 @@ export async function checkDataScale(invocation: CliInvocation): Promise<void> {
 /** Exported for tests, which have less time. */
 export async function checkDatascale(
   { io, flags }: CliInvocation,
-  { clientOptions, options }: Setting,
+  { clientOptions, options }: CommandConfig,
   load: DatascaleLoad,
 ): Promise<void> {
   const prefix = flags.text("prefix");
@@ -222,7 +222,7 @@ const datascaleKeyBytes = 512;
 const datascaleValueBytes = 512;
 
 /** @throws {CliError} */
-function loadNameOf(flags: FlagValues): LoadName {
+function parseLoadName(flags: FlagValues): LoadName {
   const text = flags.text("load");
   const name = names[text];
   if (name === undefined) throw new CliError(exitCodes.badFeature, `unknown load option ${text}`);
@@ -279,7 +279,7 @@ export async function writeLoad(load: WriteLoad): Promise<Summary> {
         latencies.succeeded((nowMs() - sentMs) / 1_000);
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
-        latencies.failed(upstreamText(error));
+        latencies.failed(formatUpstreamError(error));
       }
       ended += 1;
       load.onWrite(ended);
@@ -412,7 +412,7 @@ async function cleanUp(
     revision = await deleteKeys(caller, prefix);
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    const text = upstreamText(error);
+    const text = formatUpstreamError(error);
     io.stdout.write(`FAIL: Cleanup failed during key deletion: ERROR(${text})\n`);
     return;
   }

@@ -12,7 +12,7 @@ import type { RestarterOptions } from "../../admin/cluster/restarter.ts";
 import { parseHosts } from "../../admin/init/validate.ts";
 import { badArguments, type CliInvocation } from "../../platform/cli/index.ts";
 import { readCertPaths } from "./cert-paths.ts";
-import { settingOf } from "./connection.ts";
+import { loadCommandConfig } from "./connection.ts";
 import { readPorts } from "./init/plan-flags.ts";
 import { confirmAndRun, readTaskOptions } from "./run-task.ts";
 
@@ -22,7 +22,7 @@ export async function restart(invocation: CliInvocation): Promise<void> {
   if (!flags.bool("when-safe")) {
     throw badArguments("--when-safe is needed: a member is restarted only while the others are healthy");
   }
-  const access = new ClusterAccess(await settingOf(invocation));
+  const access = new ClusterAccess(await loadCommandConfig(invocation));
   const task = await planRestart(access, {
     ...readTaskOptions(invocation),
     restartCommand: flags.text("restart-command"),
@@ -35,7 +35,7 @@ export async function grow(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   if (args.length !== 1) throw badArguments("cluster grow command needs the machines: m2=10.0.0.2,m3=10.0.0.3");
   const hosts = parseHosts(args[0]!, "the list of machines");
-  const access = new ClusterAccess(await settingOf(invocation));
+  const access = new ClusterAccess(await loadCommandConfig(invocation));
   const task = await planGrow(access, {
     ...readSharedOptions(invocation),
     hosts,
@@ -53,7 +53,7 @@ export async function move(invocation: CliInvocation): Promise<void> {
   const options = { ...readSharedOptions(invocation), hosts };
   const task = flags.bool("offline")
     ? await planOfflineMove(options)
-    : await planMove(new ClusterAccess(await settingOf(invocation)), options);
+    : await planMove(new ClusterAccess(await loadCommandConfig(invocation)), options);
   await confirmAndRun(invocation, task);
 }
 
@@ -61,7 +61,7 @@ export async function recover(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   if (args.length > 0) throw badArguments("cluster recover command accepts no arguments");
   const settings = await readMemberSettings(flags.text("file"));
-  const task = await planRecovery(await settingOf(invocation), {
+  const task = await planRecovery(await loadCommandConfig(invocation), {
     ...readSharedOptions(invocation),
     settings,
     dataDir: flags.text("data-dir"),

@@ -5,13 +5,13 @@ import {
   type ClientOptions,
   type FailedAttempt,
   Status,
-  statusText,
+  formatStatusError,
   type TlsOptions,
   tlsOfFlags,
   type UnaryCaller,
-  upstreamText,
+  formatUpstreamError,
 } from "../../client/light/index.ts";
-import { formatGoDuration, shownValue } from "../../platform/base/index.ts";
+import { formatGoDuration, redactFlagValue } from "../../platform/base/index.ts";
 import {
   badArguments,
   CliError,
@@ -20,7 +20,7 @@ import {
   exitCodes,
   type Flag,
   type FlagValues,
-  formatOf,
+  parseOutputFormat,
   readCredentials,
   readEnvironment,
   TextOutput,
@@ -31,14 +31,14 @@ import type { Output } from "./print.ts";
 const { MemberList } = services["etcdserverpb.Cluster"];
 
 /** The command line's settings for servers and output. */
-export interface Setting extends ConnectOptions {
+export interface CommandConfig extends ConnectOptions {
   readonly output: Output;
 }
 
 /** @throws {CliError} */
-export async function settingOf(invocation: CliInvocation): Promise<Setting> {
+export async function loadCommandConfig(invocation: CliInvocation): Promise<CommandConfig> {
   const output = prepare(invocation);
-  const endpoints = await endpointsOf(invocation);
+  const endpoints = await resolveEndpoints(invocation);
   if (endpoints.length === 0) {
     throw new CliError(exitCodes.badConnection, "etcdclient: no available endpoints");
   }
@@ -50,7 +50,7 @@ export async function settingOf(invocation: CliInvocation): Promise<Setting> {
 }
 
 /** The client and settings for commands with unary calls. */
-export interface Connection extends Setting {
+export interface Connection extends CommandConfig {
   readonly caller: UnaryCaller;
 }
 
@@ -59,12 +59,12 @@ export async function withConnection(
   invocation: CliInvocation,
   work: (connection: Connection) => Promise<void>,
 ): Promise<void> {
-  const setting = await settingOf(invocation);
+  const setting = await loadCommandConfig(invocation);
   await withCaller(setting, setting.clientOptions.endpoints, (caller) => work({ ...setting, caller }));
 }
 
 /** Fails if credentials are given and no server accepts them. @throws {CliError} */
-export async function checkCredentials(setting: Setting): Promise<void> {
+export async function checkCredentials(setting: CommandConfig): Promise<void> {
   const { credentials, endpoints } = setting.clientOptions;
   if (credentials !== undefined) await withCaller(setting, endpoints, async () => {});
 }
@@ -82,11 +82,11 @@ export function asCliError(
   { exitCode = exitCodes.error, sentence = (text) => text }: CliErrorOptions = {},
 ): unknown {
   if (!(error instanceof ClientError)) return error;
-  return new CliError(exitCode, sentence(upstreamText(error)), { cause: error });
+  return new CliError(exitCode, sentence(formatUpstreamError(error)), { cause: error });
 }
 
 /** The servers' endpoints: from `--endpoints`, or from DNS with `--discovery-srv`. @throws {CliError} */
-export async function endpointsOf({ io, flags }: CliInvocation): Promise<readonly string[]> {
+export async function resolveEndpoints({ io, flags }: CliInvocation): Promise<readonly string[]> {
   const domain = flags.text("discovery-srv");
   // Empty entries, for example from an unset variable in a script or an extra comma, are ignored.
   const given = flags
@@ -115,7 +115,7 @@ async function discovered(domain: string, serviceName: string): Promise<string[]
 }
 
 /** The endpoints of the command line or, with `--cluster`, those that all members advertise. @throws {CliError} */
-export async function clusterEndpoints(flags: FlagValues, setting: Setting): Promise<readonly string[]> {
+export async function clusterEndpoints(flags: FlagValues, setting: CommandConfig): Promise<readonly string[]> {
   const { endpoints } = setting.clientOptions;
   if (!flags.bool("cluster")) return endpoints;
   return withCaller(setting, endpoints, async (caller) => {
@@ -125,14 +125,14 @@ export async function clusterEndpoints(flags: FlagValues, setting: Setting): Pro
       return members.flatMap(({ clientUrls }) => clientUrls);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      const text = `failed to fetch endpoints from etcd cluster member list: ${upstreamText(error)}`;
+      const text = `failed to fetch endpoints from etcd cluster member list: ${formatUpstreamError(error)}`;
       throw new CliError(exitCodes.error, text, { cause: error });
     }
   });
 }
 
 /** The client and settings for commands with streams. */
-export interface StreamingConnection extends Setting {
+export interface StreamingConnection extends CommandConfig {
   readonly client: Client;
 }
 
@@ -144,12 +144,12 @@ export async function withClient(
   invocation: CliInvocation,
   work: (connection: StreamingConnection) => Promise<void>,
 ): Promise<void> {
-  await withClientFor(await settingOf(invocation), work);
+  await withClientFor(await loadCommandConfig(invocation), work);
 }
 
 /** @throws {CliError} */
 export async function withClientFor(
-  setting: Setting,
+  setting: CommandConfig,
   work: (connection: StreamingConnection) => Promise<void>,
 ): Promise<void> {
   const { Client } = await import("../../client/core/index.ts");
@@ -175,7 +175,7 @@ export function prepare(invocation: CliInvocation): Output {
   const known = path.at(-1)!.name === "watch" ? watchVariables : [];
   readEnvironment(io, flags, { prefix: "ETCDCTL", flags: shared, known: [...known, apiVariable] });
   if (flags.bool("debug")) printSettings(invocation, shared);
-  return { format: formatOf(flags), isHex: flags.bool("hex"), text: new TextOutput(io.stdout) };
+  return { format: parseOutputFormat(flags), isHex: flags.bool("hex"), text: new TextOutput(io.stdout) };
 }
 
 /** The version of etcd's API to use; only one is left. */
@@ -185,7 +185,7 @@ function printSettings({ io, flags }: CliInvocation, shared: readonly Flag[]): v
   for (const { name } of shared.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const value = flags.shown(name);
     const shown = typeof value === "number" ? formatGoDuration(value) : goValue(value);
-    io.stderr.write(`ETCDCTL_${name.toUpperCase().replaceAll("-", "_")}=${shownValue(name, shown)}\n`);
+    io.stderr.write(`ETCDCTL_${name.toUpperCase().replaceAll("-", "_")}=${redactFlagValue(name, shown)}\n`);
   }
 }
 
@@ -243,7 +243,7 @@ function warnOfAttempt(io: CliIo, { attempt, endpoint, error }: FailedAttempt): 
     msg: "retrying of unary invoker failed",
     target: `etcd-endpoints://${endpoint}`,
     attempt,
-    error: statusText(error),
+    error: formatStatusError(error),
   };
   io.stderr.write(`${JSON.stringify(line)}\n`);
 }

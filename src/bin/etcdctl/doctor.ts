@@ -1,6 +1,6 @@
 import { diagnose } from "../../admin/doctor/doctor.ts";
 import type { BackupCheck, ClientTls } from "../../admin/doctor/examine.ts";
-import { findingText } from "../../platform/base/index.ts";
+import { formatFinding } from "../../platform/base/index.ts";
 import {
   badArguments,
   type CliInvocation,
@@ -9,18 +9,18 @@ import {
   QuietExit,
   unsupported,
 } from "../../platform/cli/index.ts";
-import { clusterEndpoints, settingOf } from "./connection.ts";
+import { clusterEndpoints, loadCommandConfig } from "./connection.ts";
 
 export async function doctor(invocation: CliInvocation): Promise<void> {
   const { args, flags, io } = invocation;
   if (args.length > 0) throw badArguments("doctor command accepts no arguments");
-  const connect = await settingOf(invocation);
+  const connect = await loadCommandConfig(invocation);
   const { format, text } = connect.output;
   if (format !== "simple" && format !== "json") throw unsupported(format);
   const endpoints = await clusterEndpoints(flags, connect);
   const findings = await diagnose({ connect, endpoints, now: () => io.date(), ...readLocalChecks(flags) });
   if (format === "json") text.line(JSON.stringify(findings));
-  else for (const finding of findings) text.line(findingText(finding));
+  else for (const finding of findings) text.line(formatFinding(finding));
   text.flush();
   if (findings.some(({ severity }) => severity === "problem")) throw new QuietExit(exitCodes.error);
 }

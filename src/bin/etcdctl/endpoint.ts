@@ -1,5 +1,5 @@
 import { withEndpoint } from "../../admin/connection.ts";
-import { ClientError, Status as StatusCode, type UnaryCaller, upstreamText } from "../../client/light/index.ts";
+import { ClientError, Status as StatusCode, type UnaryCaller, formatUpstreamError } from "../../client/light/index.ts";
 import { formatGoDuration, goJsonString, humanBytes } from "../../platform/base/index.ts";
 import {
   asciiTable,
@@ -12,7 +12,7 @@ import {
   type TextOutput,
 } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { asCliError, checkCredentials, clusterEndpoints, type Setting, settingOf } from "./connection.ts";
+import { asCliError, checkCredentials, clusterEndpoints, type CommandConfig, loadCommandConfig } from "./connection.ts";
 import { headerFields, messageJson, type Output, printReport } from "./print.ts";
 
 const {
@@ -42,7 +42,7 @@ interface Health {
 
 export async function health(invocation: CliInvocation): Promise<void> {
   const { io, flags } = invocation;
-  const setting = await settingOf(invocation);
+  const setting = await loadCommandConfig(invocation);
   const endpoints = await clusterEndpoints(flags, setting);
   const found = await Promise.all(
     endpoints.map((endpoint) => withEndpoint(setting, endpoint, (caller) => probe(caller, { endpoint, setting, io }))),
@@ -55,29 +55,29 @@ export async function health(invocation: CliInvocation): Promise<void> {
 
 interface Probe {
   readonly endpoint: string;
-  readonly setting: Setting;
+  readonly setting: CommandConfig;
   readonly io: CliIo;
 }
 
 async function probe(caller: UnaryCaller, { endpoint, setting, io }: Probe): Promise<Health> {
-  const rejection = await faultOf(caller.authenticate(setting.options));
-  if (rejection !== undefined) return { endpoint, took: "", error: upstreamText(rejection) };
+  const rejection = await catchClientError(caller.authenticate(setting.options));
+  if (rejection !== undefined) return { endpoint, took: "", error: formatUpstreamError(rejection) };
   const startMs = io.nowMs();
-  const readError = await readFault(caller, setting);
+  const readError = await checkRead(caller, setting);
   const took = formatGoDuration(io.nowMs() - startMs);
-  const error = readError !== "" ? readError : await alarmFault(caller, setting);
+  const error = readError !== "" ? readError : await checkAlarms(caller, setting);
   return { endpoint, took, error };
 }
 
 /** Why a linearizable read failed; empty if it did not. A permission error also proves that there is a quorum. */
-async function readFault(caller: UnaryCaller, { options }: Setting): Promise<string> {
+async function checkRead(caller: UnaryCaller, { options }: CommandConfig): Promise<string> {
   const request = RangeRequest.create({ key: probedKey });
-  const fault = await faultOf(caller.unary(Range, request, options));
-  if (fault === undefined || fault.code === StatusCode.permissionDenied) return "";
-  return upstreamText(fault);
+  const failure = await catchClientError(caller.unary(Range, request, options));
+  if (failure === undefined || failure.code === StatusCode.permissionDenied) return "";
+  return formatUpstreamError(failure);
 }
 
-async function faultOf(call: Promise<unknown>): Promise<ClientError | undefined> {
+async function catchClientError(call: Promise<unknown>): Promise<ClientError | undefined> {
   try {
     await call;
     return undefined;
@@ -87,7 +87,7 @@ async function faultOf(call: Promise<unknown>): Promise<ClientError | undefined>
   }
 }
 
-async function alarmFault(caller: UnaryCaller, { options }: Setting): Promise<string> {
+async function checkAlarms(caller: UnaryCaller, { options }: CommandConfig): Promise<string> {
   try {
     const request = AlarmRequest.create({ action: AlarmAction.GET });
     const { alarms } = await caller.unary(Alarm, request, options);
@@ -139,7 +139,7 @@ function healthJson({ endpoint, took, error }: Health): string {
   return `{${members.join(",")}}`;
 }
 
-type StatusAnswer = EndpointResponse<etcdserverpb.StatusResponse>;
+type EndpointStatus = EndpointResponse<etcdserverpb.StatusResponse>;
 
 const statusColumns = [
   "endpoint",
@@ -156,13 +156,13 @@ const statusColumns = [
 
 export async function status(invocation: CliInvocation): Promise<void> {
   const { io, flags } = invocation;
-  const setting = await settingOf(invocation);
-  const { answers: responses, lastError } = await askEach({
+  const setting = await loadCommandConfig(invocation);
+  const { responses, lastError } = await queryEach({
     endpoints: await clusterEndpoints(flags, setting),
     setting,
     io,
     what: "status",
-    ask: (caller) => caller.unary(Status, StatusRequest.create(), setting.options),
+    query: (caller) => caller.unary(Status, StatusRequest.create(), setting.options),
   });
   printReport(setting.output, {
     simple(text) {
@@ -177,7 +177,7 @@ export async function status(invocation: CliInvocation): Promise<void> {
   if (lastError !== undefined) throw new QuietExit(exitCodes.error);
 }
 
-function statusRow({ endpoint, answer: response }: StatusAnswer): string[] {
+function statusRow({ endpoint, response }: EndpointStatus): string[] {
   const memberId = response.header?.memberId ?? 0n;
   return [
     endpoint,
@@ -193,7 +193,7 @@ function statusRow({ endpoint, answer: response }: StatusAnswer): string[] {
   ];
 }
 
-function statusLines(text: TextOutput, { endpoint, answer: response }: StatusAnswer): void {
+function statusLines(text: TextOutput, { endpoint, response }: EndpointStatus): void {
   headerFields(text, response.header);
   text.line(`"Version" : ${goQuoteText(response.version)}`);
   text.line(`"DBSize" : ${response.dbSize}`);
@@ -206,7 +206,7 @@ function statusLines(text: TextOutput, { endpoint, answer: response }: StatusAns
   text.line();
 }
 
-function statusJson({ endpoint, answer: response }: StatusAnswer): string {
+function statusJson({ endpoint, response }: EndpointStatus): string {
   return `{"Endpoint":${goJsonString(endpoint)},"Status":${messageJson(StatusResponse, response)}}`;
 }
 
@@ -215,13 +215,13 @@ type HashResponse = EndpointResponse<etcdserverpb.HashKVResponse>;
 export async function hashKv(invocation: CliInvocation): Promise<void> {
   const { io, flags } = invocation;
   const revision = flags.integer("rev");
-  const setting = await settingOf(invocation);
-  const { answers: responses, lastError } = await askEach({
+  const setting = await loadCommandConfig(invocation);
+  const { responses, lastError } = await queryEach({
     endpoints: await clusterEndpoints(flags, setting),
     setting,
     io,
     what: "hash",
-    ask: (caller) => caller.unary(HashKV, HashKVRequest.create({ revision }), setting.options),
+    query: (caller) => caller.unary(HashKV, HashKVRequest.create({ revision }), setting.options),
   });
   printReport(setting.output, {
     simple(text) {
@@ -236,51 +236,51 @@ export async function hashKv(invocation: CliInvocation): Promise<void> {
   if (lastError !== undefined) throw asCliError(lastError);
 }
 
-function hashRow({ endpoint, answer: response }: HashResponse): string[] {
+function hashRow({ endpoint, response }: HashResponse): string[] {
   return [endpoint, String(response.hash)];
 }
 
-function hashLines(text: TextOutput, { endpoint, answer: response }: HashResponse): void {
+function hashLines(text: TextOutput, { endpoint, response }: HashResponse): void {
   headerFields(text, response.header);
   text.line(`"Endpoint" : ${goQuoteText(endpoint)}`);
   text.line(`"Hash" : ${response.hash}`);
   text.line();
 }
 
-function hashJson({ endpoint, answer: response }: HashResponse): string {
+function hashJson({ endpoint, response }: HashResponse): string {
   return `{"Endpoint":${goJsonString(endpoint)},"HashKV":${messageJson(HashKVResponse, response)}}`;
 }
 
 interface EndpointResponse<T> {
   readonly endpoint: string;
-  readonly answer: T;
+  readonly response: T;
 }
 
-interface Question<T> {
+interface EndpointQuery<T> {
   readonly endpoints: readonly string[];
-  readonly setting: Setting;
+  readonly setting: CommandConfig;
   readonly io: CliIo;
   /** What is requested, such as `status`, for the error message. */
   readonly what: string;
-  ask(caller: UnaryCaller): Promise<T>;
+  query(caller: UnaryCaller): Promise<T>;
 }
 
 /** Queries one endpoint after the other. Failures are printed to standard error. */
-async function askEach<T>({ endpoints, setting, io, what, ask }: Question<T>) {
+async function queryEach<T>({ endpoints, setting, io, what, query }: EndpointQuery<T>) {
   const responses: EndpointResponse<T>[] = [];
   let lastError: ClientError | undefined;
   await checkCredentials(setting);
   for (const endpoint of endpoints) {
     await withEndpoint(setting, endpoint, async (caller) => {
       try {
-        responses.push({ endpoint, answer: await ask(caller) });
+        responses.push({ endpoint, response: await query(caller) });
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
         lastError = error;
-        const text = upstreamText(error);
+        const text = formatUpstreamError(error);
         io.stderr.write(`Failed to get the ${what} of endpoint ${endpoint} (${text})\n`);
       }
     });
   }
-  return { answers: responses, lastError };
+  return { responses, lastError };
 }

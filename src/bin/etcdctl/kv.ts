@@ -30,7 +30,7 @@ const { KeyValue } = mvccpb;
 
 export async function get(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
-  const request = rangeRequestOf(args, flags);
+  const request = parseRangeRequest(args, flags);
   if (flags.bool("stream")) {
     await withClient(invocation, async ({ client, output, options }) => {
       const parts = client.serverStream(RangeStream, request, options);
@@ -86,7 +86,7 @@ function printRange(message: etcdserverpb.RangeResponse, output: Output, flags: 
 
 export async function put(invocation: CliInvocation): Promise<void> {
   const { args, flags, io } = invocation;
-  const request = await putRequestOf(args, flags, () => io.stdin.readAll());
+  const request = await parsePutRequest(args, flags, () => io.stdin.readAll());
   await withConnection(invocation, async ({ caller, output, options }) => {
     const message = await caller.unary(Put, request, options);
     printResponse(output, {
@@ -99,7 +99,7 @@ export async function put(invocation: CliInvocation): Promise<void> {
 }
 
 export async function del(invocation: CliInvocation): Promise<void> {
-  const request = deleteRequestOf(invocation.args, invocation.flags, invocation.io.stderr);
+  const request = parseDeleteRequest(invocation.args, invocation.flags, invocation.io.stderr);
   await withConnection(invocation, async ({ caller, output, options }) => {
     const message = await caller.unary(DeleteRange, request, options);
     printResponse(output, {
@@ -114,7 +114,7 @@ export async function del(invocation: CliInvocation): Promise<void> {
 export async function compact(invocation: CliInvocation): Promise<void> {
   const { args, flags, io } = invocation;
   if (args.length !== 1) throw badArguments("compaction command needs 1 argument");
-  const revision = revisionOf(args[0]!);
+  const revision = parseRevision(args[0]!);
   const physical = flags.bool("physical");
   await withConnection(invocation, async ({ caller, options }) => {
     const request = etcdserverpb.CompactionRequest.create({ revision, physical });
@@ -123,7 +123,7 @@ export async function compact(invocation: CliInvocation): Promise<void> {
   });
 }
 
-function revisionOf(text: string): bigint {
+function parseRevision(text: string): bigint {
   try {
     return parseGoInt(text, 10);
   } catch (error) {
@@ -146,7 +146,7 @@ const targets: Readonly<Record<string, etcdserverpb.SortTarget>> = {
 };
 
 /** The request of `get`, also within a transaction. @throws {CliError} */
-export function rangeRequestOf(args: readonly string[], flags: FlagValues): etcdserverpb.RangeRequest {
+export function parseRangeRequest(args: readonly string[], flags: FlagValues): etcdserverpb.RangeRequest {
   if (args.length === 0) {
     throw badArguments("get command needs one argument as key and an optional argument as range_end");
   }
@@ -155,12 +155,12 @@ export function rangeRequestOf(args: readonly string[], flags: FlagValues): etcd
     throw badArguments("`--keys-only` and `--count-only` cannot be set at the same time, choose one");
   }
   const serializable = isSerializable(flags);
-  const { key, rangeEnd } = keyRangeOf(args, flags);
-  const sortTarget = choiceOf(flags.text("sort-by"), targets, "target");
-  const sortOrder = choiceOf(flags.text("order"), orders, "order");
+  const { key, rangeEnd } = parseKeyRange(args, flags);
+  const sortTarget = parseChoice(flags.text("sort-by"), targets, "target");
+  const sortOrder = parseChoice(flags.text("order"), orders, "order");
   const revision = flags.integer("rev");
-  const created = revisionsOf(flags, "create");
-  const modified = revisionsOf(flags, "mod");
+  const created = parseRevisionBounds(flags, "create");
+  const modified = parseRevisionBounds(flags, "mod");
   return RangeRequest.create({
     key,
     rangeEnd,
@@ -180,7 +180,7 @@ export function rangeRequestOf(args: readonly string[], flags: FlagValues): etcd
 }
 
 /** Keys within `--min-…-rev` and `--max-…-rev`; 0: no bound on that side, as for any number below 1. */
-function revisionsOf(flags: FlagValues, kind: "create" | "mod"): { min: bigint; max: bigint } {
+function parseRevisionBounds(flags: FlagValues, kind: "create" | "mod"): { min: bigint; max: bigint } {
   const min = flags.integer(`min-${kind}-rev`);
   const max = flags.integer(`max-${kind}-rev`);
   if (max > 0n && min > max) {
@@ -190,7 +190,7 @@ function revisionsOf(flags: FlagValues, kind: "create" | "mod"): { min: bigint; 
   return { min: min > 0n ? min : 0n, max: max > 0n ? max : 0n };
 }
 
-function choiceOf<T>(text: string, choices: Readonly<Record<string, T>>, what: string): T {
+function parseChoice<T>(text: string, choices: Readonly<Record<string, T>>, what: string): T {
   const choice = choices[text.toUpperCase()];
   if (choice === undefined) throw badFeature(`bad sort ${what} ${text}`);
   return choice;
@@ -200,16 +200,16 @@ function badFeature(message: string): CliError {
   return new CliError(exitCodes.badFeature, message);
 }
 
-const wanted = "put command needs 1 argument and input from stdin or 2 arguments";
+const putUsageMessage = "put command needs 1 argument and input from stdin or 2 arguments";
 
 /** The request of `put`, also within a transaction. @param readValue supplies a missing value @throws {CliError} */
-export async function putRequestOf(
+export async function parsePutRequest(
   args: readonly string[],
   flags: FlagValues,
   readValue: () => Promise<Buffer>,
 ): Promise<etcdserverpb.PutRequest> {
   const [key, value] = args;
-  if (key === undefined) throw badArguments(wanted);
+  if (key === undefined) throw badArguments(putUsageMessage);
   const ignoreValue = flags.bool("ignore-value");
   if (ignoreValue && args.length > 1) {
     throw badArguments("put command needs only 1 argument when 'ignore-value' is set");
@@ -217,7 +217,7 @@ export async function putRequestOf(
   return etcdserverpb.PutRequest.create({
     key: Buffer.from(key),
     value: ignoreValue ? Buffer.alloc(0) : await givenOrRead(value, readValue),
-    lease: leaseOf(flags.text("lease")),
+    lease: parseLeaseId(flags.text("lease")),
     prevKv: flags.bool("prev-kv"),
     ignoreValue,
     ignoreLease: flags.bool("ignore-lease"),
@@ -227,11 +227,11 @@ export async function putRequestOf(
 async function givenOrRead(given: string | undefined, readValue: () => Promise<Buffer>): Promise<Buffer> {
   if (given !== undefined) return Buffer.from(given);
   const read = await readValue();
-  if (read.length === 0) throw badArguments(wanted);
+  if (read.length === 0) throw badArguments(putUsageMessage);
   return read;
 }
 
-function leaseOf(text: string): bigint {
+function parseLeaseId(text: string): bigint {
   try {
     return parseGoInt(text, 16);
   } catch (error) {
@@ -243,7 +243,7 @@ const rangeWarning =
   "In etcd v3.6, the operation will be suspended for a few seconds to provide the user time to verify range.";
 
 /** The request of `del`, also within a transaction; warns of a range without `--range`. @throws {CliError} */
-export function deleteRequestOf(
+export function parseDeleteRequest(
   args: readonly string[],
   flags: FlagValues,
   stderr: CliOutput,
@@ -252,7 +252,7 @@ export function deleteRequestOf(
     throw badArguments("del command needs one argument as key and an optional argument as range_end");
   }
   rejectBothRanges(flags);
-  const range = keyRangeOf(args, flags);
+  const range = parseKeyRange(args, flags);
   if (args.length > 1 && !flags.bool("range")) stderr.write(`${rangeWarning}\n`);
   return etcdserverpb.DeleteRangeRequest.create({ ...range, prevKv: flags.bool("prev-kv") });
 }
@@ -262,7 +262,7 @@ const zeroByte = Buffer.of(0);
 const nothing = Buffer.alloc(0);
 
 /** Parses `<key> [range_end]` with the flags `--prefix` and `--from-key`. @throws {CliError} */
-function keyRangeOf(args: readonly string[], flags: FlagValues): KeyRange {
+function parseKeyRange(args: readonly string[], flags: FlagValues): KeyRange {
   const isPrefix = flags.bool("prefix");
   const isFromKey = flags.bool("from-key");
   const key = Buffer.from(args[0]!);

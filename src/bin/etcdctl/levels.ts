@@ -6,7 +6,7 @@ import { withConnection } from "./connection.ts";
 import { hexEscapes, type Output } from "./print.ts";
 
 export async function ls(invocation: CliInvocation): Promise<void> {
-  const { levels, revision } = levelOperandsOf(invocation);
+  const { levels, revision } = parseLevelOperands(invocation);
   await withConnection(invocation, async ({ caller, output, options }) => {
     const { format, isHex, text } = output;
     if (format !== "simple" && format !== "json") throw unsupported(format);
@@ -34,7 +34,7 @@ const indent = "  ";
 
 /** Prints while it reads: keeps no more than the path of one key. */
 export async function tree(invocation: CliInvocation): Promise<void> {
-  const { levels, revision } = levelOperandsOf(invocation);
+  const { levels, revision } = parseLevelOperands(invocation);
   const depth = invocation.flags.number("depth") || Number.POSITIVE_INFINITY;
   await withConnection(invocation, async ({ caller, output, options }) => {
     const { format, isHex, text } = output;
@@ -83,7 +83,7 @@ interface Usage {
 }
 
 export async function du(invocation: CliInvocation): Promise<void> {
-  const { levels, revision } = levelOperandsOf(invocation);
+  const { levels, revision } = parseLevelOperands(invocation);
   const depth = invocation.flags.number("depth");
   if (depth === 0) throw badArguments("--depth must be at least 1");
   await withConnection(invocation, async ({ caller, output, options }) => {
@@ -145,7 +145,7 @@ interface LevelOperands {
 }
 
 /** Parses `[prefix]` with `--separator` and `--rev`. @throws {CliError} */
-function levelOperandsOf({ args, flags, path }: CliInvocation): LevelOperands {
+function parseLevelOperands({ args, flags, path }: CliInvocation): LevelOperands {
   const [prefix = "", ...others] = args;
   const { name } = path.at(-1)!;
   if (others.length > 0) throw badArguments(`${name} takes one prefix, received ${args.length}`);

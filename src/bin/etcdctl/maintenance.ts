@@ -1,5 +1,5 @@
 import { withCaller, withEndpoint } from "../../admin/connection.ts";
-import { ClientError, upstreamText } from "../../client/light/index.ts";
+import { ClientError, formatUpstreamError } from "../../client/light/index.ts";
 import {
   badArguments,
   CliError,
@@ -11,7 +11,7 @@ import {
 import { actAs } from "../../platform/host/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { loadV2Migration } from "../etcdutl/index.ts";
-import { checkCredentials, clusterEndpoints, type Setting, settingOf, withConnection } from "./connection.ts";
+import { checkCredentials, clusterEndpoints, type CommandConfig, loadCommandConfig, withConnection } from "./connection.ts";
 import { printResponse } from "./print.ts";
 
 const { Defragment, MoveLeader, Status, Downgrade } = services["etcdserverpb.Maintenance"];
@@ -25,7 +25,7 @@ export async function defragment(invocation: CliInvocation): Promise<void> {
     const text = `Cannot defragment ${dataDir} here: run etcdutl defrag --data-dir ${dataDir}`;
     throw new CliError(exitCodes.error, text);
   }
-  const setting = await settingOf(invocation);
+  const setting = await loadCommandConfig(invocation);
   await checkCredentials(setting);
   let failures = 0;
   for (const endpoint of await clusterEndpoints(flags, setting)) {
@@ -35,7 +35,7 @@ export async function defragment(invocation: CliInvocation): Promise<void> {
         io.stdout.write(`Finished defragmenting etcd member[${endpoint}]\n`);
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
-        const reason = upstreamText(error);
+        const reason = formatUpstreamError(error);
         io.stderr.write(`Failed to defragment etcd member[${endpoint}] (${reason})\n`);
         failures += 1;
       }
@@ -46,7 +46,7 @@ export async function defragment(invocation: CliInvocation): Promise<void> {
 
 export async function moveLeader(invocation: CliInvocation): Promise<void> {
   const targetId = targetOperand(invocation.args);
-  const setting = await settingOf(invocation);
+  const setting = await loadCommandConfig(invocation);
   const { endpoints } = setting.clientOptions;
   for (const endpoint of endpoints) if (await moveFrom(endpoint, targetId, setting)) return;
   const text = `no leader endpoint given at [${endpoints.join(" ")}]`;
@@ -54,7 +54,7 @@ export async function moveLeader(invocation: CliInvocation): Promise<void> {
 }
 
 /** Whether this member is the leader; if so, it has transferred leadership. */
-function moveFrom(endpoint: string, targetId: bigint, setting: Setting): Promise<boolean> {
+function moveFrom(endpoint: string, targetId: bigint, setting: CommandConfig): Promise<boolean> {
   const { output, options } = setting;
   return withCaller(setting, [endpoint], async (caller) => {
     const request = etcdserverpb.StatusRequest.create();
@@ -84,15 +84,15 @@ function targetOperand(args: readonly string[]): bigint {
 }
 
 export function validateDowngrade(invocation: CliInvocation): Promise<void> {
-  return askForDowngrade(invocation, "validate");
+  return requestDowngrade(invocation, "validate");
 }
 
 export function enableDowngrade(invocation: CliInvocation): Promise<void> {
-  return askForDowngrade(invocation, "enable");
+  return requestDowngrade(invocation, "enable");
 }
 
 export function cancelDowngrade(invocation: CliInvocation): Promise<void> {
-  return askForDowngrade(invocation, "cancel");
+  return requestDowngrade(invocation, "cancel");
 }
 
 type DowngradeName = "validate" | "enable" | "cancel";
@@ -104,13 +104,13 @@ const actions = {
 } as const satisfies Record<DowngradeName, number>;
 
 /** @throws {CliError} */
-async function askForDowngrade(invocation: CliInvocation, name: DowngradeName): Promise<void> {
+async function requestDowngrade(invocation: CliInvocation, name: DowngradeName): Promise<void> {
   const version = name === "cancel" ? "" : versionOperand(invocation.args);
   await withConnection(invocation, async ({ caller, output, options }) => {
     const request = etcdserverpb.DowngradeRequest.create({ action: actions[name], version });
     const message = await caller.unary(Downgrade, request, options);
-    const sentence = `Downgrade ${name} success, cluster version ${message.version}`;
-    printResponse(output, { codec: etcdserverpb.DowngradeResponse, message, simple: (text) => text.line(sentence) });
+    const summary = `Downgrade ${name} success, cluster version ${message.version}`;
+    printResponse(output, { codec: etcdserverpb.DowngradeResponse, message, simple: (text) => text.line(summary) });
   });
 }
 

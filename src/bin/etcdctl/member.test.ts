@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { answering, FakeServer } from "../../client/core/testing/fake-server.ts";
+import { unaryHandler, FakeServer } from "../../client/core/testing/fake-server.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { runEtcdctl } from "./commands.ts";
@@ -9,7 +9,7 @@ const { MemberList } = services["etcdserverpb.Cluster"];
 
 test("members are listed with the consistency given by --consistency", async (t) => {
   const asked: boolean[] = [];
-  const method = answering(MemberList, ({ linearizable }) => {
+  const method = unaryHandler(MemberList, ({ linearizable }) => {
     asked.push(linearizable);
     return etcdserverpb.MemberListResponse.create({});
   });

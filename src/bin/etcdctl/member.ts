@@ -21,7 +21,7 @@ const { MemberListResponse } = etcdserverpb;
 export async function addMember(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   const name = nameOperand(args);
-  const peerUrls = peerUrlsOf(flags);
+  const peerUrls = parsePeerUrls(flags);
   const isLearner = flags.bool("learner");
   await withConnection(invocation, async ({ caller, output, options }) => {
     checkPeerUrls(peerUrls);
@@ -30,7 +30,7 @@ export async function addMember(invocation: CliInvocation): Promise<void> {
       etcdserverpb.MemberListRequest.create({ linearizable: true }),
       options,
     );
-    rejectTaken(name, members);
+    rejectDuplicateName(name, members);
     const request = etcdserverpb.MemberAddRequest.create({ peerUrls, isLearner });
     const message = await caller.unary(MemberAdd, request, options);
     printResponse(output, {
@@ -40,7 +40,7 @@ export async function addMember(invocation: CliInvocation): Promise<void> {
         const { header, member } = message;
         const to = `added to cluster ${paddedId(header?.clusterId)}`;
         text.line(`Member ${paddedId(member?.id)} ${to}`);
-        settingLines(text, name, { peerUrls, answer: message });
+        settingLines(text, name, { peerUrls, response: message });
       },
     });
   });
@@ -59,7 +59,7 @@ function nameOperand(args: readonly string[]): string {
  * Servers do not know the name of a member that has never run. A member with a duplicate name could not start, and a
  * cluster that already counts it as a voter may have lost its majority.
  */
-function rejectTaken(name: string, members: readonly etcdserverpb.Member[]): void {
+function rejectDuplicateName(name: string, members: readonly etcdserverpb.Member[]): void {
   const taken = members.find((member) => member.name === name);
   if (taken === undefined || name === "") return;
   throw new CliError(
@@ -70,11 +70,11 @@ function rejectTaken(name: string, members: readonly etcdserverpb.Member[]): voi
 
 interface Added {
   readonly peerUrls: readonly string[];
-  readonly answer: etcdserverpb.MemberAddResponse;
+  readonly response: etcdserverpb.MemberAddResponse;
 }
 
 /** The settings to start the new member with. */
-function settingLines(text: TextOutput, name: string, { peerUrls, answer: response }: Added): void {
+function settingLines(text: TextOutput, name: string, { peerUrls, response }: Added): void {
   const cluster = response.members.flatMap((member) =>
     member.peerUrls.map((url) => {
       const called = member.id === response.member?.id ? name : member.name;
@@ -105,7 +105,7 @@ export async function removeMember(invocation: CliInvocation): Promise<void> {
 
 export async function updateMember(invocation: CliInvocation): Promise<void> {
   const id = memberOperand(invocation.args);
-  const peerUrls = peerUrlsOf(invocation.flags);
+  const peerUrls = parsePeerUrls(invocation.flags);
   await withConnection(invocation, async ({ caller, output, options }) => {
     const request = etcdserverpb.MemberUpdateRequest.create({ id, peerUrls });
     const message = await caller.unary(MemberUpdate, request, options);
@@ -210,7 +210,7 @@ function memberOperand(args: readonly string[]): bigint {
 }
 
 /** @throws {CliError} if there are none */
-function peerUrlsOf(flags: FlagValues): string[] {
+function parsePeerUrls(flags: FlagValues): string[] {
   const urls = flags.text("peer-urls");
   if (urls === "") {
     throw badArguments("member peer urls not provided");

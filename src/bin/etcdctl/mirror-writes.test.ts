@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { mvccpb } from "../../wire/protobuf/index.ts";
-import { batchesOf, byRevision, putOf, writeOf } from "./mirror.ts";
+import { splitIntoBatches, byRevision, toPutOp, toWriteOp } from "./mirror.ts";
 
 const { Event, EventType, KeyValue } = mvccpb;
 
@@ -14,28 +14,28 @@ function mapping(prefix: string, destinationPrefix: string) {
 }
 
 test("the prefix of a key is replaced, once", () => {
-  const { requestPut } = putOf(pair("a/a/x", "v"), mapping("a/", "b/"));
+  const { requestPut } = toPutOp(pair("a/a/x", "v"), mapping("a/", "b/"));
   assert.equal(requestPut?.key.toString(), "b/a/x");
   assert.equal(requestPut?.value.toString(), "v");
-  assert.equal(putOf(pair("a/x"), mapping("a/", "")).requestPut?.key.toString(), "x");
-  assert.equal(putOf(pair("a/x"), mapping("", "c/")).requestPut?.key.toString(), "c/a/x");
+  assert.equal(toPutOp(pair("a/x"), mapping("a/", "")).requestPut?.key.toString(), "x");
+  assert.equal(toPutOp(pair("a/x"), mapping("", "c/")).requestPut?.key.toString(), "c/a/x");
 });
 
 test("a deletion is mirrored as a deletion", () => {
   const event = Event.create({ type: EventType.DELETE, kv: pair("a/x") });
-  const write = writeOf(event, mapping("a/", "b/"));
+  const write = toWriteOp(event, mapping("a/", "b/"));
   assert.equal(write.requestDeleteRange?.key.toString(), "b/x");
   assert.equal(write.requestPut, undefined);
 });
 
 test("batches keep the order and respect both limits", () => {
-  const puts = [4, 4, 4, 20, 1].map((size, n) => putOf(pair(`${n}`, "x".repeat(size)), mapping("", "")));
+  const puts = [4, 4, 4, 20, 1].map((size, n) => toPutOp(pair(`${n}`, "x".repeat(size)), mapping("", "")));
   const sizes = (operationsMax: number, bytesMax: number) =>
-    [...batchesOf(puts, { operationsMax, bytesMax })].map(({ length }) => length);
+    [...splitIntoBatches(puts, { operationsMax, bytesMax })].map(({ length }) => length);
   assert.deepEqual(sizes(128, 1_000), [5]);
   assert.deepEqual(sizes(2, 1_000), [2, 2, 1]);
   assert.deepEqual(sizes(128, 10), [2, 1, 1, 1]);
-  assert.deepEqual([...batchesOf([], { operationsMax: 1, bytesMax: 1 })], []);
+  assert.deepEqual([...splitIntoBatches([], { operationsMax: 1, bytesMax: 1 })], []);
 });
 
 test("events of one revision stay together", () => {

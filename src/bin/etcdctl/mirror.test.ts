@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { ClientError, Status, type UnaryCaller } from "../../client/light/index.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { type etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
-import { putOf, writeAtDestination } from "./mirror.ts";
+import { toPutOp, writeAtDestination } from "./mirror.ts";
 
 const away = new ClientError({ code: Status.unavailable, message: "connection refused" });
 const late = new ClientError({ code: Status.deadlineExceeded, message: "context deadline exceeded" });
@@ -32,7 +32,7 @@ function destination(failures: readonly ClientError[], pauseMs: number) {
 
 const pair = mvccpb.KeyValue.create({ key: Buffer.from("k"), value: Buffer.from("v") });
 const nowhere = Buffer.alloc(0);
-const writes = [putOf(pair, { prefix: nowhere, destinationPrefix: nowhere })];
+const writes = [toPutOp(pair, { prefix: nowhere, destinationPrefix: nowhere })];
 
 test("an unchanged write is retried until the destination is back", async () => {
   const { to, sent, io } = destination([away, late, away], 1);

@@ -9,7 +9,7 @@ import {
   prefixRange,
   tlsOfFlags,
   type UnaryCaller,
-  upstreamText,
+  formatUpstreamError,
 } from "../../client/light/index.ts";
 import {
   badArguments,
@@ -35,7 +35,7 @@ export async function makeMirror(invocation: CliInvocation): Promise<void> {
   if (endpoint === undefined || others.length > 0) {
     throw badArguments("make-mirror takes one destination argument");
   }
-  const mapping = mappingOf(invocation);
+  const mapping = parseKeyMapping(invocation);
   const operationsMax = flags.number("max-txn-ops");
   if (operationsMax === 0) throw badArguments("--max-txn-ops must be at least 1");
   const firstRevision = Math.max(0, flags.number("rev"));
@@ -77,10 +77,10 @@ async function mirrorUntilStopped(mirror: Mirror, io: CliIo): Promise<void> {
   };
   const report = setInterval(() => io.stdout.write(`${keys}\n`), reportMs);
   try {
-    if (doneRevision === 0) doneRevision = await copyPresent(mirror, count);
+    if (doneRevision === 0) doneRevision = await copyExistingKeys(mirror, count);
     for await (const { events } of changes(mirror, doneRevision + 1)) {
       for (const group of byRevision(events)) {
-        const writes = group.map((event) => writeOf(event, mirror.mapping));
+        const writes = group.map((event) => toWriteOp(event, mirror.mapping));
         await writeBatches(mirror, writes);
         doneRevision = group[0]?.kv?.modRevision ?? doneRevision;
         count(group.length);
@@ -99,7 +99,7 @@ async function mirrorUntilStopped(mirror: Mirror, io: CliIo): Promise<void> {
 }
 
 /** Copies the existing keys at one revision, which is returned. @throws {ClientError} */
-async function copyPresent(mirror: Mirror, count: (keys: number) => void): Promise<number> {
+async function copyExistingKeys(mirror: Mirror, count: (keys: number) => void): Promise<number> {
   const { client, mapping, options } = mirror;
   const { key: first, rangeEnd } = prefixRange(mapping.prefix);
   let revision = 0;
@@ -112,7 +112,7 @@ async function copyPresent(mirror: Mirror, count: (keys: number) => void): Promi
     if (revision === 0) revision = response.header?.revision ?? 0;
     await writeBatches(
       mirror,
-      response.kvs.map((pair) => putOf(pair, mapping)),
+      response.kvs.map((pair) => toPutOp(pair, mapping)),
     );
     count(response.kvs.length);
     const last = response.kvs.at(-1);
@@ -130,10 +130,10 @@ async function writeBatches(
   { destination, limits }: Mirror,
   operations: readonly etcdserverpb.RequestOp[],
 ): Promise<void> {
-  for (const batch of batchesOf(operations, limits)) await writeAtDestination(destination, batch);
+  for (const batch of splitIntoBatches(operations, limits)) await writeAtDestination(destination, batch);
 }
 
-function mappingOf({ flags }: CliInvocation): KeyMapping {
+function parseKeyMapping({ flags }: CliInvocation): KeyMapping {
   const prefix = Buffer.from(flags.text("prefix"));
   const isStripped = flags.bool("no-dest-prefix");
   const other = Buffer.from(flags.text("dest-prefix"));
@@ -196,8 +196,8 @@ export async function writeAtDestination(
       await caller.unary(Txn, request, { ...options, signal: late.signal });
       return;
     } catch (error) {
-      if (!(error instanceof ClientError) || !error.isPassing) throw error;
-      const reason = upstreamText(error);
+      if (!(error instanceof ClientError) || !error.isTransient) throw error;
+      const reason = formatUpstreamError(error);
       io.stderr.write(`destination: ${reason}; retrying\n`);
       await pause(pauseMs, undefined, { signal });
     } finally {
@@ -237,14 +237,14 @@ interface BatchLimits {
 
 type Operation = etcdserverpb.RequestOp;
 
-export function putOf({ key, value }: mvccpb.KeyValue, mapping: KeyMapping): Operation {
+export function toPutOp({ key, value }: mvccpb.KeyValue, mapping: KeyMapping): Operation {
   const requestPut = PutRequest.create({ key: mapped(key, mapping), value });
   return RequestOp.create({ requestPut });
 }
 
-export function writeOf({ type, kv }: mvccpb.Event, mapping: KeyMapping): Operation {
+export function toWriteOp({ type, kv }: mvccpb.Event, mapping: KeyMapping): Operation {
   const pair = kv ?? mvccpb.KeyValue.create();
-  if (type === mvccpb.EventType.PUT) return putOf(pair, mapping);
+  if (type === mvccpb.EventType.PUT) return toPutOp(pair, mapping);
   const requestDeleteRange = DeleteRangeRequest.create({ key: mapped(pair.key, mapping) });
   return RequestOp.create({ requestDeleteRange });
 }
@@ -254,7 +254,7 @@ function mapped(key: Buffer, { prefix, destinationPrefix }: KeyMapping): Buffer 
 }
 
 /** The operations in order, in transactions within the limits; a single operation over the limit is alone. */
-export function* batchesOf(
+export function* splitIntoBatches(
   operations: Iterable<Operation>,
   { operationsMax, bytesMax }: BatchLimits,
 ): Generator<readonly Operation[]> {

@@ -18,7 +18,7 @@ export interface Prompt {
  * Prompts are printed to standard error, as the file may go to standard output.
  * @throws {CliError} at the end of the input
  */
-export async function ask(io: CliIo, { text, fallback, check }: Prompt): Promise<string> {
+export async function promptLine(io: CliIo, { text, fallback, check }: Prompt): Promise<string> {
   const shown = fallback === undefined ? `${text}: ` : `${text} [${fallback}]: `;
   for (let attempt = 1; ; attempt++) {
     io.stderr.write(shown);

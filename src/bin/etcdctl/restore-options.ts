@@ -2,7 +2,7 @@
 import type { RestoreTarget } from "../../admin/backup/recorded.ts";
 import type { BackupLookup } from "../../admin/restore/find-point.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
-import { ask, oneOf } from "./prompt.ts";
+import { promptLine, oneOf } from "./prompt.ts";
 
 export function readBackupLookup({ flags, io }: CliInvocation): BackupLookup {
   return {
@@ -19,7 +19,7 @@ export async function confirm({ flags, io }: CliInvocation, question: string): P
   if (!io.stdin.isTerminal) {
     throw badArguments("--yes is required without a terminal; --dry-run shows what would change");
   }
-  const response = await ask(io, { text: `${question} yes or no`, check: oneOf("yes", "no") });
+  const response = await promptLine(io, { text: `${question} yes or no`, check: oneOf("yes", "no") });
   if (response === "no") throw new CliError(exitCodes.error, "nothing was changed");
 }
 

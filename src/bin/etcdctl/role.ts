@@ -8,34 +8,34 @@ import {
   type TextOutput,
 } from "../../platform/cli/index.ts";
 import { authpb, enumName, etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { callAuth, headerAlone, operandsOf } from "./auth.ts";
+import { callAuth, headerOnly, requireOperands } from "./auth.ts";
 
 const { PermissionType: Type } = authpb;
 
 export async function addRole(invocation: CliInvocation): Promise<void> {
-  const [name] = operandsOf(invocation, 1, "role add command requires role name as its argument");
+  const [name] = requireOperands(invocation, 1, "role add command requires role name as its argument");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].RoleAdd,
     request: etcdserverpb.AuthRoleAddRequest.create({ name: name! }),
     codec: etcdserverpb.AuthRoleAddResponse,
     simple: (text) => text.line(`Role ${name} created`),
-    fields: headerAlone,
+    fields: headerOnly,
   });
 }
 
 export async function deleteRole(invocation: CliInvocation): Promise<void> {
-  const [role] = operandsOf(invocation, 1, "role delete command requires role name as its argument");
+  const [role] = requireOperands(invocation, 1, "role delete command requires role name as its argument");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].RoleDelete,
     request: etcdserverpb.AuthRoleDeleteRequest.create({ role: role! }),
     codec: etcdserverpb.AuthRoleDeleteResponse,
     simple: (text) => text.line(`Role ${role} deleted`),
-    fields: headerAlone,
+    fields: headerOnly,
   });
 }
 
 export async function getRole(invocation: CliInvocation): Promise<void> {
-  const [role] = operandsOf(invocation, 1, "role get command requires role name as its argument");
+  const [role] = requireOperands(invocation, 1, "role get command requires role name as its argument");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].RoleGet,
     request: etcdserverpb.AuthRoleGetRequest.create({ role: role! }),
@@ -46,7 +46,7 @@ export async function getRole(invocation: CliInvocation): Promise<void> {
 }
 
 export async function listRoles(invocation: CliInvocation): Promise<void> {
-  operandsOf(invocation, 0, "role list command requires no arguments");
+  requireOperands(invocation, 0, "role list command requires no arguments");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].RoleList,
     request: etcdserverpb.AuthRoleListRequest.create(),
@@ -67,7 +67,7 @@ export async function grantPermission(invocation: CliInvocation): Promise<void> 
   }
   const permType = types[typeName.toUpperCase()];
   if (permType === undefined) throw badArguments(`invalid permission type: ${typeName}`);
-  const range = permissionRangeOf(keys, invocation.flags);
+  const range = parsePermissionRange(keys, invocation.flags);
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].RoleGrantPermission,
     request: etcdserverpb.AuthRoleGrantPermissionRequest.create({
@@ -76,7 +76,7 @@ export async function grantPermission(invocation: CliInvocation): Promise<void> 
     }),
     codec: etcdserverpb.AuthRoleGrantPermissionResponse,
     simple: (text) => text.line(`Role ${name} updated`),
-    fields: headerAlone,
+    fields: headerOnly,
   });
 }
 
@@ -85,13 +85,13 @@ export async function revokePermission(invocation: CliInvocation): Promise<void>
   if (role === undefined || keys.length === 0) {
     throw badArguments("role revoke-permission command requires role name and key [endkey] as its argument");
   }
-  const range = permissionRangeOf(keys, invocation.flags);
+  const range = parsePermissionRange(keys, invocation.flags);
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].RoleRevokePermission,
     request: etcdserverpb.AuthRoleRevokePermissionRequest.create({ role, ...range }),
     codec: etcdserverpb.AuthRoleRevokePermissionResponse,
     simple: (text) => text.line("Permission of ", ...shown(keys[0]!, range.rangeEnd), ` is revoked from role ${role}`),
-    fields: headerAlone,
+    fields: headerOnly,
   });
 }
 
@@ -105,7 +105,7 @@ const zeroByte = Buffer.of(0);
 const nothing = Buffer.alloc(0);
 
 /** Parses `<key> [endkey]` with the flags `--prefix` and `--from-key`. @throws {CliError} */
-function permissionRangeOf([key, end]: readonly string[], flags: FlagValues): KeyRange {
+function parsePermissionRange([key, end]: readonly string[], flags: FlagValues): KeyRange {
   const isPrefix = flags.bool("prefix");
   const isFromKey = flags.bool("from-key");
   const isEndGiven = end !== undefined && key !== "";

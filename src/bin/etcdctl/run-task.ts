@@ -4,7 +4,7 @@ import type { TaskOptions } from "../../admin/cluster/options.ts";
 import { runTask, type Task } from "../../admin/cluster/steps.ts";
 import { badArguments, type CliInvocation, type CliIo, exitCodes, QuietExit } from "../../platform/cli/index.ts";
 import { createReporter } from "./admin-adapter.ts";
-import { ask, oneOf } from "./prompt.ts";
+import { promptLine, oneOf } from "./prompt.ts";
 
 export function readTaskOptions({ flags, io }: CliInvocation): TaskOptions {
   return { waitMs: flags.durationMs("wait"), env: io.env, now: () => io.date() };
@@ -24,7 +24,7 @@ async function confirm(io: CliIo): Promise<void> {
   if (!io.stdin.isTerminal) {
     throw badArguments("without a terminal --yes is needed to continue, or --dry-run to show the plan only");
   }
-  const response = await ask(io, { text: "Continue? yes or no", check: oneOf("yes", "no") });
+  const response = await promptLine(io, { text: "Continue? yes or no", check: oneOf("yes", "no") });
   if (response === "yes") return;
   io.stdout.write("Nothing was changed\n");
   throw new QuietExit(exitCodes.error);

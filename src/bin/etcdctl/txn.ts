@@ -17,13 +17,13 @@ import { withConnection } from "./connection.ts";
 import {
   deleteFields,
   deleteLines,
-  deleteRequestOf,
+  parseDeleteRequest,
   putFields,
   putLines,
-  putRequestOf,
+  parsePutRequest,
   rangeFields,
   rangeLines,
-  rangeRequestOf,
+  parseRangeRequest,
 } from "./kv.ts";
 import { headerFields, type Output, printResponse } from "./print.ts";
 
@@ -93,17 +93,17 @@ const results: Readonly<Record<string, etcdserverpb.CompareResult>> = {
   "<": CompareResult.LESS,
 };
 
-type Filling = (value: Buffer) => Partial<etcdserverpb.Compare>;
+type CompareFields = (value: Buffer) => Partial<etcdserverpb.Compare>;
 
 const decimal = (value: Buffer): bigint => parseGoInt(value.toString(), 10);
-const version: Filling = (value) => ({ target: CompareTarget.VERSION, version: decimal(value) });
-const create: Filling = (value) => ({ target: CompareTarget.CREATE, createRevision: decimal(value) });
-const mod: Filling = (value) => ({ target: CompareTarget.MOD, modRevision: decimal(value) });
-const content: Filling = (value) => ({ target: CompareTarget.VALUE, value });
+const version: CompareFields = (value) => ({ target: CompareTarget.VERSION, version: decimal(value) });
+const create: CompareFields = (value) => ({ target: CompareTarget.CREATE, createRevision: decimal(value) });
+const mod: CompareFields = (value) => ({ target: CompareTarget.MOD, modRevision: decimal(value) });
+const content: CompareFields = (value) => ({ target: CompareTarget.VALUE, value });
 /** Hexadecimal, as for leases everywhere; upstream etcdctl crashes here. */
-const lease: Filling = (value) => ({ target: CompareTarget.LEASE, lease: parseGoInt(value.toString(), 16) });
+const lease: CompareFields = (value) => ({ target: CompareTarget.LEASE, lease: parseGoInt(value.toString(), 16) });
 
-const targets = new Map<string, Filling>([
+const targets = new Map<string, CompareFields>([
   ["ver", version],
   ["version", version],
   ["c", create],
@@ -178,24 +178,24 @@ const commands: Command = { name: "", short: "", commands: [put, get, del] };
 
 /** @throws {CliError} with the line, or with the command's own message about its arguments */
 async function parseRequest(line: string, io: CliIo): Promise<etcdserverpb.RequestOp> {
-  const words = wordsOf(line);
+  const words = splitWords(line);
   if (words.length < 2) throw badInput(`invalid txn compare request: ${line}`);
-  const { command, args, flags } = commandOf(words, line);
+  const { command, args, flags } = parseTxnCommand(words, line);
   if (command === put) {
-    const requestPut = await putRequestOf(args, flags, noValue);
+    const requestPut = await parsePutRequest(args, flags, noValue);
     return etcdserverpb.RequestOp.create({ requestPut });
   }
   if (command === get) {
-    return etcdserverpb.RequestOp.create({ requestRange: rangeRequestOf(args, flags) });
+    return etcdserverpb.RequestOp.create({ requestRange: parseRangeRequest(args, flags) });
   }
-  const requestDeleteRange = deleteRequestOf(args, flags, io.stderr);
+  const requestDeleteRange = parseDeleteRequest(args, flags, io.stderr);
   return etcdserverpb.RequestOp.create({ requestDeleteRange });
 }
 
 /** Standard input contains the transaction itself, so a value must be in its line. */
 const noValue = async (): Promise<Buffer> => Buffer.alloc(0);
 
-function commandOf(words: readonly string[], line: string) {
+function parseTxnCommand(words: readonly string[], line: string) {
   try {
     const { path, args, flags } = parseCommandLine(commands, words);
     const command = path.at(-1)!;
@@ -207,7 +207,7 @@ function commandOf(words: readonly string[], line: string) {
 }
 
 /** Words may be in single quotes, taken literally, or in double quotes, with Go's escapes. @throws {CliError} */
-export function wordsOf(line: string): string[] {
+export function splitWords(line: string): string[] {
   const words = line.match(/"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\s]\S*[^'"\s]?/g) ?? [];
   return words.map((word) => {
     if (word.startsWith("'")) return word.slice(1, -1);

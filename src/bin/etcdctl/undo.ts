@@ -1,6 +1,6 @@
 import { applyUndo, type Difference, describeReverted, planUndo } from "../../admin/restore/undo.ts";
 import { badArguments, type CliInvocation, goQuote, unsupported } from "../../platform/cli/index.ts";
-import { settingOf, withClientFor } from "./connection.ts";
+import { loadCommandConfig, withClientFor } from "./connection.ts";
 import { confirm, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
 
 /** Lines of the difference that are shown. */
@@ -16,7 +16,7 @@ export async function undo(invocation: CliInvocation): Promise<void> {
   }
   const isPrefix = flags.bool("prefix");
   const key = Buffer.from(name);
-  const setting = await settingOf(invocation);
+  const setting = await loadCommandConfig(invocation);
   // A compacted revision is expected here, so failed attempts are not logged.
   const clientOptions = { ...setting.clientOptions, onFailedAttempt() {} };
   await withClientFor({ ...setting, clientOptions }, async (connection) => {

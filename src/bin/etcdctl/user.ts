@@ -1,6 +1,6 @@
 import { badArguments, type CliInvocation, type CliIo } from "../../platform/cli/index.ts";
 import { authpb, etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { callAuth, headerAlone, operandsOf } from "./auth.ts";
+import { callAuth, headerOnly, requireOperands } from "./auth.ts";
 import { withConnection } from "./connection.ts";
 import { headerFields, printResponse } from "./print.ts";
 import { permissionFields, permissionLines } from "./role.ts";
@@ -8,8 +8,8 @@ import { permissionFields, permissionLines } from "./role.ts";
 const { RoleGet, UserGet } = services["etcdserverpb.Auth"];
 
 export async function addUser(invocation: CliInvocation): Promise<void> {
-  const sentence = "user add command requires user name as its argument";
-  const [operand] = operandsOf(invocation, 1, sentence);
+  const usageMessage = "user add command requires user name as its argument";
+  const [operand] = requireOperands(invocation, 1, usageMessage);
   const noPassword = invocation.flags.bool("no-password");
   const { name, password } = await newUser(invocation, operand!);
   await callAuth(invocation, {
@@ -21,7 +21,7 @@ export async function addUser(invocation: CliInvocation): Promise<void> {
     }),
     codec: etcdserverpb.AuthUserAddResponse,
     simple: (text) => text.line(`User ${name} created`),
-    fields: headerAlone,
+    fields: headerOnly,
   });
 }
 
@@ -60,19 +60,19 @@ async function firstWord({ stdin }: CliIo): Promise<string> {
 }
 
 export async function deleteUser(invocation: CliInvocation): Promise<void> {
-  const [name] = operandsOf(invocation, 1, "user delete command requires user name as its argument");
+  const [name] = requireOperands(invocation, 1, "user delete command requires user name as its argument");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].UserDelete,
     request: etcdserverpb.AuthUserDeleteRequest.create({ name: name! }),
     codec: etcdserverpb.AuthUserDeleteResponse,
     simple: (text) => text.line(`User ${name} deleted`),
-    fields: headerAlone,
+    fields: headerOnly,
   });
 }
 
 export async function getUser(invocation: CliInvocation): Promise<void> {
-  const sentence = "user get command requires user name as its argument";
-  const [name] = operandsOf(invocation, 1, sentence);
+  const usageMessage = "user get command requires user name as its argument";
+  const [name] = requireOperands(invocation, 1, usageMessage);
   const isDetailed = invocation.flags.bool("detail");
   await withConnection(invocation, async ({ caller, output, options }) => {
     const request = etcdserverpb.AuthUserGetRequest.create({ name: name! });
@@ -107,7 +107,7 @@ export async function getUser(invocation: CliInvocation): Promise<void> {
 }
 
 export async function listUsers(invocation: CliInvocation): Promise<void> {
-  operandsOf(invocation, 0, "user list command requires no arguments");
+  requireOperands(invocation, 0, "user list command requires no arguments");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].UserList,
     request: etcdserverpb.AuthUserListRequest.create(),
@@ -121,8 +121,8 @@ export async function listUsers(invocation: CliInvocation): Promise<void> {
 
 export async function changePassword(invocation: CliInvocation): Promise<void> {
   const { io, flags } = invocation;
-  const sentence = "user passwd command requires user name as its argument";
-  const [name] = operandsOf(invocation, 1, sentence);
+  const usageMessage = "user passwd command requires user name as its argument";
+  const [name] = requireOperands(invocation, 1, usageMessage);
   const isInteractive = flags.bool("interactive");
   const password = await newPassword(io, { user: name!, isInteractive });
   await callAuth(invocation, {
@@ -130,28 +130,28 @@ export async function changePassword(invocation: CliInvocation): Promise<void> {
     request: etcdserverpb.AuthUserChangePasswordRequest.create({ name: name!, password }),
     codec: etcdserverpb.AuthUserChangePasswordResponse,
     simple: (text) => text.line("Password updated"),
-    fields: headerAlone,
+    fields: headerOnly,
   });
 }
 
 export async function grantRole(invocation: CliInvocation): Promise<void> {
-  const [user, role] = operandsOf(invocation, 2, "user grant command requires user name and role name as its argument");
+  const [user, role] = requireOperands(invocation, 2, "user grant command requires user name and role name as its argument");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].UserGrantRole,
     request: etcdserverpb.AuthUserGrantRoleRequest.create({ user: user!, role: role! }),
     codec: etcdserverpb.AuthUserGrantRoleResponse,
     simple: (text) => text.line(`Role ${role} is granted to user ${user}`),
-    fields: headerAlone,
+    fields: headerOnly,
   });
 }
 
 export async function revokeRole(invocation: CliInvocation): Promise<void> {
-  const [name, role] = operandsOf(invocation, 2, "user revoke-role requires user name and role name as its argument");
+  const [name, role] = requireOperands(invocation, 2, "user revoke-role requires user name and role name as its argument");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].UserRevokeRole,
     request: etcdserverpb.AuthUserRevokeRoleRequest.create({ name: name!, role: role! }),
     codec: etcdserverpb.AuthUserRevokeRoleResponse,
     simple: (text) => text.line(`Role ${role} is revoked from user ${name}`),
-    fields: headerAlone,
+    fields: headerOnly,
   });
 }

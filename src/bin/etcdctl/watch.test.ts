@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { type Command, parseCommandLine } from "../../platform/cli/index.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { watchFlags } from "./commands/nested.ts";
-import { watchedByEnvironment, watchOrderOf } from "./watch.ts";
+import { watchedByEnvironment, parseWatchSpec } from "./watch.ts";
 
 const commands: Command = { name: "", short: "", commands: [{ name: "watch", short: "", flags: watchFlags }] };
 
@@ -11,7 +11,7 @@ const commands: Command = { name: "", short: "", commands: [{ name: "watch", sho
 function ordered(words: string, env: Readonly<Record<string, string>> = {}) {
   const parsed = parseCommandLine(commands, ["watch", ...words.split(" ").filter(Boolean)]);
   const environment = watchedByEnvironment(fakeIo({ env }));
-  const { options, program } = watchOrderOf(parsed, environment);
+  const { options, program } = parseWatchSpec(parsed, environment);
   return [options.key.toString(), options.rangeEnd?.toString(), ...program];
 }
 

@@ -1,6 +1,6 @@
 import { runChild } from "../../admin/run-child.ts";
 import { type Client, WatchCanceled, type WatchOptions } from "../../client/core/index.ts";
-import { ClientError, prefixRange, upstreamText } from "../../client/light/index.ts";
+import { ClientError, prefixRange, formatUpstreamError } from "../../client/light/index.ts";
 import {
   badArguments,
   badInput,
@@ -20,7 +20,7 @@ import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import { watchFlags } from "./commands/nested.ts";
 import { withClient } from "./connection.ts";
 import { headerFields, keyValueFields, keyValueLines, messageJson, type Output, printResponse } from "./print.ts";
-import { wordsOf } from "./txn.ts";
+import { splitWords } from "./txn.ts";
 
 const { ResponseHeader, WatchResponse } = etcdserverpb;
 const { Event, EventType, KeyValue } = mvccpb;
@@ -32,25 +32,25 @@ export async function watch(invocation: CliInvocation): Promise<void> {
     await withClient(invocation, ({ client, output }) => watchByLines({ client, output, io }, environment));
     return;
   }
-  const order = watchOrderOf(invocation, environment);
-  await withClient(invocation, ({ client, output }) => followWatch({ client, output, io }, order));
+  const spec = parseWatchSpec(invocation, environment);
+  await withClient(invocation, ({ client, output }) => followWatch({ client, output, io }, spec));
   throw new CliError(exitCodes.interrupted, "watch is canceled by the server");
 }
 
 // Interactive mode: lines of standard input are "watch …" or "progress", and all watches run concurrently.
 
 /** @param environment from `watchedByEnvironment` @throws {CliError} @throws {QuietExit} */
-async function watchByLines(place: WatchPlace, environment: readonly string[]): Promise<void> {
+async function watchByLines(context: WatchContext, environment: readonly string[]): Promise<void> {
   const { promise: failed, reject: fail } = Promise.withResolvers<never>();
   const over = new AbortController();
   try {
     for (;;) {
-      const line = await Promise.race([failed, place.io.stdin.readLine()]);
+      const line = await Promise.race([failed, context.io.stdin.readLine()]);
       if (line === undefined) {
         throw badInput("error reading watch request line: EOF");
       }
-      const order = obey(place, line, environment);
-      if (order !== undefined) void followWatch({ ...place, signal: over.signal }, order).catch(fail);
+      const spec = runInteractiveCommand(context, line, environment);
+      if (spec !== undefined) void followWatch({ ...context, signal: over.signal }, spec).catch(fail);
     }
   } finally {
     over.abort();
@@ -58,38 +58,38 @@ async function watchByLines(place: WatchPlace, environment: readonly string[]): 
 }
 
 /** Runs commands that need no watch, and returns a watch to start. @throws {CliError} */
-function obey({ client, io }: WatchPlace, line: string, environment: readonly string[]): WatchOrder | undefined {
-  const words = wordsOf(line);
-  const complain = (text: string) => io.stderr.write(`${text}\n`);
+function runInteractiveCommand({ client, io }: WatchContext, line: string, environment: readonly string[]): WatchSpec | undefined {
+  const words = splitWords(line);
+  const printError = (text: string) => io.stderr.write(`${text}\n`);
   switch (words[0]) {
     case undefined:
-      complain(`Invalid command: ${line} (watch and progress supported)`);
+      printError(`Invalid command: ${line} (watch and progress supported)`);
       return undefined;
     case "progress":
       client.requestProgress({ requiresLeader: true });
       return undefined;
     case "watch":
-      if (words.length > 1 || environment.length > 0) return orderOf(words, environment);
-      complain(`Invalid command ${line} (command type or key is not provided)`);
+      if (words.length > 1 || environment.length > 0) return parseWatchLine(words, environment);
+      printError(`Invalid command ${line} (command type or key is not provided)`);
       return undefined;
     default:
-      complain(`Invalid command ${line} (only support watch)`);
+      printError(`Invalid command ${line} (only support watch)`);
       return undefined;
   }
 }
 
 const commands: Command = { name: "", short: "", commands: [{ name: "watch", short: "", flags: watchFlags }] };
 
-function orderOf(words: readonly string[], environment: readonly string[]): WatchOrder {
+function parseWatchLine(words: readonly string[], environment: readonly string[]): WatchSpec {
   try {
-    return watchOrderOf(parseCommandLine(commands, words), environment);
+    return parseWatchSpec(parseCommandLine(commands, words), environment);
   } catch (error) {
     if (error instanceof CliError || error instanceof QuietExit) throw error;
     throw badArguments((error as Error).message, { cause: error });
   }
 }
 
-interface WatchPlace {
+interface WatchContext {
   readonly client: Client;
   readonly output: Output;
   readonly io: CliIo;
@@ -102,28 +102,28 @@ interface WatchPlace {
  * standard error.
  * @throws {QuietExit} if the program fails
  */
-async function followWatch(place: WatchPlace, order: WatchOrder): Promise<void> {
-  const { client, output, io, signal } = place;
+async function followWatch(context: WatchContext, spec: WatchSpec): Promise<void> {
+  const { client, output, io, signal } = context;
   try {
-    for await (const response of client.watch({ ...order.options, signal })) {
+    for await (const response of client.watch({ ...spec.options, signal })) {
       if (response.events.length === 0) {
         io.stdout.write(`progress notify: ${response.header?.revision ?? 0}\n`);
       }
       printWatchResponse(output, response);
       for (const event of response.events) {
-        await runForEvent(io, order.program, { event, revision: response.header?.revision ?? 0 });
+        await runForEvent(io, spec.program, { event, revision: response.header?.revision ?? 0 });
       }
     }
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    io.stderr.write(`watch was canceled (${upstreamText(error)})\n`);
+    io.stderr.write(`watch was canceled (${formatUpstreamError(error)})\n`);
     printWatchResponse(output, lastResponse(error));
   }
 }
 
 /** The error that upstream etcdctl's client reports for the end of a watch. */
 function lastResponse(error: ClientError): etcdserverpb.WatchResponse {
-  if (error instanceof WatchCanceled) return error.answer;
+  if (error instanceof WatchCanceled) return error.response;
   return etcdserverpb.WatchResponse.create({ canceled: true });
 }
 
@@ -154,7 +154,7 @@ async function runForEvent(
 }
 
 /** The watch defined by a command line, and the program to run for each event. */
-interface WatchOrder {
+interface WatchSpec {
   readonly options: WatchOptions;
   /** Empty: none. */
   readonly program: readonly string[];
@@ -179,7 +179,7 @@ export function watchedByEnvironment({ env }: CliIo): readonly string[] {
  * Keys come either from the environment or from the operands, not from both; the program follows "--".
  * @param environment from `watchedByEnvironment` @throws {CliError}
  */
-export function watchOrderOf({ args, argsBeforeDash, flags }: WatchWords, environment: readonly string[]): WatchOrder {
+export function parseWatchSpec({ args, argsBeforeDash, flags }: WatchWords, environment: readonly string[]): WatchSpec {
   const program = argsBeforeDash === undefined ? [] : args.slice(argsBeforeDash);
   if (argsBeforeDash !== undefined && program.length === 0) {
     throw badNumber(" (found separator --, but no commands)");

@@ -20,14 +20,14 @@ import { asCliError } from "./output.ts";
 export async function run({ flags, io }: CliInvocation): Promise<void> {
   const paths = memberPaths(flags.text("data-dir"), flags.text("wal-dir"));
   await rejectLinksIn(flags.text("data-dir"), flags.text("wal-dir")).catch(asCliError);
-  const content = await contentIn(paths, memberTools(io)).catch(asCliError);
-  const finding = findingOf(content);
+  const content = await readV2Content(paths, memberTools(io)).catch(asCliError);
+  const finding = describeV2Content(content);
   if (finding !== undefined) throw new CliError(exitCodes.error, finding);
   io.stdout.write("No custom content found in both v2store and WAL records.\n");
 }
 
 /** Reads a copy, because opening a WAL truncates a tail torn by a crash. */
-async function contentIn(
+async function readV2Content(
   { wal, snap, store }: Pick<MemberPaths, "wal" | "snap" | "store">,
   tools: ReturnType<typeof memberTools>,
 ): Promise<V2Content> {
@@ -36,18 +36,18 @@ async function contentIn(
     const to = { wal: join(directory, "wal"), snap: join(directory, "snap") };
     // Suppress warnings: they concern the v2 content that this command reports itself.
     const logger = { ...tools.logger, warn: () => undefined };
-    const content = v2ContentOf(await copyLog({ wal, snap }, to, { ...tools, logger }));
+    const content = findV2Content(await copyLog({ wal, snap }, to, { ...tools, logger }));
     if (!(await exists(store))) return content;
     const copy = join(directory, "store");
     await copyDatabases(store, copy);
-    return { ...content, isInTree: content.isInTree || (await holdsKeys(copy, tools)) };
+    return { ...content, isInTree: content.isInTree || (await backendHasV2Keys(copy, tools)) };
   } finally {
     await rm(directory, { recursive: true, force: true });
   }
 }
 
 /** The appliance stores the v2 store in the backend, next to the key space. */
-async function holdsKeys(path: string, { disk }: ReturnType<typeof memberTools>): Promise<boolean> {
+async function backendHasV2Keys(path: string, { disk }: ReturnType<typeof memberTools>): Promise<boolean> {
   const backend = await openLevelBackend({ path, disk });
   try {
     return await hasV2Keys(backend);
@@ -57,7 +57,7 @@ async function holdsKeys(path: string, { disk }: ReturnType<typeof memberTools>)
 }
 
 /** The upstream etcdutl message for the result; undefined if nothing was found. */
-function findingOf({ isInTree, isInLog }: V2Content): string | undefined {
+function describeV2Content({ isInTree, isInLog }: V2Content): string | undefined {
   if (isInTree && isInLog) return "detected custom v2 content in both v2store and WAL records";
   if (isInTree) return "detected custom content in v2store";
   return isInLog ? "detected custom v2 content in WAL records" : undefined;
@@ -72,10 +72,10 @@ interface V2Content {
 }
 
 /** @throws {MembershipFormatError} if the tree cannot be read */
-function v2ContentOf({ snapshot, entriesBehind }: CopiedLog): V2Content {
+function findV2Content({ snapshot, entriesAfter }: CopiedLog): V2Content {
   const tree = snapshot?.data ?? Buffer.alloc(0);
   return {
     isInTree: tree.length > 0 && decodeV2State(tree).hasCustomContent,
-    isInLog: entriesBehind(snapshot?.metadata.index ?? 0).some(isUsersV2Request),
+    isInLog: entriesAfter(snapshot?.metadata.index ?? 0).some(isUsersV2Request),
   };
 }

@@ -18,7 +18,7 @@ import {
   type MemberTools,
   memberTools,
   rejectLinksIn,
-  takeDataDir,
+  acquireDataDir,
   writeStoreFile,
 } from "../../store/datadir/index.ts";
 import { asCliError } from "./output.ts";
@@ -53,7 +53,7 @@ async function exportSnapshot(request: SnapshotExport, tools: MemberTools): Prom
   }
   if (await exists(file)) throw new Error(`${file} already exists`);
   await rejectLinksIn(dataDir, walDir, file);
-  const lock = await takeDataDir(dataDir, tools);
+  const lock = await acquireDataDir(dataDir, tools);
   let scratch: string | undefined;
   try {
     scratch = await mkdtemp(`${file}.partial-`);
@@ -113,5 +113,5 @@ function entriesBetween(
       `cannot export the state before index ${beforeIndex}: this member's data allows --before-index from ${storeIndex + 1} to ${log.lastIndex + 1}`,
     );
   }
-  return log.entriesBehind(storeIndex).filter(({ index }) => index < beforeIndex);
+  return log.entriesAfter(storeIndex).filter(({ index }) => index < beforeIndex);
 }

@@ -1,4 +1,4 @@
-import { CliError, type CliInvocation, exitCodes, formatOf } from "../../platform/cli/index.ts";
+import { CliError, type CliInvocation, exitCodes, parseOutputFormat } from "../../platform/cli/index.ts";
 import { hashOfFile, openSnapshot } from "../../store/datadir/index.ts";
 import { CompactedError, FutureRevisionError } from "../../store/mvcc/index.ts";
 import { asCliError, printRow } from "./output.ts";
@@ -9,7 +9,7 @@ export async function run(invocation: CliInvocation): Promise<void> {
   if (path === undefined || args.length > 1) {
     throw new CliError(exitCodes.error, `accepts 1 arg(s), received ${args.length}`);
   }
-  const format = formatOf(invocation.flags);
+  const format = parseOutputFormat(invocation.flags);
   const found = await hash(path, flags.number("rev")).catch(asCliError);
   const { hashRevision, compactRevision } = found;
   printRow(invocation, format, {

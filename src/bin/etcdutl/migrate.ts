@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { badArguments, CliError, type CliInvocation, exitCodes, goQuoteText } from "../../platform/cli/index.ts";
 import { memberPaths } from "../../platform/host/index.ts";
 import { type Backend, openLevelBackend } from "../../store/backend/index.ts";
-import { exists, type MemberTools, takeDataDir } from "../../store/datadir/index.ts";
+import { exists, type MemberTools, acquireDataDir } from "../../store/datadir/index.ts";
 import { compareMinors, parseVersion } from "../../store/membership/index.ts";
-import { createPairImporter, openStore } from "../../store/mvcc/index.ts";
-import { keysOf, loadV2Store, unixNs, type V2Key } from "../../store/v2store/index.ts";
+import { createRevisionImporter, openStore } from "../../store/mvcc/index.ts";
+import { listV2Keys, loadV2Store, unixNs, type V2Key } from "../../store/v2store/index.ts";
 import { mvccpb } from "../../wire/protobuf/index.ts";
 
 const explanation = `cannot migrate the schema of a data directory: this etcd uses the same schema for all versions.
@@ -58,13 +58,13 @@ export async function migrateV2Keys({ dataDir, leavesOutTtls }: V2Migration, too
         : `${dataDir} holds no member of this etcd: ${store} does not exist`,
     );
   }
-  const lock = await takeDataDir(dataDir, tools);
+  const lock = await acquireDataDir(dataDir, tools);
   try {
     const backend = await openLevelBackend({ path: store, disk: tools.disk });
     try {
       await rejectKeys(backend, dataDir, tools);
       const v2 = await loadV2Store({ backend, nowNs: () => unixNs(tools.clock) });
-      const keys = keysOf(v2).filter(({ expires }) => !(expires && leavesOutTtls));
+      const keys = listV2Keys(v2).filter(({ expires }) => !(expires && leavesOutTtls));
       // The saved key index does not include the migrated keys.
       await rm(join(store, "key-index"), { force: true });
       write(keys, backend);
@@ -96,7 +96,7 @@ function write(keys: readonly V2Key[], backend: Backend): void {
   for (const name of ["scheduledCompactRev", "finishedCompactRev"]) {
     backend.put("meta", Buffer.from(name), compacted);
   }
-  const importer = createPairImporter({ backend, meta: () => compacted });
+  const importer = createRevisionImporter({ backend, meta: () => compacted });
   for (const { key, value, createdIndex, modifiedIndex } of keys) {
     const pair = KeyValue.create({
       key: Buffer.from(key),

@@ -1,4 +1,4 @@
-import { idText } from "../../platform/base/index.ts";
+import { formatHexId } from "../../platform/base/index.ts";
 import { badArguments, CliError, type CliInvocation, type CliIo, exitCodes } from "../../platform/cli/index.ts";
 import { fillAsOwner, findOwner } from "../../platform/host/index.ts";
 import {
@@ -20,12 +20,12 @@ export async function runImport(invocation: CliInvocation): Promise<void> {
 
 export async function runExport(invocation: CliInvocation): Promise<void> {
   const text = invocation.flags.text("target-version");
-  const targetVersion = text === "" ? undefined : versionOf(text);
+  const targetVersion = text === "" ? undefined : parseTargetVersion(text);
   await runMove(invocation, "export", (from, tools) => exportMember({ ...from, targetVersion }, tools));
 }
 
 /** @throws {CliError} */
-function versionOf(text: string): string {
+function parseTargetVersion(text: string): string {
   if (/^3\.[4-9]$/.test(text)) return `${text}.0`;
   const reason = `wrong target version format, expected "X.Y" from "3.4" on, got ${JSON.stringify(text)}`;
   throw badArguments(reason);
@@ -62,7 +62,7 @@ async function asCommonOwner<T>({ from, walDir, to }: MemberImport, work: () => 
 
 function describe(io: CliIo, what: string, moved: MovedMember): void {
   const lines = [
-    `${what}: member ${idText(moved.memberId)} of cluster ${idText(moved.clusterId)} (${moved.memberNames.join(", ")})`,
+    `${what}: member ${formatHexId(moved.memberId)} of cluster ${formatHexId(moved.clusterId)} (${moved.memberNames.join(", ")})`,
     `store: revision ${moved.revision}, compacted at ${moved.compactRevision}, hash ${moved.hash}, the same on both sides; up to index ${moved.storeIndex}`,
     `log: up to index ${moved.lastIndex}`,
   ];

@@ -53,19 +53,19 @@ export function printRow({ io }: CliInvocation, format: Format, row: Row): void 
 export function asCliError(error: unknown): never {
   if (!(error instanceof Error) || error instanceof CliError) throw error;
   if (error instanceof InvariantError || error instanceof TypeError) throw error;
-  throw new CliError(exitCodes.error, sentenceOf(error), { cause: error });
+  throw new CliError(exitCodes.error, formatErrorChain(error), { cause: error });
 }
 
-function sentenceOf(error: Error): string {
+function formatErrorChain(error: Error): string {
   const { cause } = error;
-  const line = asGoSays(error.message.replaceAll("\n", " "));
-  return cause instanceof Error ? `${line}: ${sentenceOf(cause)}` : line;
+  const line = toGoErrorText(error.message.replaceAll("\n", " "));
+  return cause instanceof Error ? `${line}: ${formatErrorChain(cause)}` : line;
 }
 
 /**
  * Node's `ENOENT: no such file or directory, open 'x'` becomes `open x: no such file or directory`, as in upstream
  * tools.
  */
-function asGoSays(line: string): string {
+function toGoErrorText(line: string): string {
   return line.replace(/^E[A-Z0-9]+: (.+), (\w+) '(.*)'$/, "$2 $3: $1");
 }

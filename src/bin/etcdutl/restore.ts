@@ -1,7 +1,7 @@
 import { access } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { type ClientOptions, LightClient, tlsOfFlags } from "../../client/light/index.ts";
-import { humanBytes, idText } from "../../platform/base/index.ts";
+import { humanBytes, formatHexId } from "../../platform/base/index.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, readCredentials } from "../../platform/cli/index.ts";
 import { makeDurableDirectory, writeNewFile } from "../../platform/host/index.ts";
 import {
@@ -37,7 +37,7 @@ export async function restoreSnapshot(invocation: CliInvocation): Promise<void> 
 
 async function restore(path: string, invocation: CliInvocation): Promise<void> {
   const { flags, io } = invocation;
-  const say = (line: string): void => io.stderr.write(`${line}\n`);
+  const report = (line: string): void => io.stderr.write(`${line}\n`);
   const name = flags.text("name");
   const first = firstMembers({
     name,
@@ -63,23 +63,23 @@ async function restore(path: string, invocation: CliInvocation): Promise<void> {
   }
   const file = await openSnapshot(path);
   try {
-    if (io.stderr.isTerminal) say("verifying the snapshot");
+    if (io.stderr.isTerminal) report("verifying the snapshot");
     await checkHash(file, flags.bool("skip-hash-check"));
     const { revision, totalKeys, totalBytes } = await statusOf(file.bolt);
     const bump = flags.integer("bump-revision");
-    say(
+    report(
       `restoring ${basename(path)}: revision ${revision}, ${totalKeys} keys, ${humanBytes(totalBytes)}, written at ${file.writtenAt.toISOString()}; later writes to the cluster are not included`,
     );
-    await sayWhatIsLost(revision, invocation, say);
+    await reportLostRevisions(revision, invocation, report);
     const bumpedRevision = bump === 0n ? undefined : checkedRevision(revision + bump);
     const restoring = { file: file.bolt, first, dataDir, walDir, bumpedRevision };
     await restoreAsOwner(restoring, memberTools(io));
     for (const { id, name, peerUrls } of first.members) {
-      say(`added member ${idText(id)} (${name}) at ${peerUrls.join(", ")}`);
+      report(`added member ${formatHexId(id)} (${name}) at ${peerUrls.join(", ")}`);
     }
-    say(`restored snapshot ${basename(path)}`);
+    report(`restored snapshot ${basename(path)}`);
     const members = first.members.map((member) => member.name).join(", ");
-    say(`restored ${dataDir}: member ${name} of a new cluster of ${members}`);
+    report(`restored ${dataDir}: member ${name} of a new cluster of ${members}`);
   } finally {
     await file.close();
   }
@@ -111,17 +111,17 @@ export async function planClusterRestore(invocation: CliInvocation): Promise<voi
 
 async function planCommands(path: string, invocation: CliInvocation): Promise<void> {
   const { flags, io } = invocation;
-  const say = (line: string): void => io.stderr.write(`${line}\n`);
+  const report = (line: string): void => io.stderr.write(`${line}\n`);
   const isUnchecked = flags.bool("skip-hash-check");
-  const status = await statusOfChecked(path, isUnchecked);
+  const status = await readVerifiedStatus(path, isUnchecked);
   const { revision, totalKeys, totalBytes } = status;
-  say(`${path}: revision ${revision}, ${totalKeys} keys, ${humanBytes(totalBytes)}`);
-  await sayWhatIsLost(revision, invocation, say);
+  report(`${path}: revision ${revision}, ${totalKeys} keys, ${humanBytes(totalBytes)}`);
+  await reportLostRevisions(revision, invocation, report);
   const token = flags.text("initial-cluster-token") || `restored-${status.hash.toString(16)}`;
   const initialCluster = flags.text("initial-cluster");
   const members = parseFirstMembers(initialCluster, token);
   const plan = { path, token, initialCluster, isUnchecked, dataDir: flags.text("data-dir") };
-  const scripts = members.map((member) => ({ member, lines: commandsOf(member, plan) }));
+  const scripts = members.map((member) => ({ member, lines: buildCommands(member, plan) }));
   for (const { member, lines } of scripts) {
     io.stdout.write(`# on the machine of ${member.name} (${member.peerUrls.join(", ")})\n`);
     io.stdout.write(`${lines.join("\n")}\n\n`);
@@ -133,11 +133,11 @@ async function planCommands(path: string, invocation: CliInvocation): Promise<vo
     const file = join(dir, `restore-${member.name}.sh`);
     await rejectExisting(file);
     await writeNewFile(file, `#!/bin/sh\nset -eu\n${lines.join("\n")}\n`, { mode: 0o755 });
-    say(`wrote ${file}`);
+    report(`wrote ${file}`);
   }
 }
 
-async function statusOfChecked(path: string, isUnchecked: boolean): Promise<StoreStatus> {
+async function readVerifiedStatus(path: string, isUnchecked: boolean): Promise<StoreStatus> {
   const file = await openSnapshot(path);
   try {
     await checkHash(file, isUnchecked);
@@ -155,7 +155,7 @@ interface Plan {
   readonly dataDir: string;
 }
 
-function commandsOf(member: ClusterMember, plan: Plan): string[] {
+function buildCommands(member: ClusterMember, plan: Plan): string[] {
   const shared = [
     "--name",
     member.name,
@@ -192,28 +192,28 @@ async function rejectExisting(path: string): Promise<void> {
 // Queries the running cluster that is being replaced, to report the writes that the snapshot lacks.
 
 /** Timeout per request: the cluster may be gone. */
-const askTimeoutMs = 3_000;
+const requestTimeoutMs = 3_000;
 
 /** Reports the revision of the cluster to be replaced, if any of its members can be reached. */
-async function sayWhatIsLost(revision: bigint, invocation: CliInvocation, say: (line: string) => void): Promise<void> {
+async function reportLostRevisions(revision: bigint, invocation: CliInvocation, report: (line: string) => void): Promise<void> {
   if (invocation.flags.list("running-endpoints").length === 0) return;
   try {
-    const now = await revisionOf(await clientOptions(invocation));
+    const now = await fetchRevision(await clientOptions(invocation));
     const lost = now - revision;
-    say(
+    report(
       lost > 0n
         ? `the running cluster is at revision ${now}: the ${lost} revisions written since the snapshot will be lost`
         : `the running cluster is at revision ${now}: nothing was written since the snapshot`,
     );
   } catch (error) {
-    say(`cannot query the running cluster: ${(error as Error).message}`);
+    report(`cannot query the running cluster: ${(error as Error).message}`);
   }
 }
 
-async function revisionOf(options: ClientOptions): Promise<bigint> {
+async function fetchRevision(options: ClientOptions): Promise<bigint> {
   const client = new LightClient(options);
   try {
-    const limit = { timeoutMs: askTimeoutMs };
+    const limit = { timeoutMs: requestTimeoutMs };
     if (options.credentials !== undefined) await client.authenticate(limit);
     const { Status } = services["etcdserverpb.Maintenance"];
     const { header } = await client.unary(Status, etcdserverpb.StatusRequest.create({}), limit);

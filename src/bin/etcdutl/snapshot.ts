@@ -1,5 +1,5 @@
 import { humanBytes } from "../../platform/base/index.ts";
-import { badArguments, type CliInvocation, formatOf } from "../../platform/cli/index.ts";
+import { badArguments, type CliInvocation, parseOutputFormat } from "../../platform/cli/index.ts";
 import { openSnapshot, statusOf } from "../../store/datadir/index.ts";
 import { asCliError, printRow } from "./output.ts";
 
@@ -8,7 +8,7 @@ export async function printStatus(invocation: CliInvocation): Promise<void> {
   if (path === undefined || others.length > 0) {
     throw badArguments("snapshot status requires exactly one argument");
   }
-  const format = formatOf(invocation.flags);
+  const format = parseOutputFormat(invocation.flags);
   const { hash, revision, totalKeys, totalBytes } = await readStatus(path).catch(asCliError);
   printRow(invocation, format, {
     cells: [

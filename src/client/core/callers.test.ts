@@ -7,9 +7,9 @@ import type { TestContext } from "node:test";
 import type { Metadata } from "@grpc/grpc-js";
 import { freeAddress } from "../../../test/support/addresses.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { ClientError, type FailedAttempt, Status, statusText, upstreamText } from "../light/index.ts";
+import { ClientError, type FailedAttempt, Status, formatStatusError, formatUpstreamError } from "../light/index.ts";
 import { testEachCaller } from "./testing/each-caller.ts";
-import { answering, type FakeMethod, FakeServer, Rejection } from "./testing/fake-server.ts";
+import { unaryHandler, type FakeMethod, FakeServer, Rejection } from "./testing/fake-server.ts";
 import { ManualDeps } from "./testing/manual-deps.ts";
 import { RawServer } from "./testing/raw-server.ts";
 
@@ -21,19 +21,19 @@ const soon = { timeoutMs: 5_000 };
 const put = PutRequest.create({ key: Buffer.from("four"), value: Buffer.from("v") });
 const get = RangeRequest.create({ key: Buffer.from("k") });
 
-const answersPuts = answering(Put, ({ key }) =>
+const answersPuts = unaryHandler(Put, ({ key }) =>
   PutResponse.create({ header: etcdserverpb.ResponseHeader.create({ revision: key.length }) }),
 );
-const answersGets = answering(Range, () => RangeResponse.create({ count: 7 }));
+const answersGets = unaryHandler(Range, () => RangeResponse.create({ count: 7 }));
 
 /** Rejects the first `times` calls. */
 function refusing<Q, A>(
-  method: Parameters<typeof answering<Q, A>>[0],
+  method: Parameters<typeof unaryHandler<Q, A>>[0],
   rejections: readonly Rejection[],
   answer: () => A,
 ): FakeMethod {
   const left = [...rejections];
-  return answering(method, () => {
+  return unaryHandler(method, () => {
     const rejection = left.shift();
     if (rejection !== undefined) throw rejection;
     return answer();
@@ -82,19 +82,19 @@ testEachCaller("an error has the server's code and message", async (t, make) => 
   assert.equal(failed.length, 1);
   assert.equal(failed[0]!.method, "/etcdserverpb.KV/Put");
   assert.equal(failed[0]!.endpoint, server.endpoint);
-  assert.equal(upstreamText(failed[0]!.error), text);
-  assert.equal(statusText(failed[0]!.error), `rpc error: code = ResourceExhausted desc = ${text}`);
+  assert.equal(formatUpstreamError(failed[0]!.error), text);
+  assert.equal(formatStatusError(failed[0]!.error), `rpc error: code = ResourceExhausted desc = ${text}`);
 });
 
 testEachCaller("large requests and responses arrive complete", async (t, make) => {
   const value = Buffer.alloc(1_900_000, "abcdefg");
   const large = Buffer.alloc(40_000_000, "0123456789");
   const server = await FakeServer.start(t, [
-    answering(Put, (request) => {
+    unaryHandler(Put, (request) => {
       assert.ok(request.value.equals(value));
       return PutResponse.create();
     }),
-    answering(Range, () => RangeResponse.create({ kvs: [{ ...kv, value: large }] })),
+    unaryHandler(Range, () => RangeResponse.create({ kvs: [{ ...kv, value: large }] })),
   ]);
   const caller = make({ endpoints: [server.endpoint] });
   await caller.unary(Put, PutRequest.create({ key: Buffer.from("k"), value }), soon);
@@ -115,7 +115,7 @@ const kv = {
 testEachCaller("messages over the limits are neither sent nor accepted", async (t, make) => {
   const server = await FakeServer.start(t, [
     answersPuts,
-    answering(Range, () => RangeResponse.create({ kvs: [{ ...kv, value: Buffer.alloc(5_000) }] })),
+    unaryHandler(Range, () => RangeResponse.create({ kvs: [{ ...kv, value: Buffer.alloc(5_000) }] })),
   ]);
   const caller = make({ endpoints: [server.endpoint], sendBytesMax: 1_000, receiveBytesMax: 2_000 });
   const request = PutRequest.create({ key: Buffer.from("k"), value: Buffer.alloc(995) });
@@ -132,7 +132,7 @@ testEachCaller("concurrent calls do not wait for each other", async (t, make) =>
   const both = Promise.withResolvers<void>();
   let waiting = 0;
   const server = await FakeServer.start(t, [
-    answering(Range, async () => {
+    unaryHandler(Range, async () => {
       waiting += 1;
       if (waiting === 50) both.resolve();
       await both.promise;
@@ -163,7 +163,7 @@ async function silentServer(t: TestContext) {
     hear();
     return new Promise(() => {});
   };
-  return { server: await FakeServer.start(t, [answering(Range, answer)]), asked };
+  return { server: await FakeServer.start(t, [unaryHandler(Range, answer)]), asked };
 }
 
 testEachCaller("a dial timeout of 0 or less means none, as in upstream clients", async (t, make) => {
@@ -227,7 +227,7 @@ testEachCaller("without any server a call waits for its deadline, and the error 
   await rejected;
   assert.equal(failed.length, 1);
   assert.match(
-    statusText(failed[0]!.error),
+    formatStatusError(failed[0]!.error),
     /^rpc error: code = DeadlineExceeded desc = latest balancer error: last connection error: connection error: desc = "transport: Error while dialing: dial tcp [\d.]+:\d+: connect: connection refused"$/,
   );
 });
@@ -305,7 +305,7 @@ function withTokens(): { readonly methods: readonly FakeMethod[]; readonly expir
   let given = 0;
   let taken = 0;
   const methods = [
-    answering(Authenticate, ({ name, password }) => {
+    unaryHandler(Authenticate, ({ name, password }) => {
       if (name !== "root" || password !== "pw") {
         const message = "etcdserver: authentication failed, invalid user ID or password";
         throw new Rejection(Status.invalidArgument, message);
@@ -314,7 +314,7 @@ function withTokens(): { readonly methods: readonly FakeMethod[]; readonly expir
       taken = given;
       return AuthenticateResponse.create({ token: `t${given}` });
     }),
-    answering(Put, (_, metadata) => {
+    unaryHandler(Put, (_, metadata) => {
       if (tokenOf(metadata) === `t${taken}`) return PutResponse.create();
       throw new Rejection(Status.unauthenticated, "etcdserver: invalid auth token");
     }),
@@ -342,8 +342,8 @@ testEachCaller("a token is fetched once for all calls, and again when it has exp
 
 testEachCaller("a new token that is rejected is not renewed again", async (t, make) => {
   const server = await FakeServer.start(t, [
-    answering(Authenticate, () => AuthenticateResponse.create({ token: "t" })),
-    answering(Put, () => {
+    unaryHandler(Authenticate, () => AuthenticateResponse.create({ token: "t" })),
+    unaryHandler(Put, () => {
       throw new Rejection(Status.unauthenticated, "etcdserver: invalid auth token");
     }),
   ]);
@@ -371,7 +371,7 @@ testEachCaller("a wrong password is reported", async (t, make) => {
 
 testEachCaller("servers without authentication need no token", async (t, make) => {
   const server = await FakeServer.start(t, [
-    answering(Authenticate, () => {
+    unaryHandler(Authenticate, () => {
       const message = "etcdserver: authentication is not enabled";
       throw new Rejection(Status.failedPrecondition, message);
     }),

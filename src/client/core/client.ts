@@ -8,7 +8,7 @@ import {
   ClientError,
   type ClientOptions,
   closedError,
-  settingsOf,
+  resolveClientSettings,
   type UnaryCaller,
 } from "../light/index.ts";
 import type { ClientStream } from "./client-stream.ts";
@@ -39,11 +39,11 @@ export class Client implements UnaryCaller {
   /** Watches that end if there is no leader. They need a separate stream. */
   readonly #leaderWatcher: Watcher;
   /** Watches that fail over to a server with a leader. They also need a separate stream. */
-  readonly #movingWatcher: Watcher;
+  readonly #failoverWatcher: Watcher;
 
   /** Does not connect yet. @throws {TypeError} for an invalid endpoint @throws {TlsFileError} */
   constructor(options: ClientOptions) {
-    const settings = settingsOf(options);
+    const settings = resolveClientSettings(options);
     this.#deps = settings.deps;
     this.#caller = new Caller(
       settings,
@@ -53,7 +53,7 @@ export class Client implements UnaryCaller {
     this.#streams = new StreamOpener(this.#caller, this.#deps);
     this.#watcher = this.#makeWatcher({ requiresLeader: false, leavesLeaderless: false });
     this.#leaderWatcher = this.#makeWatcher({ requiresLeader: true, leavesLeaderless: false });
-    this.#movingWatcher = this.#makeWatcher({ requiresLeader: true, leavesLeaderless: true });
+    this.#failoverWatcher = this.#makeWatcher({ requiresLeader: true, leavesLeaderless: true });
     this.#leases = new LeaseRenewer({
       deps: this.#deps,
       openStream: (signal) => this.stream(LeaseKeepAlive, { signal }),
@@ -93,7 +93,7 @@ export class Client implements UnaryCaller {
     method: StreamMethod<Request, Response>,
     options: CallOptions = {},
   ): Promise<ClientStream<Request, Response>> {
-    return this.#streams.both(method, options);
+    return this.#streams.bidiStream(method, options);
   }
 
   /** One request and many responses. Other servers are tried until the first response. @throws {ClientError} */
@@ -102,7 +102,7 @@ export class Client implements UnaryCaller {
     request: Request,
     options: CallOptions = {},
   ): AsyncGenerator<Response> {
-    return this.#streams.answers(method, request, options);
+    return this.#streams.serverStream(method, request, options);
   }
 
   /** A snapshot of one member's database: blobs in order, the last 32 bytes are SHA-256 of the rest. */
@@ -121,7 +121,7 @@ export class Client implements UnaryCaller {
   watch(options: WatchOptions): AsyncGenerator<etcdserverpb.WatchResponse> {
     const watcher = this.#watcherFor(options);
     const subscription = watcher.add(options);
-    return responsesOf(subscription, () => watcher.remove(subscription), options.signal);
+    return iterateResponses(subscription, () => watcher.remove(subscription), options.signal);
   }
 
   /**
@@ -149,7 +149,7 @@ export class Client implements UnaryCaller {
     { endsMs, signal }: KeepAliveOptions = {},
   ): AsyncGenerator<etcdserverpb.LeaseKeepAliveResponse> {
     const reader = this.#leases.add(leaseId, endsMs);
-    return responsesOf(reader, () => this.#leases.remove(leaseId, reader), signal);
+    return iterateResponses(reader, () => this.#leases.remove(leaseId, reader), signal);
   }
 
   /** Closes all connections, which ends all calls. */
@@ -162,11 +162,11 @@ export class Client implements UnaryCaller {
   }
 
   get #watchers(): readonly Watcher[] {
-    return [this.#watcher, this.#leaderWatcher, this.#movingWatcher];
+    return [this.#watcher, this.#leaderWatcher, this.#failoverWatcher];
   }
 
   #watcherFor({ leavesLeaderless, requiresLeader }: WatchOptions): Watcher {
-    if (leavesLeaderless === true) return this.#movingWatcher;
+    if (leavesLeaderless === true) return this.#failoverWatcher;
     return requiresLeader === true ? this.#leaderWatcher : this.#watcher;
   }
 
@@ -181,13 +181,13 @@ export class Client implements UnaryCaller {
 }
 
 /** Yields items until the source ends. `unsubscribe` is called when the signal aborts, and when the reader stops. */
-function responsesOf<Response>(
+function iterateResponses<Response>(
   source: { next(): Promise<Response | undefined> },
-  leave: () => void,
+  unsubscribe: () => void,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Response> {
-  if (signal?.aborted === true) leave();
-  signal?.addEventListener("abort", leave);
+  if (signal?.aborted === true) unsubscribe();
+  signal?.addEventListener("abort", unsubscribe);
   return read();
 
   async function* read(): AsyncGenerator<Response> {
@@ -196,8 +196,8 @@ function responsesOf<Response>(
         yield response;
       }
     } finally {
-      signal?.removeEventListener("abort", leave);
-      leave();
+      signal?.removeEventListener("abort", unsubscribe);
+      unsubscribe();
     }
   }
 }

@@ -89,7 +89,7 @@ export class GrpcConnection implements Connection {
   send({ path, message, metadata }: UnaryRequest, limit: CallLimit): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       let call: ClientUnaryCall | undefined;
-      const leave = limit.onEnd((error) => {
+      const unsubscribe = limit.onEnd((error) => {
         reject(error);
         call?.cancel();
       });
@@ -102,7 +102,7 @@ export class GrpcConnection implements Connection {
         grpcMetadata(metadata),
         callOptions(limit),
         (error: ServiceError | null, response?: Buffer) => {
-          leave();
+          unsubscribe();
           if (error !== null) reject(fromServiceError(error, this.endpoint));
           else resolve(response!);
         },
@@ -130,7 +130,7 @@ export class GrpcConnection implements Connection {
     for (;;) {
       const state = connection.getConnectivityState(true);
       if (state === connectivityState.READY) return;
-      if (state === connectivityState.SHUTDOWN) throw this.#undialled(this.#dialling("closed"));
+      if (state === connectivityState.SHUTDOWN) throw this.#dialError(this.#formatDialError("closed"));
       if (state === connectivityState.TRANSIENT_FAILURE) throw await this.#failure(limit);
       const changed = new Promise<void>((resolve) => {
         // Callers that cancel stop waiting in other ways, but the library needs a deadline. If it is less than a
@@ -141,7 +141,7 @@ export class GrpcConnection implements Connection {
       try {
         await limit.race(changed);
       } catch {
-        throw this.#undialled(this.#dialling("i/o timeout"));
+        throw this.#dialError(this.#formatDialError("i/o timeout"));
       }
     }
   }
@@ -150,14 +150,14 @@ export class GrpcConnection implements Connection {
     const { dialTimeoutMs: timeoutMs, deps } = this.#settings;
     const plan = { endpoint: this.#endpoint, tls: this.#tls, timeoutMs, deps };
     const found = await dialFailure(plan, limit);
-    return this.#undialled(found?.message ?? this.#dialling("the connection was lost"));
+    return this.#dialError(found?.message ?? this.#formatDialError("the connection was lost"));
   }
 
-  #dialling(reason: string): string {
+  #formatDialError(reason: string): string {
     return `transport: Error while dialing: dial ${this.endpoint}: ${reason}`;
   }
 
-  #undialled(message: string): ClientError {
+  #dialError(message: string): ClientError {
     return new ClientError({ code: status.UNAVAILABLE, message, endpoint: this.endpoint, isUnsent: true });
   }
 }

@@ -6,7 +6,7 @@ export function fromServiceError(error: ServiceError, endpoint: string): ClientE
   const { code, details } = error;
   return new ClientError({
     code,
-    message: upstreamSentence(code, details),
+    message: toGrpcGoMessage(code, details),
     endpoint,
     cause: error,
     isUnsent: code === status.UNAVAILABLE && details.startsWith("No connection established"),
@@ -14,7 +14,7 @@ export function fromServiceError(error: ServiceError, endpoint: string): ClientE
 }
 
 /** Replaces the library's own messages by those of grpc-go; the server's messages stay. */
-function upstreamSentence(code: number, details: string): string {
+function toGrpcGoMessage(code: number, details: string): string {
   if (code === status.DEADLINE_EXCEEDED && details.startsWith("Deadline exceeded")) {
     return "context deadline exceeded";
   }

@@ -60,7 +60,7 @@ async function useServer(make: MakeCaller, endpoint: string): Promise<void> {
   });
 }
 
-for (const kind of ["upstream", "ours"] as const) {
+for (const kind of ["upstream", "appliance"] as const) {
   testEachCaller(`requests, responses and errors of the server "${kind}"`, async (t, make) => {
     const endpoint = await startServer(t, kind);
     if (endpoint !== undefined) await useServer(make, endpoint);

@@ -2,7 +2,7 @@ import { etcdErrors } from "../../platform/base/index.ts";
 import { CallLimit, type ClientDeps, ClientError, Status } from "../light/index.ts";
 
 /** Callbacks for a series of streams. */
-interface StreamUse<Stream extends { cancel(): void }> {
+interface StreamCallbacks<Stream extends { cancel(): void }> {
   readonly deps: ClientDeps;
   /** Waits until a server is reached. @throws {ClientError} if `signal` aborts, or none may be used */
   openStream(signal: AbortSignal): Promise<Stream>;
@@ -19,11 +19,11 @@ interface StreamUse<Stream extends { cancel(): void }> {
 
 /** Reopens a stream whenever it ends, as long as it is needed. */
 export class StreamLoop<Stream extends { cancel(): void }> {
-  readonly #use: StreamUse<Stream>;
+  readonly #callbacks: StreamCallbacks<Stream>;
   #running: AbortController | undefined;
 
-  constructor(use: StreamUse<Stream>) {
-    this.#use = use;
+  constructor(use: StreamCallbacks<Stream>) {
+    this.#callbacks = use;
   }
 
   get isRunning(): boolean {
@@ -35,7 +35,7 @@ export class StreamLoop<Stream extends { cancel(): void }> {
     this.#running = running;
     this.#run(running.signal).catch((error: unknown) => {
       if (this.#running !== running) return;
-      this.#use.onFailure(error instanceof Error ? error : new Error(String(error)));
+      this.#callbacks.onFailure(error instanceof Error ? error : new Error(String(error)));
     });
   }
 
@@ -46,11 +46,11 @@ export class StreamLoop<Stream extends { cancel(): void }> {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    const limit = new CallLimit(this.#use.deps, { signal });
+    const limit = new CallLimit(this.#callbacks.deps, { signal });
     try {
       while (!signal.aborted) {
         const broken = await this.#serveNext(signal);
-        await limit.pause(await this.#use.pauseMsAfter(broken));
+        await limit.pause(await this.#callbacks.pauseMsAfter(broken));
       }
     } finally {
       limit.release();
@@ -60,9 +60,9 @@ export class StreamLoop<Stream extends { cancel(): void }> {
   /** @returns why the stream ended; undefined if the server ended it normally */
   async #serveNext(signal: AbortSignal): Promise<ClientError | undefined> {
     try {
-      const stream = await this.#use.openStream(signal);
+      const stream = await this.#callbacks.openStream(signal);
       if (signal.aborted) stream.cancel();
-      else await this.#use.serve(stream);
+      else await this.#callbacks.serve(stream);
       return undefined;
     } catch (error) {
       if (error instanceof ClientError) return error;

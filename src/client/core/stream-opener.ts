@@ -39,12 +39,12 @@ export class StreamOpener {
   }
 
   /** A bidirectional stream. `options` apply to connecting to a server. @throws {ClientError} */
-  both<Request, Response>(
+  bidiStream<Request, Response>(
     method: StreamMethod<Request, Response>,
     options: CallOptions,
   ): Promise<ClientStream<Request, Response>> {
     return this.#caller.call(method.path, options, async (connection, metadata) =>
-      this.#openBoth(method, { connection, metadata }),
+      this.#openBidi(method, { connection, metadata }),
     );
   }
 
@@ -58,21 +58,21 @@ export class StreamOpener {
     options: CallOptions,
   ): Promise<Response> {
     return this.#caller.call(method.path, options, async (connection, metadata, limit) => {
-      const stream = this.#openBoth(method, { connection, metadata });
-      const leave = limit.onEnd(() => stream.cancel());
+      const stream = this.#openBidi(method, { connection, metadata });
+      const unsubscribe = limit.onEnd(() => stream.cancel());
       try {
         stream.send(request);
         for await (const response of stream.responses()) return response;
         throw limit.error ?? new ClientError({ code: Status.unavailable, message: "EOF" });
       } finally {
-        leave();
+        unsubscribe();
         stream.cancel();
       }
     });
   }
 
   /** One request and many responses. Other servers are tried until the first response. @throws {ClientError} */
-  async *answers<Request, Response>(
+  async *serverStream<Request, Response>(
     method: StreamMethod<Request, Response>,
     request: Request,
     options: CallOptions,
@@ -110,7 +110,7 @@ export class StreamOpener {
     this.#caller.avoid(connection);
   }
 
-  #openBoth<Request, Response>(
+  #openBidi<Request, Response>(
     method: StreamMethod<Request, Response>,
     { connection, metadata }: Reached,
   ): ClientStream<Request, Response> {
@@ -153,6 +153,6 @@ export class StreamOpener {
     { connection, error }: { connection: GrpcConnection; error: ClientError | undefined },
   ): void {
     this.#streams.delete(stream);
-    if (error?.isPassing === true) this.#caller.avoid(connection);
+    if (error?.isTransient === true) this.#caller.avoid(connection);
   }
 }

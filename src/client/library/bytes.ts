@@ -3,10 +3,10 @@ import { type KeyRange as InnerRange, prefixRange } from "../light/index.ts";
 import type { Bytes, KeyRange, LeaseId } from "./types.ts";
 
 const toLastKey = Buffer.of(0);
-const nothing = Buffer.alloc(0);
+const emptyBytes = Buffer.alloc(0);
 
 /** @throws {TypeError} if it is neither a string nor bytes; `what` names the argument in the message */
-export function bytesOf(value: Bytes, what: string): Buffer {
+export function toBuffer(value: Bytes, what: string): Buffer {
   if (typeof value === "string") return Buffer.from(value);
   if (value instanceof Uint8Array) {
     return Buffer.from(value.buffer, value.byteOffset, value.byteLength);
@@ -15,21 +15,21 @@ export function bytesOf(value: Bytes, what: string): Buffer {
 }
 
 /** @throws {TypeError} if it is not valid UTF-8; `what` names the value, `instead` the field with the raw bytes */
-export function textOf(bytes: Uint8Array, what: string, instead: string): string {
+export function decodeUtf8(bytes: Uint8Array, what: string, instead: string): string {
   if (!isUtf8(bytes)) throw new TypeError(`The ${what} is not valid UTF-8; use ${instead}`);
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
 }
 
 /** The range of one key or of many. @throws {TypeError} */
-export function rangeOf(target: Bytes | KeyRange): InnerRange {
+export function toWireRange(target: Bytes | KeyRange): InnerRange {
   if (typeof target === "string" || target instanceof Uint8Array) {
-    return { key: bytesOf(target, "key"), rangeEnd: nothing };
+    return { key: toBuffer(target, "key"), rangeEnd: emptyBytes };
   }
   if (typeof target === "object" && target !== null) {
-    if ("prefix" in target) return prefixRange(bytesOf(target.prefix, "prefix"));
+    if ("prefix" in target) return prefixRange(toBuffer(target.prefix, "prefix"));
     if ("from" in target) {
-      const from = bytesOf(target.from, "from");
-      const rangeEnd = target.to === undefined ? toLastKey : bytesOf(target.to, "to");
+      const from = toBuffer(target.from, "from");
+      const rangeEnd = target.to === undefined ? toLastKey : toBuffer(target.to, "to");
       // An empty range end would select only the first key.
       if (rangeEnd.length === 0) throw new TypeError("The end of a key range must not be empty");
       return { key: from.length === 0 ? toLastKey : from, rangeEnd };
@@ -39,12 +39,12 @@ export function rangeOf(target: Bytes | KeyRange): InnerRange {
 }
 
 /** 0 stands for no lease. */
-export function leaseIdOf(id: bigint): LeaseId | undefined {
+export function formatLeaseId(id: bigint): LeaseId | undefined {
   return id === 0n ? undefined : BigInt.asUintN(64, id).toString(16);
 }
 
 /** @throws {TypeError} */
-export function leaseNumberOf(lease: { readonly id: LeaseId } | LeaseId | undefined): bigint {
+export function parseLeaseId(lease: { readonly id: LeaseId } | LeaseId | undefined): bigint {
   if (lease === undefined) return 0n;
   const id = typeof lease === "string" ? lease : lease?.id;
   if (typeof id !== "string" || !/^[0-9a-f]{1,16}$/i.test(id)) {

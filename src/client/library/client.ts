@@ -2,7 +2,7 @@ import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { Client as ClusterClient } from "../core/index.ts";
 import type { ClientOptions as ClusterOptions } from "../light/index.ts";
 import type { Auth, ClusterLeases, Maintenance, Members, Roles, Users } from "./admin-types.ts";
-import { bytesOf, leaseIdOf, leaseNumberOf, rangeOf } from "./bytes.ts";
+import { toBuffer, formatLeaseId, parseLeaseId, toWireRange } from "./bytes.ts";
 import { Calls } from "./calls.ts";
 import type { ClientOptions } from "./client-options.ts";
 import { NamedElection } from "./election.ts";
@@ -11,9 +11,9 @@ import type { Election, Lease, LeaseOptions, Lock, LockOptions } from "./lease-t
 import { libraryLimits } from "./limits.ts";
 import { acquire, tryAcquire } from "./lock.ts";
 import { ClusterMaintenance } from "./maintenance.ts";
-import { membersOf } from "./members.ts";
-import { pairOf } from "./pair.ts";
-import { Pairs } from "./pairs.ts";
+import { createMembersApi } from "./members.ts";
+import { toKeyValue } from "./key-value.ts";
+import { RangeReader } from "./range-reader.ts";
 import { runAsOwner } from "./run-as-owner.ts";
 import { transact } from "./transact.ts";
 import type { Operation, Transaction, TransactionResult } from "./transaction-types.ts";
@@ -30,7 +30,7 @@ import type {
   ReadAllOptions,
   ReadOptions,
 } from "./types.ts";
-import { authOf, rolesOf, usersOf } from "./users.ts";
+import { createAuthApi, rolesOf, createUsersApi } from "./users.ts";
 import { KeyWatch } from "./watch.ts";
 import type { Watch, WatchOptions } from "./watch-types.ts";
 import { deleteRequest, deleteResult, putRequest, putResult } from "./write-requests.ts";
@@ -54,26 +54,26 @@ export class Client implements AsyncDisposable {
   /** @throws {TypeError} for an invalid option @throws {Error} if a TLS file cannot be used */
   constructor(options: ClientOptions) {
     const { timeoutMs = libraryLimits.callMs } = options;
-    const clusterOptions = clusterOptionsOf(options);
+    const clusterOptions = toClusterOptions(options);
     const connect = (endpoints: readonly string[]) =>
       new Calls(new ClusterClient({ ...clusterOptions, endpoints }), timeoutMs);
     const { endpoints } = clusterOptions;
     const calls = connect(endpoints);
     this.#calls = calls;
     this.#leases = new Leases(calls);
-    this.members = membersOf(calls);
+    this.members = createMembersApi(calls);
     this.maintenance = new ClusterMaintenance({ calls, endpoints, connect: (endpoint) => connect([endpoint]) });
-    this.leases = clusterLeasesOf(calls);
-    this.auth = authOf(calls);
-    this.users = usersOf(calls);
+    this.leases = createLeasesApi(calls);
+    this.auth = createAuthApi(calls);
+    this.users = createUsersApi(calls);
     this.roles = rolesOf(calls);
   }
 
   /** Reads a key. Resolves to undefined if the key does not exist. @throws {EtcdError} */
   async get(key: Bytes, options: ReadOptions = {}): Promise<KeyValue | undefined> {
     const { revision = 0, serializable = false } = options;
-    const wanted = { key: bytesOf(key, "key"), revision: BigInt(revision), serializable };
-    return pairOf((await this.#calls.unary(Range, RangeRequest.create(wanted), options)).kvs[0]);
+    const wanted = { key: toBuffer(key, "key"), revision: BigInt(revision), serializable };
+    return toKeyValue((await this.#calls.unary(Range, RangeRequest.create(wanted), options)).kvs[0]);
   }
 
   /** Reads a key range. Iterate over the result, or call `toArray()`. @throws {EtcdError} during iteration */
@@ -81,14 +81,14 @@ export class Client implements AsyncDisposable {
     if (typeof range !== "object" || range instanceof Uint8Array) {
       throw new TypeError("Invalid key range; expected { prefix } or { from, to }");
     }
-    return new Pairs(this.#calls, rangeOf(range), options);
+    return new RangeReader(this.#calls, toWireRange(range), options);
   }
 
   /** Counts the keys in a range. @throws {EtcdError} */
   async count(range: KeyRange, options: ReadOptions = {}): Promise<number> {
     const { revision = 0, serializable = false } = options;
     const wanted = { revision: BigInt(revision), serializable, countOnly: true };
-    const request = RangeRequest.create({ ...rangeOf(range), ...wanted });
+    const request = RangeRequest.create({ ...toWireRange(range), ...wanted });
     return (await this.#calls.unary(Range, request, options)).count;
   }
 
@@ -164,7 +164,7 @@ export class Client implements AsyncDisposable {
 }
 
 /** @throws {TypeError} */
-function clusterOptionsOf(options: ClientOptions): ClusterOptions {
+function toClusterOptions(options: ClientOptions): ClusterOptions {
   const { credentials, endpoints, tls } = options;
   return { endpoints: typeof endpoints === "string" ? [endpoints] : endpoints, credentials, tls };
 }
@@ -172,20 +172,20 @@ function clusterOptionsOf(options: ClientOptions): ClusterOptions {
 const { LeaseLeases, LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];
 const { LeaseLeasesRequest, LeaseRevokeRequest, LeaseTimeToLiveRequest } = etcdserverpb;
 
-function clusterLeasesOf(calls: Calls): ClusterLeases {
+function createLeasesApi(calls: Calls): ClusterLeases {
   return {
     async list(options) {
       const { leases } = await calls.unary(LeaseLeases, LeaseLeasesRequest.create(), options);
-      return leases.map(({ id }) => leaseIdOf(id)!);
+      return leases.map(({ id }) => formatLeaseId(id)!);
     },
     async get(id, options) {
-      const request = LeaseTimeToLiveRequest.create({ id: leaseNumberOf(id), keys: true });
+      const request = LeaseTimeToLiveRequest.create({ id: parseLeaseId(id), keys: true });
       const { grantedTtl, keys, ttl } = await calls.unary(LeaseTimeToLive, request, options);
       if (ttl < 0n) return undefined;
       return { id, leftSeconds: Number(ttl), ttlSeconds: Number(grantedTtl), keys };
     },
     async revoke(id, options) {
-      await calls.unary(LeaseRevoke, LeaseRevokeRequest.create({ id: leaseNumberOf(id) }), options);
+      await calls.unary(LeaseRevoke, LeaseRevokeRequest.create({ id: parseLeaseId(id) }), options);
     },
   };
 }

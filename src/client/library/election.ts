@@ -1,15 +1,15 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Election as ClusterElection, ElectionError, SessionExpired } from "../core/index.ts";
 import { ClientError } from "../light/index.ts";
-import { bytesOf } from "./bytes.ts";
+import { toBuffer } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
 import { EtcdError } from "./error.ts";
 import type { HeldLease, Leases } from "./lease.ts";
 import type { Election, Leadership, LockOptions } from "./lease-types.ts";
 import { libraryLimits } from "./limits.ts";
 import type { Owner } from "./owner.ts";
-import { Pair, pairOf } from "./pair.ts";
-import { queueUp } from "./queue-up.ts";
+import { DecodedKeyValue, toKeyValue } from "./key-value.ts";
+import { waitForOwnership } from "./wait-for-ownership.ts";
 import { runAsOwner } from "./run-as-owner.ts";
 import { transact } from "./transact.ts";
 import { compare } from "./transaction.ts";
@@ -31,7 +31,7 @@ export class NamedElection implements Election {
   }
 
   async campaign(value: Bytes, options: LockOptions = {}): Promise<Owner> {
-    const proclaimed = bytesOf(value, "value");
+    const proclaimed = toBuffer(value, "value");
     const join = async ({ session }: HeldLease, signal: AbortSignal) => {
       const election = new ClusterElection(session, this.name);
       await election.campaign(proclaimed, { signal });
@@ -43,7 +43,7 @@ export class NamedElection implements Election {
       return { key, revision };
     };
     const what = `leadership of ${JSON.stringify(this.name)}`;
-    return (await queueUp({ ...this.#parts, join, what }, options))!;
+    return (await waitForOwnership({ ...this.#parts, join, what }, options))!;
   }
 
   async lead<T>(
@@ -56,11 +56,11 @@ export class NamedElection implements Election {
 
   async leader(options: CallOptions = {}): Promise<KeyValue | undefined> {
     const { calls } = this.#parts;
-    const response = await calls.run((limit) => this.#asFollower().leader(limit).catch(undefinedWithoutLeader), {
+    const response = await calls.run((limit) => this.#asObserver().leader(limit).catch(undefinedWithoutLeader), {
       ...options,
       isRepeatable: true,
     });
-    return pairOf(response?.kvs[0]);
+    return toKeyValue(response?.kvs[0]);
   }
 
   async *observe({
@@ -70,21 +70,21 @@ export class NamedElection implements Election {
   } = {}): AsyncGenerator<KeyValue, undefined, void> {
     for (;;) {
       try {
-        for await (const { kvs } of this.#asFollower().observe({ signal })) {
-          yield new Pair(kvs[0]!);
+        for await (const { kvs } of this.#asObserver().observe({ signal })) {
+          yield new DecodedKeyValue(kvs[0]!);
         }
         return undefined;
       } catch (error) {
         // After a disconnect long enough for a compaction, restart from the current leader.
         if (error instanceof ClientError && error.compactRevision !== undefined) continue;
-        const told = publicError(error, { isRepeatable: true, signal });
-        if (!(told instanceof EtcdError && told.retry === "safe")) throw told;
+        const translated = publicError(error, { isRepeatable: true, signal });
+        if (!(translated instanceof EtcdError && translated.retry === "safe")) throw translated;
         await pause(libraryLimits.queueAgainMs);
       }
     }
   }
 
-  #asFollower(): ClusterElection {
+  #asObserver(): ClusterElection {
     return new ClusterElection({ client: this.#parts.calls.cluster, leaseId: 0n }, this.name);
   }
 }

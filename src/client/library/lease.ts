@@ -1,5 +1,5 @@
 import { openSession, type Session } from "../core/index.ts";
-import { leaseIdOf } from "./bytes.ts";
+import { formatLeaseId } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
 import { EtcdError } from "./error.ts";
 import type { Lease, LeaseOptions } from "./lease-types.ts";
@@ -16,7 +16,7 @@ export class HeldLease implements Lease {
   #closing: Promise<void> | undefined;
 
   constructor(session: Session, onClose: () => void) {
-    this.id = leaseIdOf(session.leaseId)!;
+    this.id = formatLeaseId(session.leaseId)!;
     this.ttlSeconds = session.ttlSeconds;
     this.session = session;
     this.#onClose = onClose;

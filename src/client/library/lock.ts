@@ -3,7 +3,7 @@ import type { Calls } from "./calls.ts";
 import type { HeldLease, Leases } from "./lease.ts";
 import type { LockOptions } from "./lease-types.ts";
 import type { Owner } from "./owner.ts";
-import { queueUp } from "./queue-up.ts";
+import { waitForOwnership } from "./wait-for-ownership.ts";
 
 /** Waits for a lock. @throws {EtcdError} */
 export async function acquire(
@@ -16,7 +16,7 @@ export async function acquire(
     await mutex.lock({ signal });
     return { key: mutex.key, revision: mutex.revision };
   };
-  return (await queueUp({ ...parts, join, what: whatOf(name) }, options))!;
+  return (await waitForOwnership({ ...parts, join, what: describeLock(name) }, options))!;
 }
 
 /** Takes a lock if it is free. @throws {EtcdError} */
@@ -30,11 +30,11 @@ export function tryAcquire(
     const isFree = await mutex.tryLock({ signal });
     return isFree ? { key: mutex.key, revision: mutex.revision } : undefined;
   };
-  return queueUp({ ...parts, join, what: whatOf(name) }, options);
+  return waitForOwnership({ ...parts, join, what: describeLock(name) }, options);
 }
 
 /** @throws {TypeError} */
-function whatOf(name: string): string {
+function describeLock(name: string): string {
   if (typeof name === "string" && name !== "") return `lock ${JSON.stringify(name)}`;
   throw new TypeError(`Invalid lock name ${JSON.stringify(name)}; expected a non-empty string`);
 }

@@ -1,10 +1,10 @@
-import { idText } from "../../platform/base/index.ts";
+import { formatHexId } from "../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { abortWith } from "./abort-with.ts";
 import type { Alarm, Maintenance, MemberCallOptions, MemberStatus } from "./admin-types.ts";
 import type { Calls } from "./calls.ts";
 import { EtcdError } from "./error.ts";
-import { memberNumberOf } from "./members.ts";
+import { parseMemberId } from "./members.ts";
 import { publicError } from "./translate-error.ts";
 import type { CallOptions } from "./types.ts";
 
@@ -31,7 +31,7 @@ export class ClusterMaintenance implements Maintenance {
   }
 
   status(options: MemberCallOptions = {}): Promise<MemberStatus> {
-    return this.#at(options, async (calls) => statusOf(await calls.unary(Status, StatusRequest.create(), options)));
+    return this.#withEndpoint(options, async (calls) => toMemberStatus(await calls.unary(Status, StatusRequest.create(), options)));
   }
 
   async compact(revision: number, options?: CallOptions): Promise<void> {
@@ -41,7 +41,7 @@ export class ClusterMaintenance implements Maintenance {
 
   async defragment(options: MemberCallOptions = {}): Promise<void> {
     const request = DefragmentRequest.create();
-    await this.#at(options, (calls) => calls.unary(Defragment, request, { ...unlimited, ...options }));
+    await this.#withEndpoint(options, (calls) => calls.unary(Defragment, request, { ...unlimited, ...options }));
   }
 
   async *snapshot(options: MemberCallOptions = {}): AsyncGenerator<Uint8Array, undefined, void> {
@@ -61,7 +61,7 @@ export class ClusterMaintenance implements Maintenance {
     const request = AlarmRequest.create({ action: AlarmAction.GET });
     const { alarms } = await this.#access.calls.unary(AlarmMethod, request, options);
     return alarms.map(({ alarm, memberId }) => ({
-      memberId: idText(memberId),
+      memberId: formatHexId(memberId),
       kind: alarm === AlarmType.CORRUPT ? "corrupt" : "no space",
     }));
   }
@@ -78,9 +78,9 @@ export class ClusterMaintenance implements Maintenance {
 
   /** Only the leader can transfer leadership. */
   async moveLeader(to: string, options: CallOptions = {}): Promise<void> {
-    const request = MoveLeaderRequest.create({ targetId: memberNumberOf(to) });
+    const request = MoveLeaderRequest.create({ targetId: parseMemberId(to) });
     const endpoint = await this.#leaderEndpoint(options);
-    await this.#at({ endpoint }, (calls) => calls.unary(MoveLeader, request, options));
+    await this.#withEndpoint({ endpoint }, (calls) => calls.unary(MoveLeader, request, options));
   }
 
   /** Queries all endpoints concurrently, as those that are down take the full timeout. */
@@ -89,8 +89,8 @@ export class ClusterMaintenance implements Maintenance {
     const found = new AbortController();
     abortWith(found, options.signal);
     const notLeader = Symbol();
-    const asked = endpoints.map((endpoint) =>
-      this.#at({ endpoint }, async (calls) => {
+    const queries = endpoints.map((endpoint) =>
+      this.#withEndpoint({ endpoint }, async (calls) => {
         const limits = { ...options, signal: found.signal };
         const { header, leader } = await calls.unary(Status, StatusRequest.create(), limits);
         if (header?.memberId !== leader) throw notLeader;
@@ -98,7 +98,7 @@ export class ClusterMaintenance implements Maintenance {
       }),
     );
     try {
-      return await Promise.any(asked);
+      return await Promise.any(queries);
     } catch (error) {
       const failure = (error as AggregateError).errors.find((one) => one !== notLeader);
       if (failure !== undefined) throw failure;
@@ -109,7 +109,7 @@ export class ClusterMaintenance implements Maintenance {
     }
   }
 
-  async #at<T>(
+  async #withEndpoint<T>(
     { endpoint }: { readonly endpoint?: string | undefined },
     run: (calls: Calls) => Promise<T>,
   ): Promise<T> {
@@ -123,10 +123,10 @@ export class ClusterMaintenance implements Maintenance {
   }
 }
 
-function statusOf(response: etcdserverpb.StatusResponse): MemberStatus {
+function toMemberStatus(response: etcdserverpb.StatusResponse): MemberStatus {
   return {
-    memberId: idText(response.header?.memberId ?? 0n),
-    leaderId: response.leader === 0n ? undefined : idText(response.leader),
+    memberId: formatHexId(response.header?.memberId ?? 0n),
+    leaderId: response.leader === 0n ? undefined : formatHexId(response.leader),
     isLearner: response.isLearner,
     version: response.version,
     revision: response.header?.revision ?? 0,

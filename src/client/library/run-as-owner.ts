@@ -13,13 +13,13 @@ export async function runAsOwner<T>(
 ): Promise<T> {
   const ended = new AbortController();
   abortWith(ended, owner.lost);
-  const leave = abortWith(ended, signal);
+  const unsubscribe = abortWith(ended, signal);
   try {
     const result = await run(ended.signal, owner);
     owner.lost.throwIfAborted();
     return result;
   } finally {
-    leave();
+    unsubscribe();
     await owner.release();
   }
 }

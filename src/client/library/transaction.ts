@@ -1,7 +1,7 @@
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
-import { bytesOf, leaseNumberOf, rangeOf } from "./bytes.ts";
+import { toBuffer, parseLeaseId, toWireRange } from "./bytes.ts";
 import { EncodedCondition, EncodedOperation } from "./encoded.ts";
-import { Pair, pairOf } from "./pair.ts";
+import { DecodedKeyValue, toKeyValue } from "./key-value.ts";
 import { transactionRequest, transactionResult } from "./transact.ts";
 import type { Comparable, Condition, Operations, RangeResult, Relation } from "./transaction-types.ts";
 import type { Bytes, DeleteResult, KeyRange, KeyValue, PutResult } from "./types.ts";
@@ -21,7 +21,7 @@ const results: Readonly<Record<Relation, etcdserverpb.CompareResult>> = {
  * @throws {TypeError}
  */
 export function compare(target: Bytes | KeyRange): Comparable {
-  const range = rangeOf(target);
+  const range = toWireRange(target);
   const condition = (relation: Relation, fields: Partial<etcdserverpb.Compare>): Condition => {
     const result = results[relation];
     if (result === undefined) {
@@ -36,10 +36,10 @@ export function compare(target: Bytes | KeyRange): Comparable {
     createRevision,
     exists: () => createRevision(">", 0),
     isAbsent: () => createRevision("=", 0),
-    value: (relation, value) => condition(relation, { target: VALUE, value: bytesOf(value, "value") }),
+    value: (relation, value) => condition(relation, { target: VALUE, value: toBuffer(value, "value") }),
     version: (relation, version) => condition(relation, { target: VERSION, version: BigInt(version) }),
     modRevision: (relation, revision) => condition(relation, { target: MOD, modRevision: BigInt(revision) }),
-    lease: (relation, lease) => condition(relation, { target: LEASE, lease: leaseNumberOf(lease) }),
+    lease: (relation, lease) => condition(relation, { target: LEASE, lease: parseLeaseId(lease) }),
   };
 }
 
@@ -47,20 +47,20 @@ export function compare(target: Bytes | KeyRange): Comparable {
 export const op: Operations = {
   get: (key) =>
     new EncodedOperation<KeyValue | undefined>(
-      RequestOp.create({ requestRange: RangeRequest.create({ key: bytesOf(key, "key") }) }),
-      ({ responseRange }) => pairOf(responseRange?.kvs[0]),
+      RequestOp.create({ requestRange: RangeRequest.create({ key: toBuffer(key, "key") }) }),
+      ({ responseRange }) => toKeyValue(responseRange?.kvs[0]),
     ),
   getAll: (range, { keysOnly = false, limit = 0, revision = 0 } = {}) =>
     new EncodedOperation<RangeResult>(
       RequestOp.create({
         requestRange: RangeRequest.create({
-          ...rangeOf(range),
+          ...toWireRange(range),
           keysOnly,
           limit: BigInt(limit),
           revision: BigInt(revision),
         }),
       }),
-      ({ responseRange }) => ({ pairs: responseRange!.kvs.map((kv) => new Pair(kv)), count: responseRange!.count }),
+      ({ responseRange }) => ({ pairs: responseRange!.kvs.map((kv) => new DecodedKeyValue(kv)), count: responseRange!.count }),
     ),
   put: (key, value, options) =>
     new EncodedOperation<PutResult>(

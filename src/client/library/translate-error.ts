@@ -48,18 +48,18 @@ const codesByMessage: ReadonlyMap<string, EtcdErrorCode | undefined> = new Map(
 );
 
 /** Transient errors for which the request was rejected without any effect. */
-const passingRejections: ReadonlySet<EtcdErrorCode> = new Set(["NO_LEADER", "TOO_MANY_REQUESTS"]);
+const transientRejections: ReadonlySet<EtcdErrorCode> = new Set(["NO_LEADER", "TOO_MANY_REQUESTS"]);
 
-function retryOf(error: ClientError, code: EtcdErrorCode, isRepeatable: boolean): Retry {
+function classifyRetry(error: ClientError, code: EtcdErrorCode, isRepeatable: boolean): Retry {
   // A timeout before any server was reached has the dial error as its cause.
   const isUnsent = error.isUnsent || error.cause instanceof ClientError;
-  if (code !== "CLOSED" && (isUnsent || passingRejections.has(code))) return "safe";
-  if (error.isPassing) return isRepeatable ? "safe" : "unsafe";
+  if (code !== "CLOSED" && (isUnsent || transientRejections.has(code))) return "safe";
+  if (error.isTransient) return isRepeatable ? "safe" : "unsafe";
   return "useless";
 }
 
 /** Upstream etcd cancels watches with a grpc-go error string as the reason. This extracts its description. */
-function sentenceOf({ message }: ClientError): string {
+function extractMessage({ message }: ClientError): string {
   return /^rpc error: code = \w+ desc = (.+)$/s.exec(message)?.[1] ?? message;
 }
 
@@ -77,8 +77,8 @@ export function publicError(error: unknown, { isRepeatable, signal }: FailedCall
   if (!(error instanceof ClientError)) return error;
   if (signal?.aborted === true && error.code === Status.cancelled) return signal.reason;
   const { cause, endpoint, code: status } = error;
-  const message = sentenceOf(error);
+  const message = extractMessage(error);
   const code = codesByMessage.get(message) ?? codesByStatus[status] ?? "INTERNAL";
-  const told = code === "TIMEOUT" && cause instanceof ClientError ? `${message}: ${cause.message}` : message;
-  return new EtcdError(told, { code, retry: retryOf(error, code, isRepeatable), endpoint, cause: error });
+  const fullMessage = code === "TIMEOUT" && cause instanceof ClientError ? `${message}: ${cause.message}` : message;
+  return new EtcdError(fullMessage, { code, retry: classifyRetry(error, code, isRepeatable), endpoint, cause: error });
 }

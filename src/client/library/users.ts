@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { authpb, etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { prefixEnd } from "../light/index.ts";
 import type { Auth, Permission, Roles, Users } from "./admin-types.ts";
-import { rangeOf } from "./bytes.ts";
+import { toWireRange } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
 import type { Bytes, KeyRange } from "./types.ts";
 
@@ -10,7 +10,7 @@ const method = services["etcdserverpb.Auth"];
 const request = etcdserverpb;
 const { PermissionType } = authpb;
 
-export function usersOf(calls: Calls): Users {
+export function createUsersApi(calls: Calls): Users {
   return {
     async list(options) {
       const { users } = await calls.unary(method.UserList, request.AuthUserListRequest.create(), options);
@@ -55,7 +55,7 @@ export function rolesOf(calls: Calls): Roles {
     },
     async permissionsOf(role, options) {
       const get = request.AuthRoleGetRequest.create({ role });
-      return (await calls.unary(method.RoleGet, get, options)).perm.map(permissionOf);
+      return (await calls.unary(method.RoleGet, get, options)).perm.map(toPermission);
     },
     async add(name, options) {
       await calls.unary(method.RoleAdd, request.AuthRoleAddRequest.create({ name }), options);
@@ -66,12 +66,12 @@ export function rolesOf(calls: Calls): Roles {
         const given = JSON.stringify(access);
         throw new TypeError(`Cannot grant access ${given}; expected read, write or readwrite`);
       }
-      const perm = authpb.Permission.create({ ...rangeOf(target), permType });
+      const perm = authpb.Permission.create({ ...toWireRange(target), permType });
       const grant = request.AuthRoleGrantPermissionRequest.create({ name, perm });
       await calls.unary(method.RoleGrantPermission, grant, options);
     },
     async revoke(role, target, options) {
-      const revoke = request.AuthRoleRevokePermissionRequest.create({ role, ...rangeOf(target) });
+      const revoke = request.AuthRoleRevokePermissionRequest.create({ role, ...toWireRange(target) });
       await calls.unary(method.RoleRevokePermission, revoke, options);
     },
     async delete(role, options) {
@@ -80,7 +80,7 @@ export function rolesOf(calls: Calls): Roles {
   };
 }
 
-export function authOf(calls: Calls): Auth {
+export function createAuthApi(calls: Calls): Auth {
   return {
     async isEnabled(options) {
       const status = request.AuthStatusRequest.create();
@@ -101,14 +101,14 @@ const accessTypes = {
   readwrite: PermissionType.READWRITE,
 } as const;
 
-function permissionOf({ key, permType, rangeEnd }: authpb.Permission): Permission {
+function toPermission({ key, permType, rangeEnd }: authpb.Permission): Permission {
   const access = (Object.keys(accessTypes) as (keyof typeof accessTypes)[]).find(
     (name) => accessTypes[name] === permType,
   )!;
-  return { access, target: targetOf(key, rangeEnd) };
+  return { access, target: toTarget(key, rangeEnd) };
 }
 
-function targetOf(key: Buffer, rangeEnd: Buffer): Bytes | KeyRange {
+function toTarget(key: Buffer, rangeEnd: Buffer): Bytes | KeyRange {
   if (rangeEnd.length === 0) return readable(key);
   const isToLast = rangeEnd.equals(Buffer.of(0));
   if (isToLast && key.equals(Buffer.of(0))) return { prefix: "" };

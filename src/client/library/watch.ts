@@ -2,28 +2,28 @@ import { etcdErrors } from "../../platform/base/index.ts";
 import { type etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import { ClientError } from "../light/index.ts";
 import { abortWith } from "./abort-with.ts";
-import { rangeOf, textOf } from "./bytes.ts";
+import { toWireRange, decodeUtf8 } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
 import { EtcdError } from "./error.ts";
-import { Pair, pairOf } from "./pair.ts";
-import { Pairs } from "./pairs.ts";
+import { DecodedKeyValue, toKeyValue } from "./key-value.ts";
+import { RangeReader } from "./range-reader.ts";
 import { publicError } from "./translate-error.ts";
 import type { Bytes, KeyRange, KeyValue } from "./types.ts";
 import type { DeleteEvent, PutEvent, Watch, WatchEvent, WatchOptions } from "./watch-types.ts";
 
-interface EventFacts {
+interface EventDetails {
   readonly previous: mvccpb.KeyValue | undefined;
   readonly endsRevision: boolean;
 }
 
-class PutOfPair extends Pair implements PutEvent {
+class DecodedPutEvent extends DecodedKeyValue implements PutEvent {
   readonly type = "put";
   readonly previous: KeyValue | undefined;
   readonly endsRevision: boolean;
 
-  constructor(kv: mvccpb.KeyValue, { previous, endsRevision }: EventFacts) {
+  constructor(kv: mvccpb.KeyValue, { previous, endsRevision }: EventDetails) {
     super(kv);
-    this.previous = pairOf(previous);
+    this.previous = toKeyValue(previous);
     this.endsRevision = endsRevision;
   }
 
@@ -32,45 +32,45 @@ class PutOfPair extends Pair implements PutEvent {
   }
 }
 
-class DeleteOfKey implements DeleteEvent {
+class DecodedDeleteEvent implements DeleteEvent {
   readonly type = "delete";
   readonly revision: number;
   readonly keyBytes: Uint8Array;
   readonly previous: KeyValue | undefined;
   readonly endsRevision: boolean;
 
-  constructor(kv: mvccpb.KeyValue, { previous, endsRevision }: EventFacts) {
+  constructor(kv: mvccpb.KeyValue, { previous, endsRevision }: EventDetails) {
     this.revision = kv.modRevision;
     this.keyBytes = kv.key;
-    this.previous = pairOf(previous);
+    this.previous = toKeyValue(previous);
     this.endsRevision = endsRevision;
   }
 
   get key(): string {
-    return textOf(this.keyBytes, "key", "keyBytes");
+    return decodeUtf8(this.keyBytes, "key", "keyBytes");
   }
 }
 
 /** Responses contain whole revisions: the underlying client joins fragments. */
-function* eventsOf({ events }: etcdserverpb.WatchResponse): Generator<PutEvent | DeleteEvent> {
+function* decodeEvents({ events }: etcdserverpb.WatchResponse): Generator<PutEvent | DeleteEvent> {
   for (const [at, { kv, prevKv: previous, type }] of events.entries()) {
     const endsRevision = events[at + 1]?.kv?.modRevision !== kv!.modRevision;
     const facts = { previous, endsRevision };
-    yield type === mvccpb.EventType.DELETE ? new DeleteOfKey(kv!, facts) : new PutOfPair(kv!, facts);
+    yield type === mvccpb.EventType.DELETE ? new DecodedDeleteEvent(kv!, facts) : new DecodedPutEvent(kv!, facts);
   }
 }
 
 /** Existing key-values are not changes. The `synced` event marks their end. */
-const present: EventFacts = { previous: undefined, endsRevision: false };
+const present: EventDetails = { previous: undefined, endsRevision: false };
 
 /** A contiguous run of events. It lasts until the watch ends or a compaction causes a gap. */
-interface Stretch {
+interface WatchSegment {
   /** Resolves once delivery of all later changes is guaranteed. */
   readonly begun: Promise<unknown>;
   events(): AsyncGenerator<WatchEvent, void, void>;
 }
 
-function stretch(begun: Promise<unknown>, events: Stretch["events"]): Stretch {
+function createSegment(begun: Promise<unknown>, events: WatchSegment["events"]): WatchSegment {
   // The reader of the events gets the error, so calling `ready` is optional.
   begun.catch(() => {});
   return { begun, events };
@@ -82,7 +82,7 @@ export class KeyWatch implements Watch {
   readonly #target: Bytes | KeyRange;
   readonly #options: WatchOptions;
   readonly #stop = new AbortController();
-  readonly #first: Stretch;
+  readonly #first: WatchSegment;
   readonly #events: AsyncGenerator<WatchEvent, undefined, void>;
 
   /** Starts immediately. @throws {TypeError} */
@@ -95,7 +95,7 @@ export class KeyWatch implements Watch {
     this.#target = target;
     this.#options = options;
     abortWith(this.#stop, signal);
-    this.#first = withCurrent ? this.#present() : this.#changes(fromRevision);
+    this.#first = withCurrent ? this.#watchWithCurrent() : this.#changes(fromRevision);
     this.#events = this.#read();
   }
 
@@ -103,7 +103,7 @@ export class KeyWatch implements Watch {
     try {
       await this.#first.begun;
     } catch (error) {
-      throw this.#told(error);
+      throw this.#translateError(error);
     }
   }
 
@@ -130,8 +130,8 @@ export class KeyWatch implements Watch {
         const compactRevision = yield* this.#until(part);
         if (compactRevision === undefined) return undefined;
         yield { type: "compacted", revision: compactRevision };
-        const isPresentTold = this.#options.withCurrent === true;
-        part = isPresentTold ? this.#present() : this.#changes(compactRevision + 1);
+        const includesCurrent = this.#options.withCurrent === true;
+        part = includesCurrent ? this.#watchWithCurrent() : this.#changes(compactRevision + 1);
       }
     } finally {
       this.#stop.abort();
@@ -139,7 +139,7 @@ export class KeyWatch implements Watch {
   }
 
   /** @returns the revision of the compaction that ended the segment; undefined if the watch was cancelled */
-  async *#until(part: Stretch): AsyncGenerator<WatchEvent, number | undefined, void> {
+  async *#until(part: WatchSegment): AsyncGenerator<WatchEvent, number | undefined, void> {
     try {
       yield* part.events();
       return undefined;
@@ -148,26 +148,26 @@ export class KeyWatch implements Watch {
       if (error instanceof ClientError && error.compactRevision !== undefined) {
         return error.compactRevision;
       }
-      throw this.#told(error);
+      throw this.#translateError(error);
     }
   }
 
-  #told(error: unknown): unknown {
+  #translateError(error: unknown): unknown {
     return publicError(error, { isRepeatable: true, signal: this.#stop.signal });
   }
 
   /** All existing key-values, then all later changes. */
-  #present(): Stretch {
+  #watchWithCurrent(): WatchSegment {
     const { only } = this.#options;
     const options = { signal: this.#stop.signal, timeoutMs: Number.POSITIVE_INFINITY };
-    const pairs = new Pairs(this.#calls, rangeOf(this.#target), options);
+    const pairs = new RangeReader(this.#calls, toWireRange(this.#target), options);
     const begun = pairs.revision();
     const changes = (revision: number) => this.#changes(revision);
-    return stretch(begun, async function* () {
+    return createSegment(begun, async function* () {
       const revision = await begun;
       try {
         for await (const kv of pairs.messages()) {
-          if (only !== "delete") yield new PutOfPair(kv, present);
+          if (only !== "delete") yield new DecodedPutEvent(kv, present);
         }
       } catch (error) {
         if (!(error instanceof EtcdError && error.code === "COMPACTED")) throw error;
@@ -178,10 +178,10 @@ export class KeyWatch implements Watch {
     });
   }
 
-  #changes(startRevision: number): Stretch {
+  #changes(startRevision: number): WatchSegment {
     const { only, withPrevious = false } = this.#options;
     const responses = this.#calls.cluster.watch({
-      ...rangeOf(this.#target),
+      ...toWireRange(this.#target),
       startRevision,
       prevKv: withPrevious,
       noDelete: only === "put",
@@ -192,9 +192,9 @@ export class KeyWatch implements Watch {
       signal: this.#stop.signal,
     });
     const created = responses.next();
-    return stretch(created, async function* () {
+    return createSegment(created, async function* () {
       for (let response = await created; response.done !== true; response = await responses.next()) {
-        yield* eventsOf(response.value);
+        yield* decodeEvents(response.value);
       }
     });
   }

@@ -1,6 +1,6 @@
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
-import { bytesOf, leaseNumberOf, rangeOf } from "./bytes.ts";
-import { Pair, pairOf } from "./pair.ts";
+import { toBuffer, parseLeaseId, toWireRange } from "./bytes.ts";
+import { DecodedKeyValue, toKeyValue } from "./key-value.ts";
 import type { Bytes, DeleteResult, KeyRange, PutOptions, PutResult } from "./types.ts";
 
 const { DeleteRangeRequest, PutRequest } = etcdserverpb;
@@ -12,15 +12,15 @@ export function putRequest(
   { lease, withPrevious = false }: Pick<PutOptions, "lease" | "withPrevious"> = {},
 ): etcdserverpb.PutRequest {
   return PutRequest.create({
-    key: bytesOf(key, "key"),
-    value: bytesOf(value, "value"),
-    lease: leaseNumberOf(lease),
+    key: toBuffer(key, "key"),
+    value: toBuffer(value, "value"),
+    lease: parseLeaseId(lease),
     prevKv: withPrevious,
   });
 }
 
 export function putResult(response: etcdserverpb.PutResponse, revision: number): PutResult {
-  return { revision, previous: pairOf(response.prevKv) };
+  return { revision, previous: toKeyValue(response.prevKv) };
 }
 
 /** @throws {TypeError} */
@@ -28,9 +28,9 @@ export function deleteRequest(
   target: Bytes | KeyRange,
   { withPrevious = false }: { readonly withPrevious?: boolean | undefined } = {},
 ): etcdserverpb.DeleteRangeRequest {
-  return DeleteRangeRequest.create({ ...rangeOf(target), prevKv: withPrevious });
+  return DeleteRangeRequest.create({ ...toWireRange(target), prevKv: withPrevious });
 }
 
 export function deleteResult({ deleted, prevKvs }: etcdserverpb.DeleteRangeResponse, revision: number): DeleteResult {
-  return { revision, deleted, previous: prevKvs.map((kv) => new Pair(kv)) };
+  return { revision, deleted, previous: prevKvs.map((kv) => new DecodedKeyValue(kv)) };
 }

@@ -14,7 +14,7 @@ export class CallLimit {
   readonly #waiting = new Set<(error: ClientError) => void>();
   #error: ClientError | undefined;
   #timer: Timer | undefined;
-  #leave: () => void = () => {};
+  #detach: () => void = () => {};
 
   constructor(deps: ClientDeps, options: Pick<CallOptions, "timeoutMs" | "signal">) {
     const { timeoutMs = Number.POSITIVE_INFINITY, signal } = options;
@@ -25,14 +25,14 @@ export class CallLimit {
     }
     const abort = () => this.end(canceledError(signal?.reason));
     signal?.addEventListener("abort", abort);
-    this.#leave = () => signal?.removeEventListener("abort", abort);
+    this.#detach = () => signal?.removeEventListener("abort", abort);
     if (signal?.aborted === true) abort();
   }
 
   /** A shorter limit for a part of the call. */
   within(timeoutMs: number): CallLimit {
     const part = new CallLimit(this.deps, { timeoutMs });
-    part.#leave = this.onEnd((error) => part.end(error));
+    part.#detach = this.onEnd((error) => part.end(error));
     return part;
   }
 
@@ -54,8 +54,8 @@ export class CallLimit {
   /** The result of `promise`, unless the limit is reached first. @throws {ClientError} */
   async race<T>(promise: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const leave = this.onEnd(reject);
-      promise.then(resolve, reject).finally(leave);
+      const unsubscribe = this.onEnd(reject);
+      promise.then(resolve, reject).finally(unsubscribe);
     });
   }
 
@@ -65,10 +65,10 @@ export class CallLimit {
     if (delayMs <= 0) return;
     await new Promise<void>((resolve, reject) => {
       const timer = this.deps.after(delayMs, () => {
-        leave();
+        unsubscribe();
         resolve();
       });
-      const leave = this.onEnd((error) => {
+      const unsubscribe = this.onEnd((error) => {
         timer.cancel();
         reject(error);
       });
@@ -88,6 +88,6 @@ export class CallLimit {
   release(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    this.#leave();
+    this.#detach();
   }
 }

@@ -12,7 +12,7 @@ import { ClientError, closedError } from "./client-error.ts";
 import type { CallOptions, ClientSettings, Metadata, UnaryCaller } from "./client-options.ts";
 import type { Connection } from "./connection.ts";
 import { Dialer } from "./dialer.ts";
-import { attemptPauseMs, isWorthRetry, wantsNewToken } from "./retry-rules.ts";
+import { attemptPauseMs, shouldRetry, needsNewToken } from "./retry-rules.ts";
 import { Status } from "./status.ts";
 import { TokenSource } from "./token-source.ts";
 
@@ -67,7 +67,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
     const response = await this.call(path, options, (connection, metadata, limit) =>
       connection.send({ path, message, metadata }, limit),
     );
-    return decoded(method, response);
+    return decodeResponse(method, response);
   }
 
   async authenticate(options: CallOptions = {}): Promise<void> {
@@ -83,7 +83,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
   async call<T>(path: string, options: CallOptions, attempt: Attempt<C, T>): Promise<T> {
     const limit = this.#open(options);
     try {
-      return await this.#retried(path, limit, { options, attempt, tokens: this.#tokens });
+      return await this.#callWithRetries(path, limit, { options, attempt, tokens: this.#tokens });
     } finally {
       this.#release(limit);
     }
@@ -106,7 +106,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
     this.#dialer.close();
   }
 
-  async #retried<T>(
+  async #callWithRetries<T>(
     path: string,
     limit: CallLimit,
     how: { options: CallOptions; attempt: Attempt<C, T>; tokens: TokenSource | undefined },
@@ -119,18 +119,18 @@ export class Caller<C extends Connection> implements UnaryCaller {
       const connection = await this.#reach(limit, { path, attempt });
       const token = await how.tokens?.token(limit);
       try {
-        return await how.attempt(connection, metadataOf(how.options, token), limit);
+        return await how.attempt(connection, buildMetadata(how.options, token), limit);
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
         this.#report(error, { path, attempt, endpoint: connection.endpoint });
         if (limit.error !== undefined) throw limit.error;
         if (attempt + 1 >= attemptsMax) throw error;
-        if (wantsNewToken(error, how.tokens !== undefined) && !isTokenRenewed) {
+        if (needsNewToken(error, how.tokens !== undefined) && !isTokenRenewed) {
           isTokenRenewed = true;
           await how.tokens?.drop(token);
           continue;
         }
-        if (!isWorthRetry(error, { path, endpoints })) throw error;
+        if (!shouldRetry(error, { path, endpoints })) throw error;
         this.#dialer.avoid(connection);
       }
     }
@@ -143,11 +143,11 @@ export class Caller<C extends Connection> implements UnaryCaller {
       if (!(error instanceof ClientError)) throw error;
       const { cause } = error;
       // No server was reached in time: the dialer's last error is more informative than a timeout.
-      const told =
+      const reported =
         limit.error !== undefined && cause instanceof ClientError
           ? new ClientError({ code: error.code, message: dialFailure(cause), cause })
           : error;
-      this.#report(told, { ...call, endpoint: undefined });
+      this.#report(reported, { ...call, endpoint: undefined });
       throw error;
     }
   }
@@ -160,7 +160,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
     const attempt: Attempt<C, Buffer> = (connection, metadata) => connection.send({ path, message, metadata }, limit);
     try {
       const how = { options: {}, attempt, tokens: undefined };
-      return decoded(Authenticate, await this.#retried(path, limit, how));
+      return decodeResponse(Authenticate, await this.#callWithRetries(path, limit, how));
     } finally {
       this.#release(limit);
     }
@@ -184,7 +184,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
   }
 }
 
-function decoded<Response>({ response }: { readonly response: Codec<Response> }, bytes: Buffer): Response {
+function decodeResponse<Response>({ response }: { readonly response: Codec<Response> }, bytes: Buffer): Response {
   try {
     return response.decode(bytes);
   } catch (cause) {
@@ -199,7 +199,7 @@ function dialFailure({ message }: ClientError): string {
   return `latest balancer error: last connection error: connection error: desc = "${message}"`;
 }
 
-function metadataOf(options: CallOptions, token: string | undefined): Metadata {
+function buildMetadata(options: CallOptions, token: string | undefined): Metadata {
   const leader = options.requiresLeader === true ? requiresLeader : [];
   const user: Metadata = token === undefined || token === "" ? [] : [["token", token]];
   return [...clientVersion, ...leader, ...user, ...(options.metadata ?? [])];

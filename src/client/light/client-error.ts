@@ -1,6 +1,6 @@
 import { goStatusName, Status } from "./status.ts";
 
-export interface ClientErrorFacts {
+export interface ClientErrorInit {
   /** The gRPC status code. */
   readonly code: number;
   readonly message: string;
@@ -22,16 +22,16 @@ export class ClientError extends Error {
   /** For a watch that starts in compacted history: the first available revision. */
   readonly compactRevision: number | undefined;
 
-  constructor(facts: ClientErrorFacts) {
-    super(facts.message, facts.cause === undefined ? undefined : { cause: facts.cause });
-    this.code = facts.code;
-    this.endpoint = facts.endpoint;
-    this.isUnsent = facts.isUnsent ?? false;
-    this.compactRevision = facts.compactRevision;
+  constructor(init: ClientErrorInit) {
+    super(init.message, init.cause === undefined ? undefined : { cause: init.cause });
+    this.code = init.code;
+    this.endpoint = init.endpoint;
+    this.isUnsent = init.isUnsent ?? false;
+    this.compactRevision = init.compactRevision;
   }
 
   /** The server was unreachable, too slow or stopping: the call may be retried. */
-  get isPassing(): boolean {
+  get isTransient(): boolean {
     return this.code === Status.unavailable || this.code === Status.deadlineExceeded;
   }
 }
@@ -53,12 +53,12 @@ export function closedError(): ClientError {
 }
 
 /** In the form of upstream tools: etcd and context errors as the bare message, all others with the gRPC code. */
-export function upstreamText(error: ClientError): string {
+export function formatUpstreamError(error: ClientError): string {
   const isPlain = error.message.startsWith("etcdserver: ") || contextTexts.has(error.message);
-  return isPlain ? error.message : statusText(error);
+  return isPlain ? error.message : formatStatusError(error);
 }
 
 /** As grpc-go prints an error: `rpc error: code = Unavailable desc = ...`. */
-export function statusText(error: ClientError): string {
+export function formatStatusError(error: ClientError): string {
   return `rpc error: code = ${goStatusName(error.code)} desc = ${error.message}`;
 }

@@ -100,7 +100,7 @@ export interface ClientSettings {
 }
 
 /** @throws {TypeError} without an endpoint, or for an invalid one @throws {TlsFileError} */
-export function settingsOf(options: ClientOptions): ClientSettings {
+export function resolveClientSettings(options: ClientOptions): ClientSettings {
   if (options.endpoints.length === 0) throw new TypeError("Cannot create a client: no endpoint");
   const { dialTimeoutMs = clientLimits.dialTimeoutMs, keepaliveTimeoutMs = 0 } = options;
   const tlsFiles = options.tls === undefined ? undefined : new TlsFiles(options.tls);

@@ -1,7 +1,7 @@
 import { ClientError } from "./client-error.ts";
 import type { ClientDeps } from "./deps.ts";
 import { dialSocket } from "./dial-socket.ts";
-import { dialText } from "./dial-text.ts";
+import { formatDialError } from "./dial-errors.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { Http2Session, type Keepalive } from "./http2-session.ts";
 import { Status } from "./status.ts";
@@ -31,7 +31,7 @@ export function dialSession({ endpoint, tls, timeoutMs, deps, keepalive }: Sessi
       reject(error);
       dialling.abandon();
     };
-    const timer = deps.after(timeoutMs, () => fail(unavailable(dialText(endpoint, new Error("i/o timeout")))));
+    const timer = deps.after(timeoutMs, () => fail(unavailable(formatDialError(endpoint, new Error("i/o timeout")))));
     dialling.connected.then(
       (socket) => {
         const events = {
@@ -46,7 +46,7 @@ export function dialSession({ endpoint, tls, timeoutMs, deps, keepalive }: Sessi
         };
         const opened = new Http2Session(socket, { deps, keepalive, ...events });
       },
-      (error: unknown) => fail(unavailable(dialText(endpoint, error))),
+      (error: unknown) => fail(unavailable(formatDialError(endpoint, error))),
     );
   });
   return { session, abandon: () => dialling.abandon() };

@@ -2,14 +2,14 @@ import { connect, type NetConnectOpts, type Socket } from "node:net";
 import type { Endpoint } from "./endpoint.ts";
 import { tlsConnectOptions } from "./tls-connect.ts";
 import type { TlsMaterial } from "./tls-files.ts";
-import { tlsText } from "./tls-text.ts";
+import { formatTlsError } from "./tls-errors.ts";
 
 /** The server was reached, but TLS with it failed. */
 export class HandshakeError extends Error {
   override readonly name = "HandshakeError";
 
   constructor(cause: unknown) {
-    super(tlsText(cause), { cause });
+    super(formatTlsError(cause), { cause });
   }
 }
 

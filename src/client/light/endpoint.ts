@@ -5,7 +5,7 @@
 /** "optional": with TLS if the client has any TLS options. */
 type TlsUse = "never" | "optional" | "always";
 
-interface EndpointFacts {
+interface EndpointBase {
   /** As written by the user. */
   readonly text: string;
   readonly tls: TlsUse;
@@ -13,7 +13,7 @@ interface EndpointFacts {
   readonly serverName: string;
 }
 
-export type Endpoint = EndpointFacts &
+export type Endpoint = EndpointBase &
   (
     | { readonly kind: "tcp"; readonly host: string; readonly port: number }
     | { readonly kind: "unix"; readonly path: string }

@@ -54,7 +54,7 @@ export class Http2Connection implements Connection {
       };
       const settle = (result: Buffer | ClientError): void => {
         unsubscribe();
-        if (result instanceof ClientError) reject(this.#located(result));
+        if (result instanceof ClientError) reject(this.#withEndpoint(result));
         else resolve(result);
       };
       const cancel = state.session.call(call, settle);
@@ -106,18 +106,18 @@ export class Http2Connection implements Connection {
     return new ClientError({ code: Status.unavailable, message, endpoint: this.endpoint, isUnsent: true });
   }
 
-  #located({ code, message, isUnsent }: ClientError): ClientError {
+  #withEndpoint({ code, message, isUnsent }: ClientError): ClientError {
     return new ClientError({ code, message, isUnsent, endpoint: this.endpoint });
   }
 }
 
 function withTimeout(metadata: readonly HeaderPair[], { deadlineMs, deps }: CallLimit): readonly HeaderPair[] {
   if (!Number.isFinite(deadlineMs)) return metadata;
-  return [["grpc-timeout", timeoutText(deadlineMs - deps.monotonicMs())], ...metadata];
+  return [["grpc-timeout", formatTimeout(deadlineMs - deps.monotonicMs())], ...metadata];
 }
 
 /** At most eight digits and a unit (gRPC over HTTP/2, "Timeout"). */
-function timeoutText(timeoutMs: number): string {
+function formatTimeout(timeoutMs: number): string {
   const wholeMs = Math.max(1, Math.ceil(timeoutMs));
   return wholeMs < 1e8 ? `${wholeMs}m` : `${Math.min(Math.ceil(wholeMs / 1000), 99_999_999)}S`;
 }

@@ -8,7 +8,7 @@ import type { ClientDeps } from "./deps.ts";
 import { resetError } from "./grpc-response.ts";
 import { clientLimits } from "./limits.ts";
 import { Status } from "./status.ts";
-import { tlsText } from "./tls-text.ts";
+import { formatTlsError } from "./tls-errors.ts";
 import { startUnaryCall, type UnaryCallOptions, type UnaryOutcome } from "./unary-call.ts";
 
 const limits: Http2Limits = {
@@ -57,7 +57,7 @@ export class Http2Session {
     const { deps, keepalive } = options;
     this.#options = options;
     // Registered first, so that calls fail with the socket's error and not with a reset from the connection.
-    socket.on("error", (error: Error) => this.#fail(this.#readError(tlsText(error))));
+    socket.on("error", (error: Error) => this.#fail(this.#readError(formatTlsError(error))));
     socket.on("close", () => this.#fail(this.#readError("EOF")));
     if (keepalive !== undefined) {
       socket.on("data", () => {

@@ -3,10 +3,10 @@ export { CallLimit } from "./call-limit.ts";
 export { Caller } from "./caller.ts";
 export {
   ClientError,
-  type ClientErrorFacts,
+  type ClientErrorInit,
   closedError,
-  statusText,
-  upstreamText,
+  formatStatusError,
+  formatUpstreamError,
 } from "./client-error.ts";
 export {
   type CallOptions,
@@ -14,7 +14,7 @@ export {
   type ClientSettings,
   type FailedAttempt,
   type Metadata,
-  settingsOf,
+  resolveClientSettings,
   tlsFor,
   type UnaryCaller,
 } from "./client-options.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { services } from "../../wire/protobuf/index.ts";
 import { ClientError } from "./client-error.ts";
-import { attemptPauseMs, dialPauseMs, isWorthRetry } from "./retry-rules.ts";
+import { attemptPauseMs, dialPauseMs, shouldRetry } from "./retry-rules.ts";
 import { Status } from "./status.ts";
 
 /** Methods that clientv3 does not retry: client/v3/retry.go calls them without a policy. */
@@ -23,15 +23,15 @@ test("after losing the server, writes are not retried and everything else is", (
   for (const [service, methods] of Object.entries(services)) {
     if (!service.startsWith("etcdserverpb.")) continue;
     for (const { path } of Object.values(methods)) {
-      assert.equal(isWorthRetry(lost, { path, endpoints: 3 }), !onceOnly.has(path), path);
-      assert.equal(isWorthRetry(refused, { path, endpoints: 3 }), false, path);
+      assert.equal(shouldRetry(lost, { path, endpoints: 3 }), !onceOnly.has(path), path);
+      assert.equal(shouldRetry(refused, { path, endpoints: 3 }), false, path);
     }
   }
 });
 
 test("a request that was certainly not sent is retried", () => {
   const unsent = new ClientError({ code: Status.unavailable, message: "x", isUnsent: true });
-  assert.ok(isWorthRetry(unsent, { path: "/etcdserverpb.KV/Put", endpoints: 1 }));
+  assert.ok(shouldRetry(unsent, { path: "/etcdserverpb.KV/Put", endpoints: 1 }));
 });
 
 test("a pause comes after each quorum of attempts, with jitter", () => {

@@ -36,7 +36,7 @@ export function isRepeatable(path: string): boolean {
   return repeatable.has(path);
 }
 
-export function isWorthRetry(error: ClientError, call: { path: string; endpoints: number }): boolean {
+export function shouldRetry(error: ClientError, call: { path: string; endpoints: number }): boolean {
   if (error.isUnsent) return true;
   const isLearner = error.message === etcdErrors.NotSupportedForLearner.message;
   if (isLearner && call.endpoints > 1) return true;
@@ -49,7 +49,7 @@ const staleTokens: ReadonlySet<string> = new Set([
 ]);
 
 /** The server rejected the call before doing anything, and would accept a new token. */
-export function wantsNewToken(error: ClientError, hasCredentials: boolean): boolean {
+export function needsNewToken(error: ClientError, hasCredentials: boolean): boolean {
   if (error.message === etcdErrors.UserEmpty.message) return hasCredentials;
   return staleTokens.has(error.message);
 }

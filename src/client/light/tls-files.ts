@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { SecureContext } from "node:tls";
 import {
-  identityOf,
+  parseIdentity,
   identityOptions,
   KeyMismatchError,
   TlsFileError as PemError,
@@ -10,7 +10,7 @@ import {
   trustOptions,
 } from "../../platform/pem/index.ts";
 import { readFingerprintSync } from "../../platform/reload/index.ts";
-import { systemText } from "./system-text.ts";
+import { formatSystemError } from "./system-errors.ts";
 
 /** Files in PEM form. */
 export interface TlsOptions {
@@ -47,7 +47,7 @@ function read(
   } catch (error) {
     const code = error instanceof Error && "code" in error ? String(error.code) : "";
     const verb = code === "EISDIR" ? "read" : "open";
-    throw new TlsFileError(`${verb} ${path}: ${systemText(code) ?? code}`, { cause: error });
+    throw new TlsFileError(`${verb} ${path}: ${formatSystemError(code) ?? code}`, { cause: error });
   }
 }
 
@@ -64,7 +64,7 @@ export function readTlsFiles(options: TlsOptions): TlsMaterial {
     // Loading TLS takes milliseconds, and loading the system's CAs tens of them: neither is done unless needed.
     secureContext = process.getBuiltinModule("node:tls").createSecureContext({
       ...(ca === undefined && insecureSkipVerify ? {} : trustOptions(ca && readCertificates(ca.file, ca.bytes))),
-      ...(cert && key && identityOptions(identityOf(cert, key))),
+      ...(cert && key && identityOptions(parseIdentity(cert, key))),
     });
   } catch (error) {
     throw contentError([caFile, certFile, keyFile], error as Error);

@@ -28,7 +28,7 @@ export async function findClientRecords(domain: string, serviceName: string): Pr
     lookUp(`_etcd-client${suffix}._tcp.${domain}`, "http"),
   ]);
   if (secure.status === "rejected" && plain.status === "rejected") {
-    throw new Error(`dns lookup errors: ${reasonOf(secure)} and ${reasonOf(plain)}`);
+    throw new Error(`dns lookup errors: ${formatLookupError(secure)} and ${formatLookupError(plain)}`);
   }
   return [secure, plain].flatMap((found) => (found.status === "fulfilled" ? found.value : []));
 }
@@ -52,7 +52,7 @@ const reasons: Readonly<Record<string, string>> = {
   ETIMEOUT: "i/o timeout",
 };
 
-function reasonOf({ reason }: PromiseRejectedResult): string {
+function formatLookupError({ reason }: PromiseRejectedResult): string {
   const { code = "", hostname, message } = reason as NodeJS.ErrnoException & { hostname?: string };
   const text = reasons[code];
   if (text === undefined || hostname === undefined) return message;

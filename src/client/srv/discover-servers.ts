@@ -28,9 +28,9 @@ export async function discoverServers(
   logger.info("discovered cluster from SRV", { "srv-server": domain, endpoints });
   if (isInsecure) return records;
   const caBundle = caFile === "" ? undefined : await readCaBundle({ path: caFile, setting: caSetting });
-  const { usable, mistakes } = await secureRecords(records, { domain, caBundle });
-  if (mistakes.length > 0) {
-    logger.warn("ignored discovered endpoints", { "srv-server": domain, errors: mistakes });
+  const { usable, errors } = await secureRecords(records, { domain, caBundle });
+  if (errors.length > 0) {
+    logger.warn("ignored discovered endpoints", { "srv-server": domain, errors });
   }
   return usable;
 }

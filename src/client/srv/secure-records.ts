@@ -17,29 +17,29 @@ interface Verification {
 interface Checked {
   readonly usable: readonly ClientRecord[];
   /** Why each of the other servers was rejected, one sentence each. */
-  readonly mistakes: readonly string[];
+  readonly errors: readonly string[];
 }
 
 /** Selects the servers reachable over TLS. The others may belong to an attacker who controls only the DNS. */
 export async function secureRecords(records: readonly ClientRecord[], verification: Verification): Promise<Checked> {
-  const mistakes = await Promise.all(records.map((record) => mistakeOf(record, verification)));
+  const errors = await Promise.all(records.map((record) => checkRecord(record, verification)));
   return {
-    usable: records.filter((_, n) => mistakes[n] === undefined),
-    mistakes: mistakes.flatMap((mistake, n) => (mistake === undefined ? [] : [`"${urlOf(records[n]!)}" ${mistake}`])),
+    usable: records.filter((_, n) => errors[n] === undefined),
+    errors: errors.flatMap((error, n) => (error === undefined ? [] : [`"${urlOf(records[n]!)}" ${error}`])),
   };
 }
 
-async function mistakeOf(record: ClientRecord, { domain, caBundle }: Verification): Promise<string | undefined> {
+async function checkRecord(record: ClientRecord, { domain, caBundle }: Verification): Promise<string | undefined> {
   if (record.scheme === "http") return "is insecure";
   const host = record.host.replace(/\.$/, "");
-  if (caBundle === undefined) return rejectionBy(host, record.port);
-  const rejection = await rejectionBy(host, record.port, { caBundle, name: host });
+  if (caBundle === undefined) return tryConnect(host, record.port);
+  const rejection = await tryConnect(host, record.port, { caBundle, name: host });
   if (rejection === undefined) return undefined;
-  return rejectionBy(host, record.port, { caBundle, name: domain });
+  return tryConnect(host, record.port, { caBundle, name: domain });
 }
 
 /** Why no connection can be opened; undefined if one can. */
-function rejectionBy(
+function tryConnect(
   host: string,
   port: number,
   tls?: { readonly caBundle: readonly X509Certificate[]; readonly name: string },
@@ -55,11 +55,11 @@ function rejectionBy(
             secureContext: createSecureContext(trustOptions(tls.caBundle)),
           });
     const end = (reason?: string): void => {
-      clearTimeout(impatience);
+      clearTimeout(timer);
       socket.destroy();
       resolve(reason);
     };
-    const impatience = setTimeout(() => end("failed to dial (i/o timeout)"), dialMaxMs);
+    const timer = setTimeout(() => end("failed to dial (i/o timeout)"), dialMaxMs);
     socket.once(tls === undefined ? "connect" : "secureConnect", () => end());
     socket.on("error", (error) => end(`failed to dial (${error.message})`));
   });

@@ -5,10 +5,10 @@ import { memberProgram } from "./program.ts";
 
 const logCharactersMax = 100_000;
 /** A member that takes longer to exit is killed. */
-const endMsMax = 5_000;
+const exitTimeoutMs = 5_000;
 const readyMessage = "ready to serve client requests";
 
-interface MemberPlace {
+interface MemberProcessOptions {
   readonly flags: readonly string[];
   readonly directory: string;
   /** The test passed no custom flags. */
@@ -20,11 +20,11 @@ export class MemberProcess {
   /** The tail of the member's log. */
   log = "";
   readonly #child: ChildProcess;
-  readonly #gone: Promise<void>;
+  readonly #exited: Promise<void>;
   readonly #ready: Promise<boolean>;
 
   /** `directory` is removed if this process exits first. */
-  constructor({ flags, directory, isUsual }: MemberPlace) {
+  constructor({ flags, directory, isUsual }: MemberProcessOptions) {
     const { args, env, node } = memberProgram(isUsual);
     this.#child = spawn(node, [...args, ...flags], {
       env: { ...env, [guardedDirVariable]: directory },
@@ -32,7 +32,7 @@ export class MemberProcess {
       // Ctrl-C should reach only the test.
       detached: true,
     });
-    this.#gone = new Promise((resolve) => {
+    this.#exited = new Promise((resolve) => {
       this.#child.once("error", (error) => {
         this.log += `${error.message}\n`;
         resolve();
@@ -45,7 +45,7 @@ export class MemberProcess {
         if (this.log.includes(readyMessage)) resolve(true);
       });
     });
-    this.#ready = Promise.race([isReady, this.#gone.then(() => false)]);
+    this.#ready = Promise.race([isReady, this.#exited.then(() => false)]);
     for (const handle of this.#handles()) handle.unref();
   }
 
@@ -56,16 +56,16 @@ export class MemberProcess {
 
   /** Stops the member and removes its directory: see guard.ts. */
   async end(): Promise<void> {
-    const impatience = setTimeout(() => this.#child.kill("SIGKILL"), endMsMax);
+    const killTimer = setTimeout(() => this.#child.kill("SIGKILL"), exitTimeoutMs);
     (this.#child.stdio[3] as Socket | null)?.destroy();
-    await this.#awaited(this.#gone);
-    clearTimeout(impatience);
+    await this.#awaited(this.#exited);
+    clearTimeout(killTimer);
   }
 
   /** Kills the member to simulate a crash. */
   async kill(): Promise<void> {
     this.#child.kill("SIGKILL");
-    await this.#awaited(this.#gone);
+    await this.#awaited(this.#exited);
   }
 
   /** Keeps this process alive while the promise is pending. */

@@ -16,7 +16,7 @@ const nodeMajorMin = 26;
 /** @param isUsual - the test passes no custom flags @throws {Error} if no suitable Node is found */
 export function memberProgram(isUsual: boolean): Program {
   const { node, version } = nodeProgram();
-  const files = filesOf(isUsual, version);
+  const files = findProgramFiles(isUsual, version);
   const main = files.at(-1)!;
   return {
     node,
@@ -35,7 +35,7 @@ export function memberProgram(isUsual: boolean): Program {
  * members without custom flags: see scripts/build/test-member.mjs. In the repository it is the build that `npm test`
  * has made, or the source.
  */
-function filesOf(isUsual: boolean, version: string): readonly string[] {
+function findProgramFiles(isUsual: boolean, version: string): readonly string[] {
   const here = dirname(fileURLToPath(import.meta.url));
   const packed = join(here, "etcd.js");
   if (existsSync(packed) && isUsual) {

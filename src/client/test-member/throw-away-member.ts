@@ -9,7 +9,7 @@ const host = "127.0.0.1";
 /** Another process may take a free port before the member binds it. */
 const attemptsMax = 5;
 
-interface Place {
+interface MemberSetup {
   readonly directory: string;
   readonly endpoint: string;
   readonly flags: readonly string[];
@@ -17,7 +17,7 @@ interface Place {
   readonly caFile: string | undefined;
 }
 
-async function findPlace({ args = [], tls = false }: TestEtcdOptions): Promise<Place> {
+async function prepareSetup({ args = [], tls = false }: TestEtcdOptions): Promise<MemberSetup> {
   const directory = await mkdtemp(join(tmpdir(), "test-etcd-"));
   const [clientPort, peerPort] = await freePorts(host, 2);
   const endpoint = `${tls ? "https" : "http"}://${host}:${clientPort}`;
@@ -48,19 +48,19 @@ async function findPlace({ args = [], tls = false }: TestEtcdOptions): Promise<P
 
 export class ThrowAwayMember implements TestEtcd {
   readonly endpoint: string;
-  readonly #place: Place;
+  readonly #setup: MemberSetup;
   #process: MemberProcess;
   #rootPassword: string | undefined;
 
-  private constructor(place: Place) {
-    this.endpoint = place.endpoint;
-    this.#place = place;
-    this.#process = new MemberProcess(place);
+  private constructor(setup: MemberSetup) {
+    this.endpoint = setup.endpoint;
+    this.#setup = setup;
+    this.#process = new MemberProcess(setup);
   }
 
   /** Starts the member without waiting until it serves. */
   static async begin(options: TestEtcdOptions): Promise<ThrowAwayMember> {
-    return new ThrowAwayMember(await findPlace(options));
+    return new ThrowAwayMember(await prepareSetup(options));
   }
 
   /** Resolves when it serves. @throws {Error} with its log if it cannot start */
@@ -78,7 +78,7 @@ export class ThrowAwayMember implements TestEtcd {
   }
 
   get clientOptions(): TestEtcd["clientOptions"] {
-    const { caFile } = this.#place;
+    const { caFile } = this.#setup;
     const password = this.#rootPassword;
     return {
       endpoints: [this.endpoint],
@@ -117,14 +117,14 @@ export class ThrowAwayMember implements TestEtcd {
 
   async restart(): Promise<void> {
     await this.kill();
-    this.#process = new MemberProcess(this.#place);
+    this.#process = new MemberProcess(this.#setup);
     await this.ready();
   }
 
   async stop(): Promise<void> {
     await this.#process.end();
     // A killed member could not remove its own directory.
-    await rm(this.#place.directory, { recursive: true, force: true });
+    await rm(this.#setup.directory, { recursive: true, force: true });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -13,7 +13,7 @@ import { english } from "./texts/english.ts";
 import { formatterFor } from "./texts/formatter.ts";
 import { type App, AppContext, type Notice, useApp, useStored } from "./ui/app.ts";
 import { LoginDialog } from "./ui/login-dialog.tsx";
-import { addressOf, type Route, useRoute, views } from "./ui/route.ts";
+import { formatRoute, type Route, useRoute, views } from "./ui/route.ts";
 import { Button, describeError } from "./ui/widgets.tsx";
 
 const languages = { en: english, zh: chinese } as const;
@@ -32,14 +32,14 @@ function useSession() {
   const [login, setLogin] = useState<PendingLogin>();
   const [user, setUser] = useState(sessionStorage.getItem(userId) ?? undefined);
   const [epoch, setEpoch] = useState(0);
-  const [lostBecause, setLostBecause] = useState<string>();
+  const [disconnectReason, setDisconnectReason] = useState<string>();
   const gateway = useMemo(
     () =>
       new Gateway({
         page: new URL(".", location.href).href,
         fetch: (input, init) => fetch(input, init),
         token: sessionStorage.getItem(tokenId) ?? undefined,
-        askForLogin: () =>
+        promptForLogin: () =>
           new Promise((resolve) => {
             const finish = (token: string | undefined) => {
               setLogin(undefined);
@@ -53,8 +53,8 @@ function useSession() {
   useEffect(() => {
     let wasLost = false;
     return gateway.onChange(() => {
-      const isLost = gateway.lostBecause !== undefined;
-      setLostBecause(gateway.lostBecause);
+      const isLost = gateway.disconnectReason !== undefined;
+      setDisconnectReason(gateway.disconnectReason);
       if (wasLost && !isLost) setEpoch((epoch) => epoch + 1);
       wasLost = isLost;
     });
@@ -76,14 +76,14 @@ function useSession() {
     changeUser(name, response);
     login?.finish(response);
   };
-  return { gateway, login, logIn, changeUser, user, epoch, lostBecause };
+  return { gateway, login, logIn, changeUser, user, epoch, disconnectReason };
 }
 
 function useHost(gateway: Gateway, epoch: number) {
   const [host, setHost] = useState<ConsoleHost>();
   const [error, setError] = useState<unknown>();
   useEffect(() => {
-    gateway.askHost<ConsoleHost>("host").then(setHost, setError);
+    gateway.callHost<ConsoleHost>("host").then(setHost, setError);
   }, [gateway, epoch]);
   return { host, error };
 }
@@ -125,7 +125,7 @@ export function Page() {
         onTheme={setTheme}
         onLogOut={user === undefined ? undefined : () => session.changeUser(undefined, undefined)}
       />
-      <Connection reason={session.lostBecause} />
+      <Connection reason={session.disconnectReason} />
       <main>
         {host === undefined ? (
           <p class="pad faint">{error === undefined ? t.loading : describeError(app, error)}</p>
@@ -194,7 +194,7 @@ function Header({ language, onLanguage, theme, onTheme, onLogOut }: HeaderProps)
       </a>
       <nav aria-label={t.views.label}>
         {views.map((name) => (
-          <a key={name} href={addressOf(name)} aria-current={name === view ? "page" : undefined}>
+          <a key={name} href={formatRoute(name)} aria-current={name === view ? "page" : undefined}>
             {t.views[name]}
           </a>
         ))}

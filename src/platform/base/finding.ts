@@ -40,7 +40,7 @@ export function findingFactory<C extends FindingCatalog>(catalog: C) {
 }
 
 /** Creates a finding without a code. */
-export function found(
+export function createFinding(
   severity: Exclude<Severity, "fine">,
   about: string,
   { text, remedy }: { readonly text: string; readonly remedy: string },
@@ -50,12 +50,12 @@ export function found(
 
 const severities: readonly Severity[] = ["problem", "warning", "note", "fine"];
 
-export function worstFirst<T extends Finding>(findings: readonly T[]): T[] {
+export function sortBySeverity<T extends Finding>(findings: readonly T[]): T[] {
   return findings.toSorted((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
 }
 
 /** One line, and a second one if there is something to do; no newline at the end. */
-export function findingText({ severity, about, text, remedy }: Finding): string {
+export function formatFinding({ severity, about, text, remedy }: Finding): string {
   const line = `${severity.padEnd(7)}  ${about}: ${text}`;
   return remedy === undefined ? line : `${line}\n         -> ${remedy}`;
 }
@@ -93,7 +93,7 @@ export const certificateExpiryCatalog = {
 } satisfies FindingCatalog;
 
 /** Reports how long a certificate remains valid. */
-export function examineEnd(
+export function examineCertificateExpiry(
   about: string,
   { end, now, file }: { readonly end: Date; readonly now: Date; readonly file?: string },
 ): Finding {

@@ -1,5 +1,5 @@
 export * from "./assert.ts";
-export * from "./brief-map.ts";
+export * from "./transient-map.ts";
 export * from "./crc32c.ts";
 export * from "./errors.ts";
 export * from "./finding.ts";
@@ -15,6 +15,6 @@ export * from "./page-aligned-blocks.ts";
 export * from "./ports.ts";
 export * from "./semaphore.ts";
 export * from "./sharded-map.ts";
-export * from "./shown-text.ts";
+export * from "./redact.ts";
 export * from "./version.ts";
 export * from "./write-file.ts";

@@ -44,7 +44,7 @@ export class Semaphore {
     try {
       return await job();
     } finally {
-      this.#passOn();
+      this.#releaseSlot();
     }
   }
 
@@ -61,7 +61,7 @@ export class Semaphore {
     return waiter.promise;
   }
 
-  #passOn(): void {
+  #releaseSlot(): void {
     const next = this.#next();
     if (next === undefined) {
       this.#running--;

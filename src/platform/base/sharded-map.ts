@@ -67,7 +67,7 @@ export class ShardedMap<Key, Value> {
 
   set(key: Key, value: Value): void {
     const hash = this.#hash(key);
-    const shard = this.#changeable(this.#placeOf(hash));
+    const shard = this.#writableShard(this.#shardIndex(hash));
     const first = shard.get(hash);
     const next = this.#without(first, key);
     shard.set(hash, { key, value, next });
@@ -78,11 +78,11 @@ export class ShardedMap<Key, Value> {
 
   delete(key: Key): boolean {
     const hash = this.#hash(key);
-    const at = this.#placeOf(hash);
+    const at = this.#shardIndex(hash);
     const first = this.#shards[at]?.get(hash);
     const rest = this.#without(first, key);
     if (rest === first) return false;
-    const shard = this.#changeable(at);
+    const shard = this.#writableShard(at);
     if (rest === undefined) shard.delete(hash);
     else shard.set(hash, rest);
     this.#size--;
@@ -109,7 +109,7 @@ export class ShardedMap<Key, Value> {
 
   #find(key: Key): Entry<Key, Value> | undefined {
     const hash = this.#hash(key);
-    let entry = this.#shards[this.#placeOf(hash)]?.get(hash);
+    let entry = this.#shards[this.#shardIndex(hash)]?.get(hash);
     while (entry !== undefined && !this.#isSame(entry.key, key)) entry = entry.next;
     return entry;
   }
@@ -122,11 +122,11 @@ export class ShardedMap<Key, Value> {
     return next === first.next ? first : { ...first, next };
   }
 
-  #placeOf(hash: number): number {
+  #shardIndex(hash: number): number {
     return this.#shards.length === 1 ? 0 : shardOfHash[hash & (shardOfHash.length - 1)]!;
   }
 
-  #changeable(at: number): Shard<Key, Value> {
+  #writableShard(at: number): Shard<Key, Value> {
     const known = this.#shards[at];
     if (known !== undefined && this.#shared?.[at] !== true) return known;
     const shard = new Map(known);
@@ -138,6 +138,6 @@ export class ShardedMap<Key, Value> {
   #split(single: Shard<Key, Value>): void {
     this.#shards = new Array(shards).fill(undefined);
     this.#shared = undefined;
-    for (const [hash, first] of single) this.#changeable(this.#placeOf(hash)).set(hash, first);
+    for (const [hash, first] of single) this.#writableShard(this.#shardIndex(hash)).set(hash, first);
   }
 }

@@ -18,11 +18,11 @@ interface Credentials {
  */
 export async function readCredentials(io: CliIo, flags: CredentialFlags): Promise<Credentials | undefined> {
   if (flags.user === "") return undefined;
-  const read = await credentialsOf(io, flags);
+  const read = await resolveCredentials(io, flags);
   return read.password === "" ? undefined : read;
 }
 
-async function credentialsOf(io: CliIo, { user, password, prompt }: CredentialFlags): Promise<Credentials> {
+async function resolveCredentials(io: CliIo, { user, password, prompt }: CredentialFlags): Promise<Credentials> {
   if (password !== "") return { user, password };
   const colon = user.indexOf(":");
   if (colon !== -1) return { user: user.slice(0, colon), password: user.slice(colon + 1) };

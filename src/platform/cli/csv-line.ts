@@ -15,7 +15,7 @@ export function splitCsvLine(line: string): string[] {
       const end = comma === -1 ? line.length : comma;
       const text = line.slice(at, end);
       const quote = text.indexOf('"');
-      if (quote !== -1) throw new Error(csvFault(at + quote, 'bare " in non-quoted-field'));
+      if (quote !== -1) throw new Error(formatCsvError(at + quote, 'bare " in non-quoted-field'));
       fields.push(text);
       at = end;
     }
@@ -24,7 +24,7 @@ export function splitCsvLine(line: string): string[] {
   }
 }
 
-function csvFault(index: number, what: string): string {
+function formatCsvError(index: number, what: string): string {
   return `parse error on line 1, column ${index + 1}: ${what}`;
 }
 
@@ -33,11 +33,11 @@ function quotedField(line: string, start: number): { text: string; end: number }
   let at = start + 1;
   for (;;) {
     const quote = line.indexOf('"', at);
-    if (quote === -1) throw new Error(csvFault(line.length, 'extraneous or missing " in quoted-field'));
+    if (quote === -1) throw new Error(formatCsvError(line.length, 'extraneous or missing " in quoted-field'));
     text += line.slice(at, quote);
     const next = line[quote + 1];
     if (next === undefined || next === ",") return { text, end: quote + 1 };
-    if (next !== '"') throw new Error(csvFault(quote, 'extraneous or missing " in quoted-field'));
+    if (next !== '"') throw new Error(formatCsvError(quote, 'extraneous or missing " in quoted-field'));
     text += '"';
     at = quote + 2;
   }

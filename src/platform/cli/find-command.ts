@@ -18,9 +18,9 @@ export function findCommand(root: Command, args: readonly string[]): FoundComman
   const path = [root];
   let rest = [...args];
   for (;;) {
-    const [at] = wordPlaces(rest, path);
+    const [at] = findWordIndexes(rest, path);
     if (at === undefined) return { path, args: rest };
-    const next = commandCalled(path.at(-1)!, rest[at]!);
+    const next = findSubcommand(path.at(-1)!, rest[at]!);
     if (next === undefined) {
       if (path.length === 1) throw new UnknownCommandError(unknownText(root, rest[at]!));
       return { path, args: rest };
@@ -37,7 +37,7 @@ function unknownText(root: Command, word: string): string {
   return `${text}\n\nDid you mean this?\n${close.map((name) => `\t${name}\n`).join("")}`;
 }
 
-function commandCalled(command: Command, word: string): Command | undefined {
+function findSubcommand(command: Command, word: string): Command | undefined {
   const commands = command.commands ?? [];
   const exact = commands.find(({ name }) => name === word);
   if (exact !== undefined) return exact;
@@ -46,7 +46,7 @@ function commandCalled(command: Command, word: string): Command | undefined {
 }
 
 /** Positions of the words that are neither flags nor values of flags. */
-function wordPlaces(args: readonly string[], path: readonly Command[]): number[] {
+function findWordIndexes(args: readonly string[], path: readonly Command[]): number[] {
   const { own, inherited } = flagsOf(path);
   const flags = [...own, ...inherited];
   const places: number[] = [];

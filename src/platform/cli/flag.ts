@@ -61,7 +61,7 @@ export function initialValue(flag: Flag): FlagValue {
 }
 
 /** The default as shown by help. */
-export function shownInitial(flag: Flag): string {
+export function formatDefault(flag: Flag): string {
   const value = initialValue(flag);
   if (flag.kind === "duration") return formatGoDuration(value as number);
   if (flag.kind === "strings") return `[${(value as readonly string[]).join(",")}]`;

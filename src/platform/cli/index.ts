@@ -16,4 +16,4 @@ export { runToEnd } from "./run-to-end.ts";
 export { completionCommand, helpCommand, versionCommand } from "./standard-commands.ts";
 export { asciiTable } from "./table.ts";
 export { TextOutput } from "./text-output.ts";
-export { type Format, formatOf, unsupported, writeOutFlag } from "./write-out.ts";
+export { type Format, parseOutputFormat, unsupported, writeOutFlag } from "./write-out.ts";

@@ -2,7 +2,7 @@
 
 import { goQuoteText } from "../base/index.ts";
 import { type Command, commandPath, flagsOf } from "./command.ts";
-import { type Flag, shownInitial, valueWhenBare } from "./flag.ts";
+import { type Flag, formatDefault, valueWhenBare } from "./flag.ts";
 
 /** Widest name of a command without further padding. */
 const nameColumns = 11;
@@ -56,6 +56,6 @@ function nameOf(flag: Flag): string {
 /** Only defaults that are not the zero value of their type. */
 function defaultOf(flag: Flag): string {
   if (flag.initial === undefined) return "";
-  const shown = shownInitial(flag);
+  const shown = formatDefault(flag);
   return ` (default ${flag.kind === "string" ? goQuoteText(shown) : shown})`;
 }

@@ -1,5 +1,5 @@
 import { writeSync } from "node:fs";
-import { withoutCredentials } from "../base/index.ts";
+import { redactCredentials } from "../base/index.ts";
 import { CliError, exitCodes, QuietExit } from "./cli-error.ts";
 import type { CliInput, CliIo, CliOutput } from "./io.ts";
 import { LineReader } from "./line-reader.ts";
@@ -67,7 +67,7 @@ function withoutSecrets(output: CliOutput): CliOutput {
     get columns() {
       return output.columns;
     },
-    write: (data) => output.write(typeof data === "string" ? withoutCredentials(data) : data),
+    write: (data) => output.write(typeof data === "string" ? redactCredentials(data) : data),
   };
 }
 

@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { shownArguments } from "../base/index.ts";
+import { redactArguments } from "../base/index.ts";
 
 /**
  * Hides passwords, tokens and keys from other processes. Call it first.
@@ -9,7 +9,7 @@ import { shownArguments } from "../base/index.ts";
 export function redactSecrets(): readonly string[] {
   leaveMemoryOutOfCoreFiles();
   const given = process.argv.slice(2);
-  const shown = shownArguments(given);
+  const shown = redactArguments(given);
   if (shown.some((text, place) => text !== given[place])) {
     process.argv.splice(2, given.length, ...shown);
     showCommandLine(shown);

@@ -32,15 +32,15 @@ async function runCommandLine(program: Program, argv: readonly string[], io: Cli
   const { path, args } = find(program, argv, io);
   const { own, inherited } = flagsOf(path);
   const flags = new FlagValues([...own, ...inherited]);
-  const place = { program, path, io };
-  const operands = await readFlags(args, flags, place);
+  const context = { program, path, io };
+  const operands = await readFlags(args, flags, context);
   const command = path.at(-1)!;
   if (command.load === undefined || flags.bool("help")) {
     await printUsage(program, path, io);
     return;
   }
   const missing = own.filter(({ name, required }) => required && (!flags.isGiven(name) || flags.shown(name) === ""));
-  if (missing.length > 0) throw await misused(missingText(missing), place);
+  if (missing.length > 0) throw await reportUsageError(missingText(missing), context);
   const run = await command.load();
   await run({ io, program, path, ...operands, flags });
 }
@@ -57,22 +57,22 @@ function find(program: Program, argv: readonly string[], io: CliIo): FoundComman
   }
 }
 
-interface Place {
+interface UsageContext {
   readonly program: Program;
   readonly path: readonly Command[];
   readonly io: CliIo;
 }
 
-async function readFlags(args: readonly string[], flags: FlagValues, place: Place): Promise<Operands> {
+async function readFlags(args: readonly string[], flags: FlagValues, context: UsageContext): Promise<Operands> {
   try {
     return parseFlags(args, flags);
   } catch (error) {
-    throw await misused((error as Error).message, place);
+    throw await reportUsageError((error as Error).message, context);
   }
 }
 
 /** Printed once before the usage, and once after it. */
-async function misused(message: string, { program, path, io }: Place): Promise<Error> {
+async function reportUsageError(message: string, { program, path, io }: UsageContext): Promise<Error> {
   io.stderr.write(`Error: ${message}\n`);
   if (program.help === "plain") {
     const { plainUsageText } = await import("./plain-usage.ts");

@@ -2,7 +2,7 @@
 
 import { goQuoteText } from "../base/index.ts";
 import { type Command, commandPath, flagsOf, type Program } from "./command.ts";
-import { type Flag, shownInitial, valueWhenBare } from "./flag.ts";
+import { type Flag, formatDefault, valueWhenBare } from "./flag.ts";
 import { alignTabs } from "./tab-stops.ts";
 
 /** The help text of the last command on the path. */
@@ -69,7 +69,7 @@ function flagLines(flags: readonly Flag[]): string {
 
 function flagLine(flag: Flag): string {
   const short = flag.short === undefined ? "      " : `  -${flag.short}, `;
-  const shown = shownInitial(flag);
+  const shown = formatDefault(flag);
   const value = `=${flag.kind === "string" ? goQuoteText(shown) : shown}`;
   const given = valueWhenBare(flag) === undefined ? value : `[${value}]`;
   return `${short}--${flag.name}${given}\t${flag.help}\n`;

@@ -16,7 +16,7 @@ export const writeOutFlag: Flag = {
 };
 
 /** @throws {CliError} for an unknown format */
-export function formatOf(flags: FlagValues): Format {
+export function parseOutputFormat(flags: FlagValues): Format {
   const text = flags.text(writeOutFlag.name);
   const format = formats.find((known) => known === text);
   if (format === undefined) throw new CliError(exitCodes.badFeature, "unsupported output format");

@@ -23,20 +23,20 @@ test("--check-config requests a check, in some format, and can be switched off",
 });
 
 test("every invalid value is found, wherever it was given", async () => {
-  const { mistakes, resolution } = await check(["--heartbeat-interval=fast", "--pre-vote=maybe"], {
+  const { errors, resolution } = await check(["--heartbeat-interval=fast", "--pre-vote=maybe"], {
     ETCD_QUOTA_BACKEND_BYTES: "8GB",
   });
-  assert.deepEqual(namesOf(mistakes), ["quota-backend-bytes 1", "heartbeat-interval 2", "pre-vote 2"]);
+  assert.deepEqual(namesOf(errors), ["quota-backend-bytes 1", "heartbeat-interval 2", "pre-vote 2"]);
   assert.equal(resolution, undefined);
 });
 
 test("every contradiction between settings is found", async () => {
-  const { mistakes, resolution } = await check([
+  const { errors, resolution } = await check([
     "--listen-client-urls=http://example.com:2379",
     "--heartbeat-interval=500",
     "--initial-cluster=a=http://127.0.0.1:2380,b=http://127.0.0.1:2380",
   ]);
-  assert.deepEqual(namesOf(mistakes), [
+  assert.deepEqual(namesOf(errors), [
     "heartbeat-interval 1",
     "listen-client-urls 1",
     "listen-client-urls 1",
@@ -46,8 +46,8 @@ test("every contradiction between settings is found", async () => {
 });
 
 test("unreadable input is a single error", async () => {
-  assert.deepEqual(namesOf((await check(["--nmae=a"])).mistakes), ["nmae 2"]);
-  assert.deepEqual(namesOf((await check(["--config-file=/none"])).mistakes), ["config-file 1"]);
+  assert.deepEqual(namesOf((await check(["--nmae=a"])).errors), ["nmae 2"]);
+  assert.deepEqual(namesOf((await check(["--config-file=/none"])).errors), ["config-file 1"]);
 });
 
 test("the service reads its unit's files: the later one wins, and they may contain flags", async () => {
@@ -57,9 +57,9 @@ test("the service reads its unit's files: the later one wins, and they may conta
   ]);
   assert.deepEqual(argv, ["--log-level", "debug", "--data-dir", "/srv/two words"]);
   const input = { argv, env: {}, readFile: noFile };
-  const { mistakes } = await checkSettings(input, environment);
+  const { errors } = await checkSettings(input, environment);
   assert.deepEqual(
-    mistakes.map(({ source }) => describeSource(source)),
+    errors.map(({ source }) => describeSource(source)),
     ["file /etc/etcd/etcd.conf:2 (ETCD_MAX_WALS)"],
   );
 });

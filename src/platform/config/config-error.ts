@@ -1,5 +1,5 @@
-import { withoutCredentials } from "../base/index.ts";
-import { leftoverIn } from "./leftovers.ts";
+import { redactCredentials } from "../base/index.ts";
+import { findLeftoverSyntax } from "./leftovers.ts";
 import { describeSource, type Source } from "./source.ts";
 
 /** Maximum length of a given value in a message, in characters. */
@@ -8,7 +8,7 @@ const quotedCharsMax = 200;
 /** Like etcd: 2 if the command line cannot be parsed, 1 for every other error in the settings. */
 export type ConfigExitCode = 1 | 2;
 
-export interface ConfigErrorFacts {
+export interface ConfigErrorDetails {
   /** The flag name without dashes, whatever the source: `heartbeat-interval`. */
   readonly setting: string;
   /** As given. Never a secret: the caller masks those. */
@@ -36,10 +36,10 @@ export class ConfigError extends Error {
   readonly exitCode: ConfigExitCode;
   readonly hint: string | undefined;
 
-  constructor(given: ConfigErrorFacts) {
-    const facts = { ...given, given: withoutCredentials(given.given), reason: withoutCredentials(given.reason) };
-    const hint = facts.hint ?? leftoverIn(facts.given);
-    super(messageOf({ ...facts, hint }));
+  constructor(given: ConfigErrorDetails) {
+    const facts = { ...given, given: redactCredentials(given.given), reason: redactCredentials(given.reason) };
+    const hint = facts.hint ?? findLeftoverSyntax(facts.given);
+    super(formatMessage({ ...facts, hint }));
     this.hint = hint;
     this.setting = facts.setting;
     this.given = facts.given;
@@ -50,7 +50,7 @@ export class ConfigError extends Error {
   }
 }
 
-function messageOf(facts: ConfigErrorFacts): string {
+function formatMessage(facts: ConfigErrorDetails): string {
   const where = `value ${quote(facts.given)} from ${describeSource(facts.source)}`;
   const hint = facts.hint === undefined ? "" : `; ${facts.hint}`;
   return oneLine(`Cannot start: ${facts.reason}: ${where}, allowed: ${facts.allowed}${hint}`);

@@ -41,13 +41,13 @@ export function derive(merged: Merged, options: DeriveOptions): Derived {
     advertiseClientUrls: advertise("advertiseClientUrls", [...values.listenClientUrls]),
     initialCluster: isSet("initialCluster") ? values.initialCluster : found ? [] : [ownEntry],
     quotaBackendBytes: values.quotaBackendBytes < 0 ? Number.MAX_SAFE_INTEGER : values.quotaBackendBytes,
-    autoCompactionRetention: retentionOf(values, provenance),
+    autoCompactionRetention: deriveRetention(values, provenance),
     raftReadTimeoutMs: Math.max(values.raftReadTimeoutMs, raftTimeoutMsMin),
     raftWriteTimeoutMs: Math.max(values.raftWriteTimeoutMs, raftTimeoutMsMin),
     bcryptCost: isBcryptCost(values.bcryptCost) ? values.bcryptCost : bcryptCostDefault,
     logLevel: values.debug ? "debug" : values.logLevel,
   };
-  return { settings, warnings: warningsAbout(values, isSet) };
+  return { settings, warnings: collectWarnings(values, isSet) };
 }
 
 /**
@@ -65,7 +65,7 @@ function advertisedByDefault(
   return [parseEtcdUrl(`http://${host.includes(":") ? `[${host}]` : host}:${listen.port}`)];
 }
 
-function retentionOf(values: SettingValues, provenance: Provenance): AutoCompactionRetention {
+function deriveRetention(values: SettingValues, provenance: Provenance): AutoCompactionRetention {
   const mode = values.autoCompactionMode;
   if (mode === "") return { kind: "off" };
   try {
@@ -88,7 +88,7 @@ function isBcryptCost(cost: number): boolean {
   return cost >= bcryptCostMin && cost <= bcryptCostMax;
 }
 
-function warningsAbout(values: SettingValues, isSet: (name: SettingName) => boolean): ConfigWarning[] {
+function collectWarnings(values: SettingValues, isSet: (name: SettingName) => boolean): ConfigWarning[] {
   const warnings: ConfigWarning[] = [];
   const warn = (message: string, fields: ConfigWarning["fields"]) => warnings.push({ message, fields });
   if (!isBcryptCost(values.bcryptCost)) {

@@ -1,7 +1,7 @@
 import type { LogFields } from "../base/index.ts";
 import type { Resolved } from "./rules/rule.ts";
 import type { Provenance } from "./settings.ts";
-import { shownText } from "./settings.ts";
+import { redactValue } from "./settings.ts";
 import { describeSource } from "./source.ts";
 import { rowOf, type SettingName, settingNames } from "./table/settings-table.ts";
 
@@ -26,7 +26,7 @@ export function effectiveSettingsFields(resolved: Resolved): LogFields {
 
 function effectiveText({ settings, provenance }: Resolved, name: SettingName): string {
   if (name === "autoCompactionRetention") return provenance[name].given;
-  return shownText(name, rowOf(name).kind.format(settings[name]));
+  return redactValue(name, rowOf(name).kind.format(settings[name]));
 }
 
 /**

@@ -19,35 +19,35 @@ Durations are written as 300ms, 5s or 1h30m.
 
 /** Ends with a newline. */
 export function helpText(): string {
-  const sections = (Object.keys(groups) as Group[]).map(sectionOf);
+  const sections = (Object.keys(groups) as Group[]).map(formatSection);
   return [opening, ...sections, ignoredSection()].join("\n");
 }
 
-function sectionOf(group: Group): string {
+function formatSection(group: Group): string {
   const names = settingNames.filter((name) => rowOf(name).group === group);
-  return `${groups[group]}:\n${names.map((name) => entryOf(rowOf(name), flagsOf(name))).join("")}`;
+  return `${groups[group]}:\n${names.map((name) => formatEntry(rowOf(name), flagsOf(name))).join("")}`;
 }
 
-function entryOf(row: Setting<unknown>, flags: readonly string[]): string {
+function formatEntry(row: Setting<unknown>, flags: readonly string[]): string {
   const variable = row.environment === false ? "" : `  [${variableOf(row.flag)}]`;
-  const lines = [`  --${row.flag} '${row.default}'${variable}`, ...wrapped(`${notesOf(row)}.`)];
+  const lines = [`  --${row.flag} '${row.default}'${variable}`, ...wrapText(`${formatNotes(row)}.`)];
   const olderNames = flags.slice(1).map((flag) => `--${flag}`);
   if (olderNames.length > 0) lines.push(`${indent}Also: ${olderNames.join(", ")}`);
   return `${lines.join("\n")}\n`;
 }
 
 /** The setting's help sentence, with other facts from the table. */
-export function notesOf(row: Setting<unknown>): string {
+export function formatNotes(row: Setting<unknown>): string {
   const notes = [row.help];
   if (row.kind.name === "choice") notes.push(row.kind.allowed);
   if (row.zeroMeans !== undefined) notes.push(`0 means ${row.zeroMeans}`);
   if (row.feature !== undefined) notes.push(`Feature gate ${row.feature}`);
-  if (row.later !== undefined) notes.push(`Not supported yet except for ${row.later.accepted}`);
-  if (row.idle !== undefined) notes.push(`${row.idle.part ?? ""} has no effect yet`.trim());
+  if (row.unsupported !== undefined) notes.push(`Not supported yet except for ${row.unsupported.accepted}`);
+  if (row.noEffect !== undefined) notes.push(`${row.noEffect.part ?? ""} has no effect yet`.trim());
   return notes.map((note) => note.charAt(0).toUpperCase() + note.slice(1)).join(". ");
 }
 
-function wrapped(text: string): string[] {
+function wrapText(text: string): string[] {
   const lines: string[] = [];
   let line = indent.trimEnd();
   for (const word of text.split(" ")) {
@@ -62,5 +62,5 @@ function wrapped(text: string): string[] {
 
 function ignoredSection(): string {
   const names = ignoredFlags.map((flag) => `--${flag}`).join(", ");
-  return `Accepted without effect:\n${wrapped(names).join("\n")}\n`;
+  return `Accepted without effect:\n${wrapText(names).join("\n")}\n`;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { leftoverIn } from "./leftovers.ts";
+import { findLeftoverSyntax } from "./leftovers.ts";
 import { rejectionIn, runIn } from "./testing/resolve-in-test.ts";
 
 const urls = "http://127.0.0.1:2380";
@@ -30,5 +30,5 @@ test("in free text, which may be intended, they only cause a warning", async () 
 
 test("ordinary values cause no hint", () => {
   const usual = [urls, "m1", "/srv/a b", "", "simple", '{"maxsize": 100}', "C#", "a$", "it's"];
-  for (const value of usual) assert.equal(leftoverIn(value), undefined, value);
+  for (const value of usual) assert.equal(findLeftoverSyntax(value), undefined, value);
 });

@@ -22,11 +22,11 @@ const leftovers: readonly Leftover[] = [
 ];
 
 /** Without surrounding quotes of any kind. */
-export function bareText(value: string): string {
+export function stripQuotes(value: string): string {
   return value.replace(/^["'\u2018-\u201f]+|["'\u2018-\u201f]+$/g, "");
 }
 
 /** Advice for the first leftover syntax found; undefined if there is none. */
-export function leftoverIn(value: string): string | undefined {
+export function findLeftoverSyntax(value: string): string | undefined {
   return leftovers.find(({ pattern }) => pattern.test(value))?.text;
 }

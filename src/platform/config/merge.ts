@@ -2,7 +2,7 @@
 import { assert } from "../base/index.ts";
 import { ConfigError, quote } from "./config-error.ts";
 import type { ConfigWarning, Given } from "./readers/parsed-source.ts";
-import { type Origin, type Provenance, shownText } from "./settings.ts";
+import { type Origin, type Provenance, redactValue } from "./settings.ts";
 import { describeSource } from "./source.ts";
 import { rowOf, type SettingName, type SettingValues, settingNames, settingsTable } from "./table/settings-table.ts";
 import { featureSwitch } from "./values/feature-gates.ts";
@@ -30,7 +30,7 @@ export function parseGiven(given: Given): unknown {
     const parsing = error.found === "while-parsing";
     throw new ConfigError({
       setting: given.flag,
-      given: shownText(given.setting, given.text),
+      given: redactValue(given.setting, given.text),
       source: given.source,
       reason: parsing ? `invalid value for --${given.flag}: ${error.message}` : error.message,
       allowed: kind.allowed,
@@ -94,7 +94,7 @@ function originOf(name: SettingName, winner: ParsedGiven | undefined): Origin {
     const row = rowOf(name);
     return { source: { kind: "default" }, flag: row.flag, given: row.default };
   }
-  return { source: winner.source, flag: winner.flag, given: shownText(name, winner.text) };
+  return { source: winner.source, flag: winner.flag, given: redactValue(name, winner.text) };
 }
 
 function differ(one: ParsedGiven, other: ParsedGiven): boolean {
@@ -111,9 +111,9 @@ function overridden(winner: ParsedGiven, other: ParsedGiven): ConfigWarning {
     message: "a setting is given twice with different values",
     fields: {
       setting: winner.flag,
-      used: shownText(winner.setting, winner.text),
+      used: redactValue(winner.setting, winner.text),
       "used-from": describeSource(winner.source),
-      ignored: shownText(other.setting, other.text),
+      ignored: redactValue(other.setting, other.text),
       "ignored-from": describeSource(other.source),
     },
   };
@@ -124,10 +124,10 @@ function conflictingNames(winner: ParsedGiven, other: ParsedGiven): ConfigError 
   const row = rowOf(winner.setting);
   const present = [winner, other].some((given) => given.flag === "feature-gates") ? "feature-gates" : row.flag;
   const [newer, older] = winner.flag === present ? [winner, other] : [other, winner];
-  const olderValue = quote(shownText(older.setting, older.text));
+  const olderValue = quote(redactValue(older.setting, older.text));
   return new ConfigError({
     setting: newer.flag,
-    given: shownText(newer.setting, newer.text),
+    given: redactValue(newer.setting, newer.text),
     source: newer.source,
     reason:
       `cannot set --${older.flag} and --${newer.flag} at the same time, please use --${present} only ` +

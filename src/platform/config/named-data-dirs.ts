@@ -1,6 +1,6 @@
 // Every data directory that is named anywhere. One of them is used. But if that would create a new member while another
 // directory already has one, the settings are probably wrong.
-import { bareText } from "./leftovers.ts";
+import { stripQuotes } from "./leftovers.ts";
 import type { Given, ParsedSource } from "./readers/parsed-source.ts";
 import { describeSource } from "./source.ts";
 
@@ -32,7 +32,7 @@ export function dataDirsOfFile({ givens }: ParsedSource, path: string): NamedDat
 /** Also tries the path without quotes that became part of it: the member may have been started without them. */
 function asNamed({ text, source }: Given): NamedDataDir[] {
   const from = describeSource(source);
-  const paths = new Set([text, bareText(text)].filter((path) => path !== ""));
+  const paths = new Set([text, stripQuotes(text)].filter((path) => path !== ""));
   return [...paths].map((path) => ({ path, from }));
 }
 

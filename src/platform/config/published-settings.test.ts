@@ -9,12 +9,12 @@ interface Setup {
   readonly env?: Readonly<Record<string, string>>;
   readonly file?: string;
   /** Settings that cause a warning. */
-  readonly idle?: readonly string[];
+  readonly noEffect?: readonly string[];
 }
 
 const setups: Readonly<Record<string, Setup>> = {
   "every key of upstream's sample file, with its empty values": {
-    idle: ["logger"],
+    noEffect: ["logger"],
     file: `
 name: 'default'
 data-dir:
@@ -165,24 +165,24 @@ socket-options:
   },
 };
 
-for (const [name, { argv = "", env = {}, file, idle = [] }] of Object.entries(setups)) {
+for (const [name, { argv = "", env = {}, file, noEffect = [] }] of Object.entries(setups)) {
   test(`a member starts with the settings of: ${name}`, async () => {
     const flags = argv.split(/\s+/).filter((flag) => flag !== "");
-    const { mistakes, warnings } = await checkSettings({
+    const { errors, warnings } = await checkSettings({
       argv: file === undefined ? flags : ["--config-file=etcd.yml", ...flags],
       env,
       readFile: async () => Buffer.from(file ?? ""),
     });
-    assert.deepEqual(mistakes, []);
-    assert.deepEqual(warnings.map(({ fields }) => fields.setting).sort(), idle);
+    assert.deepEqual(errors, []);
+    assert.deepEqual(warnings.map(({ fields }) => fields.setting).sort(), noEffect);
     for (const { message } of warnings) assert.match(message, /^a setting has no effect here: /);
   });
 }
 
 test("a negative duration, which upstream etcd accepts, causes a warning with its meaning", async () => {
   const argv = ["--backend-batch-interval=-1s", "--corrupt-check-time=-1s"];
-  const { mistakes, warnings } = await checkSettings({ argv, env: {}, readFile: async () => Buffer.alloc(0) });
-  assert.deepEqual(mistakes, []);
+  const { errors, warnings } = await checkSettings({ argv, env: {}, readFile: async () => Buffer.alloc(0) });
+  assert.deepEqual(errors, []);
   assert.deepEqual(warnings.map(({ message }) => message).sort(), [
     "a negative duration is treated as 0",
     "a negative duration is treated as 100ms",

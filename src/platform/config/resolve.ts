@@ -1,7 +1,7 @@
 import { ConfigError } from "./config-error.ts";
 import { type DeriveOptions, derive } from "./derive.ts";
 import { helpText } from "./help.ts";
-import { leftoverIn } from "./leftovers.ts";
+import { findLeftoverSyntax } from "./leftovers.ts";
 import { merge, parseGiven } from "./merge.ts";
 import { dataDirsOfFile, type NamedDataDir, namedDataDirs } from "./named-data-dirs.ts";
 import { type ReadFile, readConfigFile } from "./readers/config-file.ts";
@@ -9,7 +9,7 @@ import { readCommandLine } from "./readers/flags.ts";
 import type { ConfigWarning, Given, ParsedSource } from "./readers/parsed-source.ts";
 import { readEnvironment } from "./readers/variables.ts";
 import type { Resolved } from "./rules/rule.ts";
-import { idleSettings, unsupported } from "./rules/unsupported.ts";
+import { noEffectWarnings, unsupported } from "./rules/unsupported.ts";
 import { validate } from "./rules/validate.ts";
 import type { Provenance, Settings } from "./settings.ts";
 import { describeSource } from "./source.ts";
@@ -57,14 +57,14 @@ export async function resolveSettings(input: SettingsInput): Promise<Resolution>
   if (version !== undefined && parseGiven(version) === true) {
     return { kind: "version", text: versionText() };
   }
-  const form = checkFormOf(commandLine);
+  const form = parseCheckForm(commandLine);
   if (form !== "off") return { kind: "check", form };
-  const { resolution, mistakes } = settle(await readSources(commandLine, input), input);
-  if (mistakes[0] !== undefined) throw mistakes[0];
+  const { resolution, errors } = resolveSources(await readSources(commandLine, input), input);
+  if (errors[0] !== undefined) throw errors[0];
   return resolution;
 }
 
-function checkFormOf({ givens }: ParsedSource): CheckForm {
+function parseCheckForm({ givens }: ParsedSource): CheckForm {
   const given = givens.findLast(({ setting }) => setting === "checkConfig");
   if (given === undefined) return "off";
   parseGiven(given);
@@ -74,7 +74,7 @@ function checkFormOf({ givens }: ParsedSource): CheckForm {
 /** The result of a check of settings without a start. */
 export interface SettingsCheck {
   /** Each of them prevents a start. */
-  readonly mistakes: readonly ConfigError[];
+  readonly errors: readonly ConfigError[];
   readonly warnings: readonly ConfigWarning[];
   /** Absent if values are invalid, as nothing can be determined then. */
   readonly resolution: RunResolution | undefined;
@@ -93,19 +93,19 @@ export async function checkSettings(
     const commandLine = readCommandLine(input.argv);
     const given = commandLine.kind === "help" ? nothing : commandLine;
     const sources = await readSources(given, input, environment);
-    const mistakes = givensOf(sources).flatMap((one) => mistakeOf(() => parseGiven(one)));
+    const errors = collectGivens(sources).flatMap((one) => catchConfigError(() => parseGiven(one)));
     const { file, environment: variables } = sources;
     const warnings = [...given.warnings, ...variables.warnings, ...file.warnings];
-    if (mistakes.length > 0) return { mistakes, warnings, resolution: undefined };
-    const settled = settle(sources, input);
-    return { ...settled, warnings: settled.resolution.warnings };
+    if (errors.length > 0) return { errors, warnings, resolution: undefined };
+    const result = resolveSources(sources, input);
+    return { ...result, warnings: result.resolution.warnings };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    return { mistakes: [error], warnings: environment.warnings, resolution: undefined };
+    return { errors: [error], warnings: environment.warnings, resolution: undefined };
   }
 }
 
-function mistakeOf(parse: () => void): ConfigError[] {
+function catchConfigError(parse: () => void): ConfigError[] {
   try {
     parse();
     return [];
@@ -123,7 +123,7 @@ interface Sources {
 }
 
 /** From lowest to highest precedence. */
-function givensOf({ environment, file, commandLine }: Omit<Sources, "dataDirs">): Given[] {
+function collectGivens({ environment, file, commandLine }: Omit<Sources, "dataDirs">): Given[] {
   const fileGivens = file.givens.filter(({ setting }) => setting !== "configFile");
   return [...environment.givens, ...fileGivens, ...commandLine.givens];
 }
@@ -132,21 +132,21 @@ function givensOf({ environment, file, commandLine }: Omit<Sources, "dataDirs">)
  * The variables beside a configuration file. Upstream etcd then reads none, so one that is invalid, or contradicts the
  * file, does not abort startup. But variables about security are never ignored.
  */
-function withoutObstacles(sources: Sources): ParsedSource {
+function dropConflictingVariables(sources: Sources): ParsedSource {
   let { environment } = sources;
-  const firstMistake = (givens: readonly Given[]) =>
-    mistakesIn({ ...sources, environment: { ...environment, givens } })[0]?.message;
+  const firstError = (givens: readonly Given[]) =>
+    findErrors({ ...sources, environment: { ...environment, givens } })[0]?.message;
   for (;;) {
     const { givens } = environment;
-    const mistake = firstMistake(givens);
+    const mistake = firstError(givens);
     if (mistake === undefined) return environment;
-    const obstacle = givens.find((given) => !isProtective(given) && firstMistake(without(givens, given)) !== mistake);
-    if (obstacle === undefined) return environment;
+    const conflicting = givens.find((given) => !isSecuritySetting(given) && firstError(without(givens, given)) !== mistake);
+    if (conflicting === undefined) return environment;
     const warning = {
       message: "ignored a variable that conflicts with the configuration file",
-      fields: { from: describeSource(obstacle.source), mistake },
+      fields: { from: describeSource(conflicting.source), mistake },
     };
-    environment = { givens: without(givens, obstacle), warnings: [...environment.warnings, warning] };
+    environment = { givens: without(givens, conflicting), warnings: [...environment.warnings, warning] };
   }
 }
 
@@ -154,16 +154,16 @@ function without(givens: readonly Given[], one: Given): Given[] {
   return givens.filter((given) => given !== one);
 }
 
-function isProtective({ setting }: Given): boolean {
+function isSecuritySetting({ setting }: Given): boolean {
   return ["security", "auth"].includes(rowOf(setting).group);
 }
 
-function mistakesIn(sources: Sources): readonly ConfigError[] {
-  let mistakes: readonly ConfigError[] = [];
-  const thrown = mistakeOf(() => {
-    mistakes = settle(sources, {}).mistakes;
+function findErrors(sources: Sources): readonly ConfigError[] {
+  let errors: readonly ConfigError[] = [];
+  const thrown = catchConfigError(() => {
+    errors = resolveSources(sources, {}).errors;
   });
-  return [...thrown, ...mistakes];
+  return [...thrown, ...errors];
 }
 
 async function readSources(
@@ -179,22 +179,22 @@ async function readSources(
   const file = await readConfigFile(configFile, readFile);
   const dataDirs = [...dataDirsOfFile(file, configFile.text), ...namedDataDirs(given)];
   const sources = { file, environment, commandLine, dataDirs };
-  return { ...sources, environment: withoutObstacles(sources) };
+  return { ...sources, environment: dropConflictingVariables(sources) };
 }
 
-interface Settled {
+interface ResolvedSources {
   readonly resolution: RunResolution;
-  readonly mistakes: readonly ConfigError[];
+  readonly errors: readonly ConfigError[];
 }
 
-function settle(sources: Sources, options: DeriveOptions): Settled {
+function resolveSources(sources: Sources, options: DeriveOptions): ResolvedSources {
   const { file, environment, commandLine, dataDirs } = sources;
-  const merged = merge(givensOf(sources));
+  const merged = merge(collectGivens(sources));
   const { settings, warnings } = derive(merged, options);
   const { provenance } = merged;
   const resolved = { settings, provenance };
   return {
-    mistakes: [...validate(resolved), ...unsupported(resolved)],
+    errors: [...validate(resolved), ...unsupported(resolved)],
     resolution: {
       kind: "run",
       ...resolved,
@@ -205,8 +205,8 @@ function settle(sources: Sources, options: DeriveOptions): Settled {
         ...nestedFileWarnings(file),
         ...merged.warnings,
         ...warnings,
-        ...idleSettings(resolved),
-        ...oddTexts(resolved),
+        ...noEffectWarnings(resolved),
+        ...suspiciousValueWarnings(resolved),
       ],
       otherDataDirs: dataDirs.filter(({ path }) => path !== settings.dataDir),
     },
@@ -220,18 +220,18 @@ function nestedFileWarnings(file: ParsedSource): ConfigWarning[] {
 }
 
 /** Warns about values that may be intended but are probably errors, and says how they are understood. */
-function oddTexts({ provenance }: Resolved): ConfigWarning[] {
+function suspiciousValueWarnings({ provenance }: Resolved): ConfigWarning[] {
   return settingNames.flatMap((name) => {
     const { flag, given, source } = provenance[name];
-    const hint = source.kind === "default" ? undefined : oddityOf(given, rowOf(name));
+    const hint = source.kind === "default" ? undefined : describeSuspiciousValue(given, rowOf(name));
     if (hint === undefined) return [];
     return [{ message: hint, fields: { setting: flag, given, from: describeSource(source) } }];
   });
 }
 
-function oddityOf(given: string, { kind, zeroMeans = "0" }: Setting<unknown>): string | undefined {
+function describeSuspiciousValue(given: string, { kind, zeroMeans = "0" }: Setting<unknown>): string | undefined {
   // In any other kind of value, leftover syntax is an error.
-  if (kind.name === "text") return leftoverIn(given);
+  if (kind.name === "text") return findLeftoverSyntax(given);
   const isNegative = kind.name === "duration" && given.startsWith("-");
   return isNegative ? `a negative duration is treated as ${zeroMeans}` : undefined;
 }

@@ -2,7 +2,7 @@
 // may contain.
 import { ConfigError } from "./config-error.ts";
 import { type NamedDataDir, namedDataDirs } from "./named-data-dirs.ts";
-import { passedOverAdvice, readEnvironmentFile } from "./readers/env-file.ts";
+import { ignoredLineAdvice, readEnvironmentFile } from "./readers/env-file.ts";
 import type { ConfigWarning, Given, ParsedSource } from "./readers/parsed-source.ts";
 import { scanAssignments } from "./readers/systemd-assignments.ts";
 
@@ -24,26 +24,26 @@ export interface ServiceSettings {
 }
 
 export function readServiceSettings(files: readonly ServiceFile[]): ServiceSettings {
-  const readings = files.map(({ path, text }) => readEnvironmentFile(text, path, "systemd"));
-  const givens = readings.flatMap((reading) => reading.givens);
+  const sources = files.map(({ path, text }) => readEnvironmentFile(text, path, "systemd"));
+  const givens = sources.flatMap((parsed) => parsed.givens);
   const daemonArguments = files
     .flatMap(({ text }) => scanAssignments(text))
     .findLast(({ name }) => name === argumentsVariable);
   return {
     environment: {
       givens: givens.some(({ setting }) => setting === "dataDir") ? givens : [unitDataDir, ...givens],
-      warnings: readings.flatMap((reading) => reading.warnings),
+      warnings: sources.flatMap((parsed) => parsed.warnings),
     },
-    argv: wordsOf(daemonArguments?.value ?? ""),
+    argv: splitWords(daemonArguments?.value ?? ""),
     dataDirs: files.flatMap(({ path, text }) => namedDataDirs(readEnvironmentFile(text, path).givens)),
   };
 }
 
 /** Settings in these files that never reach the program, as systemd finds no variable in their lines. */
-export function linesPassedOver(files: readonly ServiceFile[]): ConfigWarning[] {
+export function ignoredLineWarnings(files: readonly ServiceFile[]): ConfigWarning[] {
   return files.flatMap(({ path, text }) =>
     scanAssignments(text).flatMap(({ name, line }) => {
-      const message = passedOverAdvice(name);
+      const message = ignoredLineAdvice(name);
       return message === undefined ? [] : [{ message, fields: { file: `${path}:${line}`, name } }];
     }),
   );
@@ -53,7 +53,7 @@ export function linesPassedOver(files: readonly ServiceFile[]): ConfigWarning[] 
  * An error in a variable is reported at its last line in these files, if it has any: that is where the unit has read
  * it.
  */
-export function placedInFiles(error: ConfigError, files: readonly ServiceFile[]): ConfigError {
+export function locateInFiles(error: ConfigError, files: readonly ServiceFile[]): ConfigError {
   const { source } = error;
   if (source.kind !== "environment") return error;
   const places = files.flatMap(({ path, text }) =>
@@ -83,7 +83,7 @@ const unitDataDir: Given = {
 };
 
 /** Splits a value like systemd does for `$NAME` in a command line: at white space outside of quotes. */
-function wordsOf(text: string): string[] {
+function splitWords(text: string): string[] {
   return [...text.matchAll(/(?:"[^"]*"|'[^']*'|[^\s"']+)+/g)].map(([word]) =>
     word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"),
   );

@@ -1,5 +1,5 @@
 // docs/settings.md, made from the table.
-import { notesOf } from "./help.ts";
+import { formatNotes } from "./help.ts";
 import { type Group, groups, variableOf } from "./table/setting.ts";
 import { flagsOf, ignoredFlags, rowOf, type SettingName, settingNames } from "./table/settings-table.ts";
 
@@ -16,22 +16,22 @@ precedence applies and a warning names both. Startup fails if the old and new na
 
 /** The whole document; ends with a newline. */
 export function settingsMarkdown(): string {
-  const sections = (Object.keys(groups) as Group[]).map(sectionOf);
+  const sections = (Object.keys(groups) as Group[]).map(formatSection);
   const ignored = ignoredFlags.map((flag) => `\`--${flag}\``).join(", ");
   return `${[opening, ...sections].join("\n")}\n## Accepted without effect\n\n${ignored}\n`;
 }
 
-function sectionOf(group: Group): string {
-  const rows = settingNames.filter((name) => rowOf(name).group === group).map(lineOf);
+function formatSection(group: Group): string {
+  const rows = settingNames.filter((name) => rowOf(name).group === group).map(formatRow);
   const head = "| Flag | Variable | YAML key | Type | Default | Meaning |\n|---|---|---|---|---|---|";
   return `## ${groups[group]}\n\n${head}\n${rows.join("\n")}\n`;
 }
 
-function lineOf(name: SettingName): string {
+function formatRow(name: SettingName): string {
   const row = rowOf(name);
   const flags = flagsOf(name);
   const also = flags.slice(1).map((flag) => `\`--${flag}\``);
-  const meaning = notesOf(row) + (also.length > 0 ? `. Also: ${also.join(", ")}` : "");
+  const meaning = formatNotes(row) + (also.length > 0 ? `. Also: ${also.join(", ")}` : "");
   const cells = [
     `\`--${row.flag}\``,
     row.environment === false ? "" : `\`${variableOf(row.flag)}\``,

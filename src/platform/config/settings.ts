@@ -1,4 +1,4 @@
-import { withoutCredentials } from "../base/index.ts";
+import { redactCredentials } from "../base/index.ts";
 import type { Source } from "./source.ts";
 import { rowOf, type SettingName, type SettingValues } from "./table/settings-table.ts";
 import type { AutoCompactionRetention } from "./values/auto-compaction.ts";
@@ -23,6 +23,6 @@ export interface Origin {
 export type Provenance = Readonly<Record<SettingName, Origin>>;
 
 /** The text of a setting for logs and messages. */
-export function shownText(name: SettingName, text: string): string {
-  return rowOf(name).secret === true && text !== "" ? "***" : withoutCredentials(text);
+export function redactValue(name: SettingName, text: string): string {
+  return rowOf(name).secret === true && text !== "" ? "***" : redactCredentials(text);
 }

@@ -3,18 +3,18 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { findAccount, may, rejectionOf } from "./account.ts";
+import { findAccount, hasPermission, findAccessError } from "./account.ts";
 
 const root = { name: "root", uid: 0, gids: [0] };
 
 test("file access is checked by owner, group and other bits", () => {
   const etcd = { name: "user etcd", uid: 900, gids: [900, 50] };
-  assert.ok(may(etcd, { uid: 900, gid: 0, mode: 0o400 }, "read"));
-  assert.ok(!may(etcd, { uid: 900, gid: 900, mode: 0o077 }, "read"));
-  assert.ok(may(etcd, { uid: 0, gid: 50, mode: 0o640 }, "read"));
-  assert.ok(!may(etcd, { uid: 0, gid: 50, mode: 0o640 }, "write"));
-  assert.ok(!may(etcd, { uid: 0, gid: 0, mode: 0o600 }, "read"));
-  assert.ok(may(root, { uid: 900, gid: 900, mode: 0 }, "write"));
+  assert.ok(hasPermission(etcd, { uid: 900, gid: 0, mode: 0o400 }, "read"));
+  assert.ok(!hasPermission(etcd, { uid: 900, gid: 900, mode: 0o077 }, "read"));
+  assert.ok(hasPermission(etcd, { uid: 0, gid: 50, mode: 0o640 }, "read"));
+  assert.ok(!hasPermission(etcd, { uid: 0, gid: 50, mode: 0o640 }, "write"));
+  assert.ok(!hasPermission(etcd, { uid: 0, gid: 0, mode: 0o600 }, "read"));
+  assert.ok(hasPermission(root, { uid: 900, gid: 900, mode: 0 }, "write"));
 });
 
 test("the service's account is found with its groups", () => {
@@ -35,8 +35,8 @@ test("a file below a directory without search permission is inaccessible", async
   await chmod(join(path, "closed"), 0o700);
   const stranger = { name: "user etcd", uid: 64_123, gids: [64_123] };
   assert.equal(
-    await rejectionOf(stranger, join(path, "closed", "key"), ["read"]),
+    await findAccessError(stranger, join(path, "closed", "key"), ["read"]),
     `user etcd may not enter ${join(path, "closed")}`,
   );
-  assert.equal(await rejectionOf(root, join(path, "closed", "key"), ["read"]), undefined);
+  assert.equal(await findAccessError(root, join(path, "closed", "key"), ["read"]), undefined);
 });

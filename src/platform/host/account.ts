@@ -14,7 +14,7 @@ export interface Account {
 const serviceUser = "etcd";
 
 /** The account of this process, unless root checks the settings of the service. */
-export async function accountOf({ isService }: { readonly isService: boolean }): Promise<Account> {
+export async function resolveAccount({ isService }: { readonly isService: boolean }): Promise<Account> {
   const uid = process.getuid!();
   const own = { name: "this user", uid, gids: [process.getgid!(), ...process.getgroups!()] };
   if (!isService || uid !== 0) return own;
@@ -52,7 +52,7 @@ const bits = { read: 4, write: 2, enter: 1 } as const;
 export type Right = keyof typeof bits;
 
 /** Why the account lacks these permissions on an existing file or directory; undefined if it has them. */
-export async function rejectionOf(
+export async function findAccessError(
   account: Account,
   path: string,
   rights: readonly Right[],
@@ -64,7 +64,7 @@ export async function rejectionOf(
   for (const step of wanted) {
     try {
       const facts = await stat(step.path);
-      const missing = step.rights.find((right) => !may(account, facts, right));
+      const missing = step.rights.find((right) => !hasPermission(account, facts, right));
       if (missing !== undefined) return `${account.name} may not ${missing} ${step.path}`;
     } catch (error) {
       return (error as Error).message;
@@ -80,7 +80,7 @@ interface Ownership {
 }
 
 /** Whether the mode gives the account the permission; root may read and write everything. */
-export function may(account: Account, { uid, gid, mode }: Ownership, right: Right): boolean {
+export function hasPermission(account: Account, { uid, gid, mode }: Ownership, right: Right): boolean {
   if (account.uid === 0) return true;
   const shift = account.uid === uid ? 6 : account.gids.includes(gid) ? 3 : 0;
   return ((mode >> shift) & bits[right]) !== 0;

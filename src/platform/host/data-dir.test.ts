@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { prepareDataDir } from "./data-dir.ts";
 import { PowerCut } from "./testing/power-cut.ts";
 
-const options = { lockName: ".lock", ourStore: "member/store" };
+const options = { lockName: ".lock", applianceStore: "member/store" };
 
 async function tempDirectory(t: TestContext): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), "etcd-data-"));

@@ -1,6 +1,6 @@
 import { chmod, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { isThere, makeDurableDirectory } from "./names.ts";
+import { pathExists, makeDurableDirectory } from "./names.ts";
 import { dataNames } from "./owned-directory.ts";
 import { rejectUntrustedLinks } from "./trusted-path.ts";
 
@@ -30,12 +30,12 @@ export interface DataDirReport {
   readonly notice: string | undefined;
 }
 
-async function contentOf(dataDir: string, ourStore: string): Promise<DataDirReport["holds"]> {
-  if (await isThere(join(dataDir, "member"))) {
-    if (await isThere(join(dataDir, ourStore))) return "member";
-    return (await isThere(join(dataDir, "member", "snap", "db"))) ? "upstream" : "member";
+async function detectContent(dataDir: string, applianceStore: string): Promise<DataDirReport["holds"]> {
+  if (await pathExists(join(dataDir, "member"))) {
+    if (await pathExists(join(dataDir, applianceStore))) return "member";
+    return (await pathExists(join(dataDir, "member", "snap", "db"))) ? "upstream" : "member";
   }
-  return (await isThere(join(dataDir, "proxy"))) ? "proxy" : "empty";
+  return (await pathExists(join(dataDir, "proxy"))) ? "proxy" : "empty";
 }
 
 export interface DataDirOptions {
@@ -44,7 +44,7 @@ export interface DataDirOptions {
   /** Name of the lock file, which does not count as a foreign entry. */
   readonly lockName: string;
   /** Path of the live store inside the directory: it identifies members of the appliance. */
-  readonly ourStore: string;
+  readonly applianceStore: string;
 }
 
 /**
@@ -53,7 +53,7 @@ export interface DataDirOptions {
  * @throws {Error} If it cannot be created or read; one line that names setting and path.
  */
 export function prepareDataDir(dataDir: string, options: DataDirOptions): Promise<DataDirReport> {
-  return orComplain(dataDir, options, async () => {
+  return withDataDirError(dataDir, options, async () => {
     // A server that root starts may find the data of the service's account.
     await rejectUntrustedLinks(dataDir, dataNames);
     const report = await contentReport(dataDir, options);
@@ -69,8 +69,8 @@ export function prepareDataDir(dataDir: string, options: DataDirOptions): Promis
  * Returns what `prepareDataDir` would find; creates and changes nothing.
  * @throws {Error} If it cannot be read; one line that names setting and path.
  */
-export function lookAtDataDir(dataDir: string, options: DataDirOptions): Promise<DataDirReport> {
-  return orComplain(dataDir, options, async () => (await contentReport(dataDir, options)) ?? missing);
+export function inspectDataDir(dataDir: string, options: DataDirOptions): Promise<DataDirReport> {
+  return withDataDirError(dataDir, options, async () => (await contentReport(dataDir, options)) ?? missing);
 }
 
 const missing: DataDirReport = {
@@ -88,17 +88,17 @@ async function contentReport(dataDir: string, options: DataDirOptions): Promise<
   const mode = found.mode & 0o777;
   const names = await readdir(dataDir);
   const foreign = names.filter((name) => !(knownNames.has(name) || importName.test(name) || name === options.lockName));
-  const holds = await contentOf(dataDir, options.ourStore);
+  const holds = await detectContent(dataDir, options.applianceStore);
   return {
     existed: true,
     looseMode: (mode & 0o077) === 0 ? undefined : mode.toString(8),
     foreignNames: foreign.sort().slice(0, foreignNamesMax),
     holds,
-    notice: noticeOf(dataDir, { holds, names }),
+    notice: formatNotice(dataDir, { holds, names }),
   };
 }
 
-function noticeOf(
+function formatNotice(
   dataDir: string,
   { holds, names }: Pick<DataDirReport, "holds"> & { readonly names: readonly string[] },
 ): string | undefined {
@@ -110,13 +110,13 @@ function noticeOf(
   return `${dataDir} has no member, but ${aside.at(-1)}: a restore was interrupted. Run etcdctl restore again, or rename that directory to member`;
 }
 
-async function orComplain(
+async function withDataDirError(
   dataDir: string,
   { setting = "--data-dir" }: DataDirOptions,
-  look: () => Promise<DataDirReport>,
+  inspect: () => Promise<DataDirReport>,
 ): Promise<DataDirReport> {
   try {
-    return await look();
+    return await inspect();
   } catch (error) {
     throw new Error(
       `Cannot use data directory ${dataDir} (${setting}): ${(error as Error).message}; expected a directory owned by the user that runs etcd`,

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { webProxyFor } from "./http-proxy.ts";
+import { findHttpProxy } from "./http-proxy.ts";
 
 const env = { http_proxy: "web:3128", HTTPS_PROXY: "http://secure:3129" };
 const proxyOf = (url: string, more: Readonly<Record<string, string>> = {}) =>
-  webProxyFor(new URL(url), { ...env, ...more })?.host;
+  findHttpProxy(new URL(url), { ...env, ...more })?.host;
 
 test("each scheme has its own HTTP proxy, and loopback addresses bypass it", () => {
   assert.equal(proxyOf("http://10.0.0.1:2379"), "web:3128");

@@ -4,33 +4,33 @@ import { request as requestPlain } from "node:http";
 import { request as requestSecure } from "node:https";
 import { BlockList, isIP } from "node:net";
 import type { Duplex } from "node:stream";
-import { withoutCredentials } from "../base/index.ts";
+import { redactCredentials } from "../base/index.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Timeout for opening a tunnel through an HTTP proxy. */
-const tunnelWithinMs = 10_000;
+const tunnelTimeoutMs = 10_000;
 
 /** @throws {Error} if the variable is not a valid proxy URL */
-export function webProxyFor(url: URL, env: Environment): URL | undefined {
+export function findHttpProxy(url: URL, env: Environment): URL | undefined {
   const host = url.hostname.replace(/^\[|\]$/g, "").toLowerCase();
   const port = url.port || (url.protocol === "https:" ? "443" : "80");
   const name = url.protocol === "https:" ? "https_proxy" : "http_proxy";
   const given = env[name.toUpperCase()] || env[name] || "";
-  const isWebUrl = url.protocol === "https:" || url.protocol === "http:";
-  if (!isWebUrl || given === "" || isThisMachine(host)) return undefined;
+  const isHttpUrl = url.protocol === "https:" || url.protocol === "http:";
+  if (!isHttpUrl || given === "" || isLoopback(host)) return undefined;
   const exceptions = (env.NO_PROXY || env.no_proxy || "").split(",");
-  if (exceptions.some((rule) => isExcepted(rule.trim().toLowerCase(), host, port))) {
+  if (exceptions.some((rule) => matchesNoProxy(rule.trim().toLowerCase(), host, port))) {
     return undefined;
   }
   const wanted = given.includes("://") ? given : `http://${given}`;
   const proxy = URL.parse(wanted);
   if (proxy !== null && /^https?:$/.test(proxy.protocol)) return proxy;
-  const shown = withoutCredentials(wanted);
+  const shown = redactCredentials(wanted);
   throw new Error(`Cannot use the HTTP proxy ${shown} (${name}); expected http://host:port`);
 }
 
-function isThisMachine(host: string): boolean {
+function isLoopback(host: string): boolean {
   return host === "localhost" || host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
 }
 
@@ -38,7 +38,7 @@ function isThisMachine(host: string): boolean {
  * @param rule `*`, a range such as `10.0.0.0/8`, an address, or a domain (subdomains only, if it has a leading dot);
  * the last two may have a port
  */
-function isExcepted(rule: string, host: string, port: string): boolean {
+function matchesNoProxy(rule: string, host: string, port: string): boolean {
   if (rule === "") return false;
   if (rule === "*") return true;
   const [, range, bits] = /^(.+)\/(\d+)$/.exec(rule) ?? [];
@@ -73,7 +73,7 @@ export function openTunnel(proxy: URL, target: string): Promise<Duplex> {
       method: "CONNECT",
       path: target,
       agent: false,
-      timeout: tunnelWithinMs,
+      timeout: tunnelTimeoutMs,
       host: hostname.replace(/^\[|\]$/g, ""),
       port: port || (protocol === "https:" ? 443 : 80),
       headers: {

@@ -6,7 +6,7 @@
 //   <wal-dir>/official-<time>    the upstream WAL
 import { mkdir, readdir, rename, rmdir } from "node:fs/promises";
 import { join } from "node:path";
-import { isThere, syncDirectory } from "./names.ts";
+import { pathExists, syncDirectory } from "./names.ts";
 
 /** Segments, spare segments, and copies of damaged ones. */
 const logFile = /\.(wal|tmp|broken)$/;
@@ -19,14 +19,14 @@ export function importedLogDir(walDir: string): string {
 /** Continues the replacement after a crash at any step. `aside`: the new name of the upstream WAL. */
 export async function putLogInPlace(walDir: string, aside: string): Promise<void> {
   const [imported, placing] = [importedLogDir(walDir), join(walDir, "placing")];
-  if (await isThere(imported)) {
+  if (await pathExists(imported)) {
     await mkdir(join(walDir, aside), { recursive: true, mode: 0o700 });
     await syncDirectory(walDir);
     await moveFiles(walDir, join(walDir, aside));
     await rename(imported, placing);
     await syncDirectory(walDir);
   }
-  if (await isThere(placing)) {
+  if (await pathExists(placing)) {
     await moveFiles(placing, walDir);
     await rmdir(placing);
     await syncDirectory(walDir);

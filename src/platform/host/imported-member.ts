@@ -9,7 +9,7 @@
 import { readdir, readFile, rename, rm } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { putLogInPlace } from "./imported-log.ts";
-import { isThere, syncDirectory } from "./names.ts";
+import { pathExists, syncDirectory } from "./names.ts";
 import { replaceFile } from "./staged-file.ts";
 
 const asidePrefix = "member.";
@@ -43,9 +43,9 @@ export async function putImportedInPlace(dataDir: string, walDir: string, now: D
 
 /** Whether a crash has left work: the new member must still be moved, or its temporary directory removed. */
 export async function isImportUnfinished(dataDir: string): Promise<boolean> {
-  if (!(await isThere(importedDir(dataDir)))) return false;
+  if (!(await pathExists(importedDir(dataDir)))) return false;
   const names = await readdir(importedDir(dataDir));
-  return (await isThere(join(dataDir, "member")))
+  return (await pathExists(join(dataDir, "member")))
     ? names.every((name) => name === walDirMarkName)
     : names.includes("member");
 }
@@ -59,7 +59,7 @@ export async function isImportUnfinished(dataDir: string): Promise<boolean> {
 export async function finishImport(dataDir: string, walDir: string): Promise<boolean> {
   if (!(await isImportUnfinished(dataDir))) return false;
   const member = join(dataDir, "member");
-  if (!(await isThere(member))) {
+  if (!(await pathExists(member))) {
     await finishLog(dataDir, walDir);
     await rename(join(importedDir(dataDir), "member"), member);
     await syncDirectory(dataDir);
@@ -71,12 +71,12 @@ export async function finishImport(dataDir: string, walDir: string): Promise<boo
 
 async function finishLog(dataDir: string, walDir: string): Promise<void> {
   const path = walDirMark(dataDir);
-  if (!(await isThere(path))) return;
+  if (!(await pathExists(path))) return;
   const mark = await readFile(path, "utf8");
   if (walDir === "" || resolve(walDir) !== mark) {
     throw new Error(`Cannot finish importing ${dataDir}: its WAL is in ${mark}; start with --wal-dir ${mark}`);
   }
-  await putLogInPlace(walDir, await asideOf(dataDir));
+  await putLogInPlace(walDir, await findAsideName(dataDir));
 }
 
 function walDirMark(dataDir: string): string {
@@ -84,7 +84,7 @@ function walDirMark(dataDir: string): string {
 }
 
 /** `official-<time>`: the upstream member has already been renamed. */
-async function asideOf(dataDir: string): Promise<string> {
+async function findAsideName(dataDir: string): Promise<string> {
   const names = await readdir(dataDir);
   const kept = names.filter((name) => name.startsWith(`${asidePrefix}official-`)).sort();
   return basename(kept.at(-1) ?? `${asidePrefix}official`).slice(asidePrefix.length);

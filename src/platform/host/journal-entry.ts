@@ -5,7 +5,7 @@
 //   ETCD_EVENT                               the message without its fields
 //   ETCD_MEMBER, ETCD_CLUSTER, ETCD_TERM, ETCD_REVISION   the member's state when the line was written
 //   ETCD_PEER, ETCD_REMOTE, ETCD_STAGE       the other member, the client, the slow stage that the line is about
-import { type LogFields, type LogValue, withoutCredentials } from "../base/index.ts";
+import { type LogFields, type LogValue, redactCredentials } from "../base/index.ts";
 import type { LineLevel } from "./log-line.ts";
 
 /** SYSLOG_IDENTIFIER of the appliance's entries, for `journalctl -t etcd`. */
@@ -43,7 +43,7 @@ export interface MemberContext {
 }
 
 /** Fields of log lines that have a journal field, by etcd's names for them. */
-const fieldOfFact: Readonly<Record<string, string>> = {
+const journalFieldByKey: Readonly<Record<string, string>> = {
   "local-member-id": "ETCD_MEMBER",
   "cluster-id": "ETCD_CLUSTER",
   term: "ETCD_TERM",
@@ -72,13 +72,13 @@ export function journalEntry(
     values.set("ETCD_MEMBER", context.member).set("ETCD_CLUSTER", context.cluster);
     values.set("ETCD_TERM", String(context.term)).set("ETCD_REVISION", String(context.revision));
   }
-  for (const [fact, value] of Object.entries(fields ?? {})) {
-    const field = Object.hasOwn(fieldOfFact, fact) ? fieldOfFact[fact] : undefined;
+  for (const [key, value] of Object.entries(fields ?? {})) {
+    const field = Object.hasOwn(journalFieldByKey, key) ? journalFieldByKey[key] : undefined;
     if (field !== undefined && isSimple(value)) values.set(field, String(value));
   }
   let text = `MESSAGE=${oneLine(line, messageCharsMax)}\n`;
   for (const [name, value] of values) {
-    text += `${name}=${oneLine(withoutCredentials(value), valueCharsMax)}\n`;
+    text += `${name}=${oneLine(redactCredentials(value), valueCharsMax)}\n`;
   }
   return Buffer.from(text);
 }

@@ -18,7 +18,7 @@ export function parseHostPort(text: string): HostPort | undefined {
  * The URL for `openListener` of an address that may have a name, as in `--listen-addr`.
  * @throws {Error} that names the setting, if the address is invalid or its name unknown
  */
-export async function listenUrlOf(
+export async function resolveListenUrl(
   address: string,
   { setting, scheme }: { readonly setting: string; readonly scheme: "http" | "https" },
 ): Promise<string> {
@@ -27,11 +27,11 @@ export async function listenUrlOf(
     throw new Error(`Cannot listen on "${address}" (${setting}); expected host:port`);
   }
   const { host, port } = parsed;
-  const ip = host === "" ? "0.0.0.0" : isIP(host) > 0 ? host : await addressOfName(host, setting);
+  const ip = host === "" ? "0.0.0.0" : isIP(host) > 0 ? host : await resolveHost(host, setting);
   return `${scheme}://${ip.includes(":") ? `[${ip}]` : ip}:${port}`;
 }
 
-async function addressOfName(host: string, setting: string): Promise<string> {
+async function resolveHost(host: string, setting: string): Promise<string> {
   try {
     return (await lookup(host)).address;
   } catch (cause) {

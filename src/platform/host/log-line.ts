@@ -2,7 +2,7 @@
 //   {"level":"info","ts":"2026-01-02T15:04:05.000000Z","caller":"server/member.ts","msg":"text","field":1}
 // Console (--log-format=console), columns separated by tabs:
 //   2026-01-02T15:04:05.000000Z  info  server/member.ts  text  {"field":1}
-import { type LogFields, type LogLevel, type LogValue, withoutCredentials } from "../base/index.ts";
+import { type LogFields, type LogLevel, type LogValue, redactCredentials } from "../base/index.ts";
 
 /** Longer strings are cut, so that a client's key or value cannot fill a disk with one line. */
 export const logStringCharsMax = 4_096;
@@ -27,7 +27,7 @@ interface LogLine {
 }
 
 function encodeString(given: string): string {
-  const text = withoutCredentials(given.slice(0, logStringCharsMax + credentialsCharsMax));
+  const text = redactCredentials(given.slice(0, logStringCharsMax + credentialsCharsMax));
   if (given.length <= logStringCharsMax) return JSON.stringify(text);
   const more = given.length - logStringCharsMax;
   return JSON.stringify(`${text.slice(0, logStringCharsMax)}... (${more} more)`);
@@ -73,7 +73,7 @@ function isArray(value: LogValue): value is readonly LogValue[] {
 export function encodeLogLine(line: LogLine, format: LogFormat): string {
   const fields = line.fields === undefined ? "" : encodeFields(line.fields, 0);
   if (format === "console") {
-    const msg = JSON.stringify(withoutCredentials(line.msg)).slice(1, -1).replaceAll('\\"', '"');
+    const msg = JSON.stringify(redactCredentials(line.msg)).slice(1, -1).replaceAll('\\"', '"');
     const head = `${line.timestamp}\t${line.level}\t${line.caller}\t${msg}`;
     return fields === "" ? head : `${head}\t{${fields}}`;
   }

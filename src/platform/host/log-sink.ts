@@ -124,8 +124,8 @@ export class DescriptorSink implements LogSink {
 
   #takePending(): Buffer {
     if (this.#dropped > 0) {
-      const told = this.#droppedLine(this.name, this.#dropped);
-      this.#pending.push(this.#hasPriorities ? `<${priorities.warn}>${told}` : told);
+      const notice = this.#droppedLine(this.name, this.#dropped);
+      this.#pending.push(this.#hasPriorities ? `<${priorities.warn}>${notice}` : notice);
       this.#dropped = 0;
     }
     if (this.#pending.length === 0) return Buffer.alloc(0);

@@ -152,8 +152,8 @@ export class Log {
 
   #write(level: LineLevel, line: LineParts): void {
     if (logThresholds.indexOf(level) < this.#threshold) return;
-    const isLastWord = level === "fatal" || level === "panic";
-    if (!isLastWord && !this.#sampling.admits(`${level} ${line.msg}`)) return;
+    const isFatal = level === "fatal" || level === "panic";
+    if (!isFatal && !this.#sampling.admits(`${level} ${line.msg}`)) return;
     const entry = { ...line, level };
     const text = this.#encode(entry);
     for (const sink of this.#sinks) sink.write(text, entry);

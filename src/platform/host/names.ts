@@ -6,7 +6,7 @@ import { dirname } from "node:path";
 import type { Disk } from "../base/index.ts";
 
 /** @throws the system error if existence cannot be determined */
-export async function isThere(path: string): Promise<boolean> {
+export async function pathExists(path: string): Promise<boolean> {
   try {
     await stat(path);
     return true;

@@ -1,8 +1,8 @@
 // Directories that root prepares, fills and removes for another account.
 import { type FileHandle, lstat, mkdir, readdir, readFile, rm, rmdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { type Account, rejectionOf } from "./account.ts";
-import { isThere, makeDurableDirectory } from "./names.ts";
+import { type Account, findAccessError } from "./account.ts";
+import { pathExists, makeDurableDirectory } from "./names.ts";
 import { actAs, asOwnerOf, asOwnerOfName, findOwner, findOwnerOfName } from "./privileges.ts";
 import { descriptorPath, isRoot, openEntry, openTrusted } from "./trusted-path.ts";
 
@@ -81,7 +81,7 @@ export async function fillAsOwner<T>(paths: readonly string[], work: () => Promi
   const created: string[] = [];
   try {
     for (const path of paths) {
-      if (!(await isThere(path))) {
+      if (!(await pathExists(path))) {
         if (await mayCreate(account, path)) continue;
         await makeDurableDirectory(dirname(resolve(path)));
         await mkdir(path, { mode: 0o700 });
@@ -99,8 +99,8 @@ export async function fillAsOwner<T>(paths: readonly string[], work: () => Promi
 async function mayCreate(account: Account, path: string): Promise<boolean> {
   if ((await findOwnerOfName(path)) !== undefined) return true;
   let parent = dirname(resolve(path));
-  while (!(await isThere(parent))) parent = dirname(parent);
-  return (await rejectionOf(account, parent, ["write", "enter"])) === undefined;
+  while (!(await pathExists(parent))) parent = dirname(parent);
+  return (await findAccessError(account, parent, ["write", "enter"])) === undefined;
 }
 
 /**

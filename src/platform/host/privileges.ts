@@ -3,7 +3,7 @@
 import type { SpawnOptions } from "node:child_process";
 import { dirname, resolve } from "node:path";
 import { assert } from "../base/index.ts";
-import { type Account, accountOf, findAccountById, may } from "./account.ts";
+import { type Account, resolveAccount, findAccountById, hasPermission } from "./account.ts";
 import { isRoot, type PathEntry, rejectUntrustedLinks, resolveTrusted } from "./trusted-path.ts";
 
 /** The effective user belongs to the whole process, so overlapping calls of `actAs` share one switch. */
@@ -31,7 +31,7 @@ export async function findOwner(directory: string): Promise<Account | undefined>
       entry === target ||
       entry.stats.uid === owner.uid ||
       !entry.stats.isDirectory() ||
-      may(owner, entry.stats, "enter"),
+      hasPermission(owner, entry.stats, "enter"),
   );
   if (isReachable && canSwitchTo(owner)) return owner;
   // Such as the volume of a container, seen from its host.
@@ -55,18 +55,18 @@ async function findCreator(entries: readonly PathEntry[]): Promise<Account | und
   const last = entries.findLast(({ stats }) => stats.isDirectory());
   if (service === undefined || last === undefined) return undefined;
   // It can change the mode of its own directory, and must not get root to do the work that way.
-  const mayWrite = last.stats.uid === service.uid || may(service, last.stats, "write");
+  const mayWrite = last.stats.uid === service.uid || hasPermission(service, last.stats, "write");
   return mayWrite && canSwitchTo(service) ? service : undefined;
 }
 
 /** A directory that everybody may write to is not the service's. */
 async function findServiceIn(entries: readonly PathEntry[]): Promise<Account | undefined> {
-  const service = await accountOf({ isService: true });
+  const service = await resolveAccount({ isService: true });
   if (service.uid === 0) return undefined;
   for (const { stats } of entries.filter((entry) => entry.stats.isDirectory())) {
-    const isOfGroup = service.gids.includes(stats.gid) && may(service, stats, "write");
+    const isOfGroup = service.gids.includes(stats.gid) && hasPermission(service, stats, "write");
     if (stats.uid === service.uid || isOfGroup) return service;
-    if (!may(service, stats, "enter")) break;
+    if (!hasPermission(service, stats, "enter")) break;
   }
   return undefined;
 }

@@ -2,7 +2,7 @@ import type { Logger } from "../base/index.ts";
 import { keepAlive } from "./keep-alive.ts";
 import type { Log } from "./log.ts";
 import type { SystemdNotify } from "./sd-notify.ts";
-import { dieOf, onStopSignals } from "./signals.ts";
+import { exitWithSignal, onStopSignals } from "./signals.ts";
 
 /** For programs without data to save: waits for a signal, calls `stop`, and exits with that signal. Never resolves. */
 export function runUntilStopped(
@@ -18,7 +18,7 @@ export function runUntilStopped(
         notify.stopping("stopping");
         stop()
           .then(() => log.close())
-          .then(() => dieOf(signal))
+          .then(() => exitWithSignal(signal))
           .catch(reject);
       },
       forced: () => log.flushNow(),

@@ -21,7 +21,7 @@ export function onStopSignals(handlers: StopHandlers): () => void {
   const listen = (signal: StopSignal): void => {
     if (stopping) {
       handlers.forced(signal);
-      dieOf(signal);
+      exitWithSignal(signal);
       return;
     }
     stopping = true;
@@ -47,7 +47,7 @@ export function onReloadSignal(listener: () => void): () => void {
  * Terminates the process as the signal would have (143 and 130 in shells), as etcd does after a graceful stop. Process
  * 1 of a container cannot be killed by its own signal and exits with 0.
  */
-export function dieOf(signal: StopSignal): void {
+export function exitWithSignal(signal: StopSignal): void {
   if (process.pid === 1) process.exit(0);
   process.removeAllListeners(signal);
   process.kill(process.pid, signal);

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
 import { test } from "node:test";
 import { TestCa } from "../tls/testing/test-ca.ts";
-import { identityOf, readCertificates, readKey } from "./certificates.ts";
+import { parseIdentity, readCertificates, readKey } from "./certificates.ts";
 
 const file = { setting: "--cert-file", path: "a.crt" };
 
@@ -76,11 +76,11 @@ test("an unusable file is reported with its name and the reason", async (t) => {
   const keyFile = { setting: "--key-file", path: "a.key" };
   const otherKey = other.privateKey.export({ type: "pkcs8", format: "pem" });
   assert.throws(
-    () => identityOf({ file, bytes: Buffer.from(cert) }, { file: keyFile, bytes: Buffer.from(otherKey) }),
+    () => parseIdentity({ file, bytes: Buffer.from(cert) }, { file: keyFile, bytes: Buffer.from(otherKey) }),
     /^TlsFileError: Cannot use a\.key \(--key-file\): the key does not match the certificate in a\.crt \(--cert-file\)$/,
   );
   const behind = Buffer.from(ca.certificate + cert);
-  const found = identityOf({ file, bytes: behind }, { file: keyFile, bytes: Buffer.from(key) });
+  const found = parseIdentity({ file, bytes: behind }, { file: keyFile, bytes: Buffer.from(key) });
   assert.deepEqual(
     found.chain.map(({ subject }) => subject),
     ["CN=server", "CN=test CA"],

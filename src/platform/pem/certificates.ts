@@ -15,17 +15,17 @@ const certificateLabels: ReadonlySet<string | undefined> = new Set([
 export function readCertificates(file: TlsFile, bytes: Buffer): X509Certificate[] {
   const blocks = pemBlocks(bytes).filter(({ label }) => certificateLabels.has(label));
   if (blocks.length === 0) {
-    throw new TlsFileError(file, `no certificate found${whatElse(bytes)}`);
+    throw new TlsFileError(file, `no certificate found${describeContents(bytes)}`);
   }
   const found = new Map<string, X509Certificate>();
   for (const [index, { der }] of blocks.entries()) {
-    const certificate = parsed(file, der, { number: index + 1, of: blocks.length });
+    const certificate = parseCertificate(file, der, { number: index + 1, of: blocks.length });
     found.set(certificate.fingerprint256, certificate);
   }
   return [...found.values()];
 }
 
-function parsed(
+function parseCertificate(
   file: TlsFile,
   der: Buffer,
   { number, of }: { readonly number: number; readonly of: number },
@@ -43,7 +43,7 @@ export function readKey(file: TlsFile, bytes: Buffer): KeyObject {
   const blocks = pemBlocks(bytes);
   const block = blocks.find(({ label }) => label === undefined || label.endsWith("PRIVATE KEY"));
   if (block === undefined) {
-    throw new TlsFileError(file, `no private key found${whatElse(bytes)}`);
+    throw new TlsFileError(file, `no private key found${describeContents(bytes)}`);
   }
   if (block.isEncrypted) {
     const remedy = "remove its passphrase (openssl pkey -in FILE -out NEWFILE)";
@@ -66,12 +66,12 @@ function keyForms({ label }: PemBlock): readonly ("pkcs8" | "pkcs1" | "sec1")[] 
 }
 
 /** What the file contains instead, as files are easily mixed up. */
-function whatElse(bytes: Buffer): string {
+function describeContents(bytes: Buffer): string {
   if (bytes.length === 0) return ": the file is empty";
   const labels = new Set(pemBlocks(bytes).map(({ label }) => label ?? "DER"));
   if (labels.size > 0) return `: the file contains ${[...labels].join(" and ")}`;
-  const isCutOff = bytes.includes("-----BEGIN ");
-  return isCutOff ? ": the PEM block is truncated" : ": the file is not in PEM format";
+  const isTruncated = bytes.includes("-----BEGIN ");
+  return isTruncated ? ": the PEM block is truncated" : ": the file is not in PEM format";
 }
 
 export interface Identity {
@@ -87,7 +87,7 @@ export class KeyMismatchError extends TlsFileError {}
  * A certificate with its key. In the file, the certificate may follow its issuers.
  * @throws {KeyMismatchError} If the key belongs to no certificate in the file.
  */
-export function identityOf(
+export function parseIdentity(
   cert: { readonly file: TlsFile; readonly bytes: Buffer },
   key: { readonly file: TlsFile; readonly bytes: Buffer },
 ): Identity {

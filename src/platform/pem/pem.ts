@@ -32,19 +32,19 @@ const blockShape = /-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----/gs;
 const sequenceTag = 0x30;
 
 export function pemBlocks(bytes: Buffer): PemBlock[] {
-  const text = textOf(bytes);
-  const blocks = [...text.matchAll(blockShape)].map((match) => blockOf(match[1]!, match[2]!));
+  const text = decodeText(bytes);
+  const blocks = [...text.matchAll(blockShape)].map((match) => parseBlock(match[1]!, match[2]!));
   if (blocks.length > 0 || bytes[0] !== sequenceTag) return blocks;
   return [{ label: undefined, der: bytes, isEncrypted: false }];
 }
 
-function textOf(bytes: Buffer): string {
+function decodeText(bytes: Buffer): string {
   const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
   return isUtf16 ? bytes.toString("utf16le") : bytes.toString("latin1");
 }
 
 /** Old encrypted keys are marked by headers before the data (RFC 1421). */
-function blockOf(label: string, body: string): PemBlock {
+function parseBlock(label: string, body: string): PemBlock {
   const lines = body.split(/\r?\n|\r/);
   const data = lines.filter((line) => !line.includes(":"));
   const headers = lines.filter((line) => line.includes(":"));

@@ -9,32 +9,32 @@ import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { ManualClock } from "../base/testing/manual-clock.ts";
 import type { AcceptorOptions } from "./acceptor.ts";
 import { issueCertificate } from "./issue-certificate.ts";
-import { handshakesPerTurn } from "./limits.ts";
+import { handshakesPerTick } from "./limits.ts";
 import { aroundNow, type IssuedFiles, TestCa } from "./testing/test-ca.ts";
-import { heard, openKeeper, openTlsPort } from "./testing/tls-port.ts";
+import { readGreeting, openReloader, openTlsPort } from "./testing/tls-port.ts";
 
 /** A port that requires client certificates signed by its CA. */
 async function guarded(t: TestContext, options: Partial<AcceptorOptions> = {}) {
-  const authority = await TestCa.create(t);
-  const { cert, key } = await authority.issue("server");
-  const files = { cert, key, caBundle: authority.caFile };
-  const keeper = await openKeeper(t, files, { asksForCertificate: true });
-  const port = await openTlsPort(t, keeper, { asksForCertificate: true, ...options });
-  const ca = await readFile(authority.caFile);
+  const testCa = await TestCa.create(t);
+  const { cert, key } = await testCa.issue("server");
+  const files = { cert, key, caBundle: testCa.caFile };
+  const reloader = await openReloader(t, files, { requiresClientCert: true });
+  const port = await openTlsPort(t, reloader, { requiresClientCert: true, ...options });
+  const ca = await readFile(testCa.caFile);
   const as = async (client: IssuedFiles) =>
-    heard(port.port, { ca, cert: await readFile(client.cert), key: await readFile(client.key) });
-  return { authority, ...port, ca, as };
+    readGreeting(port.port, { ca, cert: await readFile(client.cert), key: await readFile(client.key) });
+  return { testCa, ...port, ca, as };
 }
 
 test("clients with a certificate from the CA are accepted, others are logged by name", async (t) => {
-  const { authority, log, port, ca, as, accepted } = await guarded(t);
-  assert.equal(await as(await authority.issue("alice")), "hello");
+  const { testCa, log, port, ca, as, accepted } = await guarded(t);
+  assert.equal(await as(await testCa.issue("alice")), "hello");
   assert.equal(accepted[0]?.authorized, true);
 
-  assert.equal(await heard(port, { ca }), "ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED");
+  assert.equal(await readGreeting(port, { ca }), "ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED");
   await log.matching(/the remote side presented no certificate, but one is required/);
 
-  const stranger = await (await TestCa.createIn(authority.directory, "other")).issue("bob");
+  const stranger = await (await TestCa.createIn(testCa.directory, "other")).issue("bob");
   assert.notEqual(await as(stranger), "hello");
   await log.matching(
     /rejected connection on client endpoint .*the remote certificate \(CN=bob\) was signed by CN=other, which is not among the CAs in ca\.pem/,
@@ -42,34 +42,34 @@ test("clients with a certificate from the CA are accepted, others are logged by 
 });
 
 test("unusable certificates are logged with the reason", async (t) => {
-  const { authority, log, as } = await guarded(t);
+  const { testCa, log, as } = await guarded(t);
   const { from, to } = aroundNow();
   const hourMs = 3_600_000;
   const old = { from: new Date(from.getTime() - hourMs), to: new Date(from.getTime() + 1_000) };
   const coming = { from: to, to: new Date(to.getTime() + hourMs) };
-  assert.notEqual(await as(await authority.issue("old", old)), "hello");
+  assert.notEqual(await as(await testCa.issue("old", old)), "hello");
   await log.matching(/\(CN=old\) expired on .*the system time is/);
-  assert.notEqual(await as(await authority.issue("coming", coming)), "hello");
+  assert.notEqual(await as(await testCa.issue("coming", coming)), "hello");
   await log.matching(/\(CN=coming\) is valid only from /);
-  assert.notEqual(await as(await authority.issue("server-only", { usages: ["serverAuth"] })), "hello");
+  assert.notEqual(await as(await testCa.issue("server-only", { usages: ["serverAuth"] })), "hello");
   await log.matching(/\(CN=server-only\) lacks clientAuth in its extended key usage/);
 });
 
 test("a certificate without usages may be used", async (t) => {
-  const { authority, as } = await guarded(t);
-  assert.equal(await as(await authority.issue("any", { usages: [] })), "hello");
+  const { testCa, as } = await guarded(t);
+  assert.equal(await as(await testCa.issue("any", { usages: [] })), "hello");
 });
 
 test("if names are configured, only these are accepted", async (t) => {
   const byCommonName = await guarded(t, { allowed: { commonNames: ["a", "b"], hostnames: [] } });
-  assert.equal(await byCommonName.as(await byCommonName.authority.issue("b")), "hello");
-  assert.notEqual(await byCommonName.as(await byCommonName.authority.issue("c")), "hello");
+  assert.equal(await byCommonName.as(await byCommonName.testCa.issue("b")), "hello");
+  assert.notEqual(await byCommonName.as(await byCommonName.testCa.issue("c")), "hello");
   await byCommonName.log.matching(/the certificate's CN is \\"c\\"; allowed: a, b/);
 
   const byHost = await guarded(t, { allowed: { commonNames: [], hostnames: ["x.a.test"] } });
   const hosts = ["*.a.test"];
-  assert.equal(await byHost.as(await byHost.authority.issue("b", { hosts })), "hello");
-  assert.notEqual(await byHost.as(await byHost.authority.issue("c")), "hello");
+  assert.equal(await byHost.as(await byHost.testCa.issue("b", { hosts })), "hello");
+  assert.notEqual(await byHost.as(await byHost.testCa.issue("c")), "hello");
   await byHost.log.matching(/the certificate is valid for localhost, 127\.0\.0\.1; allowed hostnames: x\.a/);
 });
 
@@ -78,14 +78,14 @@ test("a peer's source IP must match a SAN in its certificate", async (t) => {
     addressesOf: async (name: string) => (name === "here.test" ? ["127.0.0.1"] : ["10.0.0.9"]),
     nameOf: async () => "m1.cluster.test.",
   };
-  const { authority, log, as } = await guarded(t, { names, side: "peer" });
+  const { testCa, log, as } = await guarded(t, { names, side: "peer" });
   for (const hosts of [["127.0.0.1"], ["here.test"], ["*.cluster.test"], ["*.test"], []]) {
     const name = `member ${hosts}`.replaceAll("*", "any");
-    assert.equal(await as(await authority.issue(name, { hosts })), "hello", name);
+    assert.equal(await as(await testCa.issue(name, { hosts })), "hello", name);
   }
   for (const hosts of [["10.0.0.1"], ["there.test", "10.0.0.1"], ["*.other.test"]]) {
     const name = `stranger ${hosts}`.replaceAll("*", "any");
-    assert.notEqual(await as(await authority.issue(name, { hosts })), "hello", name);
+    assert.notEqual(await as(await testCa.issue(name, { hosts })), "hello", name);
   }
   await log.matching(
     /on peer endpoint .*source IP 127\.0\.0\.1 does not match the certificate, which is valid for 10\.0\.0\.1/,
@@ -103,8 +103,8 @@ async function sessionWith(options: ConnectionOptions): Promise<Buffer> {
 }
 
 test("clients that try to resume a session are verified again", async (t) => {
-  const { authority, ca, port } = await guarded(t);
-  const client = await authority.issue("client");
+  const { testCa, ca, port } = await guarded(t);
+  const client = await testCa.issue("client");
   const files = { ca, cert: await readFile(client.cert), key: await readFile(client.key) };
   for (const maxVersion of ["TLSv1.3", "TLSv1.2"] as const) {
     const own = { port, host: "127.0.0.1", servername: "localhost", ...files, maxVersion };
@@ -117,14 +117,14 @@ test("clients that try to resume a session are verified again", async (t) => {
 });
 
 test("clients of all sorts are served: old TLS, no SNI, no ALPN", async (t) => {
-  const { authority, ca, port } = await guarded(t);
-  const client = await authority.issue("client");
+  const { testCa, ca, port } = await guarded(t);
+  const client = await testCa.issue("client");
   const own = { ca, cert: await readFile(client.cert), key: await readFile(client.key) };
-  assert.equal(await heard(port, { ...own, maxVersion: "TLSv1.2" }), "hello");
-  assert.equal(await heard(port, { ...own, ALPNProtocols: ["h2"] }), "hello");
-  assert.equal(await heard(port, { ...own, ALPNProtocols: ["http/1.1"] }), "hello");
+  assert.equal(await readGreeting(port, { ...own, maxVersion: "TLSv1.2" }), "hello");
+  assert.equal(await readGreeting(port, { ...own, ALPNProtocols: ["h2"] }), "hello");
+  assert.equal(await readGreeting(port, { ...own, ALPNProtocols: ["http/1.1"] }), "hello");
   const unnamed = { ...own, servername: "", checkServerIdentity: () => undefined };
-  assert.equal(await heard(port, unnamed), "hello");
+  assert.equal(await readGreeting(port, unnamed), "hello");
 });
 
 test("connections without TLS are logged once, silent ones not at all", async (t) => {
@@ -144,16 +144,16 @@ test("connections without TLS are logged once, silent ones not at all", async (t
 test("stalled handshakes delay no other client and are aborted (GHSA-6vch-q96h-7gc3)", async (t) => {
   const clock = new ManualClock(Date.now());
   const atOnceMax = 200;
-  const { authority, as, log, port, connections } = await guarded(t, { clock, atOnceMax });
+  const { testCa, as, log, port, connections } = await guarded(t, { clock, atOnceMax });
   const stalled = Array.from({ length: atOnceMax }, () => {
     const socket = connect(port, "127.0.0.1");
     socket.on("error", () => {});
     return socket;
   });
   await Promise.all(stalled.map((socket) => once(socket, "connect")));
-  const served = as(await authority.issue("alice"));
+  const served = as(await testCa.issue("alice"));
   while (connections() <= atOnceMax) await clock.yield();
-  for (let begun = 0; begun < atOnceMax; begun += handshakesPerTurn) await clock.yield();
+  for (let begun = 0; begun < atOnceMax; begun += handshakesPerTick) await clock.yield();
   // While others wait, a handshake may take one second.
   await clock.advance(1_000);
   assert.equal(await served, "hello");
@@ -162,23 +162,23 @@ test("stalled handshakes delay no other client and are aborted (GHSA-6vch-q96h-7
 });
 
 test("clients get the issuers that they may lack, and not the root", async (t) => {
-  const authority = await TestCa.create(t);
-  const root = await readFile(authority.caFile);
-  const between = await authority.issue("between", { isCa: true, hosts: [], usages: [] });
+  const testCa = await TestCa.create(t);
+  const root = await readFile(testCa.caFile);
+  const between = await testCa.issue("between", { isCa: true, hosts: [], usages: [] });
   const issuer = { subject: [["CN", "between"]], privateKey: between.privateKey } as const;
-  const { cert, key, privateKey } = await authority.issue("server");
+  const { cert, key, privateKey } = await testCa.issue("server");
   const request = { ...aroundNow(), hosts: ["localhost"], publicKey: createPublicKey(privateKey) };
   const below = await issueCertificate({ ...request, subject: [["CN", "server"]] }, issuer);
-  const both = join(authority.directory, "both.pem");
-  await writeFile(both, [authority.certificate, between.certificate].join(""));
+  const both = join(testCa.directory, "both.pem");
+  await writeFile(both, [testCa.certificate, between.certificate].join(""));
   /** The result for a client that trusts no CA. */
   const shownBy = async (caBundle: string) => {
-    const keeper = await openKeeper(t, { cert, key, caBundle }, { asksForCertificate: true });
-    const { port } = await openTlsPort(t, keeper);
-    assert.equal(await heard(port, { ca: root }), "hello");
-    return heard(port, { ca: [] });
+    const reloader = await openReloader(t, { cert, key, caBundle }, { requiresClientCert: true });
+    const { port } = await openTlsPort(t, reloader);
+    assert.equal(await readGreeting(port, { ca: root }), "hello");
+    return readGreeting(port, { ca: [] });
   };
-  assert.equal(await shownBy(authority.caFile), "UNABLE_TO_VERIFY_LEAF_SIGNATURE");
+  assert.equal(await shownBy(testCa.caFile), "UNABLE_TO_VERIFY_LEAF_SIGNATURE");
   await writeFile(cert, below.toString());
   assert.equal(await shownBy(both), "UNABLE_TO_GET_ISSUER_CERT_LOCALLY");
 });

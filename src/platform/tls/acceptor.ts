@@ -8,31 +8,31 @@ import {
   addressRejection,
   type NameService,
   nameRejection,
-  revokedAmong,
-  serialsOf,
+  checkRevoked,
+  chainSerials,
 } from "./admission.ts";
 import type { CertReloader } from "./cert-reloader.ts";
-import { namesOf } from "./certificate-names.ts";
-import { handshakeText, verificationText } from "./handshake-text.ts";
-import { type HandshakeSocket, HandshakeTurns } from "./handshake-turns.ts";
+import { parseSans } from "./certificate-names.ts";
+import { formatHandshakeError, formatVerifyError } from "./handshake-errors.ts";
+import { type HandshakeSocket, HandshakeThrottle } from "./handshake-throttle.ts";
 import {
-  abortedPerTurn,
-  handshakeCrowdedMs,
+  abortedPerTick,
+  handshakeUnderLoadMaxMs,
   handshakeMaxMs,
   handshakesMax,
-  handshakesPerTurn,
-  helloCrowdedMs,
+  handshakesPerTick,
+  helloUnderLoadMaxMs,
   nameCheckMaxMs,
   waitingMax,
 } from "./limits.ts";
-import { ProvenConnections } from "./proven-connections.ts";
+import { VerifiedConnections } from "./verified-connections.ts";
 
 export interface AcceptorOptions {
-  readonly keeper: CertReloader;
+  readonly reloader: CertReloader;
   /** For the log. */
   readonly side: "client" | "peer";
   /** Clients must present a certificate. */
-  readonly asksForCertificate: boolean;
+  readonly requiresClientCert: boolean;
   readonly allowed: AllowedNames;
   /** For the log: the CA file and its setting. */
   readonly caBundle: string;
@@ -59,25 +59,25 @@ interface ServerSide extends TLSSocket {
 const mappedPrefix = /^::ffff:(?=\d+\.)/;
 
 /** The other side of a connection. A closed socket no longer knows its address. */
-interface Visitor {
+interface Remote {
   readonly socket: TLSSocket;
   /** undefined for a unix socket */
   readonly address: string | undefined;
   readonly port: number | undefined;
 }
 
-interface Handshake extends Visitor {
+interface Handshake extends Remote {
   readonly socket: ServerSide;
   /** The underlying plaintext socket. */
   readonly raw: Socket;
   readonly sinceMs: MonotonicMs;
 }
 
-function crowdedMsOf({ raw }: Handshake): number {
-  return raw.bytesRead > 0 ? handshakeCrowdedMs : helloCrowdedMs;
+function timeoutUnderLoadMs({ raw }: Handshake): number {
+  return raw.bytesRead > 0 ? handshakeUnderLoadMaxMs : helloUnderLoadMaxMs;
 }
 
-function visitorOf(socket: TLSSocket): Visitor {
+function describeRemote(socket: TLSSocket): Remote {
   const { remoteAddress, remotePort: port } = socket;
   return { socket, address: remoteAddress?.replace(mappedPrefix, ""), port };
 }
@@ -91,11 +91,11 @@ const sweepMs = 250;
  */
 export class TlsAcceptor {
   readonly #options: AcceptorOptions;
-  readonly #complaints: LogRateLimiter;
+  readonly #logLimiter: LogRateLimiter;
   readonly #waiting: { readonly raw: Socket; readonly onSocket: (socket: TLSSocket) => void }[] = [];
   readonly #handshakes = new Set<Handshake>();
-  readonly #turns: HandshakeTurns;
-  readonly #proven: ProvenConnections;
+  readonly #throttle: HandshakeThrottle;
+  readonly #verified: VerifiedConnections;
   readonly #atOnceMax: number;
   #isPumpDue = false;
   #sweep: Timer | undefined;
@@ -103,10 +103,10 @@ export class TlsAcceptor {
   constructor(options: AcceptorOptions) {
     this.#options = options;
     this.#atOnceMax = options.atOnceMax ?? handshakesMax;
-    this.#complaints = new LogRateLimiter(options.clock);
-    this.#turns = new HandshakeTurns(options.clock);
-    this.#proven = new ProvenConnections(options.keeper, (socket, reason) => {
-      this.#complain(visitorOf(socket), reason);
+    this.#logLimiter = new LogRateLimiter(options.clock);
+    this.#throttle = new HandshakeThrottle(options.clock);
+    this.#verified = new VerifiedConnections(options.reloader, (socket, reason) => {
+      this.#logRejection(describeRemote(socket), reason);
     });
   }
 
@@ -134,7 +134,7 @@ export class TlsAcceptor {
   }
 
   #pump(): void {
-    for (let begun = 0; begun < handshakesPerTurn && this.#handshakes.size < this.#atOnceMax; ) {
+    for (let begun = 0; begun < handshakesPerTick && this.#handshakes.size < this.#atOnceMax; ) {
       const next = this.#waiting.shift();
       if (next === undefined) return;
       if (next.raw.destroyed) continue;
@@ -144,44 +144,44 @@ export class TlsAcceptor {
   }
 
   #begin(raw: Socket, onSocket: (socket: TLSSocket) => void): void {
-    const { keeper, asksForCertificate, protocols, clock } = this.#options;
-    const contexts = keeper.server;
+    const { reloader, requiresClientCert, protocols, clock } = this.#options;
+    const contexts = reloader.server;
     const socket = new TLSSocket(raw, {
       isServer: true,
       ...(contexts && { secureContext: contexts.own }),
-      requestCert: asksForCertificate,
-      rejectUnauthorized: asksForCertificate,
+      requestCert: requiresClientCert,
+      rejectUnauthorized: requiresClientCert,
       ALPNProtocols: [...protocols],
     }) as ServerSide;
     if (contexts?.trusting !== undefined) socket.setKeyCert(contexts.trusting);
-    const visitor = { ...visitorOf(socket), socket, raw, sinceMs: clock.monotonicMs() };
-    this.#handshakes.add(visitor);
-    this.#turns.watch(socket);
+    const remote = { ...describeRemote(socket), socket, raw, sinceMs: clock.monotonicMs() };
+    this.#handshakes.add(remote);
+    this.#throttle.watch(socket);
     this.#sweep ??= this.#sweepTimer();
-    const over = (): void => {
-      this.#turns.forget(socket);
-      if (this.#handshakes.delete(visitor)) this.#pumpSoon();
+    const finish = (): void => {
+      this.#throttle.forget(socket);
+      if (this.#handshakes.delete(remote)) this.#pumpSoon();
     };
     const onError = (error: Error): void => {
-      over();
-      this.#handshakeFailed(visitor, error);
+      finish();
+      this.#handshakeFailed(remote, error);
     };
     socket.on("error", onError);
-    socket.on("close", over);
+    socket.on("close", finish);
     socket.once("secure", () => {
-      this.#turns.heard();
-      void this.#rejectionOf(visitor).then((rejection) => {
-        over();
+      this.#throttle.heard();
+      void this.#findRejection(remote).then((rejection) => {
+        finish();
         if (socket.destroyed) return;
         if (rejection !== undefined) {
-          this.#complain(visitor, rejection);
+          this.#logRejection(remote, rejection);
           socket.destroy();
           return;
         }
-        socket.authorized = asksForCertificate;
+        socket.authorized = requiresClientCert;
         socket._releaseControl();
-        socket.off("close", over);
-        this.#proven.add(socket);
+        socket.off("close", finish);
+        this.#verified.add(socket);
         onSocket(socket);
         // The owner's listener must be in place before this one is removed.
         socket.off("error", onError);
@@ -189,24 +189,24 @@ export class TlsAcceptor {
     });
   }
 
-  async #rejectionOf(handshake: Handshake): Promise<string | undefined> {
+  async #findRejection(handshake: Handshake): Promise<string | undefined> {
     try {
-      return this.#options.asksForCertificate ? await this.#judged(handshake) : undefined;
+      return this.#options.requiresClientCert ? await this.#verifyCertificate(handshake) : undefined;
     } catch (error) {
       return `cannot read the remote certificate: ${String(error)}`;
     }
   }
 
-  async #judged({ socket, address }: Handshake): Promise<string | undefined> {
-    const { allowed, caBundle, keeper, names, clock } = this.#options;
+  async #verifyCertificate({ socket, address }: Handshake): Promise<string | undefined> {
+    const { allowed, caBundle, reloader, names, clock } = this.#options;
     const certificate = socket.getPeerX509Certificate();
     const failure = socket.ssl?.verifyError();
     if (failure || certificate === undefined) {
       const other = { certificate, caBundle, side: "client", nowMs: clock.wallMs() } as const;
-      return verificationText(failure?.code ?? "", other);
+      return formatVerifyError(failure?.code ?? "", other);
     }
-    const { revoked } = keeper.current;
-    const rejection = (revoked && revokedAmong(serialsOf(certificate), revoked)) ?? nameRejection(certificate, allowed);
+    const { revoked } = reloader.current;
+    const rejection = (revoked && checkRevoked(chainSerials(certificate), revoked)) ?? nameRejection(certificate, allowed);
     if (rejection !== undefined || names === undefined) return rejection;
     return this.#addressRejection(certificate, address, names);
   }
@@ -232,41 +232,41 @@ export class TlsAcceptor {
     const { clock } = this.#options;
     return clock.after(afterMs, () => {
       const nowMs = clock.monotonicMs();
-      const isCrowded = this.#waiting.length > 0 && this.#handshakes.size >= this.#atOnceMax;
+      const isSaturated = this.#waiting.length > 0 && this.#handshakes.size >= this.#atOnceMax;
       let aborted = 0;
-      for (const visitor of this.#handshakes) {
-        const maxMs = isCrowded ? crowdedMsOf(visitor) : handshakeMaxMs;
-        const tookMs = nowMs - visitor.sinceMs;
+      for (const remote of this.#handshakes) {
+        const maxMs = isSaturated ? timeoutUnderLoadMs(remote) : handshakeMaxMs;
+        const tookMs = nowMs - remote.sinceMs;
         if (tookMs < maxMs) continue;
-        if (!isCrowded && tookMs - this.#turns.pausedMs(visitor.socket, nowMs) < maxMs) continue;
-        if (aborted++ === abortedPerTurn) break;
-        this.#complain(visitor, `TLS handshake timed out after ${maxMs} ms`);
-        this.#handshakes.delete(visitor);
-        visitor.socket.destroy();
+        if (!isSaturated && tookMs - this.#throttle.pausedMs(remote.socket, nowMs) < maxMs) continue;
+        if (aborted++ === abortedPerTick) break;
+        this.#logRejection(remote, `TLS handshake timed out after ${maxMs} ms`);
+        this.#handshakes.delete(remote);
+        remote.socket.destroy();
       }
       this.#pumpSoon();
-      const nextMs = aborted > abortedPerTurn ? 0 : sweepMs;
+      const nextMs = aborted > abortedPerTick ? 0 : sweepMs;
       this.#sweep = this.#handshakes.size > 0 ? this.#sweepTimer(nextMs) : undefined;
     });
   }
 
   /** Load balancers open and close connections as a health check: that is not a failure. */
-  #handshakeFailed(visitor: Visitor, error: Error): void {
+  #handshakeFailed(remote: Remote, error: Error): void {
     const code = "code" in error ? String(error.code) : "";
     if (["ECONNRESET", "EPIPE", "ETIMEDOUT"].includes(code)) return;
-    const own = this.#options.keeper.current.identity?.leaf;
-    this.#complain(visitor, handshakeText(error, { own, wanted: wantedBy(visitor.socket) }));
+    const own = this.#options.reloader.current.identity?.leaf;
+    this.#logRejection(remote, formatHandshakeError(error, { own, wanted: requestedServerName(remote.socket) }));
   }
 
-  #complain({ socket, address = "unix", port }: Visitor, error: string): void {
+  #logRejection({ socket, address = "unix", port }: Remote, error: string): void {
     const { side, logger } = this.#options;
-    const heldBack = this.#complaints.admit(`${address} ${error}`);
+    const heldBack = this.#logLimiter.admit(`${address} ${error}`);
     if (heldBack === undefined) return;
     const certificate = socket.destroyed ? undefined : socket.getPeerX509Certificate();
-    const names = certificate && namesOf(certificate);
+    const names = certificate && parseSans(certificate);
     logger.warn(`rejected connection on ${side} endpoint`, {
       "remote-addr": port === undefined ? address : `${address}:${port}`,
-      "server-name": wantedBy(socket) ?? "",
+      "server-name": requestedServerName(socket) ?? "",
       ...(names && { "ip-addresses": names.ip, "dns-names": names.dns }),
       error,
       ...(heldBack > 0 && { "held-back": heldBack }),
@@ -275,7 +275,7 @@ export class TlsAcceptor {
 }
 
 /** The server name in the handshake (SNI). Clients that connect to an address send none. */
-function wantedBy(socket: TLSSocket): string | undefined {
+function requestedServerName(socket: TLSSocket): string | undefined {
   const name: unknown = Reflect.get(socket, "servername");
   return typeof name === "string" ? name : undefined;
 }

@@ -1,6 +1,6 @@
 // Which certificates, of those signed by a trusted CA, a port accepts. The rules are etcd's (package transport).
 import type { X509Certificate } from "node:crypto";
-import { commonNameIn, isFor, namesOf, subjectText } from "./certificate-names.ts";
+import { parseCommonName, matchesHost, parseSans, formatSubject } from "./certificate-names.ts";
 import { normalSerial, type RevocationList } from "./revocation-list.ts";
 
 export interface AllowedNames {
@@ -16,16 +16,16 @@ export function nameRejection(
   { commonNames, hostnames }: AllowedNames,
 ): string | undefined {
   if (commonNames.length > 0) {
-    const name = commonNameIn(certificate.subject) ?? "";
+    const name = parseCommonName(certificate.subject) ?? "";
     if (commonNames.includes(name)) return undefined;
     return `the certificate's CN is ${JSON.stringify(name)}; allowed: ${commonNames.join(", ")}`;
   }
-  if (hostnames.length === 0 || hostnames.some((name) => isFor(certificate, name))) return undefined;
-  return `the certificate is valid for ${shownNames(certificate)}; allowed hostnames: ${hostnames.join(", ")}`;
+  if (hostnames.length === 0 || hostnames.some((name) => matchesHost(certificate, name))) return undefined;
+  return `the certificate is valid for ${formatSans(certificate)}; allowed hostnames: ${hostnames.join(", ")}`;
 }
 
 /** Serial numbers of a certificate and of the issuers sent with it. */
-export function serialsOf(certificate: X509Certificate): string[] {
+export function chainSerials(certificate: X509Certificate): string[] {
   const serials: string[] = [];
   let next: X509Certificate | undefined = certificate;
   while (next !== undefined && serials.length < chainLengthMax) {
@@ -38,7 +38,7 @@ export function serialsOf(certificate: X509Certificate): string[] {
 /** OpenSSL's maximum verification depth. */
 const chainLengthMax = 100;
 
-export function revokedAmong(serials: readonly string[], revoked: RevocationList | undefined): string | undefined {
+export function checkRevoked(serials: readonly string[], revoked: RevocationList | undefined): string | undefined {
   const found = serials.find((serial) => revoked?.serials.has(serial));
   return found === undefined ? undefined : `the certificate with serial number ${found} is revoked`;
 }
@@ -59,11 +59,11 @@ export async function addressRejection(
   address: string | undefined,
   names: NameService,
 ): Promise<string | undefined> {
-  const { dns, ip } = namesOf(certificate);
+  const { dns, ip } = parseSans(certificate);
   if (address === undefined || (dns.length === 0 && ip.length === 0)) return undefined;
-  if (ip.length > 0 && isFor(certificate, address)) return undefined;
+  if (ip.length > 0 && matchesHost(certificate, address)) return undefined;
   if (dns.length > 0 && (await isAddressOf(address, certificate, { dns, names }))) return undefined;
-  return `source IP ${address} does not match the certificate, which is valid for ${shownNames(certificate)}`;
+  return `source IP ${address} does not match the certificate, which is valid for ${formatSans(certificate)}`;
 }
 
 async function isAddressOf(
@@ -81,12 +81,12 @@ async function isAddressOf(
 /** Like etcd, lets a wildcard match several labels. */
 function isNameOf(name: string, certificate: X509Certificate, dns: readonly string[]): boolean {
   const bare = name.replace(/\.$/, "");
-  if (isFor(certificate, bare)) return true;
+  if (matchesHost(certificate, bare)) return true;
   return dns.some((pattern) => pattern.startsWith("*.") && bare.endsWith(pattern.slice(1)));
 }
 
 /** The SANs of a certificate, for messages. */
-export function shownNames(certificate: X509Certificate): string {
-  const { dns, ip } = namesOf(certificate);
-  return [...dns, ...ip].join(", ") || `no host (${subjectText(certificate.subject)})`;
+export function formatSans(certificate: X509Certificate): string {
+  const { dns, ip } = parseSans(certificate);
+  return [...dns, ...ip].join(", ") || `no host (${formatSubject(certificate.subject)})`;
 }

@@ -9,29 +9,29 @@ import { ManualClock } from "../base/testing/manual-clock.ts";
 import { pollIntervalMs } from "./limits.ts";
 import { TestCa } from "./testing/test-ca.ts";
 import { revocationList } from "./testing/test-revocations.ts";
-import { heard, LogLines, openKeeper, openTlsPort } from "./testing/tls-port.ts";
+import { readGreeting, LogLines, openReloader, openTlsPort } from "./testing/tls-port.ts";
 
 const again = /reloaded the TLS files/;
 
 test("files that are replaced one after another are used once they match", async (t) => {
-  const authority = await TestCa.create(t);
-  const [first, second] = [await authority.issue("first"), await authority.issue("second")];
+  const testCa = await TestCa.create(t);
+  const [first, second] = [await testCa.issue("first"), await testCa.issue("second")];
   const logger = new LogLines();
-  const keeper = await openKeeper(t, { cert: first.cert, key: first.key }, { logger });
-  const { port } = await openTlsPort(t, keeper);
-  const ca = await readFile(authority.caFile);
-  assert.equal(await heard(port, { ca }), "hello");
+  const reloader = await openReloader(t, { cert: first.cert, key: first.key }, { logger });
+  const { port } = await openTlsPort(t, reloader);
+  const ca = await readFile(testCa.caFile);
+  assert.equal(await readGreeting(port, { ca }), "hello");
 
   await rename(second.cert, first.cert);
-  await keeper.reload();
+  await reloader.reload();
   await logger.matching(/the old ones stay in use.*first\.key .*the key does not match the certificate in/);
-  assert.equal(keeper.current.identity?.leaf.subject, "CN=first");
-  assert.equal(await heard(port, { ca }), "hello");
+  assert.equal(reloader.current.identity?.leaf.subject, "CN=first");
+  assert.equal(await readGreeting(port, { ca }), "hello");
 
   await rename(second.key, first.key);
   await logger.matching(again);
-  assert.equal(keeper.current.identity?.leaf.subject, "CN=second");
-  assert.equal(await heard(port, { ca }), "hello");
+  assert.equal(reloader.current.identity?.leaf.subject, "CN=second");
+  assert.equal(await readGreeting(port, { ca }), "hello");
 });
 
 test("a symlink that is switched to another directory is detected, as when Kubernetes updates a secret", async (t) => {
@@ -48,43 +48,43 @@ test("a symlink that is switched to another directory is detected, as when Kuber
   await symlink("..data/tls.key", join(directory, "tls.key"));
   const logger = new LogLines();
   const files = { cert: join(directory, "tls.crt"), key: join(directory, "tls.key") };
-  const keeper = await openKeeper(t, files, { logger });
+  const reloader = await openReloader(t, files, { logger });
   await symlink("second", join(directory, "..data_tmp"));
   await rename(join(directory, "..data_tmp"), join(directory, "..data"));
   await logger.matching(again);
-  assert.equal(keeper.current.identity?.leaf.subject, "CN=second");
+  assert.equal(reloader.current.identity?.leaf.subject, "CN=second");
 });
 
 test("an incomplete or missing file changes nothing", async (t) => {
   const ca = await TestCa.create(t);
   const { cert, key } = await ca.issue("server");
   const logger = new LogLines();
-  const keeper = await openKeeper(t, { cert, key }, { logger });
-  const before = keeper.server;
+  const reloader = await openReloader(t, { cert, key }, { logger });
+  const before = reloader.server;
   await copyFile(cert, `${cert}.whole`);
   await truncate(cert, 100);
-  await keeper.reload();
+  await reloader.reload();
   await logger.matching(/the old ones stay in use.*server\.crt .*the PEM block is truncated/);
   await rm(cert);
-  await keeper.reload();
+  await reloader.reload();
   await logger.matching(/the old ones stay in use.*server\.crt .*no such file/);
-  assert.equal(keeper.server, before);
+  assert.equal(reloader.server, before);
   await rename(`${cert}.whole`, cert);
   await logger.matching(again);
-  assert.notEqual(keeper.server, before);
+  assert.notEqual(reloader.server, before);
 });
 
 test("a revoked client is disconnected within a second and rejected from then on; others stay", async (t) => {
-  const authority = await TestCa.create(t);
-  const { cert, key } = await authority.issue("server");
-  const [good, bad] = [await authority.issue("good"), await authority.issue("bad")];
-  const revoked = join(authority.directory, "revoked.crl");
-  await writeFile(revoked, revocationList(authority, []));
-  const files = { cert, key, caBundle: authority.caFile, revoked };
+  const testCa = await TestCa.create(t);
+  const { cert, key } = await testCa.issue("server");
+  const [good, bad] = [await testCa.issue("good"), await testCa.issue("bad")];
+  const revoked = join(testCa.directory, "revoked.crl");
+  await writeFile(revoked, revocationList(testCa, []));
+  const files = { cert, key, caBundle: testCa.caFile, revoked };
   const clock = new ManualClock(Date.now());
-  const keeper = await openKeeper(t, files, { asksForCertificate: true, clock });
-  const { port, log, accepted } = await openTlsPort(t, keeper, { asksForCertificate: true });
-  const ca = await readFile(authority.caFile);
+  const reloader = await openReloader(t, files, { requiresClientCert: true, clock });
+  const { port, log, accepted } = await openTlsPort(t, reloader, { requiresClientCert: true });
+  const ca = await readFile(testCa.caFile);
   const open = async ({ cert, key }: { readonly cert: string; readonly key: string }) => {
     const own = { ca, cert: await readFile(cert), key: await readFile(key) };
     const socket = connect({ port, host: "127.0.0.1", servername: "localhost", ...own });
@@ -94,7 +94,7 @@ test("a revoked client is disconnected within a second and rejected from then on
   };
   const [kept, cut] = [await open(good), await open(bad)];
   const isOver = once(cut, "close");
-  await writeFile(revoked, revocationList(authority, ["05", bad.certificate.serialNumber]));
+  await writeFile(revoked, revocationList(testCa, ["05", bad.certificate.serialNumber]));
   while (clock.monotonicMs() + pollIntervalMs < 1_000) {
     await clock.advance(pollIntervalMs);
     // The next poll is scheduled when this one has finished.
@@ -105,14 +105,14 @@ test("a revoked client is disconnected within a second and rejected from then on
   assert.equal(kept.destroyed, false);
   assert.equal(accepted.filter((socket) => !socket.destroyed).length, 1);
   const own = { ca, cert: await readFile(bad.cert), key: await readFile(bad.key) };
-  assert.notEqual(await heard(port, own), "hello");
+  assert.notEqual(await readGreeting(port, own), "hello");
   kept.destroy();
 });
 
 test("CRLs made by openssl are read, as DER and as PEM", async (t) => {
-  const authority = await TestCa.create(t);
-  const { directory } = authority;
-  const { cert, key, certificate } = await authority.issue("server");
+  const testCa = await TestCa.create(t);
+  const { directory } = testCa;
+  const { cert, key, certificate } = await testCa.issue("server");
   const config = join(directory, "ca.cnf");
   await writeFile(join(directory, "index.txt"), "");
   await writeFile(
@@ -120,17 +120,17 @@ test("CRLs made by openssl are read, as DER and as PEM", async (t) => {
     `[ca]\ndefault_ca=a\n[a]\ndatabase=${directory}/index.txt\ndefault_md=sha256\ndefault_crl_days=1\n`,
   );
   const caKey = join(directory, "ca.key");
-  await writeFile(caKey, authority.issuer.privateKey.export({ type: "pkcs8", format: "pem" }));
+  await writeFile(caKey, testCa.issuer.privateKey.export({ type: "pkcs8", format: "pem" }));
   const openssl = (...args: string[]) => execFileSync("openssl", args, { stdio: "pipe" });
-  const ca = ["-config", config, "-keyfile", caKey, "-cert", authority.caFile];
+  const ca = ["-config", config, "-keyfile", caKey, "-cert", testCa.caFile];
   openssl("ca", ...ca, "-revoke", cert);
   const pem = join(directory, "crl.pem");
   openssl("ca", ...ca, "-gencrl", "-out", pem);
   const der = join(directory, "crl.der");
   openssl("crl", "-in", pem, "-outform", "der", "-out", der);
   for (const revoked of [pem, der]) {
-    const keeper = await openKeeper(t, { cert, key, revoked });
-    assert.deepEqual([...keeper.current.revoked!.serials], [certificate.serialNumber]);
-    assert.ok(keeper.current.revoked!.nextUpdate!.getTime() > Date.now());
+    const reloader = await openReloader(t, { cert, key, revoked });
+    assert.deepEqual([...reloader.current.revoked!.serials], [certificate.serialNumber]);
+    assert.ok(reloader.current.revoked!.nextUpdate!.getTime() > Date.now());
   }
 });

@@ -4,7 +4,7 @@ import { FileWatcher } from "../reload/index.ts";
 import {
   type Credentials,
   clientContext,
-  type FileReading,
+  type FileDeps,
   readCredentials,
   type ServerContexts,
   serverContexts,
@@ -19,7 +19,7 @@ interface CertReloaderOptions {
   readonly files: TlsFiles;
   readonly protocol: ProtocolOptions;
   /** Clients must present a certificate. */
-  readonly asksForCertificate: boolean;
+  readonly requiresClientCert: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly readFile: (path: string) => Promise<Buffer>;
@@ -31,7 +31,7 @@ interface CertReloaderOptions {
  */
 export class CertReloader {
   readonly #options: CertReloaderOptions;
-  readonly #reading: FileReading;
+  readonly #fileDeps: FileDeps;
   readonly #listeners: ((credentials: Credentials) => void)[] = [];
   #credentials: Credentials;
   #server: ServerContexts | undefined;
@@ -42,13 +42,13 @@ export class CertReloader {
   /** @throws {TlsFileError} If a file cannot be used. */
   static async open(options: CertReloaderOptions): Promise<CertReloader> {
     const watcher = await FileWatcher.open(pathsOf(options.files), { clock: options.clock, pollIntervalMs });
-    const credentials = await readCredentials(options.files, readingOf(options));
+    const credentials = await readCredentials(options.files, createFileDeps(options));
     return new CertReloader(options, credentials, watcher);
   }
 
   private constructor(options: CertReloaderOptions, credentials: Credentials, watcher: FileWatcher) {
     this.#options = options;
-    this.#reading = readingOf(options);
+    this.#fileDeps = createFileDeps(options);
     this.#credentials = credentials;
     this.#server = this.#serverContexts(credentials);
     this.#watcher = watcher;
@@ -89,7 +89,7 @@ export class CertReloader {
   async #read(): Promise<undefined> {
     const { side, files, clock, logger } = this.#options;
     try {
-      const credentials = await readCredentials(files, this.#reading);
+      const credentials = await readCredentials(files, this.#fileDeps);
       this.#server = this.#serverContexts(credentials);
       this.#client = undefined;
       this.#credentials = credentials;
@@ -115,12 +115,12 @@ export class CertReloader {
   }
 
   #serverContexts(credentials: Credentials): ServerContexts | undefined {
-    const { protocol, asksForCertificate } = this.#options;
-    return serverContexts(credentials, protocol, asksForCertificate);
+    const { protocol, requiresClientCert } = this.#options;
+    return serverContexts(credentials, protocol, requiresClientCert);
   }
 }
 
-function readingOf({ readFile, clock }: CertReloaderOptions): FileReading {
+function createFileDeps({ readFile, clock }: CertReloaderOptions): FileDeps {
   return { readFile, nextTurn: () => clock.yield() };
 }
 

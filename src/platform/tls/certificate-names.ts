@@ -10,7 +10,7 @@ interface CertificateNames {
 /** `DNS:a.test, IP Address:10.0.0.1, URI:"with, comma"`: unusual values are quoted, as in JSON. */
 const alternativeName = /([A-Za-z ]+):("(?:[^"\\]|\\.)*"|[^,]*)(?:, |$)/g;
 
-export function namesOf({ subjectAltName = "" }: X509Certificate): CertificateNames {
+export function parseSans({ subjectAltName = "" }: X509Certificate): CertificateNames {
   const names = [...subjectAltName.matchAll(alternativeName)].map(([, kind, value]) => ({
     kind,
     value: value!.startsWith('"') ? String(JSON.parse(value!)) : value!,
@@ -20,11 +20,11 @@ export function namesOf({ subjectAltName = "" }: X509Certificate): CertificateNa
 }
 
 /** Whether the certificate is valid for a DNS name or an IP address. The CN is ignored, as in Go. */
-export function isFor(certificate: X509Certificate, host: string): boolean {
+export function matchesHost(certificate: X509Certificate, host: string): boolean {
   const bare = host.replace(/^\[|\]$/g, "");
   if (isIP(bare) !== 0) return certificate.checkIP(bare) !== undefined;
   const wanted = bare.toLowerCase().replace(/\.$/, "");
-  return namesOf(certificate).dns.some((name) => covers(name.toLowerCase(), wanted));
+  return parseSans(certificate).dns.some((name) => covers(name.toLowerCase(), wanted));
 }
 
 /** A wildcard matches one label. Go accepts `*.test`, which OpenSSL rejects. */
@@ -43,7 +43,7 @@ export function lacksUsage(certificate: X509Certificate, usage: "serverAuth" | "
 }
 
 /** One line: `CN=etcd-1, O=example`. */
-export function subjectText(distinguishedName: string | undefined): string {
+export function formatSubject(distinguishedName: string | undefined): string {
   return (distinguishedName ?? "").split("\n").filter(Boolean).join(", ") || "empty name";
 }
 
@@ -51,7 +51,7 @@ export function subjectText(distinguishedName: string | undefined): string {
  * The CN in the subject of an X509Certificate, which has one line for each part, `CN=alice`, escaped as in RFC
  * 2253. The last of several applies, as in Go. undefined if there is none.
  */
-export function commonNameIn(subject: string | undefined): string | undefined {
+export function parseCommonName(subject: string | undefined): string | undefined {
   const parts = (subject ?? "").split("\n").flatMap((line) => line.split(" + "));
   const name = parts.findLast((part) => part.startsWith("CN="));
   return name === undefined ? undefined : unescaped(name.slice("CN=".length));

@@ -2,7 +2,7 @@ import { constants, type X509Certificate } from "node:crypto";
 import { createSecureContext, type SecureContext } from "node:tls";
 import {
   type Identity,
-  identityOf,
+  parseIdentity,
   identityOptions,
   readCertificates,
   type TlsFile,
@@ -33,7 +33,7 @@ export interface Credentials {
   readonly revoked: RevocationList | undefined;
 }
 
-export interface FileReading {
+export interface FileDeps {
   /** Rejects with the system's error. */
   readonly readFile: (path: string) => Promise<Buffer>;
   /** Yields to the event loop. */
@@ -41,39 +41,39 @@ export interface FileReading {
 }
 
 /** @throws {TlsFileError} If a file cannot be read or used, or two files do not match. */
-export async function readCredentials(files: TlsFiles, reading: FileReading): Promise<Credentials> {
+export async function readCredentials(files: TlsFiles, deps: FileDeps): Promise<Credentials> {
   const { cert, key, clientCert, clientKey, caBundle, revoked } = files;
-  const identity = await readIdentity(cert, key, reading);
-  const clientIdentity = (await readIdentity(clientCert, clientKey, reading)) ?? identity;
+  const identity = await readIdentity(cert, key, deps);
+  const clientIdentity = (await readIdentity(clientCert, clientKey, deps)) ?? identity;
   return {
     identity,
     clientIdentity,
-    caBundle: caBundle && readCertificates(caBundle, await read(caBundle, reading)),
-    revoked: revoked && (await readRevocationList(revoked, await read(revoked, reading), reading.nextTurn)),
+    caBundle: caBundle && readCertificates(caBundle, await read(caBundle, deps)),
+    revoked: revoked && (await readRevocationList(revoked, await read(revoked, deps), deps.nextTurn)),
   };
 }
 
 async function readIdentity(
   cert: TlsFile | undefined,
   key: TlsFile | undefined,
-  reading: FileReading,
+  deps: FileDeps,
 ): Promise<Identity | undefined> {
   if (cert === undefined || key === undefined) return undefined;
-  return identityOf({ file: cert, bytes: await read(cert, reading) }, { file: key, bytes: await read(key, reading) });
+  return parseIdentity({ file: cert, bytes: await read(cert, deps) }, { file: key, bytes: await read(key, deps) });
 }
 
-async function read(file: TlsFile, { readFile }: FileReading): Promise<Buffer> {
+async function read(file: TlsFile, { readFile }: FileDeps): Promise<Buffer> {
   let bytes: Buffer;
   try {
     bytes = await readFile(file.path);
   } catch (cause) {
-    throw new TlsFileError(file, readingFailure(cause), { cause });
+    throw new TlsFileError(file, describeReadError(cause), { cause });
   }
   if (bytes.length <= fileBytesMax) return bytes;
   throw new TlsFileError(file, `the file has ${bytes.length} bytes; expected at most ${fileBytesMax}`);
 }
 
-function readingFailure(cause: unknown): string {
+function describeReadError(cause: unknown): string {
   const code = cause instanceof Error && "code" in cause ? cause.code : undefined;
   if (code === "ENOENT") return "no such file";
   if (code === "EACCES") return "permission denied for the member's user";
@@ -94,12 +94,12 @@ export interface ServerContexts {
 
 /**
  * @throws {Error} from OpenSSL, for example if a key is too weak
- * @param asksForCertificate - Clients must present a certificate, signed by a trusted CA.
+ * @param requiresClientCert - Clients must present a certificate, signed by a trusted CA.
  */
 export function serverContexts(
   { identity, caBundle }: Credentials,
   protocol: ProtocolOptions,
-  asksForCertificate: boolean,
+  requiresClientCert: boolean,
 ): ServerContexts | undefined {
   if (identity === undefined) return undefined;
   const shown = identityOptions({ ...identity, chain: withIssuers(identity.chain, caBundle) });
@@ -108,7 +108,7 @@ export function serverContexts(
   const options = { ...protocol, ...shown, secureOptions: constants.SSL_OP_NO_TICKET };
   return {
     own: createSecureContext({ ...options, ca: [] }),
-    trusting: asksForCertificate ? createSecureContext({ ...options, ...trustOptions(caBundle) }) : undefined,
+    trusting: requiresClientCert ? createSecureContext({ ...options, ...trustOptions(caBundle) }) : undefined,
   };
 }
 

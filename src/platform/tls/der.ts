@@ -19,7 +19,7 @@ export const derTag = {
 } as const;
 
 /** Encodes a value of up to 4 GiB. The parts of a constructed value are concatenated. */
-export function derOf(tag: number, ...parts: readonly Buffer[]): Buffer {
+export function encodeDer(tag: number, ...parts: readonly Buffer[]): Buffer {
   const content = Buffer.concat(parts);
   const { length } = content;
   if (length < 0x80) return Buffer.concat([Buffer.from([tag, length]), content]);

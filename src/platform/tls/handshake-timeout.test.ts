@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
-import { handshakesMsPerTurn } from "./limits.ts";
+import { handshakesMsPerTick } from "./limits.ts";
 import { HeldClock } from "./testing/held-clock.ts";
 import { TestCa } from "./testing/test-ca.ts";
-import { heard, openKeeper, openTlsPort } from "./testing/tls-port.ts";
+import { readGreeting, openReloader, openTlsPort } from "./testing/tls-port.ts";
 
 /** Every tick uses up its time for handshakes. */
 class BusyClock extends HeldClock {
@@ -17,7 +17,7 @@ class BusyClock extends HeldClock {
   }
 
   override soon(run: () => void): void {
-    this.#busyMs += handshakesMsPerTurn;
+    this.#busyMs += handshakesMsPerTick;
     super.soon(run);
   }
 }
@@ -27,7 +27,7 @@ async function withStalledClient(t: TestContext) {
   const ca = await TestCa.create(t);
   const { cert, key } = await ca.issue("server");
   const clock = new BusyClock();
-  const { port, log } = await openTlsPort(t, await openKeeper(t, { cert, key }), { clock });
+  const { port, log } = await openTlsPort(t, await openReloader(t, { cert, key }), { clock });
   const stalled = connect(port, "127.0.0.1");
   t.after(() => stalled.destroy());
   const closed = once(stalled, "close");
@@ -53,7 +53,7 @@ test("the time in which the server does not read a socket does not count", async
   const { clock, port, ca, isAbortedAfterTenSeconds } = await withStalledClient(t);
   await clock.nextTick();
   // This client's handshake pauses the other one until the next tick.
-  const served = heard(port, { ca });
+  const served = readGreeting(port, { ca });
   await clock.nextTick();
   assert.equal(await served, "hello");
   await clock.advance(60_000);

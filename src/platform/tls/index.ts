@@ -2,7 +2,7 @@ export { readCertificates, readKey, type TlsFile, TlsFileError } from "../pem/in
 export { TlsAcceptor } from "./acceptor.ts";
 export type { AllowedNames, NameService } from "./admission.ts";
 export { CertReloader } from "./cert-reloader.ts";
-export { isFor, namesOf } from "./certificate-names.ts";
+export { matchesHost, parseSans } from "./certificate-names.ts";
 export type { TlsFiles } from "./credentials.ts";
 export { guardKeys } from "./guard-keys.ts";
 export {

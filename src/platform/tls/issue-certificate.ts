@@ -50,7 +50,7 @@ export async function issueCertificate(
     asn1.create(Class.UNIVERSAL, Type.OID, false, asn1.oidToDer(ecdsaWithSha256).getBytes()),
   ]);
   const spki = request.publicKey.export({ type: "spki", format: "der" });
-  const certificate = described(pki.createCertificate(), request, issuer);
+  const certificate = fillCertificate(pki.createCertificate(), request, issuer);
   // The library supports only RSA: its key and algorithm are placeholders, replaced below.
   const { BigInteger } = forge.jsbn;
   certificate.publicKey = pki.setRsaPublicKey(new BigInteger("3"), new BigInteger("3"));
@@ -71,7 +71,7 @@ export async function issueCertificate(
   return new X509Certificate(Buffer.from(asn1.toDer(signed).getBytes(), "binary"));
 }
 
-function described(
+function fillCertificate(
   certificate: pki.Certificate,
   request: CertificateRequest,
   issuer: CertificateIssuer,

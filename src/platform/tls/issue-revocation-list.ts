@@ -2,7 +2,7 @@
 // revocation-list.ts for the structure.
 import { type KeyObject, sign, verify, type X509Certificate } from "node:crypto";
 import { pemBlocks } from "../pem/index.ts";
-import { derOf, derTag, derValueAt, derValuesIn } from "./der.ts";
+import { encodeDer, derTag, derValueAt, derValuesIn } from "./der.ts";
 import { keyIdentifier } from "./issue-certificate.ts";
 
 interface Ca {
@@ -32,33 +32,33 @@ export function issueRevocationList(
   { certificate, privateKey }: Ca,
   { revoked, number, from, nextUpdate }: RevocationListRequest,
 ): Buffer {
-  const algorithm = derOf(sequence, identifier(identifiers.ecdsaWithSha256));
-  const entries = revoked.map(({ serialNumber, at }) => derOf(sequence, positive(serialNumber), time(at)));
+  const algorithm = encodeDer(sequence, identifier(identifiers.ecdsaWithSha256));
+  const entries = revoked.map(({ serialNumber, at }) => encodeDer(sequence, positive(serialNumber), time(at)));
   const keyId = Buffer.from(keyIdentifier(certificate.publicKey), "latin1");
   const extensions = [
-    extension(identifiers.authorityKeyIdentifier, derOf(sequence, derOf(0x80, keyId))),
+    extension(identifiers.authorityKeyIdentifier, encodeDer(sequence, encodeDer(0x80, keyId))),
     extension(identifiers.listNumber, positive(number.toString(16))),
   ];
-  const list = derOf(
+  const list = encodeDer(
     sequence,
-    derOf(integer, Buffer.from([1])),
+    encodeDer(integer, Buffer.from([1])),
     algorithm,
     subjectOf(certificate),
     time(from),
     time(nextUpdate),
     // An empty list must be left out.
-    ...(entries.length === 0 ? [] : [derOf(sequence, ...entries)]),
-    derOf(explicit, derOf(sequence, ...extensions)),
+    ...(entries.length === 0 ? [] : [encodeDer(sequence, ...entries)]),
+    encodeDer(explicit, encodeDer(sequence, ...extensions)),
   );
-  const signature = derOf(derTag.bitString, Buffer.from([0]), sign("sha256", list, privateKey));
-  return derOf(sequence, list, algorithm, signature);
+  const signature = encodeDer(derTag.bitString, Buffer.from([0]), sign("sha256", list, privateKey));
+  return encodeDer(sequence, list, algorithm, signature);
 }
 
 /** Whether one of these CAs has signed the CRL, which may be PEM. */
 export function isRevocationListOf(caBundle: readonly X509Certificate[], bytes: Buffer): boolean {
   try {
     const [list, , signature] = [...derValuesIn(derValueAt(pemBlocks(bytes)[0]!.der, 0).content)];
-    const signed = derOf(list!.tag, list!.content);
+    const signed = encodeDer(list!.tag, list!.content);
     const proof = signature!.content.subarray(1);
     return caBundle.some(({ publicKey }) => verify("sha256", signed, publicKey, proof));
   } catch {
@@ -70,27 +70,27 @@ export function isRevocationListOf(caBundle: readonly X509Certificate[], bytes: 
 function subjectOf({ raw }: X509Certificate): Buffer {
   const { content } = derValueAt(derValueAt(raw, 0).content, 0);
   const { tag, content: name } = [...derValuesIn(content)][5]!;
-  return derOf(tag, name);
+  return encodeDer(tag, name);
 }
 
 function identifier(hex: string): Buffer {
-  return derOf(objectIdentifier, Buffer.from(hex, "hex"));
+  return encodeDer(objectIdentifier, Buffer.from(hex, "hex"));
 }
 
 function extension(id: string, value: Buffer): Buffer {
-  return derOf(sequence, identifier(id), derOf(octetString, value));
+  return encodeDer(sequence, identifier(id), encodeDer(octetString, value));
 }
 
 /** The first bit must not be set, or the number is negative. */
 function positive(hex: string): Buffer {
   const bytes = Buffer.from(hex.padStart(hex.length + (hex.length % 2), "0"), "hex");
-  return derOf(integer, ...(bytes[0]! >= 0x80 ? [Buffer.from([0])] : []), bytes);
+  return encodeDer(integer, ...(bytes[0]! >= 0x80 ? [Buffer.from([0])] : []), bytes);
 }
 
 /** UTCTime until 2049, GeneralizedTime from 2050, as required by RFC 5280. */
 function time(date: Date): Buffer {
   const text = date.toISOString().replace(/[-:T]|\.\d+/g, "");
   return date.getUTCFullYear() < 2050
-    ? derOf(derTag.utcTime, Buffer.from(text.slice(2)))
-    : derOf(derTag.generalizedTime, Buffer.from(text));
+    ? encodeDer(derTag.utcTime, Buffer.from(text.slice(2)))
+    : encodeDer(derTag.generalizedTime, Buffer.from(text));
 }

@@ -17,20 +17,20 @@ export const handshakesMax = 10_000;
  * While others wait: maximum duration of a handshake, and how long a client may take to begin it. Pauses count here, or
  * clients that keep the server busy could also keep every slot.
  */
-export const handshakeCrowdedMs = 3_000;
-export const helloCrowdedMs = 1_000;
+export const handshakeUnderLoadMaxMs = 3_000;
+export const helloUnderLoadMaxMs = 1_000;
 /** Handshakes aborted per event loop tick. */
-export const abortedPerTurn = 100;
+export const abortedPerTick = 100;
 /** Connections waiting for their handshake; further ones are closed. */
 export const waitingMax = 10_000;
 /**
  * Handshakes begun per event loop tick: each takes about a millisecond in total, and there are thousands
  * after a restart.
  */
-export const handshakesPerTurn = 4;
+export const handshakesPerTick = 4;
 /** Time budget for handshakes per tick. The others are then paused, and `resumedPerTick` resume in each later tick. */
-export const handshakesMsPerTurn = 3;
-export const resumedPerTurn = 4;
+export const handshakesMsPerTick = 3;
+export const resumedPerTick = 4;
 
 /** Timeout of the DNS lookups that match a peer's source IP against its certificate. */
 export const nameCheckMaxMs = 5_000;

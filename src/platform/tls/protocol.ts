@@ -28,7 +28,7 @@ const newSuites = ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHAC
 const keyExchanges = "X25519MLKEM768:X25519:P-256/P-384:P-521";
 
 /** For TLS 1.2: forward secrecy and authenticated encryption, and the fallbacks of Go's clients. */
-const usualSuites = [
+const defaultSuites = [
   "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
   "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
   "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
@@ -44,7 +44,7 @@ const usualSuites = [
 /** @throws {RangeError} If OpenSSL supports none of the suites. */
 export function protocolOptions(settings: ProtocolSettings): ProtocolOptions {
   const { minVersion, maxVersion, cipherSuites } = settings;
-  const wanted = cipherSuites.length === 0 ? usualSuites : cipherSuites;
+  const wanted = cipherSuites.length === 0 ? defaultSuites : cipherSuites;
   const old = wanted.filter((name) => !newSuites.includes(name)).map(openSslName);
   // OpenSSL supports the default suites. Querying it would load node:tls, which servers without TLS do not need.
   const missing = new Set(missingSuites(cipherSuites).map(openSslName));

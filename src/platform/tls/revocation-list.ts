@@ -17,7 +17,7 @@ export interface RevocationList {
 }
 
 /** Entries parsed per event loop tick. */
-const entriesPerTurn = 5_000;
+const entriesPerTick = 5_000;
 
 /**
  * Like etcd, checks neither signature nor issuer, and accepts an expired CRL.
@@ -36,14 +36,14 @@ export async function readRevocationList(
   let nextUpdate: Date | undefined;
   try {
     for (const { der } of blocks) {
-      const list = partsOf(der);
+      const list = parseCrl(der);
       if (list.nextUpdate !== undefined && !(nextUpdate !== undefined && nextUpdate < list.nextUpdate)) {
         nextUpdate = list.nextUpdate;
       }
       let entries = 0;
       for (const entry of derValuesIn(list.revoked)) {
-        serials.add(serialText(expected(derValueAt(entry.content, 0), derTag.integer).content));
-        if (++entries % entriesPerTurn === 0) await nextTurn();
+        serials.add(formatSerial(expected(derValueAt(entry.content, 0), derTag.integer).content));
+        if (++entries % entriesPerTick === 0) await nextTurn();
       }
     }
   } catch (cause) {
@@ -54,7 +54,7 @@ export async function readRevocationList(
   return { serials, nextUpdate };
 }
 
-function partsOf(der: Buffer): { readonly nextUpdate: Date | undefined; readonly revoked: Buffer } {
+function parseCrl(der: Buffer): { readonly nextUpdate: Date | undefined; readonly revoked: Buffer } {
   const list = expected(derValueAt(der, 0), derTag.sequence);
   const parts = [...derValuesIn(expected(derValueAt(list.content, 0), derTag.sequence).content)];
   if (parts[0]?.tag === derTag.integer) parts.shift();
@@ -77,7 +77,7 @@ function expected(value: DerValue | undefined, tag: number): DerValue {
 }
 
 /** A serial number as in X509Certificate, without leading zeros. */
-function serialText(content: Buffer): string {
+function formatSerial(content: Buffer): string {
   return normalSerial(content.toString("hex"));
 }
 

@@ -10,7 +10,7 @@ import { RealClock } from "../host/index.ts";
 import { SecureAgent } from "./secure-agent.ts";
 import { aroundNow, type IssuedFiles, TestCa } from "./testing/test-ca.ts";
 import { revocationList } from "./testing/test-revocations.ts";
-import { openKeeper } from "./testing/tls-port.ts";
+import { openReloader } from "./testing/tls-port.ts";
 
 /** A member that responds to every request and presents this certificate. */
 async function memberWith(t: TestContext, own: IssuedFiles, options: TlsOptions = {}) {
@@ -27,7 +27,7 @@ async function memberWith(t: TestContext, own: IssuedFiles, options: TlsOptions 
 }
 
 /** `200`, or why the request failed. */
-function asked(agent: SecureAgent, port: number, host = "localhost"): Promise<string> {
+function fetchStatus(agent: SecureAgent, port: number, host = "localhost"): Promise<string> {
   return new Promise((resolve) => {
     const lookup = (_: string, __: object, found: (...result: unknown[]) => void) =>
       found(null, [{ address: "127.0.0.1", family: 4 }]);
@@ -47,9 +47,9 @@ test("members with a good certificate are connected to, others fail with a reaso
   const list = join(ca.directory, "revoked.crl");
   await writeFile(list, revocationList(ca, [revoked.certificate.serialNumber]));
   const { cert, key } = await ca.issue("own");
-  const keeper = await openKeeper(t, { cert, key, caBundle: ca.caFile, revoked: list });
+  const reloader = await openReloader(t, { cert, key, caBundle: ca.caFile, revoked: list });
   const options = {
-    keeper,
+    reloader,
     isUnverified: false,
     allowed: { commonNames: [], hostnames: [] },
     caBundle: "ca.pem (--peer-trusted-ca-file)",
@@ -57,7 +57,7 @@ test("members with a good certificate are connected to, others fail with a reaso
   };
   const agent = new SecureAgent({}, options);
   t.after(() => agent.destroy());
-  const outcome = async (own: IssuedFiles, host?: string) => asked(agent, await memberWith(t, own), host);
+  const outcome = async (own: IssuedFiles, host?: string) => fetchStatus(agent, await memberWith(t, own), host);
 
   assert.equal(await outcome(await ca.issue("good")), "200");
   assert.match(
@@ -79,5 +79,5 @@ test("members with a good certificate are connected to, others fail with a reaso
 
   const trusting = new SecureAgent({}, { ...options, isUnverified: true });
   t.after(() => trusting.destroy());
-  assert.equal(await asked(trusting, await memberWith(t, await other.issue("own-made"))), "200");
+  assert.equal(await fetchStatus(trusting, await memberWith(t, await other.issue("own-made"))), "200");
 });

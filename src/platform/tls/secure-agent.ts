@@ -3,14 +3,14 @@ import { Agent, type AgentOptions, type ClientRequestArgs } from "node:http";
 import type { Duplex } from "node:stream";
 import { type ConnectionOptions, connect, type PeerCertificate, type TLSSocket } from "node:tls";
 import type { Clock } from "../base/index.ts";
-import { type AllowedNames, nameRejection, revokedAmong, serialsOf, shownNames } from "./admission.ts";
+import { type AllowedNames, nameRejection, checkRevoked, chainSerials, formatSans } from "./admission.ts";
 import type { CertReloader } from "./cert-reloader.ts";
-import { isFor } from "./certificate-names.ts";
-import { handshakeText, verificationText } from "./handshake-text.ts";
-import { ProvenConnections } from "./proven-connections.ts";
+import { matchesHost } from "./certificate-names.ts";
+import { formatHandshakeError, formatVerifyError } from "./handshake-errors.ts";
+import { VerifiedConnections } from "./verified-connections.ts";
 
 interface DialingOptions {
-  readonly keeper: CertReloader;
+  readonly reloader: CertReloader;
   /** Accepts any server certificate, for members that create their own. */
   readonly isUnverified: boolean;
   /** The name that server certificates must be valid for. @default the one in the URL */
@@ -37,12 +37,12 @@ export class SecureAgent extends Agent {
   readonly defaultPort = 443;
   readonly protocol = "https:";
   readonly #options: DialingOptions;
-  readonly #proven: ProvenConnections;
+  readonly #verified: VerifiedConnections;
 
   constructor(agentOptions: AgentOptions, options: DialingOptions) {
     super(agentOptions);
     this.#options = options;
-    this.#proven = new ProvenConnections(options.keeper);
+    this.#verified = new VerifiedConnections(options.reloader);
   }
 
   override createConnection(request: ClientRequestArgs, onSocket?: OnSocket): Duplex | null | undefined {
@@ -56,32 +56,32 @@ export class SecureAgent extends Agent {
   }
 
   #secure(request: ClientRequestArgs & { readonly socket?: Duplex }): TLSSocket {
-    const { keeper, isUnverified, serverName, protocols = ["http/1.1"] } = this.#options;
+    const { reloader, isUnverified, serverName, protocols = ["http/1.1"] } = this.#options;
     const own = {
-      secureContext: keeper.client,
+      secureContext: reloader.client,
       ALPNProtocols: [...protocols],
       rejectUnauthorized: !isUnverified,
       checkServerIdentity: (host: string, shown: PeerCertificate) =>
-        this.#rejectionOf(serverName ?? host, new X509Certificate(shown.raw)),
+        this.#findRejection(serverName ?? host, new X509Certificate(shown.raw)),
     };
     const socket = connect({ ...(request as ConnectionOptions), ...own });
     this.#explainFailures(socket);
-    socket.once("secureConnect", () => this.#proven.add(socket));
+    socket.once("secureConnect", () => this.#verified.add(socket));
     return socket;
   }
 
-  #rejectionOf(host: string, certificate: X509Certificate): Error | undefined {
-    const { allowed, keeper } = this.#options;
-    const { revoked } = keeper.current;
-    const rejection = isFor(certificate, host)
-      ? ((revoked && revokedAmong(serialsOf(certificate), revoked)) ?? nameRejection(certificate, allowed))
-      : `the certificate is valid for ${shownNames(certificate)}, not for ${host}`;
+  #findRejection(host: string, certificate: X509Certificate): Error | undefined {
+    const { allowed, reloader } = this.#options;
+    const { revoked } = reloader.current;
+    const rejection = matchesHost(certificate, host)
+      ? ((revoked && checkRevoked(chainSerials(certificate), revoked)) ?? nameRejection(certificate, allowed))
+      : `the certificate is valid for ${formatSans(certificate)}, not for ${host}`;
     return rejection === undefined ? undefined : new Error(`tls: ${rejection}`);
   }
 
   /** OpenSSL's codes mention neither names nor files. */
   #explainFailures(socket: TLSSocket): void {
-    const { caBundle, clock, keeper } = this.#options;
+    const { caBundle, clock, reloader } = this.#options;
     let certificate: X509Certificate | undefined;
     let isDone = false;
     // Runs before Node checks the certificate and closes the socket.
@@ -96,9 +96,9 @@ export class SecureAgent extends Agent {
       const code = String(error.code);
       const text =
         certificate !== undefined
-          ? verificationText(code, { certificate, caBundle, side: "server", nowMs: clock.wallMs() })
+          ? formatVerifyError(code, { certificate, caBundle, side: "server", nowMs: clock.wallMs() })
           : code.startsWith("ERR_SSL_")
-            ? handshakeText(error, { own: keeper.current.clientIdentity?.leaf, wanted: undefined })
+            ? formatHandshakeError(error, { own: reloader.current.clientIdentity?.leaf, wanted: undefined })
             : undefined;
       if (text !== undefined) error.message = `tls: ${text}`;
     });

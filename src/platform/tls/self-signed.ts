@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Clock, Logger, Timer } from "../base/index.ts";
 import { makeDurableDirectory, StagedFile } from "../host/index.ts";
-import { identityOf } from "../pem/index.ts";
+import { parseIdentity } from "../pem/index.ts";
 import { issueCertificate, type SubjectParts } from "./issue-certificate.ts";
 
 const dayMs = 24 * 3_600_000;
@@ -39,7 +39,7 @@ export async function provideSelfSigned(options: SelfSignedOptions): Promise<Sel
 /** Checks once a day whether the certificate is due for renewal. */
 export function renewSelfSigned(options: SelfSignedOptions): Timer {
   let timer: Timer;
-  const look = (): void => {
+  const scheduleCheck = (): void => {
     timer = options.clock.after(dayMs, () => {
       provideSelfSigned(options).catch((error: unknown) => {
         options.logger.error("cannot renew the self-signed certificate", {
@@ -47,10 +47,10 @@ export function renewSelfSigned(options: SelfSignedOptions): Timer {
           error: String(error),
         });
       });
-      look();
+      scheduleCheck();
     });
   };
-  look();
+  scheduleCheck();
   return { cancel: () => timer.cancel() };
 }
 
@@ -63,7 +63,7 @@ async function certificateIn({ cert, key }: SelfSignedFiles): Promise<X509Certif
   try {
     const [certBytes, keyBytes] = [await readFile(cert), await readFile(key)];
     const file = { setting: "--auto-tls", path: cert };
-    return identityOf({ file, bytes: certBytes }, { file, bytes: keyBytes }).leaf;
+    return parseIdentity({ file, bytes: certBytes }, { file, bytes: keyBytes }).leaf;
   } catch {
     return undefined;
   }

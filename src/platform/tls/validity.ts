@@ -2,14 +2,14 @@ import type { X509Certificate } from "node:crypto";
 import type { Clock, Logger, Timer } from "../base/index.ts";
 import type { Identity, TlsFile } from "../pem/index.ts";
 import type { CertReloader } from "./cert-reloader.ts";
-import { lacksUsage, subjectText } from "./certificate-names.ts";
+import { lacksUsage, formatSubject } from "./certificate-names.ts";
 import type { TlsFiles } from "./credentials.ts";
 import { expiryWarningDays } from "./limits.ts";
 
 const dayMs = 24 * 3_600_000;
 
 /** A certificate or CRL with its validity period. */
-interface Passing {
+interface ValidityPeriod {
   readonly file: TlsFile;
   /** `the certificate (CN=m1)` */
   readonly what: string;
@@ -32,34 +32,34 @@ interface ValidityOptions {
  */
 export function watchValidity(
   files: TlsFiles,
-  keeper: CertReloader,
+  reloader: CertReloader,
   { isMember, clock, logger, report }: ValidityOptions,
 ): Timer {
   let timer: Timer;
-  const tell = (): void => {
-    for (const passing of passingOf(files, keeper)) {
-      report(passing.file.setting, passing.end.getTime() / 1_000);
-      warnOfTime(passing, clock.wallMs(), logger);
+  const check = (): void => {
+    for (const period of listValidityPeriods(files, reloader)) {
+      report(period.file.setting, period.end.getTime() / 1_000);
+      logValidity(period, clock.wallMs(), logger);
     }
-    for (const { file, text } of usageTroubles(files, keeper, isMember)) {
+    for (const { file, text } of findUsageErrors(files, reloader, isMember)) {
       logger.error(text, { path: file.path, setting: file.setting });
     }
   };
-  const tellDaily = (): void => {
-    tell();
-    timer = clock.after(dayMs, tellDaily);
+  const checkDaily = (): void => {
+    check();
+    timer = clock.after(dayMs, checkDaily);
   };
-  tellDaily();
-  keeper.onChange(tell);
+  checkDaily();
+  reloader.onChange(check);
   return { cancel: () => timer.cancel() };
 }
 
-function passingOf({ cert, clientCert, caBundle, revoked }: TlsFiles, { current }: CertReloader): Passing[] {
-  const all: Passing[] = [];
+function listValidityPeriods({ cert, clientCert, caBundle, revoked }: TlsFiles, { current }: CertReloader): ValidityPeriod[] {
+  const all: ValidityPeriod[] = [];
   const add = (file: TlsFile | undefined, certificate: X509Certificate | undefined): void => {
     if (file === undefined || certificate === undefined) return;
     const { validFromDate: from, validToDate: end } = certificate;
-    all.push({ file, what: `the certificate (${subjectText(certificate.subject)})`, from, end });
+    all.push({ file, what: `the certificate (${formatSubject(certificate.subject)})`, from, end });
   };
   add(cert, soonest(current.identity?.chain));
   if (clientCert !== undefined) add(clientCert, soonest(current.clientIdentity?.chain));
@@ -80,7 +80,7 @@ function byEnd(certificates: readonly X509Certificate[] = []): X509Certificate[]
   return certificates.toSorted((a, b) => a.validToDate.getTime() - b.validToDate.getTime());
 }
 
-function warnOfTime({ file, what, from, end }: Passing, nowMs: number, logger: Logger): void {
+function logValidity({ file, what, from, end }: ValidityPeriod, nowMs: number, logger: Logger): void {
   const fields = { path: file.path, setting: file.setting };
   if (from !== undefined && from.getTime() > nowMs) {
     const times = { from: from.toISOString(), "clock-says": new Date(nowMs).toISOString() };
@@ -94,20 +94,20 @@ function warnOfTime({ file, what, from, end }: Passing, nowMs: number, logger: L
   else logger.error(`${what} has expired and will be rejected`, { ...fields, ...times });
 }
 
-function usageTroubles(
+function findUsageErrors(
   { cert, clientCert }: TlsFiles,
   { current }: CertReloader,
   isMember: boolean,
 ): { readonly file: TlsFile; readonly text: string }[] {
-  const look = (file: TlsFile | undefined, identity: Identity | undefined, usage: "serverAuth" | "clientAuth") => {
+  const checkUsage = (file: TlsFile | undefined, identity: Identity | undefined, usage: "serverAuth" | "clientAuth") => {
     if (file === undefined || identity === undefined || !lacksUsage(identity.leaf, usage)) return [];
     const who = usage === "serverAuth" ? "connecting clients will reject" : "other members will reject";
-    const subject = subjectText(identity.leaf.subject);
+    const subject = formatSubject(identity.leaf.subject);
     const text = `the certificate (${subject}) lacks ${usage} in its extended key usage: ${who} it`;
     return [{ file, text }];
   };
   return [
-    ...look(cert, current.identity, "serverAuth"),
-    ...(isMember ? look(clientCert ?? cert, current.clientIdentity, "clientAuth") : []),
+    ...checkUsage(cert, current.identity, "serverAuth"),
+    ...(isMember ? checkUsage(clientCert ?? cert, current.clientIdentity, "clientAuth") : []),
   ];
 }

@@ -30,8 +30,8 @@ interface EndpointDeps {
 export function httpEndpoints(deps: EndpointDeps): HttpEndpoints {
   const { cluster, metrics, profiles } = deps;
   const routes: Readonly<Record<string, () => Promise<HttpResponse>>> = {
-    "/health": () => healthOf([() => checkRead(cluster)]),
-    "/proxy/health": () => healthOf([() => checkRead(cluster), () => checkWatch(cluster)]),
+    "/health": () => runHealthChecks([() => checkRead(cluster)]),
+    "/proxy/health": () => runHealthChecks([() => checkRead(cluster), () => checkWatch(cluster)]),
     "/metrics": () => clusterMetrics(cluster),
     "/proxy/metrics": async () => page((await metrics.scrape()).text),
   };
@@ -44,7 +44,7 @@ export function httpEndpoints(deps: EndpointDeps): HttpEndpoints {
       if (route === undefined) return notFound;
       return request.method === "GET" ? route() : methodNotAllowed("GET");
     },
-    takesWebsocket: () => false,
+    acceptsWebsocket: () => false,
   };
 }
 
@@ -53,7 +53,7 @@ function page(body: string): HttpResponse {
 }
 
 /** Each check resolves with the problem in upstream etcd's wording, or with an empty string if healthy. */
-async function healthOf(checks: readonly (() => Promise<string>)[]): Promise<HttpResponse> {
+async function runHealthChecks(checks: readonly (() => Promise<string>)[]): Promise<HttpResponse> {
   for (const check of checks) {
     const reason = await check();
     if (reason !== "") return textResponse(503, `${JSON.stringify({ health: "false", reason })}\n`);
@@ -68,7 +68,7 @@ const rejections: ReadonlySet<string> = new Set([etcdErrors.PermissionDenied.mes
 async function checkRead(cluster: Cluster): Promise<string> {
   const request = etcdserverpb.RangeRequest.create({ key: Buffer.from("a") });
   try {
-    await cluster.ask(Range, request, { timeoutMs: proxyLimits.healthReadMs });
+    await cluster.call(Range, request, { timeoutMs: proxyLimits.healthReadMs });
     return "";
   } catch (error) {
     const { message } = error as Error;

@@ -40,7 +40,7 @@ export const proxyLimits = {
   /** Cached ranges that span more than one key. Every write scans all of them. */
   cachedIntervalsMax: 256,
   /** Interval at which a key's owner is checked, after it was asked to release the key. */
-  ownerLookMs: 10,
+  ownerPollIntervalMs: 10,
   /** Time after which the keys of a proxy that was killed can be written again. */
   ownerTtlSeconds: 10,
   /** Keys that a proxy owns, and the longest value that it keeps of them; together 64 MiB. */

@@ -31,20 +31,20 @@ export async function openListenerTls(
   settings: ListenerTlsSettings,
   { host, clock, logger, metrics }: TlsDeps & { readonly host: string },
 ): Promise<ListenerTls | undefined> {
-  const files = await filesOf(settings, { host, clock, logger });
+  const files = await resolveTlsFiles(settings, { host, clock, logger });
   if (files === undefined) return undefined;
   await guardKeys(files, logger);
   const asksForCertificate = files.caBundle !== undefined;
-  const keeper = await CertReloader.open({
+  const reloader = await CertReloader.open({
     side: "client",
     protocol: protocolOptions(settings),
     files,
-    asksForCertificate,
+    requiresClientCert: asksForCertificate,
     clock,
     logger,
     readFile,
   });
-  watchValidity(files, keeper, {
+  watchValidity(files, reloader, {
     isMember: false,
     clock,
     logger,
@@ -53,18 +53,18 @@ export async function openListenerTls(
   });
   const acceptor = new TlsAcceptor({
     side: "client",
-    keeper,
-    asksForCertificate,
+    reloader,
+    requiresClientCert: asksForCertificate,
     clock,
     logger,
     allowed: { commonNames: [], hostnames: [] },
     caBundle: `${settings.caBundleFile} (--trusted-ca-file)`,
     protocols: ["h2", "http/1.1"],
   });
-  return { acceptor, reload: () => keeper.reload() };
+  return { acceptor, reload: () => reloader.reload() };
 }
 
-async function filesOf(
+async function resolveTlsFiles(
   settings: ListenerTlsSettings,
   making: { readonly host: string; readonly clock: Clock; readonly logger: Logger },
 ): Promise<TlsFiles | undefined> {

@@ -98,7 +98,7 @@ export function clusterTls(flags: FlagValues, endpoints: readonly string[]): Tls
   );
 }
 
-export function discoveryOf(flags: FlagValues): Discovery {
+export function parseDiscoveryFlags(flags: FlagValues): Discovery {
   return {
     domain: flags.text("discovery-srv"),
     serviceName: flags.text("discovery-srv-name"),

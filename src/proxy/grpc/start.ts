@@ -7,7 +7,7 @@ import {
   compileSooner,
   internalErrorReporter,
   Log,
-  listenUrlOf,
+  resolveListenUrl,
   Metrics,
   onReloadSignal,
   openListener,
@@ -19,10 +19,10 @@ import {
 } from "../../platform/host/index.ts";
 import { createGrpcServer, type GrpcServer } from "../../wire/grpc/index.ts";
 import { http1Server, http2Handler, profileEndpoints } from "../../wire/http/index.ts";
-import { depsOf } from "./cluster/client-deps.ts";
+import { createClientDeps } from "./cluster/client-deps.ts";
 import { Cluster } from "./cluster/cluster.ts";
 import { followFiles, followMembers, rejectNamedCertificate, reloadFiles } from "./cluster/follow.ts";
-import { credentialsIn, OwnCalls } from "./cluster/own-calls.ts";
+import { loadCredentials, OwnCalls } from "./cluster/own-calls.ts";
 import { httpEndpoints } from "./http-endpoints.ts";
 import { proxyLimits } from "./limits.ts";
 import { type ListenerTls, openListenerTls } from "./listener-tls.ts";
@@ -32,7 +32,7 @@ import { callHooks } from "./services/call-hooks.ts";
 import { memberListMethod, Registration } from "./services/members.ts";
 import { MessageLog } from "./services/message-log.ts";
 import { OwnedKeys } from "./services/owned-keys.ts";
-import { clusterTls, discoveryOf, listenerTls, messageLimits, proxyGroup } from "./settings.ts";
+import { clusterTls, parseDiscoveryFlags, listenerTls, messageLimits, proxyGroup } from "./settings.ts";
 
 const listenSetting = "--listen-addr";
 
@@ -63,11 +63,11 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
   const group = proxyGroup(flags);
   const tlsSettings = listenerTls(flags);
   const limits = messageLimits(flags);
-  const url = await listenUrlOf(flags.text("listen-addr"), { setting: listenSetting, scheme: "http" });
+  const url = await resolveListenUrl(flags.text("listen-addr"), { setting: listenSetting, scheme: "http" });
   const target = parseListenUrl(url);
   const host = target.kind === "tcp" ? target.host : "localhost";
   const tls = await openListenerTls(tlsSettings, { ...deps, host });
-  const credentials = await credentialsIn(flags.text("user"), flags.text("password-file"));
+  const credentials = await loadCredentials(flags.text("user"), flags.text("password-file"));
   const cluster = await openCluster(flags, limits, deps);
   const namespace = new Namespace(flags.text("namespace"));
   const own = new OwnCalls(cluster, credentials);
@@ -85,7 +85,7 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
     cluster,
     namespace,
     clock,
-    deps: depsOf(clock),
+    deps: createClientDeps(clock),
     metrics,
     isOrdered: flags.bool("experimental-serializable-ordering"),
     leasing,
@@ -152,7 +152,7 @@ async function openCluster(
   limits: { readonly sendBytesMax: number; readonly receiveBytesMax: number },
   { clock, logger }: Deps,
 ): Promise<Cluster> {
-  const endpoints = await endpointsOf(flags, logger);
+  const endpoints = await resolveEndpoints(flags, logger);
   const tls = clusterTls(flags, endpoints);
   const pingMs = flags.durationMs("dial-keepalive-time");
   const isPongGiven = pingMs > 0 || flags.isGiven("dial-keepalive-timeout");
@@ -177,8 +177,8 @@ async function openCluster(
 }
 
 /** The endpoints from DNS, or else from `--endpoints`. @throws {Error} */
-async function endpointsOf(flags: FlagValues, logger: Logger): Promise<readonly string[]> {
-  const discovery = discoveryOf(flags);
+async function resolveEndpoints(flags: FlagValues, logger: Logger): Promise<readonly string[]> {
+  const discovery = parseDiscoveryFlags(flags);
   const records = discovery.domain === "" ? [] : await discoverServers(discovery, logger);
   if (records.length > 0) return records.map(urlOf);
   const given = flags.list("endpoints").filter((text) => text.trim() !== "");

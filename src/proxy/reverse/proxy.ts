@@ -12,7 +12,7 @@ import {
 import { CallRouter } from "./calls/call-router.ts";
 import { HeaderForwarder } from "./calls/headers.ts";
 import { HeldBytes } from "./calls/held-bytes.ts";
-import { HttpForwarder, type WayToMember } from "./http/http-forwarder.ts";
+import { HttpForwarder, type MemberTransport } from "./http/http-forwarder.ts";
 import { Http1Proxy } from "./http/http1-proxy.ts";
 import { http2Proxy } from "./http/http2-proxy.ts";
 import { ownEndpoints } from "./http/own-endpoints.ts";
@@ -48,17 +48,17 @@ export interface ProxyDeps {
   /** Connects to a client URL for HTTP/2. */
   dial(url: string): Promise<Duplex>;
   /** Connects to a client URL for HTTP/1.1. */
-  wayTo(url: URL): WayToMember;
+  transportFor(url: URL): MemberTransport;
   /** Resolves the configured seed URLs. @throws {Error} while they cannot be resolved */
   findSeeds(): Promise<Seeds>;
   /** Requests the member list from a peer URL. */
-  askPeer(url: string): Promise<ListedCluster>;
+  queryPeer(url: string): Promise<ListedCluster>;
   save(known: KnownCluster): Promise<void>;
   readonly onInternalError: OnInternalError;
   /** Prometheus text. */
   metrics(): Promise<string>;
   /** For metrics: a request completed with this HTTP status, or was dropped with the gRPC status `failure`. */
-  answered(method: string, status: number, trouble?: StatusCode): void;
+  onResponse(method: string, status: number, failure?: StatusCode): void;
 }
 
 /** A reverse proxy to all members of a cluster. The caller accepts the sockets. */
@@ -80,7 +80,7 @@ export class ClusterProxy {
       ...shared,
       isOfCluster: (clusterId) => this.#follower.accepts(clusterId),
       changed: () => {
-        this.#follower.lookSoon();
+        this.#follower.refreshSoon();
         for (const listener of this.#listeners) listener();
       },
     });
@@ -93,7 +93,7 @@ export class ClusterProxy {
       access,
       metrics: () => deps.metrics(),
       forwarder: new HttpForwarder({ ...shared, pool }),
-      answered: (method, status) => deps.answered(method, status),
+      onResponse: (method, status) => deps.onResponse(method, status),
     });
     this.#http1 = new Http1Proxy(plain, deps.onInternalError);
     const own = ownEndpoints({ pool, metrics: () => deps.metrics() });
@@ -107,7 +107,7 @@ export class ClusterProxy {
         isReadonly,
         held: new HeldBytes(),
         onPlainRequest: http2Proxy(plain, deps.onInternalError),
-        ended: (status) => deps.answered("POST", 200, status),
+        ended: (status) => deps.onResponse("POST", 200, status),
       }),
       onInternalError: deps.onInternalError,
       http1: this.#http1,
@@ -115,7 +115,7 @@ export class ClusterProxy {
       maxConcurrentStreams: options.concurrentStreamsMax,
       limits: clientHttp2Limits,
       onConnectionClosed: (connection, error) => {
-        if (error !== undefined) tellBroken(logger, connection.peer.remoteAddress, error);
+        if (error !== undefined) logProtocolError(logger, connection.peer.remoteAddress, error);
       },
     });
   }
@@ -163,7 +163,7 @@ export class ClusterProxy {
   }
 }
 
-function tellBroken(logger: Logger, remote: string, error: ConnectionError): void {
+function logProtocolError(logger: Logger, remote: string, error: ConnectionError): void {
   logger.warn("closed a connection that broke HTTP/2's rules or limits", {
     remote,
     code: errorName(error.code),

@@ -11,7 +11,7 @@ export interface Endpoint {
 }
 
 /** `host:port` */
-export function addressOf({ host, port }: Endpoint): string {
+export function formatAddress({ host, port }: Endpoint): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
@@ -34,7 +34,7 @@ export class Endpoints {
   readonly #all: readonly Endpoint[];
   /** Failed endpoints and their retry timers. */
   readonly #failed = new Map<Endpoint, Timer>();
-  #turn = 0;
+  #roundRobin = 0;
 
   constructor(all: readonly Endpoint[], options: EndpointsOptions) {
     this.#all = all;
@@ -55,7 +55,7 @@ export class Endpoints {
     if (this.#failed.has(endpoint)) return;
     const { logger, retryDelayMs } = this.#options;
     logger.warn("deactivated endpoint", {
-      address: addressOf(endpoint),
+      address: formatAddress(endpoint),
       "retry-delay-ms": retryDelayMs,
       error: reason,
     });
@@ -63,12 +63,12 @@ export class Endpoints {
   }
 
   /** Records that the endpoint accepted a connection. */
-  works(endpoint: Endpoint): void {
+  markActive(endpoint: Endpoint): void {
     const timer = this.#failed.get(endpoint);
     if (timer === undefined) return;
     timer.cancel();
     this.#failed.delete(endpoint);
-    this.#options.logger.info("activated endpoint", { address: addressOf(endpoint) });
+    this.#options.logger.info("activated endpoint", { address: formatAddress(endpoint) });
   }
 
   stop(): void {
@@ -80,8 +80,8 @@ export class Endpoints {
     const preferred = candidates.filter(({ priority = 0 }) => priority === best);
     const total = preferred.reduce((sum, { weight = 0 }) => sum + weight, 0);
     if (total === 0) {
-      this.#turn += 1;
-      return preferred[(this.#turn - 1) % preferred.length];
+      this.#roundRobin += 1;
+      return preferred[(this.#roundRobin - 1) % preferred.length];
     }
     let ticket = this.#options.below(total);
     return preferred.find(({ weight = 0 }) => {
@@ -102,12 +102,12 @@ export class Endpoints {
     const { logger, probe, retryDelayMs } = this.#options;
     try {
       await probe(endpoint);
-      this.works(endpoint);
+      this.markActive(endpoint);
     } catch (error) {
       // It may have been activated by a client's connection meanwhile.
       if (!this.#failed.has(endpoint)) return;
       logger.warn("cannot activate endpoint", {
-        address: addressOf(endpoint),
+        address: formatAddress(endpoint),
         "retry-delay-ms": retryDelayMs,
         error: (error as Error).message,
       });

@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
 import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
 import { LogRateLimiter } from "../../platform/host/index.ts";
-import { addressOf, type Endpoint, type Endpoints } from "./endpoints.ts";
+import { formatAddress, type Endpoint, type Endpoints } from "./endpoints.ts";
 import { gatewayLimits } from "./limits.ts";
 
 interface ForwarderDeps {
@@ -66,7 +66,7 @@ export class Forwarder {
       tried.add(endpoint);
       try {
         const server = await dial(endpoint);
-        endpoints.works(endpoint);
+        endpoints.markActive(endpoint);
         return server;
       } catch (error) {
         const { message } = error as Error;
@@ -95,16 +95,16 @@ export function dial(endpoint: Endpoint): Promise<Socket> {
       keepAlive: true,
       keepAliveInitialDelay: keepAliveIdleMs,
     });
-    const impatience = setTimeout(
-      () => socket.destroy(new Error(`connect ${addressOf(endpoint)}: timed out`)),
+    const timeout = setTimeout(
+      () => socket.destroy(new Error(`connect ${formatAddress(endpoint)}: timed out`)),
       dialMaxMs,
     );
     socket.on("error", (error) => {
-      clearTimeout(impatience);
+      clearTimeout(timeout);
       reject(error);
     });
     socket.once("connect", () => {
-      clearTimeout(impatience);
+      clearTimeout(timeout);
       resolve(socket);
     });
   });
@@ -112,14 +112,14 @@ export function dial(endpoint: Endpoint): Promise<Socket> {
 
 /** Either side may half-close. If one side is lost, the other is closed too. */
 function join(client: Socket, server: Socket, clock: Clock): void {
-  let impatience: Timer | undefined;
+  let timeout: Timer | undefined;
   const end = (): void => {
-    impatience?.cancel();
+    timeout?.cancel();
     client.destroy();
     server.destroy();
   };
   const onHalfClosed = (): void => {
-    impatience ??= clock.after(gatewayLimits.halfClosedMaxMs, end);
+    timeout ??= clock.after(gatewayLimits.halfClosedMaxMs, end);
   };
   for (const [from, to] of [
     [client, server],

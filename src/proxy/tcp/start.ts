@@ -5,7 +5,7 @@ import { CliError, type CliInvocation, exitCodes, type FlagValues } from "../../
 import {
   internalErrorReporter,
   Log,
-  listenUrlOf,
+  resolveListenUrl,
   openListener,
   parseHostPort,
   parseListenUrl,
@@ -15,7 +15,7 @@ import {
   SystemdNotify,
   surviveUncaughtErrors,
 } from "../../platform/host/index.ts";
-import { addressOf, type Endpoint, Endpoints } from "./endpoints.ts";
+import { formatAddress, type Endpoint, Endpoints } from "./endpoints.ts";
 import { dial, Forwarder } from "./forwarder.ts";
 import { gatewayLimits } from "./limits.ts";
 
@@ -42,8 +42,8 @@ interface Deps {
 }
 
 async function serve(flags: FlagValues, { clock, log, logger }: Deps): Promise<void> {
-  const found = await endpointsOf(flags, logger);
-  const url = await listenUrlOf(flags.text("listen-addr"), { setting: listenSetting, scheme: "http" });
+  const found = await resolveEndpoints(flags, logger);
+  const url = await resolveListenUrl(flags.text("listen-addr"), { setting: listenSetting, scheme: "http" });
   await rejectLoops(found, url, logger);
   const random = new RealRandom();
   const endpoints = new Endpoints(found, {
@@ -61,7 +61,7 @@ async function serve(flags: FlagValues, { clock, log, logger }: Deps): Promise<v
   });
   const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
   const address = listener.url.replace(/^http:\/\//, "");
-  const addresses = found.map(addressOf);
+  const addresses = found.map(formatAddress);
   logger.info("ready to proxy client requests", { address, endpoints: addresses });
   notify.ready(`forwarding ${address} to ${addresses.join(", ")}`);
   surviveUncaughtErrors(internalErrorReporter({ clock, logger }));
@@ -75,16 +75,16 @@ async function serve(flags: FlagValues, { clock, log, logger }: Deps): Promise<v
 const retryDelayDefaultMs = 5 * 60_000;
 
 /** The endpoints from DNS, or else from `--endpoints`. @throws {Error} */
-async function endpointsOf(flags: FlagValues, logger: Logger): Promise<readonly Endpoint[]> {
+async function resolveEndpoints(flags: FlagValues, logger: Logger): Promise<readonly Endpoint[]> {
   const domain = flags.text("discovery-srv");
-  const discovered = domain === "" ? [] : await discoverServers(discoveryOf(flags), logger);
+  const discovered = domain === "" ? [] : await discoverServers(parseDiscoveryFlags(flags), logger);
   if (discovered.length > 0) return discovered;
   const given = flags.list("endpoints").filter((text) => text.trim() !== "");
   if (given.length === 0) throw new Error("no endpoints found (--endpoints); expected host:port,...");
   return given.map(readEndpoint);
 }
 
-function discoveryOf(flags: FlagValues): Discovery {
+function parseDiscoveryFlags(flags: FlagValues): Discovery {
   return {
     domain: flags.text("discovery-srv"),
     serviceName: flags.text("discovery-srv-name"),
@@ -111,14 +111,14 @@ async function rejectLoops(endpoints: readonly Endpoint[], url: string, logger: 
   if (target.kind === "unix") return;
   for (const endpoint of endpoints) {
     const addresses = await lookup(endpoint.host, { all: true }).catch(({ message }: Error) => {
-      const address = addressOf(endpoint);
+      const address = formatAddress(endpoint);
       logger.warn("cannot resolve an endpoint; will retry", { address, error: message });
       return [];
     });
     if (endpoint.port !== target.port) continue;
     if (!addresses.some(({ address }) => address === target.host)) continue;
     throw new Error(
-      `${addressOf(endpoint)} (--endpoints) is the address of this gateway (${listenSetting}); expected a cluster endpoint`,
+      `${formatAddress(endpoint)} (--endpoints) is the address of this gateway (${listenSetting}); expected a cluster endpoint`,
     );
   }
 }

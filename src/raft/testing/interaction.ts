@@ -69,8 +69,8 @@ export class Interaction {
     const numberOf = (name: string, or: number): number => Number(options.get(name) ?? or);
     const confState = {
       ...emptyConfState,
-      voters: idsOf(options.get("voters")),
-      learners: idsOf(options.get("learners")),
+      voters: parseIds(options.get("voters")),
+      learners: parseIds(options.get("learners")),
     };
     for (let i = 0; i < Number(words[0]); i++) {
       const id = BigInt(this.#members.size + 1);
@@ -101,13 +101,13 @@ export class Interaction {
 
   #propose(command: Command): string[] {
     const result = this.#node(command).propose(Buffer.from(command.words[1]!, "latin1"));
-    return [resultText(result)];
+    return [formatResult(result)];
   }
 
   #proposeConfChange(command: Command): string[] {
     const text = command.words.slice(1).join(" ");
     const result = this.#node(command).proposeConfChange(parseConfChange(text), encodeConfChange(text));
-    return [resultText(result)];
+    return [formatResult(result)];
   }
 
   #transfer({ options }: Command): string[] {
@@ -134,7 +134,7 @@ export class Interaction {
   }
 
   #deliver({ words, options }: Command): string[] {
-    const drops = new Set(idsOf(options.get("drop")));
+    const drops = new Set(parseIds(options.get("drop")));
     return [...words.flatMap((id) => this.#deliverTo(BigInt(id), false)), ...this.#dropTo(drops)];
   }
 
@@ -159,7 +159,7 @@ export class Interaction {
    */
   #stabilize({ words, options }: Command): string[] {
     const ids = words.length > 0 ? words.map(BigInt) : [...this.#members.keys()];
-    const drops = new Set(idsOf(options.get("drop")));
+    const drops = new Set(parseIds(options.get("drop")));
     const lines: string[] = [];
     for (let busy = true; busy; ) {
       busy = false;
@@ -196,7 +196,7 @@ export class Interaction {
 
 const emptyCommand: Command = { line: "", name: "", words: [], options: new Map() };
 
-function idsOf(list: string | undefined): bigint[] {
+function parseIds(list: string | undefined): bigint[] {
   return list === undefined || list === "" ? [] : list.split(",").map(BigInt);
 }
 
@@ -204,7 +204,7 @@ function indented(title: string, lines: readonly string[]): string[] {
   return [title, ...(lines.length > 0 ? lines : ["nothing"]).map((line) => `  ${line}`)];
 }
 
-function resultText(result: ReturnType<SimulatedMember["node"]["propose"]>): string {
+function formatResult(result: ReturnType<SimulatedMember["node"]["propose"]>): string {
   switch (result.kind) {
     case "accepted":
       return `accepted ${result.term}/${result.index}`;

@@ -72,7 +72,7 @@ export class Simulation {
           // of it.
           index: i < initial ? 1 : 0,
           send: (message) => this.#transit.push(message),
-          refused: doesNotFit,
+          refused: isInvalidChange,
         },
       );
       this.#members.push(member);
@@ -139,7 +139,7 @@ export class Simulation {
     else if (dice < 640) this.#takeReady(member);
     else if (dice < 820) member.finishWrite();
     else if (dice < 885) member.node.tick();
-    else if (dice < 890) member.node.tellCommit();
+    else if (dice < 890) member.node.sendCommit();
     else if (dice < 940) this.#propose(member);
     else if (dice < 965) this.#read(member);
     else if (dice < 980) this.#changeMembership(member);
@@ -231,14 +231,14 @@ export class Simulation {
       this.#transit = [];
       const owing = this.#members.filter(({ node }) => node.owesCommit);
       if (messages.length === 0 && owing.length === 0) return;
-      if (messages.length === 0) for (const { node } of owing) node.tellCommit();
+      if (messages.length === 0) for (const { node } of owing) node.sendCommit();
       for (const message of messages) this.#deliver(message, false);
       for (const member of this.#members) this.#checker.check(member);
     }
   }
 }
 
-function doesNotFit(state: ConfState, change: ConfChange | ConfChangeV2): boolean {
+function isInvalidChange(state: ConfState, change: ConfChange | ConfChangeV2): boolean {
   try {
     changeMembership(membershipFrom(state), asConfChangeV2(change));
     return false;

@@ -86,6 +86,6 @@ for (const [service, methods] of Object.entries(access)) {
 }
 
 /** undefined if the method is open or its handler checks permissions. */
-export function needOf({ path }: Pick<MethodDescriptor, "path">): Need | undefined {
+export function requiredPermission({ path }: Pick<MethodDescriptor, "path">): Need | undefined {
   return needs.get(path);
 }

@@ -50,7 +50,7 @@ export interface AuditLine extends Subject {
 }
 
 /** A name chosen by a client, truncated if it is long; undefined if it is empty. */
-export function shownName(text: string | undefined): string | undefined {
+export function truncateName(text: string | undefined): string | undefined {
   if (text === undefined || text === "") return undefined;
   return text.length > shownBytesMax ? `${text.slice(0, shownBytesMax)}…` : text;
 }
@@ -64,7 +64,7 @@ function field(name: string, latin1: string): readonly [string, string] {
   return [name, isCut ? `${text}…` : text];
 }
 
-function shownRange({ key, end }: KeyRange): ShownKeys {
+function formatRange({ key, end }: KeyRange): ShownKeys {
   if (end === "") return Object.fromEntries([field("key", key)]);
   const last = key.charCodeAt(key.length - 1);
   const isPrefix = end === key.slice(0, -1) + String.fromCharCode(last + 1);
@@ -85,12 +85,12 @@ function namesIn(path: string, request: unknown): Readonly<Record<string, string
   const found = Object.entries(namedIn[service] ?? {}).map(([name, shown]) => {
     const value: unknown = values.get(name);
     const text = typeof value === "bigint" ? BigInt.asUintN(64, value).toString(16) : value;
-    return [shown, shownName(typeof text === "string" && text !== "0" ? text : undefined)] as const;
+    return [shown, truncateName(typeof text === "string" && text !== "0" ? text : undefined)] as const;
   });
   return Object.fromEntries(found.filter((pair): pair is [string, string] => pair[1] !== undefined));
 }
 
-export function subjectOf(path: string, request: unknown): Subject {
+export function extractSubject(path: string, request: unknown): Subject {
   const listed = new Map<string, KeyRange>();
   let more = 0;
   for (const range of rangesIn(path, request)) {
@@ -101,7 +101,7 @@ export function subjectOf(path: string, request: unknown): Subject {
   }
   const about = namesIn(path, request);
   return {
-    ...(listed.size > 0 && { keys: [...listed.values()].map(shownRange) }),
+    ...(listed.size > 0 && { keys: [...listed.values()].map(formatRange) }),
     ...(more > 0 && { more }),
     ...(Object.keys(about).length > 0 && { about }),
   };

@@ -4,7 +4,7 @@ import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import type { MethodDescriptor } from "../../wire/protobuf/index.ts";
 import { authpb, etcdserverpb, services, v3lockpb } from "../../wire/protobuf/index.ts";
 import type { OperationResult } from "../core/index.ts";
-import { type Subject, subjectOf } from "./audit-line.ts";
+import { type Subject, extractSubject } from "./audit-line.ts";
 import { AuditLog } from "./audit-log.ts";
 import { recorded } from "./recorded-write.ts";
 import { openCall, serverCall } from "./testing/caller.ts";
@@ -14,7 +14,7 @@ const KV = services["etcdserverpb.KV"];
 const Auth = services["etcdserverpb.Auth"];
 
 function about<Request>({ path }: MethodDescriptor<Request, unknown>, request: Request): Subject {
-  return subjectOf(path, request);
+  return extractSubject(path, request);
 }
 
 const bytes = (text: string) => Buffer.from(text, "latin1");
@@ -79,7 +79,7 @@ test("a line contains user, method, keys, outcome and revision, and marks writes
   const call = serverCall();
   const header = { revision: 7 };
   const ask = async (method: MethodDescriptor, request: unknown, response: unknown) => {
-    await audit.noting(method.path, async () => {
+    await audit.wrapUnary(method.path, async () => {
       const caller = openCall();
       audit.followWrites(call, caller);
       recorded(caller, (response as { result: OperationResult }).result);
@@ -130,7 +130,7 @@ test("the line of a call whose client has left waits for the handler, and lists 
   const [call, caller] = [serverCall(), openCall()];
   const { path } = services["v3lockpb.Lock"].Lock;
   const handler = Promise.withResolvers<never>();
-  const running = audit.noting(path, () => {
+  const running = audit.wrapUnary(path, () => {
     audit.followWrites(call, caller);
     return handler.promise;
   })(v3lockpb.LockRequest.create({ name: Buffer.from("a\u2028b") }), call);

@@ -8,12 +8,12 @@ import {
   type ServerCall,
 } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { type AuditLine, type Subject, shownName, subjectOf } from "./audit-line.ts";
+import { type AuditLine, type Subject, truncateName, extractSubject } from "./audit-line.ts";
 import type { Gate } from "./gate.ts";
 import { ListSource } from "./long-lists.ts";
 import type { Caller, Exchange } from "./method.ts";
 import { ResponseSource } from "./response-source.ts";
-import { commonNameOf } from "./shown-identity.ts";
+import { commonNameOf } from "./call-credentials.ts";
 
 const { WatchResponse } = etcdserverpb;
 const watchPath = services["etcdserverpb.Watch"].Watch.path;
@@ -38,7 +38,7 @@ interface AuditDeps {
 }
 
 /** State of a call whose line is not written yet. */
-interface Note {
+interface AuditRecord {
   readonly user: string | undefined;
   readonly subject: Subject;
   /** For a lease revocation: the member's revision when the call began. */
@@ -59,7 +59,7 @@ type Client = Pick<ServerCall, "metadata" | "peer">;
 /** `--audit-log`: writes a line when a call ends, and when a watch begins. */
 export class AuditLog {
   readonly #deps: AuditDeps;
-  readonly #notes = new WeakMap<ServerCall, Note>();
+  readonly #records = new WeakMap<ServerCall, AuditRecord>();
 
   constructor(deps: AuditDeps) {
     this.#deps = deps;
@@ -69,9 +69,9 @@ export class AuditLog {
    * Wraps the handler of a unary method, and remembers user, request and revision. A write is applied even if its
    * client stops waiting, so the line waits for the handler.
    */
-  noting<Response>(path: string, serve: Serve<Response>): Serve<Response> {
+  wrapUnary<Response>(path: string, serve: Serve<Response>): Serve<Response> {
     return (request, call) => {
-      const note = this.#note(path, request, call);
+      const note = this.#startRecord(path, request, call);
       const noteResponse = (response: Response): Response => {
         note.revision = revisionIn(response);
         return response;
@@ -87,33 +87,33 @@ export class AuditLog {
   }
 
   /** Wraps the handler of a method with one request and a stream of responses. None of them writes. */
-  notingStream<Response>(path: string, serve: Serve<Response>): Serve<Response> {
+  wrapServerStream<Response>(path: string, serve: Serve<Response>): Serve<Response> {
     return (request, call) => {
-      this.#note(path, request, call);
+      this.#startRecord(path, request, call);
       return serve(request, call);
     };
   }
 
   /** Remembers the revisions that a call creates. Only within a handler that `wrapUnary` wraps. */
   followWrites(call: ServerCall, caller: Pick<Caller, "onWrite">): void {
-    const { created } = this.#notes.get(call)!;
+    const { created } = this.#records.get(call)!;
     caller.onWrite((revision) => void created.push(revision));
   }
 
   /** The same for a streaming method. */
   exchange(path: string, call: BidiCall<unknown, unknown>): Exchange<unknown, unknown> {
     /** The request for a watch. Its response is sent before its listener returns. */
-    let asked: unknown;
+    let watchRequest: unknown;
     return {
       onMessage: (listener) =>
         call.onMessage((message) => {
-          if (!this.#notes.has(call)) this.#note(path, path === watchPath ? {} : message, call);
-          asked = path === watchPath ? message : undefined;
+          if (!this.#records.has(call)) this.#startRecord(path, path === watchPath ? {} : message, call);
+          watchRequest = path === watchPath ? message : undefined;
           listener(message);
-          asked = undefined;
+          watchRequest = undefined;
         }),
       sendEncoded: (pieces) => {
-        if (asked !== undefined) this.#tellOfWatch(call, asked, Buffer.concat(pieces));
+        if (watchRequest !== undefined) this.#logWatchCreation(call, watchRequest, Buffer.concat(pieces));
         return call.sendEncoded(pieces);
       },
       send: (message) => call.send(message),
@@ -130,7 +130,7 @@ export class AuditLog {
 
   onCallEnd(report: CallReport, call: ServerCall): void {
     const { path, code, receivedMessages, durationMs } = report;
-    const note = this.#notes.get(call);
+    const note = this.#records.get(call);
     if (note?.isRunning === true) {
       note.report = report;
       return;
@@ -149,41 +149,41 @@ export class AuditLog {
   onCallRejected(call: RejectedCall): void {
     this.#write(call, {
       user: this.#userOf(call),
-      method: shownName(call.path) ?? "",
+      method: truncateName(call.path) ?? "",
       outcome: statusNames[call.code] ?? String(call.code),
     });
   }
 
-  #note(path: string, request: unknown, call: ServerCall): Note {
-    const note: Note = {
+  #startRecord(path: string, request: unknown, call: ServerCall): AuditRecord {
+    const note: AuditRecord = {
       user: this.#userOf(call),
-      subject: subjectOf(path, request),
+      subject: extractSubject(path, request),
       startRevision: path === revokePath ? this.#deps.revision() : undefined,
       created: [],
       isRunning: false,
     };
-    this.#notes.set(call, note);
+    this.#records.set(call, note);
     return note;
   }
 
   /** undefined without a user, or if the token is unknown. */
   #userOf(call: Client): string | undefined {
     try {
-      return shownName(this.#deps.gate.identify(call).user);
+      return truncateName(this.#deps.gate.identify(call).user);
     } catch (error) {
       if (error instanceof EtcdError) return undefined;
       throw error;
     }
   }
 
-  #tellOfWatch(call: ServerCall, request: unknown, response: Buffer): void {
+  #logWatchCreation(call: ServerCall, request: unknown, response: Buffer): void {
     const { created, canceled, cancelReason, watchId, header } = WatchResponse.decode(response);
     if (!created) return;
     const [, code = "FailedPrecondition"] = / code = (\w+) /.exec(cancelReason) ?? [];
     this.#write(call, {
       user: this.#userOf(call),
       method: watchPath,
-      ...subjectOf(watchPath, request),
+      ...extractSubject(watchPath, request),
       outcome: canceled ? code : "OK",
       revision: header?.revision,
       watch: canceled ? undefined : String(watchId),
@@ -196,7 +196,7 @@ export class AuditLog {
     const line: AuditLine = {
       time: new Date(clock.wallMs()).toISOString(),
       user,
-      certificate: shownName(commonNameOf(peer)),
+      certificate: truncateName(commonNameOf(peer)),
       remote,
       ...rest,
     };
@@ -224,7 +224,7 @@ function revisionIn(response: unknown): number | undefined {
   return header?.revision || undefined;
 }
 
-function describeWrites(path: string, note: Note): Pick<AuditLine, "revision" | "wrote" | "created"> {
+function describeWrites(path: string, note: AuditRecord): Pick<AuditLine, "revision" | "wrote" | "created"> {
   const revision = note.revision ?? note.created.at(-1);
   if (revision === undefined) return {};
   const others = note.created.filter((created) => created !== revision);

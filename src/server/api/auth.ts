@@ -31,82 +31,82 @@ const nameBytesMax = 32_768;
 /** etcdserverpb.Auth: users, their roles, and what these allow. */
 export function authService(member: Member, lists: LongLists): readonly Method[] {
   const { users } = member;
-  const answer = () => ({ header: member.header() });
+  const withHeader = () => ({ header: member.header() });
   return [
     unary(shapes.AuthEnable, async (authEnable, { who }) => {
       await users.change({ authEnable }, who);
-      return AuthEnableResponse.create(answer());
+      return AuthEnableResponse.create(withHeader());
     }),
     unary(shapes.AuthDisable, async (authDisable, { who }) => {
       await users.change({ authDisable }, who);
-      return AuthDisableResponse.create(answer());
+      return AuthDisableResponse.create(withHeader());
     }),
     unary(shapes.AuthStatus, async (_request, { who }) => {
       const { isEnabled: enabled, revision: authRevision } = await users.status(who);
-      return AuthStatusResponse.create({ ...answer(), enabled, authRevision });
+      return AuthStatusResponse.create({ ...withHeader(), enabled, authRevision });
     }),
     unary(shapes.Authenticate, async ({ name, password }, caller) => {
       const token = await users.authenticate(name, password, caller);
-      return AuthenticateResponse.create({ ...answer(), token });
+      return AuthenticateResponse.create({ ...withHeader(), token });
     }),
     unary(shapes.UserAdd, async (request, { who }) => {
       checkName(request.name);
       await users.add(request, who);
-      return AuthUserAddResponse.create(answer());
+      return AuthUserAddResponse.create(withHeader());
     }),
     unary(shapes.UserGet, async ({ name }, { who }) => {
       const items = await users.ask(who, { to: "see user", name }, (auth) => auth.rolesOf(name));
-      const rest = AuthUserGetResponse.create(answer());
+      const rest = AuthUserGetResponse.create(withHeader());
       return lists.answer(AuthUserGetResponse, { items, rest, fields: (roles) => ({ roles }) });
     }),
     unary(shapes.UserList, async (_request, { who }) => {
       const items = await users.ask(who, { to: "administer" }, (auth) => auth.userNames());
-      const rest = AuthUserListResponse.create(answer());
+      const rest = AuthUserListResponse.create(withHeader());
       return lists.answer(AuthUserListResponse, { items, rest, fields: (names) => ({ users: names }) });
     }),
     unary(shapes.UserDelete, async (authUserDelete, { who }) => {
       await users.change({ authUserDelete }, who);
-      return AuthUserDeleteResponse.create(answer());
+      return AuthUserDeleteResponse.create(withHeader());
     }),
     unary(shapes.UserChangePassword, async (request, { who }) => {
       await users.changePassword(request, who);
-      return AuthUserChangePasswordResponse.create(answer());
+      return AuthUserChangePasswordResponse.create(withHeader());
     }),
     unary(shapes.UserGrantRole, async (authUserGrantRole, { who }) => {
       await users.change({ authUserGrantRole }, who);
-      return AuthUserGrantRoleResponse.create(answer());
+      return AuthUserGrantRoleResponse.create(withHeader());
     }),
     unary(shapes.UserRevokeRole, async (authUserRevokeRole, { who }) => {
       await users.change({ authUserRevokeRole }, who);
-      return AuthUserRevokeRoleResponse.create(answer());
+      return AuthUserRevokeRoleResponse.create(withHeader());
     }),
     unary(shapes.RoleAdd, async (authRoleAdd, { who }) => {
       checkName(authRoleAdd.name);
       await users.change({ authRoleAdd }, who);
-      return AuthRoleAddResponse.create(answer());
+      return AuthRoleAddResponse.create(withHeader());
     }),
     unary(shapes.RoleGet, async ({ role }, { who }) => {
       const need = { to: "see role", name: role } as const;
       const items = await users.ask(who, need, (auth) => auth.permissionsOf(role));
-      const rest = AuthRoleGetResponse.create(answer());
+      const rest = AuthRoleGetResponse.create(withHeader());
       return lists.answer(AuthRoleGetResponse, { items, rest, fields: (perm) => ({ perm }) });
     }),
     unary(shapes.RoleList, async (_request, { who }) => {
       const items = await users.ask(who, { to: "administer" }, (auth) => auth.roleNames());
-      const rest = AuthRoleListResponse.create(answer());
+      const rest = AuthRoleListResponse.create(withHeader());
       return lists.answer(AuthRoleListResponse, { items, rest, fields: (roles) => ({ roles }) });
     }),
     unary(shapes.RoleDelete, async (authRoleDelete, { who }) => {
       await users.change({ authRoleDelete }, who);
-      return AuthRoleDeleteResponse.create(answer());
+      return AuthRoleDeleteResponse.create(withHeader());
     }),
     unary(shapes.RoleGrantPermission, async (authRoleGrantPermission, { who }) => {
       await users.change({ authRoleGrantPermission }, who);
-      return AuthRoleGrantPermissionResponse.create(answer());
+      return AuthRoleGrantPermissionResponse.create(withHeader());
     }),
     unary(shapes.RoleRevokePermission, async (authRoleRevokePermission, { who }) => {
       await users.change({ authRoleRevokePermission }, who);
-      return AuthRoleRevokePermissionResponse.create(answer());
+      return AuthRoleRevokePermissionResponse.create(withHeader());
     }),
   ];
 }

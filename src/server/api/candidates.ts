@@ -1,7 +1,7 @@
 import { etcdserverpb, type mvccpb } from "../../wire/protobuf/index.ts";
 import { type Member, pairOf } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
-import { type Caller, onGivenUp } from "./method.ts";
+import { type Caller, onCancelled } from "./method.ts";
 
 // Locks and elections work alike: each candidate puts a key, named after its lease, under a common prefix. The oldest
 // key (smallest create revision) wins, and the others wait until the keys before theirs are deleted (etcd:
@@ -62,7 +62,7 @@ export function createdAt(key: Buffer, revision: number): etcdserverpb.Compare {
 }
 
 /** Resolves when no candidate older than `revision` is left; rejects if the call ends first. */
-export async function waitForTurn(
+export async function waitForPredecessors(
   member: Member,
   { name, revision, caller }: { readonly name: Buffer; readonly revision: number; readonly caller: Caller },
 ): Promise<void> {
@@ -103,7 +103,7 @@ async function waitForDelete(
     if (mayBeGone && isGone()) resolve();
   });
   // Rejects at once if the call is already cancelled.
-  const stopWaiting = onGivenUp(caller, reject);
+  const stopWaiting = onCancelled(caller, reject);
   try {
     await promise;
   } finally {

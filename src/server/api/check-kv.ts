@@ -2,7 +2,7 @@ import { etcdError } from "../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import { etcdserverpb, PlainPuts } from "../../wire/protobuf/index.ts";
 import { hasFilter } from "../core/index.ts";
-import { givesKeyTwice } from "./duplicate-keys.ts";
+import { hasDuplicateKey } from "./duplicate-keys.ts";
 
 const { SortOrder, SortTarget } = etcdserverpb;
 
@@ -45,11 +45,11 @@ export function checkDeleteRange(request: etcdserverpb.DeleteRangeRequest): void
 export function checkTxn(request: etcdserverpb.TxnRequest, operationsMax: number): void {
   if (request instanceof PlainPuts) {
     if (request.keys.length > operationsMax) throw etcdError("TooManyOps");
-    if (request.givesKeyTwice) throw etcdError("DuplicateKey");
+    if (request.hasDuplicateKey) throw etcdError("DuplicateKey");
     return;
   }
   checkOperations(request, operationsMax);
-  if (givesKeyTwice(request.success) || givesKeyTwice(request.failure)) throw etcdError("DuplicateKey");
+  if (hasDuplicateKey(request.success) || hasDuplicateKey(request.failure)) throw etcdError("DuplicateKey");
   checkKeptKeys(request, undefined);
 }
 

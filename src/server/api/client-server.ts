@@ -62,12 +62,12 @@ interface ClientServer {
 
 export function createClientServer(options: ClientServerOptions): ClientServer {
   const { clock, logger, member, receiveBytesMax, onInternalError } = options;
-  const slow = slowCallsOf(options);
+  const slow = createSlowCallLog(options);
   const gate = new Gate({ member, metrics: options.metrics.etcd });
   const revision = (): number => member.header().revision;
   const audit = options.audit && new AuditLog({ output: options.audit, clock, gate, revision });
   const methods = grpcMethods(allMethods(options, slow), gate, audit);
-  const hooks = hooksOf(options, { slow, audit });
+  const hooks = createHooks(options, { slow, audit });
   const calls = { clock, logger, onInternalError, maxReceiveBytes: receiveBytesMax, hooks };
   const endpoints = options.http(
     jsonGateway({
@@ -96,11 +96,11 @@ export function createClientServer(options: ClientServerOptions): ClientServer {
   };
 }
 
-function slowCallsOf({ clock, logger, metrics, warnUnaryMs }: ClientServerOptions): SlowCallLog {
+function createSlowCallLog({ clock, logger, metrics, warnUnaryMs }: ClientServerOptions): SlowCallLog {
   return slowCallLog({ clock, logger, methods, stages: metrics.stages, warnMs: warnUnaryMs });
 }
 
-function hooksOf(
+function createHooks(
   { metrics, traces }: ClientServerOptions,
   { slow, audit }: { readonly slow: SlowCallLog; readonly audit: AuditLog | undefined },
 ): CallHooks {

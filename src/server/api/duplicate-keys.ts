@@ -51,7 +51,7 @@ interface Branch {
  * As in etcd, a range end of one zero byte (elsewhere "all keys from here on") sorts before any key and so covers
  * nothing here, and a nested branch's puts are compared with the deletes of earlier nested transactions.
  */
-export function givesKeyTwice(operations: readonly etcdserverpb.RequestOp[]): boolean {
+export function hasDuplicateKey(operations: readonly etcdserverpb.RequestOp[]): boolean {
   return collect(operations) === "duplicate";
 }
 

@@ -4,7 +4,7 @@ import { beginLife, type Life, Machine, passTimeUntil, settle } from "../../../t
 import { etcdserverpb, v3electionpb, v3lockpb } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
-import { waitForTurn } from "./candidates.ts";
+import { waitForPredecessors } from "./candidates.ts";
 import { campaign, leader, proclaim, resign } from "./election.ts";
 import { lock, unlock } from "./lock.ts";
 import { observe } from "./observe-election.ts";
@@ -56,7 +56,7 @@ test("a waiter whose predecessor is removed by a large delete waits until the de
     await new Promise((resolve) => setImmediate(resolve));
   }
   assert.equal(isDeleted, false);
-  await waitForTurn(member, { name, revision: 1_000, caller: openCall() });
+  await waitForPredecessors(member, { name, revision: 1_000, caller: openCall() });
   assert.equal(member.keyState(key), undefined, "not before the last step");
   await deleted;
   assert.equal((await member.range(RangeRequest.create(range))).count, 0);

@@ -1,7 +1,7 @@
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, v3electionpb } from "../../wire/protobuf/index.ts";
 import { type Member, pairOf, type RangeResult } from "../core/index.ts";
-import { candidateKey, createdAt, getOperation, oldestCandidate, putOperation, waitForTurn } from "./candidates.ts";
+import { candidateKey, createdAt, getOperation, oldestCandidate, putOperation, waitForPredecessors } from "./candidates.ts";
 import type { Caller } from "./method.ts";
 import { recorded } from "./recorded-write.ts";
 
@@ -38,7 +38,7 @@ export async function campaign(
     if (previous !== undefined && !previous.equals(request.value)) {
       await proclaimAs(member, { leader: leader(), caller }, request.value);
     }
-    await waitForTurn(member, { name: request.name, revision, caller });
+    await waitForPredecessors(member, { name: request.name, revision, caller });
   } catch (error) {
     await resignAs(member, { leader: leader(), caller });
     throw error;

@@ -20,7 +20,7 @@ const gateOf = (member: Member): Gate => new Gate({ member, metrics: new Metrics
 function served(isLearner: boolean): string[] {
   const gate = gateOf(isLearner ? learner : voter);
   const nothing = new Metadata([]);
-  return methods.filter((shape) => gate.refusal(shape, nothing) === undefined).map(({ path }) => path);
+  return methods.filter((shape) => gate.findRejection(shape, nothing) === undefined).map(({ path }) => path);
 }
 
 test("a learner serves its status, reads of its own data and snapshots, and nothing else", () => {
@@ -77,15 +77,15 @@ const watch = services["etcdserverpb.Watch"].Watch;
 test("a client that requires a leader is rejected while there is none, and others are served", () => {
   const gate = gateOf({ ...voter, raft: { leader: 0n } } as Member);
   for (const shape of [put, watch]) {
-    const rejection = (hasleader: string) => gate.refusal(shape, openCall({ hasleader }).metadata);
+    const rejection = (hasleader: string) => gate.findRejection(shape, openCall({ hasleader }).metadata);
     assert.equal(rejection("true")?.message, "etcdserver: no leader");
     assert.equal(rejection("false"), undefined);
-    assert.equal(gate.refusal(shape, openCall().metadata), undefined);
+    assert.equal(gate.findRejection(shape, openCall().metadata), undefined);
   }
 });
 
 test("a client that requires a leader is served when there is one", () => {
-  assert.equal(gateOf(voter).refusal(put, openCall({ hasleader: "true" }).metadata), undefined);
+  assert.equal(gateOf(voter).findRejection(put, openCall({ hasleader: "true" }).metadata), undefined);
 });
 
 /** Streams of such clients, and the listeners for a lost leader. */
@@ -96,7 +96,7 @@ function stream(hasleader: string) {
     return () => void losses.delete(listener);
   };
   const call = openCall({ hasleader });
-  gateOf({ ...voter, onLeaderLoss } as unknown as Member).holdToLeader(call);
+  gateOf({ ...voter, onLeaderLoss } as unknown as Member).abortOnLeaderLoss(call);
   return { losses, call };
 }
 
@@ -121,7 +121,7 @@ test("clients are counted by kind of call and version, up to a maximum number of
   const metrics = new Metrics().etcd;
   const gate = new Gate({ member: voter, metrics });
   const call = (shape: Method["shape"], headers: Record<string, string>): void => {
-    assert.equal(gate.refusal(shape, openCall(headers).metadata), undefined);
+    assert.equal(gate.findRejection(shape, openCall(headers).metadata), undefined);
   };
   const counted = (type: string, version: string): number =>
     metrics.etcd_server_client_requests_total.labels(type, version).value;

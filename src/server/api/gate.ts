@@ -6,12 +6,12 @@
 
 import { type EtcdError, etcdError } from "../../platform/base/index.ts";
 import type { Counter, EtcdMetrics } from "../../platform/host/index.ts";
-import { type Identity, nobody } from "../../store/auth/index.ts";
+import { type Identity, anonymous } from "../../store/auth/index.ts";
 import { type etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
-import { needOf } from "./access.ts";
+import { requiredPermission } from "./access.ts";
 import type { Caller, Method } from "./method.ts";
-import { shownBy, tokenIn } from "./shown-identity.ts";
+import { extractCredentials, tokenIn } from "./call-credentials.ts";
 
 const { Range } = services["etcdserverpb.KV"];
 const { Snapshot, Status } = services["etcdserverpb.Maintenance"];
@@ -40,7 +40,7 @@ export class Gate {
   }
 
   /** @returns why the call is rejected; undefined if it may proceed */
-  refusal(method: Method["shape"], metadata: Caller["metadata"]): EtcdError | undefined {
+  findRejection(method: Method["shape"], metadata: Caller["metadata"]): EtcdError | undefined {
     const { member } = this.#deps;
     if (member.isLearner && !servedByLearners.has(method.path)) {
       return etcdError("NotSupportedForLearner");
@@ -54,7 +54,7 @@ export class Gate {
    * Ends a stream whose client requires a leader when the member has had none for some time, so that the client fails
    * over to another member.
    */
-  holdToLeader(caller: Pick<Caller, "metadata" | "abort" | "onOver">): void {
+  abortOnLeaderLoss(caller: Pick<Caller, "metadata" | "abort" | "onOver">): void {
     if (!requiresLeader(caller.metadata)) return;
     caller.onOver(this.#deps.member.onLeaderLoss(() => caller.abort(etcdError("NoLeader"))));
   }
@@ -68,13 +68,13 @@ export class Gate {
   /** The user whose permissions apply for a call. @throws {EtcdError} InvalidAuthToken */
   identify(call: Pick<Caller, "metadata" | "peer">): Identity {
     const { users } = this.#deps.member;
-    return users.isAuthEnabled ? users.identify(shownBy(call)) : nobody;
+    return users.isAuthEnabled ? users.identify(extractCredentials(call)) : anonymous;
   }
 
   /** @throws {EtcdError} if the caller may not use the method, whatever the request */
   admit(method: Method["shape"], caller: Pick<Caller, "who">): void {
     const { users } = this.#deps.member;
-    const need = users.isAuthEnabled ? needOf(method) : undefined;
+    const need = users.isAuthEnabled ? requiredPermission(method) : undefined;
     if (need !== undefined) users.check(caller.who, need);
   }
 

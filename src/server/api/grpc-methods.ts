@@ -13,8 +13,8 @@ export function grpcMethods(methods: readonly Method[], gate: Gate, audit?: Audi
     return {
       path: served.path,
       begin(stream, head, context) {
-        const rejection = gate.refusal(method.shape, head.metadata);
-        const taken = rejection === undefined ? served : rejectAfterWord(method, rejection);
+        const rejection = gate.findRejection(method.shape, head.metadata);
+        const taken = rejection === undefined ? served : rejectAfterFirstMessage(method, rejection);
         return taken.begin(stream, head, context);
       },
     };
@@ -37,22 +37,22 @@ function grpcMethod(method: Method, gate: Gate, audit: AuditLog | undefined): Se
         const known = gate.whenKnown(call);
         return known === undefined ? handle(request, caller) : known.then(() => handle(request, caller));
       };
-      return unary(shape, audit?.noting(path, serve) ?? serve);
+      return unary(shape, audit?.wrapUnary(path, serve) ?? serve);
     }
     case "server streaming":
       return serverStreaming(shape, async (request, call) => {
         const serve = async () => {
-          gate.holdToLeader(call);
+          gate.abortOnLeaderLoss(call);
           const caller = new GrpcCaller(call, { gate, isStreaming: false });
           await gate.whenKnown(call);
           gate.admit(shape, caller);
           return method.handle(request, call, caller);
         };
-        return audit === undefined ? serve() : audit.notingStream(path, serve)(request, call);
+        return audit === undefined ? serve() : audit.wrapServerStream(path, serve)(request, call);
       });
     case "streaming":
       return streaming(shape, (call) => {
-        gate.holdToLeader(call);
+        gate.abortOnLeaderLoss(call);
         const caller = new GrpcCaller(call, { gate, isStreaming: true });
         method.handle(audit?.exchange(path, call) ?? call, caller);
         const known = gate.whenKnown(call);
@@ -67,10 +67,10 @@ function grpcMethod(method: Method, gate: Gate, audit: AuditLog | undefined): Se
  * Rejects a call after the client's first message. A streaming client that is rejected earlier learns only that the
  * stream has ended ("EOF" in grpc-go), not why.
  */
-function rejectAfterWord({ shape }: Method, error: EtcdError): ServerMethod {
+function rejectAfterFirstMessage({ shape }: Method, error: EtcdError): ServerMethod {
   return streaming(shape, (call) => {
-    const refuse = () => call.fail(error);
-    call.onMessage(refuse);
-    call.onEnd(refuse);
+    const reject = () => call.fail(error);
+    call.onMessage(reject);
+    call.onEnd(reject);
   });
 }

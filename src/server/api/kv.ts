@@ -39,27 +39,27 @@ export function kvService(
   const pending = new PendingResponses();
   const pendingSlices = new PendingResponses(pendingSliceBytesMax);
   /** @throws {EtcdError} If too many large responses are still being read. */
-  const answer = <Result extends LargeResult>(
+  const buildResponse = <Result extends LargeResult>(
     { path, response }: { readonly path: string; readonly response: MessageEncoder<Response<Result>> },
     result: Result,
     { peer: { remoteAddress } }: Caller,
   ): Response<Result> | LargeMessage => {
     const whole = { header: stamp(result.revision), result };
-    const pairs = pairsIn(result);
-    if (pairs <= 1) return whole;
+    const keyValues = countKeyValues(result);
+    if (keyValues <= 1) return whole;
     const length = response.size(whole);
     if (length <= largeResponseBytes) return whole;
     const keptBytes = sliceBytes + largestPayloadBytes(result);
     if (!pendingSlices.add(keptBytes)) throw etcdError("RequestTooManyRequests");
-    if (!pending.add(pairs)) {
+    if (!pending.add(keyValues)) {
       pendingSlices.remove(keptBytes);
       throw etcdError("RequestTooManyRequests");
     }
-    const taken = slow.answering({ path, remoteAddress, bytes: length });
+    const onSent = slow.answering({ path, remoteAddress, bytes: length });
     const onClose = (): void => {
-      pending.remove(pairs);
+      pending.remove(keyValues);
       pendingSlices.remove(keptBytes);
-      taken();
+      onSent();
     };
     return new LargeMessage(new ResponseSource(whole, { length, onClose }));
   };
@@ -69,8 +69,8 @@ export function kvService(
       checkRange(request);
       const result = member.range(request, caller.who, caller);
       return result instanceof Promise
-        ? result.then((late) => answer(range, late, caller))
-        : answer(range, result, caller);
+        ? result.then((late) => buildResponse(range, late, caller))
+        : buildResponse(range, result, caller);
     }),
     rangeStreamMethod({ member, clock, stamp }),
     unary(put, async (request, caller) => {
@@ -85,14 +85,14 @@ export function kvService(
     unary(deleteRange, async (request, caller) => {
       checkDeleteRange(request);
       const result = recorded(caller, await member.deleteRange(request, caller.who));
-      return answer(deleteRange, result, caller);
+      return buildResponse(deleteRange, result, caller);
     }),
     unary(txn, async (request, caller) => {
       if (request === "too many operations") throw etcdError("TooManyOps");
       checkTxn(request, member.limits.txnOperationsMax);
       try {
         const result = recorded(caller, await member.txn(request, caller.who, caller));
-        return answer(txn, result, caller);
+        return buildResponse(txn, result, caller);
       } catch (error) {
         return recordFailed(caller, error);
       }
@@ -118,7 +118,7 @@ function largestPayloadBytes(result: OperationResult): number {
   }
 }
 
-function pairsIn(result: OperationResult): number {
+function countKeyValues(result: OperationResult): number {
   switch (result.kind) {
     case "range":
       return result.payloads.length;
@@ -127,6 +127,6 @@ function pairsIn(result: OperationResult): number {
     case "put":
       return result.previous === undefined ? 0 : 1;
     case "txn":
-      return result.responses.reduce((sum, response) => sum + pairsIn(response), 0);
+      return result.responses.reduce((sum, response) => sum + countKeyValues(response), 0);
   }
 }

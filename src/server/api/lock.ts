@@ -1,7 +1,7 @@
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, v3lockpb } from "../../wire/protobuf/index.ts";
 import { type Member, pairOf, type RangeResult } from "../core/index.ts";
-import { candidateKey, createdAt, getOperation, oldestCandidate, putOperation, waitForTurn } from "./candidates.ts";
+import { candidateKey, createdAt, getOperation, oldestCandidate, putOperation, waitForPredecessors } from "./candidates.ts";
 import type { Caller } from "./method.ts";
 import { recorded } from "./recorded-write.ts";
 
@@ -30,13 +30,13 @@ export async function lock(
     who,
   );
   const [own, oldest] = recorded(caller, entered).responses;
-  const revision = entered.succeeded ? entered.revision : firstPair(own as RangeResult)!.createRevision;
-  const holder = firstPair(oldest as RangeResult);
+  const revision = entered.succeeded ? entered.revision : firstKeyValue(own as RangeResult)!.createRevision;
+  const holder = firstKeyValue(oldest as RangeResult);
   if (holder === undefined || holder.createRevision === revision) {
     return v3lockpb.LockResponse.create({ header: member.header(entered.revision), key });
   }
   try {
-    await waitForTurn(member, { name: request.name, revision, caller });
+    await waitForPredecessors(member, { name: request.name, revision, caller });
   } catch (error) {
     recorded(caller, await member.deleteRange(DeleteRangeRequest.create({ key }), who));
     throw error;
@@ -58,7 +58,7 @@ export async function unlock(
   return v3lockpb.UnlockResponse.create({ header: member.header(deleted.revision) });
 }
 
-function firstPair(result: RangeResult) {
+function firstKeyValue(result: RangeResult) {
   const first = result.payloads[0];
   return first === undefined ? undefined : pairOf(first);
 }

@@ -97,17 +97,17 @@ export function streaming<Request, Response>(
 }
 
 /** Runs `listener` with the reason if the caller cancels or times out before `stop` is called. @returns `stop` */
-export function onGivenUp(caller: Pick<Caller, "onCancel">, listener: (reason: Error) => void): () => void {
+export function onCancelled(caller: Pick<Caller, "onCancel">, listener: (reason: Error) => void): () => void {
   let isListening = true;
   caller.onCancel((reason) => {
-    if (isListening) listener(givenUp(reason));
+    if (isListening) listener(cancellationError(reason));
   });
   return () => {
     isListening = false;
   };
 }
 
-function givenUp(reason: CancelReason): Error {
+function cancellationError(reason: CancelReason): Error {
   return reason === "deadline"
     ? new StatusError(StatusCode.deadlineExceeded, "context deadline exceeded")
     : new StatusError(StatusCode.cancelled, "context canceled");

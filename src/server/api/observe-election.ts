@@ -21,7 +21,7 @@ interface Observation {
 export async function observe(member: Member, observation: Observation): Promise<() => void> {
   const observer = new ElectionObserver(member, observation);
   observation.caller.onOver(observer.start());
-  await observer.look();
+  await observer.findLeader();
   return () => observer.drained();
 }
 
@@ -31,7 +31,7 @@ class ElectionObserver {
   readonly #prefix: string;
   /** The leader's key; undefined while searching for it, and if there is none. */
   #leader: string | undefined;
-  #isLooking = false;
+  #isSearching = false;
   /** The last revision that touched a candidate. */
   #changedAt = 0;
   #hasRoom = true;
@@ -59,15 +59,15 @@ class ElectionObserver {
       }
       // As in etcd, a failed search ends nothing: the next change starts another one.
       if (this.#leader === undefined && this.#changedAt === revision) {
-        this.look().catch(() => undefined);
+        this.findLeader().catch(() => undefined);
       }
     });
   }
 
   /** Finds and shows the current leader. */
-  async look(): Promise<void> {
-    if (this.#isLooking) return;
-    this.#isLooking = true;
+  async findLeader(): Promise<void> {
+    if (this.#isSearching) return;
+    this.#isSearching = true;
     const { request, caller } = this.#observation;
     try {
       for (;;) {
@@ -82,7 +82,7 @@ class ElectionObserver {
         return;
       }
     } finally {
-      this.#isLooking = false;
+      this.#isSearching = false;
     }
   }
 

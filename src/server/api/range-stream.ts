@@ -22,7 +22,7 @@ export function rangeStreamMethod({ member, clock, stamp }: RangeStreamDeps): Me
   return serverStreaming(shape, async (request, responses, caller) => {
     checkRangeStream(request);
     const parts = await member.rangeParts(request, caller.who);
-    const pace = new Pace(caller, { clock, stalled: () => parts.release() });
+    const pace = new FlowControl(caller, { clock, stalled: () => parts.release() });
     try {
       const isWhole = await sendNext(parts, { responses, pace, stamp });
       if (isWhole) return;
@@ -41,7 +41,7 @@ export function rangeStreamMethod({ member, clock, stamp }: RangeStreamDeps): Me
 
 interface Sending {
   readonly responses: Responses<unknown>;
-  readonly pace: Pace;
+  readonly pace: FlowControl;
   stamp(revision: number): HeaderStamp;
 }
 
@@ -65,7 +65,7 @@ async function sendNext(parts: Parts, { responses, pace, stamp }: Sending): Prom
 }
 
 /** Reads only a few parts ahead of the client. */
-class Pace {
+class FlowControl {
   readonly #clock: Clock;
   readonly #stalled: () => void;
   #ahead = 0;

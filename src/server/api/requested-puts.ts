@@ -9,13 +9,13 @@ const Elections = services["v3electionpb.Election"];
 const noKey = Buffer.alloc(0);
 
 /** A key-value that a request may write. */
-interface AskedPut {
+interface RequestedPut {
   readonly key: string;
   /** Size of key and value. */
   readonly bytes: number;
 }
 
-function putOf(key: Buffer, value: Buffer): AskedPut {
+function putOf(key: Buffer, value: Buffer): RequestedPut {
   return { key: key.toString("latin1"), bytes: key.length + value.length };
 }
 
@@ -25,17 +25,17 @@ let placeholderLease = 0n;
 /**
  * The key that a lock or campaign creates. Without a lease the server creates one, so each such request has a new key.
  */
-function candidate(name: Buffer, lease: bigint, value: Buffer): AskedPut {
+function candidate(name: Buffer, lease: bigint, value: Buffer): RequestedPut {
   return putOf(candidateKey(name, lease === 0n ? --placeholderLease : lease), value);
 }
 
 /** A put that keeps the old value adds nothing. */
-function putsOfPut({ key, value, ignoreValue }: etcdserverpb.PutRequest): readonly AskedPut[] {
+function putsOfPut({ key, value, ignoreValue }: etcdserverpb.PutRequest): readonly RequestedPut[] {
   return ignoreValue ? [] : [putOf(key, value)];
 }
 
 /** Includes both branches, as it is not yet known which one runs. */
-function* putsOfTxn(request: BoundedTxn): Iterable<AskedPut> {
+function* putsOfTxn(request: BoundedTxn): Iterable<RequestedPut> {
   if (request === "too many operations") return;
   if (request instanceof PlainPuts) {
     for (const [n, key] of request.keys.entries()) {
@@ -49,7 +49,7 @@ function* putsOfTxn(request: BoundedTxn): Iterable<AskedPut> {
   }
 }
 
-const puts: ReadonlyMap<string, (request: unknown) => Iterable<AskedPut>> = new Map([
+const puts: ReadonlyMap<string, (request: unknown) => Iterable<RequestedPut>> = new Map([
   row(KV.Put, putsOfPut),
   row(KV.Txn, putsOfTxn),
   row(services["v3lockpb.Lock"].Lock, ({ name, lease }) => [candidate(name, lease, noKey)]),
@@ -58,6 +58,6 @@ const puts: ReadonlyMap<string, (request: unknown) => Iterable<AskedPut>> = new 
 ]);
 
 /** The key-values that a request may write. */
-export function putsIn(path: string, request: unknown): Iterable<AskedPut> {
+export function putsIn(path: string, request: unknown): Iterable<RequestedPut> {
   return puts.get(path)?.(request) ?? [];
 }

@@ -71,7 +71,7 @@ function slicesOf({ header, result }: Response<LargeResult>): Slices {
 function* rangeSlices({ header, result }: Response<RangeResult>): Slices {
   yield encode(rangeResponse, { header, result: { ...result, payloads: [] } });
   const rest = { ...result, more: false, count: 0 };
-  for (const payloads of pairSlices(result.payloads)) {
+  for (const payloads of keyValueSlices(result.payloads)) {
     yield encode(rangeResponse, { header: undefined, result: { ...rest, payloads } });
   }
 }
@@ -79,7 +79,7 @@ function* rangeSlices({ header, result }: Response<RangeResult>): Slices {
 function* deleteRangeSlices({ header, result }: Response<DeleteRangeResult>): Slices {
   yield encode(deleteRangeResponse, { header, result: { ...result, previous: [] } });
   const rest = { ...result, deleted: 0 };
-  for (const previous of pairSlices(result.previous)) {
+  for (const previous of keyValueSlices(result.previous)) {
     yield encode(deleteRangeResponse, { header: undefined, result: { ...rest, previous } });
   }
 }
@@ -109,7 +109,7 @@ function* txnSlices({ header, result }: Response<TxnResult>): Slices {
   yield encodeGathered();
 }
 
-function* pairSlices(payloads: readonly Payload[]): Generator<readonly Payload[], void> {
+function* keyValueSlices(payloads: readonly Payload[]): Generator<readonly Payload[], void> {
   for (let next = 0; next < payloads.length; ) {
     const first = next;
     for (let bytes = 0; next < payloads.length && bytes < sliceBytes; next++) {

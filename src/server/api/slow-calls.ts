@@ -30,12 +30,12 @@ export interface SlowCallLog {
  * that took most of the time; for each method, once in a burst. Streams last as long as their clients like.
  */
 export function slowCallLog({ clock, logger, methods, stages, warnMs }: SlowCallDeps): SlowCallLog {
-  const complaints = new LogRateLimiter(clock);
+  const limiter = new LogRateLimiter(clock);
   const streams = methods.filter((method) => method.requestStream || method.responseStream);
   const streamPaths = new Set(streams.map(({ path }) => path));
-  const complain = (report: CallReport): void => {
+  const logSlowCall = (report: CallReport): void => {
     if (streamPaths.has(report.path)) return;
-    const heldBack = complaints.admit(report.path);
+    const heldBack = limiter.admit(report.path);
     if (heldBack === undefined) return;
     const endMs = clock.monotonicMs();
     const slowest = stages.slowest(endMs - report.durationMs, endMs);
@@ -53,8 +53,8 @@ export function slowCallLog({ clock, logger, methods, stages, warnMs }: SlowCall
       "held-back": heldBack,
     });
   };
-  const complainOfTaking = ({ path, remoteAddress, bytes }: LargeResponse, tookMs: number): void => {
-    const heldBack = complaints.admit(`${path} send`);
+  const logSlowSend = ({ path, remoteAddress, bytes }: LargeResponse, tookMs: number): void => {
+    const heldBack = limiter.admit(`${path} send`);
     if (heldBack === undefined) return;
     logger.warn("request stats", {
       "start time": new Date(clock.wallMs() - tookMs).toISOString(),
@@ -69,13 +69,13 @@ export function slowCallLog({ clock, logger, methods, stages, warnMs }: SlowCall
   };
   return {
     onCallEnd(report) {
-      if (report.durationMs > warnMs) complain(report);
+      if (report.durationMs > warnMs) logSlowCall(report);
     },
     answering(response) {
       const startMs = clock.monotonicMs();
       return () => {
         const tookMs = clock.monotonicMs() - startMs;
-        if (tookMs > warnMs) complainOfTaking(response, tookMs);
+        if (tookMs > warnMs) logSlowSend(response, tookMs);
       };
     },
   };

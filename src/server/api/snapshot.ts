@@ -37,7 +37,7 @@ export function snapshotMethod(deps: SnapshotDeps): Method {
     if (snapshot === undefined) throw tooMany();
     caller.onOver(() => snapshot.close());
     try {
-      await new SnapshotSending({ responses, caller }, deps).send(snapshot);
+      await new SnapshotStreamer({ responses, caller }, deps).send(snapshot);
     } catch (error) {
       // A caller that has cancelled needs no error.
       if (!caller.isCancelled) throw error;
@@ -45,14 +45,14 @@ export function snapshotMethod(deps: SnapshotDeps): Method {
   });
 }
 
-class SnapshotSending {
+class SnapshotStreamer {
   readonly #call: Call;
   readonly #clock: Clock;
   readonly #logger: Logger;
   /** The file's storage version; empty until the cluster has one. */
   readonly #storageVersion: string;
   readonly #startMs: MonotonicMs;
-  readonly #room: RoomToSend;
+  readonly #room: SendWindow;
   readonly #hash: Hash = createHash("sha256");
 
   constructor(call: Call, { member, clock, logger }: SnapshotDeps) {
@@ -61,7 +61,7 @@ class SnapshotSending {
     this.#clock = clock;
     this.#logger = logger;
     this.#startMs = clock.monotonicMs();
-    this.#room = new RoomToSend(call, clock);
+    this.#room = new SendWindow(call, clock);
   }
 
   async send(snapshot: ClientSnapshot): Promise<void> {
@@ -78,7 +78,7 @@ class SnapshotSending {
       }
       // Otherwise garbage collection pauses everything for some milliseconds every 16 MB.
       this.#call.responses.onceWritten(() => freeMemory(chunk.buffer));
-      await this.#room.there();
+      await this.#room.waitForRoom();
       if (this.#call.caller.isCancelled) {
         this.#logger.warn("database snapshot transfer was aborted", {
           ...facts,
@@ -121,7 +121,7 @@ function blobField(length: number): Buffer {
 }
 
 /** Waits for the client, which has `snapshotStallMs` to read half of the largest queue. */
-class RoomToSend {
+class SendWindow {
   readonly #call: Call;
   readonly #clock: Clock;
   #isFull = false;
@@ -143,7 +143,7 @@ class RoomToSend {
   }
 
   /** Resolves when there is room, or the call is over. */
-  async there(): Promise<void> {
+  async waitForRoom(): Promise<void> {
     if (!this.#isFull) return;
     this.#waiting = Promise.withResolvers<void>();
     const timer: Timer = this.#clock.after(snapshotStallMs, () => this.#call.caller.abort(stalled()));

@@ -23,9 +23,9 @@ export function watchService(member: Member, limits?: Pick<UserLimits, "rejectio
       exchange.onMessage(({ createRequest, cancelRequest, progressRequest }) => {
         if (createRequest !== undefined) {
           const rejection =
-            rejectionOf(createRequest, { member, caller }) ?? goErrorOf(limits?.rejectionOfWatch(caller, stream));
+            checkWatchPermission(createRequest, { member, caller }) ?? formatGoError(limits?.rejectionOfWatch(caller, stream));
           if (rejection === undefined) stream.create(createRequest);
-          else stream.refuse(rejection);
+          else stream.rejectCreate(rejection);
         } else if (cancelRequest !== undefined) stream.cancel(cancelRequest.watchId);
         else if (progressRequest !== undefined) stream.requestProgress();
       });
@@ -41,7 +41,7 @@ export function watchService(member: Member, limits?: Pick<UserLimits, "rejectio
 }
 
 /** Why a watch lacks permission, in the form in which grpc-go prints an error. */
-function rejectionOf(
+function checkWatchPermission(
   request: etcdserverpb.WatchCreateRequest,
   { member, caller }: { readonly member: Member; readonly caller: Caller },
 ): string | undefined {
@@ -56,7 +56,7 @@ function rejectionOf(
   }
 }
 
-function goErrorOf(error: StatusError | undefined): string | undefined {
+function formatGoError(error: StatusError | undefined): string | undefined {
   return error && `rpc error: code = ${statusNames[error.code]} desc = ${error.message}`;
 }
 

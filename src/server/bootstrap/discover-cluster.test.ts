@@ -3,7 +3,7 @@ import { test } from "node:test";
 import {
   type DiscoveryService,
   discoverCluster,
-  PassingError,
+  TransientDiscoveryError,
   type Registration,
   type Registrations,
 } from "./discover-cluster.ts";
@@ -27,7 +27,7 @@ class Registry implements DiscoveryService {
   async size(): Promise<string | undefined> {
     if (this.failures > 0) {
       this.failures -= 1;
-      throw new PassingError("connect ECONNREFUSED");
+      throw new TransientDiscoveryError("connect ECONNREFUSED");
     }
     return this.sizeText;
   }

@@ -1,6 +1,6 @@
 // Discovery: members of a new cluster meet at a service that they all know. Each registers itself. The first ones, as
 // many as the cluster's size, are its members, in the order of their registrations.
-import { type Clock, idText, type Logger } from "../../platform/base/index.ts";
+import { type Clock, formatHexId, type Logger } from "../../platform/base/index.ts";
 import { BootstrapError, FullClusterError, reasonOf } from "./bootstrap-error.ts";
 
 export interface Registration {
@@ -36,11 +36,11 @@ export interface DiscoveryService {
 }
 
 /** The service is unavailable now, but may recover. */
-export class PassingError extends Error {
+export class TransientDiscoveryError extends Error {
   override readonly name = "PassingError";
 }
 
-interface Newcomer {
+interface NewMember {
   readonly memberId: bigint;
   /** What this member registers: `name=url`. */
   readonly registration: string;
@@ -61,19 +61,19 @@ const retryLastMs = 256_000;
  * Returns the members in the form of --initial-cluster.
  * @throws {BootstrapError} if the cluster has no size, or is complete without this member
  */
-export async function discoverCluster(newcomer: Newcomer, deps: DiscoveryDeps): Promise<string> {
+export async function discoverCluster(newMember: NewMember, deps: DiscoveryDeps): Promise<string> {
   const { service, logger } = deps;
-  const own = idText(newcomer.memberId);
-  const size = sizeOf(await pollUntil(deps, () => service.size()), service);
-  const before = await pollUntil(deps, () => service.registrations());
+  const own = formatHexId(newMember.memberId);
+  const size = parseSize(await withRetries(deps, () => service.size()), service);
+  const before = await withRetries(deps, () => service.registrations());
   rejectFull(before, { own, size, service });
   const earlier = before.members.find(({ id }) => id === own);
-  if (earlier?.value !== newcomer.registration) {
-    await pollUntil(deps, () => service.register(own, newcomer.registration));
+  if (earlier?.value !== newMember.registration) {
+    await withRetries(deps, () => service.register(own, newMember.registration));
   }
   logger.info("registered at the discovery service", { service: service.name, "member-id": own });
   for (;;) {
-    const found = await pollUntil(deps, () => service.registrations());
+    const found = await withRetries(deps, () => service.registrations());
     rejectFull(found, { own, size, service });
     const members = inOrder(found).slice(0, size);
     logger.info("found members at the discovery service", {
@@ -82,7 +82,7 @@ export async function discoverCluster(newcomer: Newcomer, deps: DiscoveryDeps): 
       wanted: size,
     });
     if (members.length === size) return complete(members, service);
-    await pollUntil(deps, () => service.changed(found.position));
+    await withRetries(deps, () => service.changed(found.position));
   }
 }
 
@@ -93,7 +93,7 @@ function complete(members: readonly Registration[], { name }: DiscoveryService):
   throw new BootstrapError(`Cannot discover the cluster: members at ${name} have the same --name: ${text}`);
 }
 
-function sizeOf(text: string | undefined, { name }: DiscoveryService): number {
+function parseSize(text: string | undefined, { name }: DiscoveryService): number {
   if (text === undefined) {
     throw new BootstrapError(
       `Cannot discover the cluster: discovery: size key not found at ${name}; write the number of members there first`,
@@ -123,12 +123,12 @@ function rejectFull(
 }
 
 /** Repeats queries while the service is unavailable. */
-async function pollUntil<T>({ service, clock, logger }: DiscoveryDeps, ask: () => Promise<T>): Promise<T> {
+async function withRetries<T>({ service, clock, logger }: DiscoveryDeps, query: () => Promise<T>): Promise<T> {
   for (let waitMs = retryFirstMs; ; waitMs = Math.min(2 * waitMs, retryLastMs)) {
     try {
-      return await ask();
+      return await query();
     } catch (error) {
-      if (!(error instanceof PassingError)) throw error;
+      if (!(error instanceof TransientDiscoveryError)) throw error;
       const fields = { service: service.name, error: reasonOf(error), "retry-ms": waitMs };
       logger.warn("the discovery service is unavailable; retrying", fields);
     }

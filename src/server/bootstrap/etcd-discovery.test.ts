@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { BootstrapError } from "./bootstrap-error.ts";
-import { type DiscoveryService, discoverCluster, PassingError } from "./discover-cluster.ts";
+import { type DiscoveryService, discoverCluster, TransientDiscoveryError } from "./discover-cluster.ts";
 import { openEtcdDiscovery } from "./etcd-discovery.ts";
 import { fakeDeps } from "./testing/fake-deps.ts";
 import { FakeEtcd } from "./testing/fake-etcd.ts";
@@ -57,7 +57,7 @@ test("when the server ends a watch, discovery reads the members again", async (t
 
 test("an unreachable server may become available", async () => {
   const service = openEtcdDiscovery({ endpoints: ["127.0.0.1:1"], token: "t", ...timeouts });
-  await assert.rejects(service.size(), PassingError);
+  await assert.rejects(service.size(), TransientDiscoveryError);
   service.close();
 });
 

@@ -6,7 +6,7 @@ import { Client } from "../../client/core/index.ts";
 import { ClientError, type ClientOptions, TlsFileError } from "../../client/light/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
-import { type DiscoveryService, PassingError, type Registration, type Registrations } from "./discover-cluster.ts";
+import { type DiscoveryService, TransientDiscoveryError, type Registration, type Registrations } from "./discover-cluster.ts";
 
 const { Range, Put } = services["etcdserverpb.KV"];
 const { Watch } = services["etcdserverpb.Watch"];
@@ -46,12 +46,12 @@ class EtcdDiscovery implements DiscoveryService {
 
   async size(): Promise<string | undefined> {
     const key = Buffer.from(`${this.#prefix}_config/size`);
-    const { kvs } = await passing(this.#client.unary(Range, RangeRequest.create({ key }), this.#call));
+    const { kvs } = await mapClientErrors(this.#client.unary(Range, RangeRequest.create({ key }), this.#call));
     return kvs[0]?.value.toString();
   }
 
   async registrations(): Promise<Registrations> {
-    const { kvs, header } = await passing(this.#client.unary(Range, RangeRequest.create(this.#members()), this.#call));
+    const { kvs, header } = await mapClientErrors(this.#client.unary(Range, RangeRequest.create(this.#members()), this.#call));
     const prefixLength = this.#members().key.length;
     const members = kvs.map(
       ({ key, value, createRevision }): Registration => ({
@@ -66,17 +66,17 @@ class EtcdDiscovery implements DiscoveryService {
   async register(id: string, value: string): Promise<void> {
     const key = Buffer.from(`${this.#prefix}members/${id}`);
     const request = PutRequest.create({ key, value: Buffer.from(value) });
-    await passing(this.#client.unary(Put, request, this.#call));
+    await mapClientErrors(this.#client.unary(Put, request, this.#call));
   }
 
   async changed(position: number): Promise<void> {
-    const stream = await passing(this.#client.stream(Watch));
+    const stream = await mapClientErrors(this.#client.stream(Watch));
     const createRequest = WatchCreateRequest.create({ ...this.#members(), startRevision: BigInt(position + 1) });
     stream.send(WatchRequest.create({ createRequest }));
     const responses = stream.responses();
     try {
       for (;;) {
-        const next = await passing(responses.next());
+        const next = await mapClientErrors(responses.next());
         // A watch that ended, or skipped compacted history, may have missed changes: the members must be read again.
         if (next.done === true || next.value.canceled || next.value.events.length > 0) return;
       }
@@ -97,12 +97,12 @@ class EtcdDiscovery implements DiscoveryService {
 }
 
 /** Converts client errors to transient or fatal discovery errors. */
-async function passing<T>(call: Promise<T>): Promise<T> {
+async function mapClientErrors<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    if (error.isPassing) throw new PassingError(error.message, { cause: error });
+    if (error.isTransient) throw new TransientDiscoveryError(error.message, { cause: error });
     throw new BootstrapError(
       `Cannot discover the cluster: ${error.endpoint ?? "the service"} returned: ${error.message}`,
     );

@@ -45,8 +45,8 @@ export async function findCluster(resolved: Resolved, deps: BootstrapDeps): Prom
   try {
     const initialCluster = await listedCluster(settings, deps, discovery !== undefined);
     const listedSettings = { ...resolved, settings: { ...settings, initialCluster } };
-    const mistake = await bootstrapError(listedSettings, deps.lookupHost);
-    if (mistake !== undefined) throw mistake;
+    const configError = await bootstrapError(listedSettings, deps.lookupHost);
+    if (configError !== undefined) throw configError;
     const listed = initialCluster.map(asListed);
     if (settings.initialClusterState === "existing") {
       const { initialClusterToken } = settings;
@@ -96,13 +96,13 @@ async function newCluster(
   const members = initialMembers(listed, { token: initialClusterToken, sha1: deps.sha1 });
   const memberId = members.find(({ name }) => name === own)!.id;
   const ownPeerUrls = listed.find(({ name }) => name === own)!.peerUrls;
-  const newcomer = { memberId, ownPeerUrls };
+  const newMember = { memberId, ownPeerUrls };
   const peerUrls = [...new Set([...otherUrls(listed, own), ...(deps.knownPeerUrls ?? [])])];
-  await rejectBootstrapped({ ...newcomer, peerUrls }, deps);
+  await rejectBootstrapped({ ...newMember, peerUrls }, deps);
   if (discovery === undefined) return { initialCluster: listed, initialClusterToken };
   const text = await discoverCluster({ memberId, registration: clusterText(listed) }, { ...deps, service: discovery });
   const found = parseFound(text).map(asListed);
-  await rejectBootstrapped({ ...newcomer, peerUrls: otherUrls(found, own) }, deps);
+  await rejectBootstrapped({ ...newMember, peerUrls: otherUrls(found, own) }, deps);
   return { initialCluster: found, initialClusterToken };
 }
 

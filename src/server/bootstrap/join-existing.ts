@@ -1,14 +1,14 @@
 // --initial-cluster-state existing: a member without data takes the place that `member add` has created for it.
-import { type Clock, idText, type Logger } from "../../platform/base/index.ts";
+import { type Clock, formatHexId, type Logger } from "../../platform/base/index.ts";
 import { etcdVersion, type LookupHost } from "../../platform/config/index.ts";
 import { type ClusterMember, compareMinors, parseVersion } from "../../store/membership/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
 import { type ListedMember, matchMembers } from "./match-members.ts";
-import { askAll, type BootstrapQueries, type RunningCluster } from "./peer-queries.ts";
+import { queryAll, type BootstrapQueries, type RunningCluster } from "./peer-queries.ts";
 import { AddressBook } from "./same-urls.ts";
 
 /** Timeout for a member's response (etcd: GetClusterFromRemotePeers). */
-const responseMs = 10_000;
+const responseTimeoutMs = 10_000;
 /** How long the host names of peer URLs may take to resolve (etcd: ValidateClusterAndAssignIDs). */
 const retryForMs = 30_000;
 /** The oldest cluster version that this member supports. */
@@ -54,11 +54,11 @@ async function fetchCluster(peerUrls: readonly string[], { logger, peers }: Join
       "Cannot join the cluster: --initial-cluster lists no other member; it must list all members, each under a unique name, as `etcdctl member add` prints them",
     );
   }
-  const responses = await askAll({
+  const responses = await queryAll({
     peerUrls,
     subject: "the members of the cluster",
     logger,
-    ask: (url) => peers.members(url, responseMs),
+    ask: (url) => peers.members(url, responseTimeoutMs),
   });
   const cluster = responses.find(({ members }) => members.length > 0);
   if (cluster !== undefined) return cluster;
@@ -74,7 +74,7 @@ async function fetchCluster(peerUrls: readonly string[], { logger, peers }: Join
 function rejectStarted({ id, name, clientUrls }: ClusterMember): void {
   if (clientUrls.length === 0) return;
   throw new BootstrapError(
-    `Cannot join the cluster: member ${idText(id)} (${name}) has already been bootstrapped, with data that is not in this data directory; restore the data, or remove the member and add it again; if this is another member, give it a unique name (--name)`,
+    `Cannot join the cluster: member ${formatHexId(id)} (${name}) has already been bootstrapped, with data that is not in this data directory; restore the data, or remove the member and add it again; if this is another member, give it a unique name (--name)`,
   );
 }
 
@@ -82,16 +82,16 @@ async function checkVersion(
   peerUrls: readonly string[],
   { logger, peers }: Pick<JoinDeps, "logger" | "peers">,
 ): Promise<void> {
-  const responses = await askAll({
+  const responses = await queryAll({
     peerUrls,
     subject: "the cluster's version",
     logger,
-    ask: (url) => peers.clusterVersion(url, responseMs),
+    ask: (url) => peers.clusterVersion(url, responseTimeoutMs),
   });
   const versions = responses.flatMap((text) => parseVersion(text) ?? []);
   const [oldest, newest] = [parseVersion(clusterVersionMin)!, parseVersion(etcdVersion)!];
-  const misfit = versions.find((v) => compareMinors(v, oldest) < 0 || compareMinors(v, newest) > 0);
-  if (misfit === undefined && versions.length > 0) return;
+  const incompatible = versions.find((v) => compareMinors(v, oldest) < 0 || compareMinors(v, newest) > 0);
+  if (incompatible === undefined && versions.length > 0) return;
   const found = responses.length === 0 ? "no member reports its version" : `it is at ${responses[0]}`;
   throw new BootstrapError(
     `Cannot join the cluster: incompatible with current running cluster: ${found}; expected ${oldest.major}.${oldest.minor} to ${newest.major}.${newest.minor}`,

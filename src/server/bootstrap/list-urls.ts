@@ -27,14 +27,14 @@ export async function listUrls(settings: Settings, deps: ListDeps): Promise<List
 /** Records for members have peer URLs, those for clients have client URLs. Either is enough. */
 async function srvUrls({ discoverySrv, discoverySrvName }: Settings, deps: ListDeps): Promise<ListedUrls> {
   const suffix = discoverySrvName === "" ? "" : `-${discoverySrvName}`;
-  const ask = async (service: string): Promise<readonly string[]> => {
+  const query = async (service: string): Promise<readonly string[]> => {
     const [secure, plain] = await Promise.all([
       urlsFrom(`_${service}-ssl${suffix}._tcp.${discoverySrv}`, "https", deps),
       urlsFrom(`_${service}${suffix}._tcp.${discoverySrv}`, "http", deps),
     ]);
     return [...secure.urls, ...plain.urls];
   };
-  const [peerUrls, clientUrls] = await Promise.all([ask("etcd-server"), ask("etcd-client")]);
+  const [peerUrls, clientUrls] = await Promise.all([query("etcd-server"), query("etcd-client")]);
   if (peerUrls.length + clientUrls.length > 0) return { peerUrls, clientUrls };
   throw new BootstrapError(`Cannot find the cluster: no SRV records for ${discoverySrv}`);
 }

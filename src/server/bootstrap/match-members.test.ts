@@ -38,11 +38,11 @@ test("lists with the same URLs match in any order", async () => {
     fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length })),
   );
   await fc.assert(
-    fc.asyncProperty(shuffled, async ([ours, theirs]) => {
-      const listed = Object.fromEntries(ours.map((port) => [`m${port}`, `http://a:${port}`]));
+    fc.asyncProperty(shuffled, async ([appliance, theirs]) => {
+      const listed = Object.fromEntries(appliance.map((port) => [`m${port}`, `http://a:${port}`]));
       const existing = Object.fromEntries(theirs.map((port) => [port, `http://a:${port}`]));
       const pairs = (await match(listed, existing)).split(",");
-      assert.deepEqual(pairs.sort(), ours.map((port) => `m${port}=${port}`).sort());
+      assert.deepEqual(pairs.sort(), appliance.map((port) => `m${port}=${port}`).sort());
     }),
   );
 });

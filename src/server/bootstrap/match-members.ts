@@ -1,4 +1,4 @@
-import { idText } from "../../platform/base/index.ts";
+import { formatHexId } from "../../platform/base/index.ts";
 import type { ClusterMember } from "../../store/membership/index.ts";
 import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
 import { type AddressBook, areEqual } from "./same-urls.ts";
@@ -21,24 +21,24 @@ export async function matchMembers(
 ): Promise<ReadonlyMap<string, ClusterMember>> {
   if (listed.length !== existing.length) {
     throw mismatch(
-      `member count is unequal: --initial-cluster has ${listed.length}, the cluster has ${existing.length} (${existing.map(shown).join("; ")}); it must list every one, each under a unique name`,
+      `member count is unequal: --initial-cluster has ${listed.length}, the cluster has ${existing.length} (${existing.map(formatMember).join("; ")}); it must list every one, each under a unique name`,
     );
   }
   const matched = new Map<string, ClusterMember>();
   const left: ClusterMember[] = [];
   for (const member of existing) {
-    const twin = listed.find(({ name, peerUrls }) => !matched.has(name) && areEqual(peerUrls, member.peerUrls));
-    if (twin === undefined) left.push(member);
-    else matched.set(twin.name, member);
+    const match = listed.find(({ name, peerUrls }) => !matched.has(name) && areEqual(peerUrls, member.peerUrls));
+    if (match === undefined) left.push(member);
+    else matched.set(match.name, member);
   }
   for (const member of left) {
     const candidates = listed.filter(({ name }) => !matched.has(name));
-    matched.set(await findTwin(member, candidates, addresses), member);
+    matched.set(await findMatch(member, candidates, addresses), member);
   }
   return matched;
 }
 
-async function findTwin(
+async function findMatch(
   member: ClusterMember,
   candidates: readonly ListedMember[],
   addresses: AddressBook,
@@ -52,12 +52,12 @@ async function findTwin(
     }
   }
   throw mismatch(
-    `PeerURLs: no match found for existing member (${shown(member)})${resolverError}; --initial-cluster must list every member of the cluster with its peer URLs`,
+    `PeerURLs: no match found for existing member (${formatMember(member)})${resolverError}; --initial-cluster must list every member of the cluster with its peer URLs`,
   );
 }
 
-function shown({ id, peerUrls }: ClusterMember): string {
-  return `${idText(id)}, [${peerUrls.join(" ")}]`;
+function formatMember({ id, peerUrls }: ClusterMember): string {
+  return `${formatHexId(id)}, [${peerUrls.join(" ")}]`;
 }
 
 function mismatch(reason: string): Error {

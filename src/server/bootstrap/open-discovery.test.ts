@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runIn } from "../../platform/config/testing/resolve-in-test.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
-import { PassingError } from "./discover-cluster.ts";
+import { TransientDiscoveryError } from "./discover-cluster.ts";
 import { openDiscovery } from "./open-discovery.ts";
 import { FakeEtcd } from "./testing/fake-etcd.ts";
 
@@ -49,5 +49,5 @@ test("a service that does not respond fails after the configured time", async (t
   );
   assert.ok(service !== undefined);
   t.after(() => service.close());
-  await assert.rejects(service.size(), PassingError);
+  await assert.rejects(service.size(), TransientDiscoveryError);
 });

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { askAll } from "./peer-queries.ts";
+import { queryAll } from "./peer-queries.ts";
 import { fakeDeps } from "./testing/fake-deps.ts";
 
 test("all members are queried concurrently, and failures are logged", async () => {
   const { logger, complaints } = fakeDeps({});
   const asked: string[] = [];
-  const responses = await askAll({
+  const responses = await queryAll({
     peerUrls: ["http://a:1", "http://b:1", "http://c:1"],
     subject: "its name",
     logger,

@@ -16,7 +16,7 @@ export interface BootstrapQueries {
   clusterVersion(peerUrl: string, timeoutMs: number): Promise<string>;
 }
 
-interface Poll<T> {
+interface PeerQuery<T> {
   readonly peerUrls: readonly string[];
   /** The subject of the query, for log lines: "the members of the cluster". */
   readonly subject: string;
@@ -25,7 +25,7 @@ interface Poll<T> {
 }
 
 /** All responses, in the order of the URLs. All members are queried concurrently, and failures are logged. */
-export async function askAll<T>({ peerUrls, subject, logger, ask }: Poll<T>): Promise<T[]> {
+export async function queryAll<T>({ peerUrls, subject, logger, ask }: PeerQuery<T>): Promise<T[]> {
   const responses = await Promise.allSettled(peerUrls.map(async (url) => ask(url)));
   return responses.flatMap((response, n) => {
     if (response.status === "fulfilled") return [response.value];

@@ -1,5 +1,5 @@
 // --initial-cluster-state new with an empty directory: the cluster may already run, and this member's data may be lost.
-import { idText, type Logger } from "../../platform/base/index.ts";
+import { formatHexId, type Logger } from "../../platform/base/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
 import type { BootstrapQueries } from "./peer-queries.ts";
 
@@ -7,9 +7,9 @@ import type { BootstrapQueries } from "./peer-queries.ts";
  * Members of a new cluster are mostly not up yet; those without a response within this time are skipped (etcd:
  * bootstrapTimeout).
  */
-const responseMs = 1_000;
+const responseTimeoutMs = 1_000;
 
-interface Newcomer {
+interface NewMember {
   readonly memberId: bigint;
   readonly ownPeerUrls: readonly string[];
   /** The peer URLs of all other members. */
@@ -22,10 +22,10 @@ interface Newcomer {
  * waits for.
  */
 export async function rejectBootstrapped(
-  { memberId, ownPeerUrls, peerUrls }: Newcomer,
+  { memberId, ownPeerUrls, peerUrls }: NewMember,
   { peers, logger }: { readonly peers: BootstrapQueries; readonly logger: Logger },
 ): Promise<void> {
-  const responses = await Promise.allSettled(peerUrls.map((url) => peers.members(url, responseMs)));
+  const responses = await Promise.allSettled(peerUrls.map((url) => peers.members(url, responseTimeoutMs)));
   const known = responses
     .flatMap((response) => (response.status === "fulfilled" ? response.value.members : []))
     .find((member) => {
@@ -39,10 +39,10 @@ export async function rejectBootstrapped(
   if (known.clientUrls.length === 0) {
     if (known.id === memberId) return;
     throw new BootstrapError(
-      `Cannot start a new cluster: the cluster is already running and waits for this member, ${idText(known.id)}; start it with --initial-cluster-state existing`,
+      `Cannot start a new cluster: the cluster is already running and waits for this member, ${formatHexId(known.id)}; start it with --initial-cluster-state existing`,
     );
   }
   throw new BootstrapError(
-    `Cannot start a new cluster: member ${idText(known.id)} has already been bootstrapped; restore its data, or remove the member, add it again and start it with --initial-cluster-state existing`,
+    `Cannot start a new cluster: member ${formatHexId(known.id)} has already been bootstrapped; restore its data, or remove the member, add it again and start it with --initial-cluster-state existing`,
   );
 }

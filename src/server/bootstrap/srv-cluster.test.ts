@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type SrvQuestion, srvCluster } from "./srv-cluster.ts";
+import { type SrvQuery, srvCluster } from "./srv-cluster.ts";
 import { type FakeDepsOptions, fakeDeps } from "./testing/fake-deps.ts";
 
 const http = "_etcd-server._tcp.example.com";
@@ -14,7 +14,7 @@ const records = {
   ],
 };
 
-function find(question: Partial<SrvQuestion>, options: FakeDepsOptions = { hosts, records }) {
+function find(question: Partial<SrvQuery>, options: FakeDepsOptions = { hosts, records }) {
   const deps = fakeDeps(options);
   const asked = { domain: "example.com", serviceName: "", ownName: "m2", ownUrls: [], ...question };
   return srvCluster(asked, deps);

@@ -19,7 +19,7 @@ export type LookupSrv = (name: string) => Promise<readonly SrvRecord[]>;
 /** Host names of the records may appear in the DNS a little later than the records. */
 const retryForMs = 5_000;
 
-export interface SrvQuestion {
+export interface SrvQuery {
   readonly domain: string;
   /** Suffix of the service; may be empty. */
   readonly serviceName: string;
@@ -36,8 +36,8 @@ interface SrvDeps extends AddressBookDeps {
  * This member's entry has its name. The others are numbered from 0, as the DNS does not have their names.
  * @throws {BootstrapError} that names the queries
  */
-export async function srvCluster(question: SrvQuestion, deps: SrvDeps): Promise<readonly ListedMember[]> {
-  const { domain, serviceName, ownName, ownUrls } = question;
+export async function srvCluster(query: SrvQuery, deps: SrvDeps): Promise<readonly ListedMember[]> {
+  const { domain, serviceName, ownName, ownUrls } = query;
   const suffix = serviceName === "" ? "" : `-${serviceName}`;
   const services = [
     { scheme: "https", asked: `_etcd-server-ssl${suffix}._tcp.${domain}` },

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { type TestContext, test } from "node:test";
-import { PassingError } from "./discover-cluster.ts";
+import { TransientDiscoveryError } from "./discover-cluster.ts";
 import { openUrlDiscovery } from "./url-discovery.ts";
 
 interface Sent {
@@ -80,9 +80,9 @@ test("a duplicate ID is rejected", async (t) => {
 
 test("a service that is unavailable now may recover", async (t) => {
   const { service } = await serve(t, [503, {}], [200, {}]);
-  await assert.rejects(service.size(), PassingError);
+  await assert.rejects(service.size(), TransientDiscoveryError);
   await assert.rejects(service.size(), /the response has no node/);
-  await assert.rejects(openUrlDiscovery("http://127.0.0.1:1/t").size(), PassingError);
+  await assert.rejects(openUrlDiscovery("http://127.0.0.1:1/t").size(), TransientDiscoveryError);
 });
 
 test("an endless response is not read to its end", async (t) => {

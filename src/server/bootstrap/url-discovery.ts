@@ -5,12 +5,12 @@
 //
 // Responses are {"node":{"key","value","createdIndex","nodes":[..]}} or {"errorCode","message"}; header X-Etcd-Index
 // has the service's position.
-import { withoutCredentials } from "../../platform/base/index.ts";
+import { redactCredentials } from "../../platform/base/index.ts";
 import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
-import { type DiscoveryService, PassingError, type Registration, type Registrations } from "./discover-cluster.ts";
+import { type DiscoveryService, TransientDiscoveryError, type Registration, type Registrations } from "./discover-cluster.ts";
 
 /** Timeout for a response, except to a long poll. */
-const responseMs = 30_000;
+const responseTimeoutMs = 30_000;
 /** Far more than the members of a cluster need. */
 const responseBytesMax = 1024 * 1024;
 const keyNotFound = 100;
@@ -18,7 +18,7 @@ const nodeExists = 105;
 
 type Json = Readonly<Record<string, unknown>>;
 
-interface Answer {
+interface DiscoveryResponse {
   readonly position: number;
   readonly body: Json;
 }
@@ -28,7 +28,7 @@ export function openUrlDiscovery(url: string): DiscoveryService {
   const parsed = URL.parse(url);
   if (parsed === null || (parsed.protocol !== "http:" && parsed.protocol !== "https:")) {
     throw new BootstrapError(
-      `Cannot discover the cluster: ${withoutCredentials(url)} is not a discovery URL; expected http://host/token`,
+      `Cannot discover the cluster: ${redactCredentials(url)} is not a discovery URL; expected http://host/token`,
     );
   }
   return new UrlDiscovery(url, parsed);
@@ -43,7 +43,7 @@ class UrlDiscovery implements DiscoveryService {
   readonly #closing = new AbortController();
 
   constructor(url: string, parsed: URL) {
-    this.name = withoutCredentials(url);
+    this.name = redactCredentials(url);
     this.token = url;
     const { username, password } = parsed;
     const hasUser = username !== "" || password !== "";
@@ -54,48 +54,48 @@ class UrlDiscovery implements DiscoveryService {
   }
 
   async size(): Promise<string | undefined> {
-    const { body } = await this.#ask("/_config/size");
+    const { body } = await this.#request("/_config/size");
     if (body.errorCode === keyNotFound) return undefined;
-    return textOf(nodeOf(body).value);
+    return stringOrEmpty(parseNode(body).value);
   }
 
   async registrations(): Promise<Registrations> {
-    const { body, position } = await this.#ask("");
+    const { body, position } = await this.#request("");
     if (body.errorCode === keyNotFound) return { members: [], position };
-    const { nodes } = nodeOf(body);
-    return { members: Array.isArray(nodes) ? nodes.map(registrationOf) : [], position };
+    const { nodes } = parseNode(body);
+    return { members: Array.isArray(nodes) ? nodes.map(parseRegistration) : [], position };
   }
 
   async register(id: string, value: string): Promise<void> {
     const form = new URLSearchParams({ value });
-    const { body } = await this.#ask(`/${id}?prevExist=false`, { method: "PUT", body: form });
+    const { body } = await this.#request(`/${id}?prevExist=false`, { method: "PUT", body: form });
     if (body.errorCode === undefined) return;
-    const reason = body.errorCode === nodeExists ? "discovery: found duplicate id" : textOf(body.message);
+    const reason = body.errorCode === nodeExists ? "discovery: found duplicate id" : stringOrEmpty(body.message);
     throw new BootstrapError(`Cannot discover the cluster: ${reason}: ${this.#base}/${id}`);
   }
 
   async changed(position: number): Promise<void> {
-    await this.#ask(`?wait=true&recursive=true&waitIndex=${position + 1}`, { isPoll: true });
+    await this.#request(`?wait=true&recursive=true&waitIndex=${position + 1}`, { isPoll: true });
   }
 
   close(): void {
     this.#closing.abort();
   }
 
-  async #ask(path: string, options: { method?: "PUT"; body?: URLSearchParams; isPoll?: true } = {}): Promise<Answer> {
+  async #request(path: string, options: { method?: "PUT"; body?: URLSearchParams; isPoll?: true } = {}): Promise<DiscoveryResponse> {
     const { isPoll, ...request } = options;
-    const timeout = isPoll === true ? [] : [AbortSignal.timeout(responseMs)];
+    const timeout = isPoll === true ? [] : [AbortSignal.timeout(responseTimeoutMs)];
     const signal = AbortSignal.any([this.#closing.signal, ...timeout]);
     const url = `${this.#base}${path}`;
     try {
       const response = await fetch(url, { ...request, signal, headers: this.#headers });
       if (response.status >= 500) throw new Error(`the response has status ${response.status}`);
-      const body = await jsonOf(response);
+      const body = await readJson(response);
       if (typeof body !== "object" || body === null) throw new Error("the response is not a JSON object");
       return { body: { ...body }, position: Number(response.headers.get("X-Etcd-Index") ?? 0) };
     } catch (error) {
       const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
-      throw new PassingError(`${url}: ${reasonOf(cause)}`, { cause: error });
+      throw new TransientDiscoveryError(`${url}: ${reasonOf(cause)}`, { cause: error });
     }
   }
 }
@@ -108,7 +108,7 @@ function urlWithoutUser({ href }: URL): string {
 }
 
 /** @throws {Error} if it is too long, or not JSON */
-async function jsonOf({ body }: Response): Promise<unknown> {
+async function readJson({ body }: Response): Promise<unknown> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of body ?? []) {
@@ -121,18 +121,18 @@ async function jsonOf({ body }: Response): Promise<unknown> {
   return JSON.parse(Buffer.concat(chunks).toString());
 }
 
-function nodeOf(body: Json): Json {
+function parseNode(body: Json): Json {
   const { node } = body;
   if (typeof node === "object" && node !== null) return { ...node };
-  throw new PassingError(`the response has no node: ${JSON.stringify(body)}`);
+  throw new TransientDiscoveryError(`the response has no node: ${JSON.stringify(body)}`);
 }
 
-function registrationOf(node: unknown): Registration {
-  const { key, value, createdIndex } = nodeOf({ node });
-  const id = textOf(key).split("/").at(-1) ?? "";
-  return { id, value: textOf(value).trim(), order: Number(createdIndex) };
+function parseRegistration(node: unknown): Registration {
+  const { key, value, createdIndex } = parseNode({ node });
+  const id = stringOrEmpty(key).split("/").at(-1) ?? "";
+  return { id, value: stringOrEmpty(value).trim(), order: Number(createdIndex) };
 }
 
-function textOf(value: unknown): string {
+function stringOrEmpty(value: unknown): string {
   return typeof value === "string" ? value : "";
 }

@@ -2,7 +2,7 @@
 import { lookup } from "node:dns/promises";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { type Finding, findingText, worstFirst } from "../../platform/base/index.ts";
+import { type Finding, formatFinding, sortBySeverity } from "../../platform/base/index.ts";
 import {
   checkSettings,
   decodeFileText,
@@ -13,9 +13,9 @@ import {
   type SettingsInput,
   serviceFiles,
 } from "../../platform/config/index.ts";
-import { accountOf } from "../../platform/host/index.ts";
+import { resolveAccount } from "../../platform/host/index.ts";
 import { readLimits } from "../limits-file/index.ts";
-import { otherMember } from "../service/index.ts";
+import { findOtherMember } from "../service/index.ts";
 import { finding } from "./catalog.ts";
 import { examineBootstrap } from "./examine-bootstrap.ts";
 import { examineClock } from "./examine-clock.ts";
@@ -40,9 +40,9 @@ export async function checkConfig(form: "text" | "json", input: SettingsInput): 
     service === undefined
       ? await checkSettings(input)
       : await checkSettings({ ...input, argv: service.argv }, service.environment);
-  const findings = worstFirst([
+  const findings = sortBySeverity([
     ...unreadable,
-    ...check.mistakes.map(errorToFinding),
+    ...check.errors.map(errorToFinding),
     ...check.warnings.map(warningToFinding),
     ...(check.resolution === undefined ? [] : await examineMachine(check.resolution, { files })),
   ]);
@@ -53,7 +53,7 @@ export async function checkConfig(form: "text" | "json", input: SettingsInput): 
   const lines =
     form === "json"
       ? [JSON.stringify({ checked, startable: problems === 0, findings })]
-      : [`Checking ${checked}:`, ...findings.map(findingText), conclusion(problems)];
+      : [`Checking ${checked}:`, ...findings.map(formatFinding), conclusion(problems)];
   process.stdout.write(`${lines.join("\n")}\n`);
   return problems === 0 ? 0 : startExitCode(check);
 }
@@ -64,8 +64,8 @@ function conclusion(problems: number): string {
 }
 
 /** The exit code of a start, which reports the first error. */
-function startExitCode({ mistakes }: SettingsCheck): number {
-  return mistakes[0]?.exitCode ?? 1;
+function startExitCode({ errors }: SettingsCheck): number {
+  return errors[0]?.exitCode ?? 1;
 }
 
 /** Without flags and variables, the service's settings are checked. */
@@ -99,11 +99,11 @@ async function examineMachine(
   { files }: { readonly files: readonly ServiceFile[] },
 ): Promise<Finding[]> {
   const { settings } = resolution;
-  const account = await accountOf({ isService: files.length > 0 });
+  const account = await resolveAccount({ isService: files.length > 0 });
   const now = new Date();
   const data = await examineDataDir(settings, account);
   const written = await stat(join(settings.dataDir, "member")).catch(() => undefined);
-  const other = data.holds === "empty" ? await otherMember(resolution, files) : undefined;
+  const other = data.holds === "empty" ? await findOtherMember(resolution, files) : undefined;
   return [
     ...(other === undefined ? [] : [finding("data-dir-conflict", "--data-dir", { message: other.text })]),
     ...(await examineListeners(settings, { account, isRunning: data.isRunning })),

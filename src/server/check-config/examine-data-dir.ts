@@ -8,10 +8,10 @@ import {
   type DataDirReport,
   dataDirLockName,
   isImportUnfinished,
-  lookAtDataDir,
+  inspectDataDir,
   memberPaths,
   type Right,
-  rejectionOf,
+  findAccessError,
 } from "../../platform/host/index.ts";
 import { storeDir } from "../service/index.ts";
 import { finding } from "./catalog.ts";
@@ -34,13 +34,13 @@ export async function examineDataDir(settings: Settings, account: Account): Prom
   }
   let report: DataDirReport;
   try {
-    report = await lookAtDataDir(dataDir, { lockName: dataDirLockName, ourStore: storeDir });
+    report = await inspectDataDir(dataDir, { lockName: dataDirLockName, applianceStore: storeDir });
   } catch (error) {
     const reason = (error as Error).message;
     return { holds: undefined, isRunning: false, findings: [finding("data-dir-unreadable", about, { reason })] };
   }
   const isRunning = await isLocked(join(dataDir, dataDirLockName));
-  const importOn = settings.importOfficialData || (report.holds === "upstream" && (await isRestored(settings)));
+  const importOn = settings.importUpstreamData || (report.holds === "upstream" && (await isRestored(settings)));
   findings.push(...examineContent(dataDir, report, { isRunning, importOn }));
   if (await isImportUnfinished(dataDir)) {
     findings.push(finding("data-dir-import-unfinished", about, { path: dataDir }));
@@ -101,7 +101,7 @@ async function examineRights(
 ): Promise<Finding[]> {
   const { existing, isMissing } = await nearestExisting(path);
   const rights: readonly Right[] = isMissing ? ["write", "enter"] : ["read", "write", "enter"];
-  const rejection = await rejectionOf(account, existing, rights);
+  const rejection = await findAccessError(account, existing, rights);
   if (rejection === undefined) return [];
   // systemd creates /var/lib/etcd for the service (StateDirectory=).
   if (isMissing && resolve(path).startsWith("/var/lib/etcd/")) return [];

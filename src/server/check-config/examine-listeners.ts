@@ -3,7 +3,7 @@ import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Finding } from "../../platform/base/index.ts";
 import { type EtcdUrl, plainListeners, type Settings, type TcpUrl, type UnixUrl } from "../../platform/config/index.ts";
-import { type Account, ListenError, type Listener, openListener, rejectionOf } from "../../platform/host/index.ts";
+import { type Account, ListenError, type Listener, openListener, findAccessError } from "../../platform/host/index.ts";
 import { finding } from "./catalog.ts";
 
 interface Environment {
@@ -70,7 +70,7 @@ async function examineSocketPath(
   if (Buffer.byteLength(socketPath) > socketPathBytesMax) {
     return finding("socket-path-too-long", about, { url: href, limitBytes: socketPathBytesMax });
   }
-  const rejection = await rejectionOf(account, dirname(socketPath), ["write", "enter"]);
+  const rejection = await findAccessError(account, dirname(socketPath), ["write", "enter"]);
   if (rejection !== undefined) {
     return finding("socket-not-creatable", about, { url: href, reason: rejection });
   }

@@ -1,11 +1,11 @@
 // Certificates and keys in the settings: readable, matching, valid now, and for the advertised names.
 import type { X509Certificate } from "node:crypto";
 import { readFile, stat } from "node:fs/promises";
-import { examineEnd, type Finding } from "../../platform/base/index.ts";
+import { examineCertificateExpiry, type Finding } from "../../platform/base/index.ts";
 import { type EtcdUrl, type RunResolution, type Settings, tlsPairs } from "../../platform/config/index.ts";
-import { type Account, rejectionOf } from "../../platform/host/index.ts";
+import { type Account, findAccessError } from "../../platform/host/index.ts";
 import {
-  isFor,
+  matchesHost,
   readCertificates,
   readKey,
   readRevocationList,
@@ -72,7 +72,7 @@ function advertisedWith(settings: Settings, cert: string): readonly EtcdUrl[] {
 
 async function readOne(file: TlsFile, { account }: Environment, findings: Finding[]): Promise<ReadFile | undefined> {
   if (file.path === "") return undefined;
-  const rejection = await rejectionOf(account, file.path, ["read"]);
+  const rejection = await findAccessError(account, file.path, ["read"]);
   try {
     if (rejection === undefined) return { file, bytes: await readFile(file.path) };
     findings.push(unreadable(file.setting, rejection));
@@ -110,7 +110,7 @@ export function examinePair({ cert, key, advertised }: PemPair, now: Date): Find
   const certificate = own ?? certificates[0]!;
   findings.push(...examineValidity(cert.file.setting, certificate, now));
   for (const { host, href } of advertised.flatMap((url) => (url.kind === "tcp" ? [url] : []))) {
-    if (isFor(certificate, host)) continue;
+    if (matchesHost(certificate, host)) continue;
     findings.push(finding("certificate-host-mismatch", cert.file.setting, { host, url: href }));
   }
   if (key !== undefined && privateKey !== undefined && own === undefined) {
@@ -125,7 +125,7 @@ function certificatesIn({ file, bytes }: ReadFile): X509Certificate[] {
 
 function examineValidity(about: string, certificate: X509Certificate, now: Date): Finding[] {
   const { validFromDate: from, validToDate: end } = certificate;
-  if (from <= now) return [examineEnd(about, { end, now })];
+  if (from <= now) return [examineCertificateExpiry(about, { end, now })];
   return [finding("certificate-not-yet-valid", about, { validFrom: from.toISOString() })];
 }
 

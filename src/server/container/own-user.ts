@@ -42,7 +42,7 @@ export async function becomeOwnUser({ directories, files, check }: NeededPaths):
       for (const file of files) await (await open(file, "r")).close();
       await check();
     });
-    for (const directory of directories) await takeOver(directory, account);
+    for (const directory of directories) await takeOwnership(directory, account);
     becomeAccount(account);
     return undefined;
   } catch (error) {
@@ -51,7 +51,7 @@ export async function becomeOwnUser({ directories, files, check }: NeededPaths):
 }
 
 /** Unrelated files keep their owner, and so does a directory that contains any. @throws if only root can write there */
-async function takeOver(directory: string, account: Account): Promise<void> {
+async function takeOwnership(directory: string, account: Account): Promise<void> {
   await mkdir(directory, { recursive: true });
   const isOwned = await handOver(directory, { account, names: dataNames });
   // The user decides the mode of its own directories, and must not get a server that runs as root by locking itself

@@ -181,7 +181,7 @@ test("a leader whose process exited is replaced before an election timeout, and 
     /timed out, possibly due to previous leader failure/,
   );
   const told = followers.map(({ id }) => id);
-  cluster.network.tellGone(old.id, told);
+  cluster.network.reportGone(old.id, told);
   await write;
   const leader = followers.find(({ raft }) => raft.isLeader);
   assert.equal(leader?.id, told.toSorted((a, b) => (a < b ? -1 : 1))[0]);
@@ -194,7 +194,7 @@ test("a leader that one follower wrongly considers gone stays leader, in the sam
   const cluster = await Cluster.start(t);
   const { leader, followers, clock } = cluster;
   const { term } = leader.raft;
-  cluster.network.tellGone(leader.id, [followers[0]!.id]);
+  cluster.network.reportGone(leader.id, [followers[0]!.id]);
   await cluster.put(followers[0]!, "key", "value");
   await clock.advance(5_000);
   assert.equal(cluster.leader, leader);

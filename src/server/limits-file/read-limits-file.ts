@@ -29,9 +29,9 @@ const noLimits: Limits = {
 /** The allowed keys of a map, with functions that read their values. */
 type Fields<Found> = Readonly<Record<string, (reader: Reader, pair: Pair, found: Found) => Found>>;
 
-const count = (reader: Reader, pair: Pair) => reader.number(pair, { unit: /^$/, want: "a number" });
+const count = (reader: Reader, pair: Pair) => reader.number(pair, { unit: /^$/, expected: "a number" });
 const bytes = (reader: Reader, pair: Pair) =>
-  reader.number(pair, { unit: /^(?:[KMG]iB)?$/, want: "a number of bytes such as 64MiB" });
+  reader.number(pair, { unit: /^(?:[KMG]iB)?$/, expected: "a number of bytes such as 64MiB" });
 
 const prefixFields: Fields<PrefixLimits> = {
   keys: (reader, pair, found) => ({ ...found, keys: count(reader, pair) }),
@@ -62,7 +62,7 @@ export function readLimitsFile(text: string, path: string): LimitsTable {
   for (const pair of top) {
     const name = reader.name(pair);
     if (name === "default") all = reader.fields(pair, limitFields, noLimits);
-    else if (name !== "users") throw reader.mistake(pair, `${quoted(name)}`, "default or users");
+    else if (name !== "users") throw reader.errorFor(pair, `${quoted(name)}`, "default or users");
   }
   for (const pair of top.filter((one) => reader.name(one) === "users")) {
     for (const user of reader.pairs(pair, "names of users, each with limits")) {
@@ -89,14 +89,14 @@ class Reader {
     const [error] = this.#document.errors;
     if (error === undefined) return;
     const [reason] = error.message.split(/ at line \d|\n/);
-    throw this.#mistakeAt(error.pos[0], reason!, "YAML");
+    throw this.#errorAt(error.pos[0], reason!, "YAML");
   }
 
   top(): readonly Pair[] {
     const { contents } = this.#document;
     if (contents === null || (isScalar(contents) && contents.value === null)) return [];
     if (isMap(contents)) return this.#unique((contents as YAMLMap).items);
-    throw this.#mistakeAt(0, "the file is not a map", "default and users");
+    throw this.#errorAt(0, "the file is not a map", "default and users");
   }
 
   name({ key }: Pair): string {
@@ -105,17 +105,17 @@ class Reader {
   }
 
   /** The entries of the map in a value. */
-  pairs(pair: Pair, want: string): readonly Pair[] {
+  pairs(pair: Pair, expected: string): readonly Pair[] {
     if (isMap(pair.value)) return this.#unique((pair.value as YAMLMap).items);
     if (pair.value === null || (isScalar(pair.value) && pair.value.value === null)) return [];
-    throw this.mistake(pair, quoted(this.name(pair)), want);
+    throw this.errorFor(pair, quoted(this.name(pair)), expected);
   }
 
   #unique(pairs: readonly Pair[]): readonly Pair[] {
     const names = new Set<string>();
     for (const pair of pairs) {
       const name = this.name(pair);
-      if (names.has(name)) throw this.mistake(pair, "Map keys must be unique", "YAML");
+      if (names.has(name)) throw this.errorFor(pair, "Map keys must be unique", "YAML");
       names.add(name);
     }
     return pairs;
@@ -126,13 +126,13 @@ class Reader {
     return this.pairs(pair, names).reduce((found, field) => {
       const name = this.name(field);
       const read = Object.hasOwn(fields, name) ? fields[name] : undefined;
-      if (read === undefined) throw this.mistake(field, quoted(name), `one of ${names}`);
+      if (read === undefined) throw this.errorFor(field, quoted(name), `one of ${names}`);
       return read(this, field, found);
     }, initial);
   }
 
   /** undefined for `none` */
-  number(pair: Pair, { unit, want }: { readonly unit: RegExp; readonly want: string }): number | undefined {
+  number(pair: Pair, { unit, expected }: { readonly unit: RegExp; readonly expected: string }): number | undefined {
     const given = isScalar(pair.value) ? String(pair.value.source ?? pair.value.value) : "";
     if (given === "none") return undefined;
     const [, digits = "", suffix = ""] = /^(\d+) ?([A-Za-z]*)$/.exec(given) ?? [];
@@ -140,16 +140,16 @@ class Reader {
     if (digits !== "" && unit.test(suffix) && value >= 1 && Number.isSafeInteger(value)) {
       return value;
     }
-    throw this.mistake(pair, `${this.name(pair)} is ${quoted(given)}`, `${want}, at least 1, or none`);
+    throw this.errorFor(pair, `${this.name(pair)} is ${quoted(given)}`, `${expected}, at least 1, or none`);
   }
 
-  mistake({ key }: Pair, what: string, want: string): Error {
-    return this.#mistakeAt((key as Scalar | null)?.range?.[0] ?? 0, what, want);
+  errorFor({ key }: Pair, what: string, expected: string): Error {
+    return this.#errorAt((key as Scalar | null)?.range?.[0] ?? 0, what, expected);
   }
 
-  #mistakeAt(offset: number, what: string, want: string): Error {
+  #errorAt(offset: number, what: string, expected: string): Error {
     const line = Math.max(1, this.#lines.linePos(offset).line);
-    return new Error(`${this.#path}:${line}: ${what}; expected ${want}`);
+    return new Error(`${this.#path}:${line}: ${what}; expected ${expected}`);
   }
 }
 

@@ -8,7 +8,7 @@ import type { LimitsTable } from "../api/index.ts";
 const pollIntervalMs = 1_000;
 const fileBytesMax = 16 * 1024 * 1024;
 /** Larger files are parsed in a worker thread. A file of this size blocks the event loop for about 5 ms. */
-const readHereBytesMax = 32 * 1024;
+const mainThreadBytesMax = 32 * 1024;
 
 interface LimitsDeps {
   readonly clock: Clock;
@@ -30,7 +30,7 @@ export async function readLimits(path: string): Promise<LimitsTable> {
       throw new Error(`${path} has ${size} bytes; expected at most ${fileBytesMax}`);
     }
     const bytes = await readFile(path);
-    if (size > readHereBytesMax) {
+    if (size > mainThreadBytesMax) {
       const { readInThread } = await import("./read-in-thread.ts");
       return await readInThread({ bytes, path });
     }

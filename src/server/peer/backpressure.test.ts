@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 import { MessageType } from "../../raft/index.ts";
 import { socketBacklogBytesMax, streamQueueBytesMax, streamQueueMessagesMax } from "./limits.ts";
 import { append, message } from "./testing/messages.ts";
-import { acquaint, listen, TestPeer, until } from "./testing/test-peer.ts";
+import { connectPeers, listen, TestPeer, until } from "./testing/test-peer.ts";
 
 /** Member 3, which opens a stream and reads only its head. */
 async function startHungReader(t: TestContext, one: TestPeer, kind: string): Promise<Socket> {
@@ -45,7 +45,7 @@ test("messages for a hung member are limited in number, too", async (t) => {
 test("a hung member delays nobody else, and its stream is closed after five seconds", async (t) => {
   const one = await TestPeer.start(t, 1n);
   const two = await TestPeer.start(t, 2n);
-  await acquaint(one, two);
+  await connectPeers(one, two);
   await startHungReader(t, one, "msgapp");
   const count = 40;
   for (let i = 0; i < count; i++) {
@@ -61,7 +61,7 @@ test("a hung member delays nobody else, and its stream is closed after five seco
 test("a slow member gets everything, in order, once it reads", async (t) => {
   const one = await TestPeer.start(t, 1n);
   const two = await TestPeer.start(t, 2n);
-  await acquaint(one, two);
+  await connectPeers(one, two);
   const texts = Array.from({ length: 48 }, (_, i) => `${i} ${large}`);
   assert.ok(texts.length * large.length > 4 * socketBacklogBytesMax);
   one.transport.send(texts.map((text, i) => append(i, [text])));

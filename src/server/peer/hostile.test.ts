@@ -8,7 +8,7 @@ import { encodeMessage } from "./codec/message.ts";
 import { message } from "./testing/messages.ts";
 import { listen, TestPeer, until } from "./testing/test-peer.ts";
 
-const ours = {
+const appliance = {
   "X-Server-From": "2",
   "X-Server-Version": "3.5.1",
   "X-Min-Cluster-Version": "3.0.0",
@@ -24,7 +24,7 @@ interface Sent {
 }
 
 async function ask(peer: TestPeer, sent: Sent): Promise<readonly [number, string]> {
-  const { method = "POST", path = "/raft", headers = ours, body } = sent;
+  const { method = "POST", path = "/raft", headers = appliance, body } = sent;
   const init = { method, headers, ...(body === undefined ? {} : { body: new Uint8Array(body) }) };
   const response = await fetch(peer.url + path, init);
   return [response.status, (await response.text()).trim()];
@@ -34,8 +34,8 @@ test("a request of another cluster, version or name is rejected as in etcd", asy
   const peer = await TestPeer.start(t, 1n, { handler: { isRemoved: (id) => id === 9n } });
   peer.transport.setMember(2n, [peer.url]);
   const stream = (headers: Record<string, string>, path = "/raft/stream/message/2") =>
-    ask(peer, { method: "GET", path, headers: { ...ours, "X-Raft-To": "1", ...headers } });
-  const foreign = { ...ours, "X-Etcd-Cluster-ID": "c2" };
+    ask(peer, { method: "GET", path, headers: { ...appliance, "X-Raft-To": "1", ...headers } });
+  const foreign = { ...appliance, "X-Etcd-Cluster-ID": "c2" };
   const mismatch = [412, "cluster ID mismatch"];
   const incompatible = [412, "incompatible version"];
   assert.deepEqual(await ask(peer, { headers: foreign, body: vote }), mismatch);
@@ -107,7 +107,7 @@ test("an endless body is cut off at the limit", async (t) => {
   socket.on("close", () => {
     closed = true;
   });
-  const lines = Object.entries(ours).map(([name, value]) => `${name}: ${value}\r\n`);
+  const lines = Object.entries(appliance).map(([name, value]) => `${name}: ${value}\r\n`);
   socket.write(`POST /leases HTTP/1.1\r\nHost: x\r\n${lines.join("")}Content-Length: 1000000000\r\n\r\n`);
   for (let i = 0; i < 4; i++) socket.write(Buffer.alloc(32 * 1024));
   await until("it is closed", () => closed);
@@ -209,7 +209,7 @@ test("a message with another sender or receiver than its stream is dropped", asy
 test("unknown senders are evicted, the oldest first, so that they cannot fill the memory", async (t) => {
   const peer = await TestPeer.start(t, 1n);
   for (let id = 100; id < 200; id++) {
-    const headers = { ...ours, "X-Server-From": id.toString(16), "X-PeerURLs": "http://127.0.0.1:1" };
+    const headers = { ...appliance, "X-Server-From": id.toString(16), "X-PeerURLs": "http://127.0.0.1:1" };
     await ask(peer, { headers, body: vote });
   }
   peer.transport.send([message({ type: MessageType.voteResp, to: 100n })]);

@@ -107,12 +107,12 @@ export const pooledIdleMaxMs = 3_000;
 /**
  * Senders that are not members yet, or were not when this member last checked: they get responses but are not dialled.
  */
-export const strangersMax = 64;
-export const strangerUrlsMax = 16;
+export const remotesMax = 64;
+export const remoteUrlsMax = 16;
 
 /** /raft/probing, to measure round trips. ConnectionTimeout and probing interval of etcd. */
 export const probeIntervalMs = 4_000;
 
 /** Each cause of errors is logged once in this time, with the number of suppressed lines. */
-export const complaintIntervalMs = 10_000;
-export const complaintSubjectsMax = 256;
+export const logIntervalMs = 10_000;
+export const logSubjectsMax = 256;

@@ -2,22 +2,22 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogFields } from "../../platform/base/index.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
-import { Complaints } from "./http/server.ts";
-import { complaintIntervalMs, complaintSubjectsMax } from "./limits.ts";
+import { PeerLogLimiter } from "./http/server.ts";
+import { logIntervalMs, logSubjectsMax } from "./limits.ts";
 
 function recorded() {
   const lines: (readonly [string, LogFields | undefined])[] = [];
   const clock = new ManualClock();
   const warn = (message: string, fields?: LogFields) => lines.push([message, fields]);
   const logger = { debug() {}, info: warn, warn, error() {} };
-  return { lines, clock, complaints: new Complaints({ clock, logger }) };
+  return { lines, clock, complaints: new PeerLogLimiter({ clock, logger }) };
 }
 
 test("a cause is logged once per interval, with the number of suppressed lines", async () => {
   const { lines, clock, complaints } = recorded();
   for (let i = 0; i < 5; i++) complaints.warn("refused", "member 1", { i });
   complaints.warn("refused", "member 2", { i: 9 });
-  await clock.advance(complaintIntervalMs);
+  await clock.advance(logIntervalMs);
   complaints.warn("refused", "member 1", { i: 5 });
   complaints.info("noticed", "member 1", {});
   assert.deepEqual(lines, [
@@ -30,9 +30,9 @@ test("a cause is logged once per interval, with the number of suppressed lines",
 
 test("any number of causes does not fill the memory", () => {
   const { lines, complaints } = recorded();
-  for (let i = 0; i < 2 * complaintSubjectsMax; i++) complaints.warn("refused", `member ${i}`, {});
-  complaints.warn("refused", `member ${2 * complaintSubjectsMax - 1}`, {});
-  assert.equal(lines.length, 2 * complaintSubjectsMax);
+  for (let i = 0; i < 2 * logSubjectsMax; i++) complaints.warn("refused", `member ${i}`, {});
+  complaints.warn("refused", `member ${2 * logSubjectsMax - 1}`, {});
+  assert.equal(lines.length, 2 * logSubjectsMax);
   complaints.warn("refused", "member 0", {});
-  assert.equal(lines.length, 2 * complaintSubjectsMax + 1);
+  assert.equal(lines.length, 2 * logSubjectsMax + 1);
 });

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { freeAddress } from "../../../test/support/addresses.ts";
 import { MessageType } from "../../raft/index.ts";
 import { append, message } from "./testing/messages.ts";
-import { acquaint, listen, startTwo, TestPeer, until } from "./testing/test-peer.ts";
+import { connectPeers, listen, startTwo, TestPeer, until } from "./testing/test-peer.ts";
 
 test("messages of every kind arrive, each kind in order", async (t) => {
   const [one, two] = await startTwo(t);
@@ -111,7 +111,7 @@ test("a broken stream is dialled again, at growing intervals and without logging
 test("a member that returns is reached again", async (t) => {
   const one = await TestPeer.start(t, 1n);
   const first = await TestPeer.start(t, 2n);
-  await acquaint(one, first);
+  await connectPeers(one, first);
   await first.transport.stop();
   await until("it is gone", () => !one.isActive(2n));
   const second = await TestPeer.start(t, 2n);

@@ -1,13 +1,13 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { type Clock, idText, type LogFields, type Logger, type MonotonicMs } from "../../platform/base/index.ts";
+import { type Clock, formatHexId, type LogFields, type Logger, type MonotonicMs } from "../../platform/base/index.ts";
 import { type Message, MessageType, noMember, type ReceivedMessage } from "../../raft/index.ts";
 import { logInternalErrors, type OnInternalError } from "../../wire/http2/index.ts";
 import { EntryFrames } from "./codec/msgapp.ts";
 import { type PeerDialer, peerDialer, type SecureAgentMaker, UrlPicker } from "./http/client.ts";
 import type { PeerIdentity } from "./http/identity.ts";
-import { answerError, Complaints, HttpServer, notFound, RequestError, type RequestListener } from "./http/server.ts";
-import { strangersMax } from "./limits.ts";
+import { respondError, PeerLogLimiter, HttpServer, notFound, RequestError, type RequestListener } from "./http/server.ts";
+import { remotesMax } from "./limits.ts";
 import { isAddressed, type PeerDirectory, serveMessage, serveProbe, serveStream } from "./messages/endpoints.ts";
 import { type LinkDeps, PeerLink, Pipeline } from "./messages/peer-link.ts";
 import type { StreamKind } from "./messages/stream-reader.ts";
@@ -68,7 +68,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
   readonly #own: PeerIdentity;
   readonly #handler: PeerHandler;
   readonly #deps: LinkDeps;
-  readonly #complaints: Complaints;
+  readonly #logLimiter: PeerLogLimiter;
   readonly #frames = new EntryFrames();
   readonly #server: HttpServer;
   readonly #snapshots: SnapshotUploader;
@@ -76,7 +76,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
   readonly #closeDialer: () => void;
   readonly #movedUrls: TransportDeps["movedUrls"];
   readonly #links = new Map<bigint, PeerLink>();
-  readonly #strangers = new Map<bigint, Pipeline>();
+  readonly #remotes = new Map<bigint, Pipeline>();
   /** Members whose messages were dropped; reported once the handler has returned from its own calls. */
   #unreachable = new Set<bigint>();
   #stopped = false;
@@ -84,7 +84,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
 
   constructor(own: PeerIdentity, handler: PeerHandler, deps: TransportDeps) {
     const { clock, logger, metrics = noPeerMetrics } = deps;
-    const complaints = new Complaints({ clock, logger });
+    const complaints = new PeerLogLimiter({ clock, logger });
     const dialer = deps.dial === undefined ? peerDialer(deps.makeSecureAgent) : { dial: deps.dial, close() {} };
     const { dial } = dialer;
     this.#own = own;
@@ -92,7 +92,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     this.#deps = { clock, logger, metrics, dial, complaints };
     this.#closeDialer = () => dialer.close();
     this.#movedUrls = deps.movedUrls;
-    this.#complaints = complaints;
+    this.#logLimiter = complaints;
     const toMember = { own, clock, dial, urlsOf: (id: bigint) => this.#links.get(id)?.picker };
     this.queries = createQueries(toMember);
     this.#prober = new Prober({ ...toMember, metrics });
@@ -116,7 +116,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
         link.add(message);
         touched.add(link);
       } else {
-        this.#sendToStranger(message);
+        this.#sendToRemote(message);
       }
     }
     for (const link of touched) link.flush();
@@ -135,7 +135,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
       known.picker.update(peerUrls);
       return;
     }
-    this.#forgetStranger(id);
+    this.#removeRemote(id);
     const link = new PeerLink(peerUrls, {
       own: this.#own,
       peerId: id,
@@ -148,19 +148,19 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     });
     this.#links.set(id, link);
     this.#prober.add(id);
-    this.#deps.metrics.known(idText(id), true);
+    this.#deps.metrics.known(formatHexId(id), true);
     this.#deps.logger.info("added remote peer", this.#fields(id, peerUrls));
   }
 
   removeMember(id: bigint): void {
-    this.#forgetStranger(id);
+    this.#removeRemote(id);
     const link = this.#links.get(id);
     if (link === undefined) return;
     this.#links.delete(id);
     link.stop();
     this.#prober.remove(id);
     this.#snapshots.abort(id);
-    this.#deps.metrics.known(idText(id), false);
+    this.#deps.metrics.known(formatHexId(id), false);
     this.#deps.logger.info("removed remote peer", this.#fields(id));
   }
 
@@ -180,7 +180,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
   async stop(): Promise<void> {
     this.#stopped = true;
     for (const link of this.#links.values()) link.stop();
-    for (const id of this.#strangers.keys()) this.#forgetStranger(id);
+    for (const id of this.#remotes.keys()) this.#removeRemote(id);
     this.#links.clear();
     this.#prober.stop();
     this.#server.close();
@@ -206,47 +206,47 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     if (type === MessageType.preVote || type === MessageType.vote) {
       const link = this.#links.get(from);
       const atMs = this.#deps.clock.monotonicMs();
-      if (link !== undefined) link.asked = { atMs, index, term: logTerm };
+      if (link !== undefined) link.lastVoteRequest = { atMs, index, term: logTerm };
     }
     this.#handler.receive(message);
   }
 
   candidates(): readonly PeerCandidate[] {
     const nowMs = this.#deps.clock.monotonicMs();
-    return [...this.#links].flatMap(([id, { asked }]) => {
-      if (asked === undefined) return [];
-      const { atMs, index, term } = asked;
-      return [{ member: idText(id), lastTerm: term, lastIndex: index, agoMs: nowMs - atMs }];
+    return [...this.#links].flatMap(([id, { lastVoteRequest }]) => {
+      if (lastVoteRequest === undefined) return [];
+      const { atMs, index, term } = lastVoteRequest;
+      return [{ member: formatHexId(id), lastTerm: term, lastIndex: index, agoMs: nowMs - atMs }];
     });
   }
 
-  addStranger(id: bigint, urls: readonly string[]): void {
+  addRemote(id: bigint, urls: readonly string[]): void {
     if (this.#stopped || id === this.#own.memberId) return;
-    if (this.#links.has(id) || this.#strangers.has(id)) return;
-    for (const oldest of this.#strangers.keys()) {
-      if (this.#strangers.size < strangersMax) break;
-      this.#forgetStranger(oldest);
+    if (this.#links.has(id) || this.#remotes.has(id)) return;
+    for (const oldest of this.#remotes.keys()) {
+      if (this.#remotes.size < remotesMax) break;
+      this.#removeRemote(oldest);
     }
     const pipeline = new Pipeline({
       own: this.#own,
       picker: new UrlPicker(urls),
       deps: this.#deps,
-      onSent: (bytes) => this.#deps.metrics.sentBytes(idText(id), bytes),
+      onSent: (bytes) => this.#deps.metrics.sentBytes(formatHexId(id), bytes),
       onFailed: () => this.#reportUnreachable(id),
       onRemoved: () => this.#removed(),
     });
-    this.#strangers.set(id, pipeline);
-    this.#complaints.info("added new remote peer", "", this.#fields(id, urls));
+    this.#remotes.set(id, pipeline);
+    this.#logLimiter.info("added new remote peer", "", this.#fields(id, urls));
   }
 
-  #sendToStranger(message: Message): void {
-    const stranger = this.#strangers.get(message.to);
-    if (stranger !== undefined && !stranger.add(message)) this.#reportUnreachable(message.to);
+  #sendToRemote(message: Message): void {
+    const remote = this.#remotes.get(message.to);
+    if (remote !== undefined && !remote.add(message)) this.#reportUnreachable(message.to);
   }
 
-  #forgetStranger(id: bigint): void {
-    this.#strangers.get(id)?.stop();
-    this.#strangers.delete(id);
+  #removeRemote(id: bigint): void {
+    this.#remotes.get(id)?.stop();
+    this.#remotes.delete(id);
   }
 
   #receive(sender: bigint, message: ReceivedMessage): void {
@@ -254,11 +254,11 @@ class HttpTransport implements ServedTransport, PeerDirectory {
       this.receive(message);
       return;
     }
-    this.#deps.metrics.receiveFailed(idText(sender));
-    this.#complaints.warn("dropped a Raft message whose sender or receiver does not match its stream", idText(sender), {
-      "remote-peer-id": idText(sender),
-      from: idText(message.from),
-      to: idText(message.to),
+    this.#deps.metrics.receiveFailed(formatHexId(sender));
+    this.#logLimiter.warn("dropped a Raft message whose sender or receiver does not match its stream", formatHexId(sender), {
+      "remote-peer-id": formatHexId(sender),
+      from: formatHexId(message.from),
+      to: formatHexId(message.to),
       "message-type": message.type,
     });
   }
@@ -291,8 +291,8 @@ class HttpTransport implements ServedTransport, PeerDirectory {
 
   #fields(id: bigint, urls?: readonly string[]): LogFields {
     return {
-      "local-member-id": idText(this.#own.memberId),
-      "remote-peer-id": idText(id),
+      "local-member-id": formatHexId(this.#own.memberId),
+      "remote-peer-id": formatHexId(id),
       ...(urls === undefined ? {} : { "remote-peer-urls": urls }),
     };
   }
@@ -351,11 +351,11 @@ function requestRouter(options: SnapshotEndpointOptions, onInternalError: OnInte
     response.on("error", () => {});
     void serve(endpointOf(pathOf(request)), request, response).catch((error: unknown) => {
       if (error instanceof RequestError) {
-        answerError(request, response, error);
+        respondError(request, response, error);
         return;
       }
       onInternalError(error, pathOf(request));
-      answerError(request, response, { status: 500, message: "Internal Server Error" });
+      respondError(request, response, { status: 500, message: "Internal Server Error" });
     });
   };
 }

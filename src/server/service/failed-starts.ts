@@ -4,18 +4,18 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock } from "../../platform/base/index.ts";
 import { ConfigError, type Settings } from "../../platform/config/index.ts";
-import { dieOf, keepAlive, type Log, onStopSignals, RealClock, SystemdNotify } from "../../platform/host/index.ts";
-import { startFailure } from "./start-failure.ts";
+import { exitWithSignal, keepAlive, type Log, onStopSignals, RealClock, SystemdNotify } from "../../platform/host/index.ts";
+import { formatStartFailure } from "./start-failure.ts";
 import { openLog } from "./start-log.ts";
 
 /** EX_CONFIG of sysexits(3). The unit does not restart on this code, since a retry cannot fix wrong settings. */
-export const wrongSettingsExitCode = 78;
+export const configErrorExitCode = 78;
 
 /**
  * Backoff before the next start, indexed by the number of failures, in addition to RestartSec=. Short at first, for an
  * address that comes up late. Then long, so that a disk that stays full for days does not flood the log.
  */
-const pausesMs = [0, 0, 5_000, 10_000, 20_000, 40_000, 60_000] as const;
+const backoffMs = [0, 0, 5_000, 10_000, 20_000, 40_000, 60_000] as const;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -51,7 +51,7 @@ export async function startServer<Outcome>(
       allowExit();
       throw error;
     }
-    const reason = startFailure(error, settings.dataDir);
+    const reason = formatStartFailure(error, settings.dataDir);
     log.logger(caller).fatal("cannot start", { error: reason });
     log.flushNow();
     failedStarts.add(reason);
@@ -74,14 +74,14 @@ export class FailedStarts {
   /** Backs off according to the number of failed starts. A stop signal ends the wait and resets the backoff. */
   async pause(): Promise<void> {
     const reasons = this.#reasons();
-    const pauseMs = pausesMs[Math.min(reasons.length, pausesMs.length - 1)]!;
+    const pauseMs = backoffMs[Math.min(reasons.length, backoffMs.length - 1)]!;
     if (pauseMs === 0) return;
     const again = `trying again in ${pauseMs / 1000} s`;
     this.#notify.status(`${again}, as the last start failed: ${reasons.at(-1)}`);
     const stop = onStopSignals({
       graceful: (signal) => {
         this.forget();
-        dieOf(signal);
+        exitWithSignal(signal);
       },
       forced: () => undefined,
     });
@@ -94,7 +94,7 @@ export class FailedStarts {
     const line = reason.replaceAll("\n", " ").replace(/^Cannot start: /, "");
     this.#notify.status(`cannot start: ${line}`);
     if (this.#path === undefined) return;
-    const reasons = [...this.#reasons(), line].slice(-pausesMs.length);
+    const reasons = [...this.#reasons(), line].slice(-backoffMs.length);
     writeFileSync(this.#path, reasons.map((text) => `${text}\n`).join(""));
   }
 

@@ -1,4 +1,4 @@
-export { FailedStarts, startServer, wrongSettingsExitCode } from "./failed-starts.ts";
+export { FailedStarts, startServer, configErrorExitCode } from "./failed-starts.ts";
 export {
   isTls,
   type MemberTls,
@@ -9,7 +9,7 @@ export {
   type TlsDeps,
   tlsAsClient,
 } from "./member-tls.ts";
-export { otherMember } from "./other-member.ts";
+export { findOtherMember } from "./other-member.ts";
 export { type Environment, readSettingsFiles } from "./settings-files.ts";
 export { describeStart } from "./start-log.ts";
 export { storeDir } from "./store-dir.ts";

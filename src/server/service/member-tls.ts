@@ -42,10 +42,10 @@ export type Resolved = Pick<RunResolution, "settings" | "provenance">;
 /** The settings and files of one side. */
 export interface Side {
   readonly side: "client" | "peer";
-  readonly keeper: CertReloader;
+  readonly reloader: CertReloader;
   /** The member created its certificate itself. */
   readonly isSelfSigned: boolean;
-  readonly asksForCertificate: boolean;
+  readonly requiresClientCert: boolean;
   readonly allowed: AllowedNames;
   /** Where the trusted CAs are, for messages. */
   readonly caBundle: string;
@@ -75,11 +75,11 @@ export async function openMemberTls(resolved: Resolved, deps: TlsDeps): Promise<
         clock,
       }),
     async reload() {
-      await Promise.all(sides.map(({ keeper }) => keeper.reload()));
+      await Promise.all(sides.map(({ reloader }) => reloader.reload()));
     },
     stop() {
-      for (const { keeper, timers } of sides) {
-        keeper.stop();
+      for (const { reloader, timers } of sides) {
+        reloader.stop();
         for (const timer of timers) timer.cancel();
       }
     },
@@ -145,7 +145,7 @@ export async function openSide(side: Side["side"], { settings, provenance }: Res
   }
   await guardKeys(files, logger);
   const asksForCertificate = files.caBundle !== undefined || (settings[askingSettings[side]] && !isSelfSigned);
-  const keeper = await CertReloader.open({
+  const reloader = await CertReloader.open({
     side,
     files,
     protocol: protocolOptions({
@@ -153,23 +153,23 @@ export async function openSide(side: Side["side"], { settings, provenance }: Res
       maxVersion: settings.tlsMaxVersion,
       cipherSuites: settings.cipherSuites,
     }),
-    asksForCertificate,
+    requiresClientCert: asksForCertificate,
     clock,
     logger,
     readFile,
   });
-  keeper.onChange(() => {
+  reloader.onChange(() => {
     guardKeys(files, logger).catch((error: Error) => logger.error(error.message, { side }));
   });
   const report = (setting: string, endSeconds: number) =>
     metrics.etcd_server_certificate_expiry_timestamp_seconds.labels(setting).set(endSeconds);
-  timers.push(watchValidity(files, keeper, { isMember: side === "peer", clock, logger, report }));
+  timers.push(watchValidity(files, reloader, { isMember: side === "peer", clock, logger, report }));
   const { caBundle } = files;
   return {
     side,
-    keeper,
+    reloader,
     isSelfSigned,
-    asksForCertificate,
+    requiresClientCert: asksForCertificate,
     timers,
     allowed: allowedIn(settings, side),
     caBundle: caBundle === undefined ? "this machine's trust store" : `${caBundle.path} (${caBundle.setting})`,

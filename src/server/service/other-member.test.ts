@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { resolveSettings } from "../../platform/config/index.ts";
-import { otherMember } from "./other-member.ts";
+import { findOtherMember } from "./other-member.ts";
 
 /** The report for a start with these settings when only `full` holds a member. */
 async function told(
@@ -27,7 +27,7 @@ async function told(
     });
     assert.ok(resolution.kind === "run");
     const unitFiles = unitFile === undefined ? [] : [{ path: "/etc/etcd/etcd.conf", text: unitFile }];
-    return (await otherMember(resolution, unitFiles))?.text.replaceAll(directory, "");
+    return (await findOtherMember(resolution, unitFiles))?.text.replaceAll(directory, "");
   } finally {
     await rm(directory, { recursive: true });
   }

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { type RunResolution, readServiceSettings, type ServiceFile } from "../../platform/config/index.ts";
-import { dataDirLockName, lookAtDataDir } from "../../platform/host/index.ts";
+import { dataDirLockName, inspectDataDir } from "../../platform/host/index.ts";
 import { storeDir } from "./store-dir.ts";
 
 interface OtherMember {
@@ -14,7 +14,7 @@ interface OtherMember {
  * @param unitFiles - If several of them set a variable, the process sees only the last, and none from a line with
  * `export`.
  */
-export async function otherMember(
+export async function findOtherMember(
   { settings, otherDataDirs }: Pick<RunResolution, "settings" | "otherDataDirs">,
   unitFiles: readonly ServiceFile[],
 ): Promise<OtherMember | undefined> {
@@ -31,6 +31,6 @@ export async function otherMember(
 }
 
 async function holdsMember(path: string): Promise<boolean> {
-  const { holds } = await lookAtDataDir(path, { lockName: dataDirLockName, ourStore: storeDir });
+  const { holds } = await inspectDataDir(path, { lockName: dataDirLockName, applianceStore: storeDir });
   return holds === "member" || holds === "upstream";
 }

@@ -9,11 +9,11 @@ import type { Listeners } from "./listeners.ts";
 import type { MovedMembers } from "./moved-members.ts";
 import { peerMetrics } from "./peer-metrics.ts";
 
-interface PeerSurroundings {
+interface ConnectPeersDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
-  readonly doors: Listeners;
+  readonly listeners: Listeners;
   readonly tls: MemberTls;
   readonly moved?: MovedMembers | undefined;
 }
@@ -21,7 +21,7 @@ interface PeerSurroundings {
 /** Connects a member with the others: etcd's protocol, served at the peer listeners. */
 export function connectPeers(
   settings: Settings,
-  { clock, log, metrics, doors, tls, moved }: PeerSurroundings,
+  { clock, log, metrics, listeners, tls, moved }: ConnectPeersDeps,
 ): MemberDeps["connect"] {
   const peerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   const logger = log.logger("peer");
@@ -40,7 +40,7 @@ export function connectPeers(
         movedUrls: moved && ((id, recorded) => moved.urlsOf(id, recorded)),
       },
     );
-    doors.servePeers((socket) => transport.accept(socket), { logger, tls });
+    listeners.servePeers((socket) => transport.accept(socket), { logger, tls });
     return transport;
   };
 }

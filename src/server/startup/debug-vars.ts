@@ -1,4 +1,4 @@
-import { idText } from "../../platform/base/index.ts";
+import { formatHexId } from "../../platform/base/index.ts";
 import { readProcessStats } from "../../platform/host/index.ts";
 import type { Member } from "../core/index.ts";
 
@@ -13,10 +13,10 @@ export async function debugVars({ id, raft }: Pick<Member, "id" | "raft">): Prom
     file_descriptor_limit: (await readProcessStats()).openDescriptorsMax,
     memstats: { Alloc: heapUsed, HeapAlloc: heapUsed, HeapSys: heapTotal, Sys: rss },
     "raft.status": {
-      id: idText(id),
+      id: formatHexId(id),
       term: raft.term,
       commit: raft.committedIndex,
-      lead: idText(raft.leader),
+      lead: formatHexId(raft.leader),
       raftState: raft.isLeader ? "StateLeader" : "StateFollower",
       applied: raft.appliedIndex,
     },

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import { withoutSum } from "./fetch-store.ts";
+import { verifyAndStripChecksum } from "./fetch-store.ts";
 
 const store = Buffer.from("a store, and more of it, longer than its sum");
 const sum = createHash("sha256").update(store).digest();
@@ -11,7 +11,7 @@ async function read(bytes: Buffer, pieceBytes: number): Promise<string> {
     for (let at = 0; at < bytes.length; at += pieceBytes) yield bytes.subarray(at, at + pieceBytes);
   }
   const found: Buffer[] = [];
-  for await (const piece of withoutSum(pieces())) found.push(Buffer.from(piece));
+  for await (const piece of verifyAndStripChecksum(pieces())) found.push(Buffer.from(piece));
   return Buffer.concat(found).toString();
 }
 

@@ -20,7 +20,7 @@ export interface StoreSources {
 }
 
 /** Size of the SHA-256 checksum that follows the store. */
-const sumBytes = 32;
+const checksumBytes = 32;
 
 /** @throws {Error} if the member sends no store, or the checksum is missing or wrong */
 export async function* fetchStore(
@@ -35,7 +35,7 @@ export async function* fetchStore(
       dial: dialer.dial,
       ...sources,
     });
-    yield* withoutSum(body ?? fromClientUrls(clientUrls, sources.tls));
+    yield* verifyAndStripChecksum(body ?? fromClientUrls(clientUrls, sources.tls));
   } finally {
     dialer.close();
   }
@@ -66,13 +66,13 @@ async function* fromClientUrls(endpoints: readonly string[], tls: TlsOptions | u
   }
 }
 
-export async function* withoutSum(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+export async function* verifyAndStripChecksum(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const hash = createHash("sha256");
   /** The last bytes so far, which may be the checksum. */
   let tail = Buffer.alloc(0);
   for await (const piece of pieces) {
     const known = Buffer.concat([tail, piece]);
-    const end = Math.max(0, known.length - sumBytes);
+    const end = Math.max(0, known.length - checksumBytes);
     tail = Buffer.from(known.subarray(end));
     if (end === 0) continue;
     const store = known.subarray(0, end);

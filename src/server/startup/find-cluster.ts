@@ -6,7 +6,7 @@ import type { RunResolution } from "../../platform/config/index.ts";
 import { decodeMembers } from "../../store/membership/index.ts";
 import { type BootstrapQueries, type FoundCluster, findCluster } from "../bootstrap/index.ts";
 import { fetchMembers, fetchVersion, peerDialer, type SecureAgentMaker } from "../peer/index.ts";
-import { readPeersNote } from "./peers-note.ts";
+import { readPeersFile } from "./peers-file.ts";
 
 interface Network {
   readonly clock: Clock;
@@ -31,8 +31,8 @@ export async function findClusterFor(
     return await findCluster(resolution, {
       clock,
       logger,
-      knownPeerUrls: await readPeersNote(resolution.settings.dataDir),
-      peers: peerQuestions({ clock, dial: dialer.dial }),
+      knownPeerUrls: await readPeersFile(resolution.settings.dataDir),
+      peers: peerQueries({ clock, dial: dialer.dial }),
       lookupHost: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
       lookupSrv: (name) => resolver.resolveSrv(name),
       sha1: (bytes) => createHash("sha1").update(bytes).digest(),
@@ -43,7 +43,7 @@ export async function findClusterFor(
   }
 }
 
-function peerQuestions(deps: Parameters<typeof fetchVersion>[1]): BootstrapQueries {
+function peerQueries(deps: Parameters<typeof fetchVersion>[1]): BootstrapQueries {
   return {
     async members(peerUrl, timeoutMs) {
       const { clusterId, membersJson } = await fetchMembers(peerUrl, { ...deps, timeoutMs });

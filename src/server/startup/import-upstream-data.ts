@@ -1,4 +1,4 @@
-import { type Clock, idText, type Logger } from "../../platform/base/index.ts";
+import { type Clock, formatHexId, type Logger } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { hostDisk, lockDataDir, memberPaths } from "../../platform/host/index.ts";
 
@@ -8,33 +8,33 @@ import { hostDisk, lockDataDir, memberPaths } from "../../platform/host/index.ts
  * @throws {Error} that says what was found, and how to import it
  */
 export async function importUpstreamData(
-  { dataDir, walDir, importOfficialData }: Settings,
+  { dataDir, walDir, importUpstreamData: isRequested }: Settings,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<void> {
-  const { describeUpstreamData, importInPlace, LivedInError, looksJustRestored, waysToImport } = await import(
+  const { describeUpstreamData, importInPlace, MemberHasRunError, looksJustRestored, importAdvice } = await import(
     "../../store/datadir/index.ts"
   );
   const found = await describeUpstreamData(dataDir);
-  const rejection = `Cannot start: ${found}; ${waysToImport(dataDir)}`;
-  const isWanted = importOfficialData || (await looksJustRestored(memberPaths(dataDir, walDir)));
+  const rejection = `Cannot start: ${found}; ${importAdvice(dataDir)}`;
+  const isWanted = isRequested || (await looksJustRestored(memberPaths(dataDir, walDir)));
   if (!isWanted) throw new Error(rejection);
   logger.info(found);
   const lock = await lockDataDir(dataDir, { clock, log: logger });
   try {
     const { moved, keptAt } = await importInPlace(
-      { dataDir, logDir: walDir, onlyJustRestored: !importOfficialData },
+      { dataDir, logDir: walDir, onlyJustRestored: !isRequested },
       { disk: hostDisk(), clock, logger },
     );
     logger.info("imported the data of upstream etcd", {
-      "local-member-id": idText(moved.memberId),
-      "cluster-id": idText(moved.clusterId),
+      "local-member-id": formatHexId(moved.memberId),
+      "cluster-id": formatHexId(moved.clusterId),
       revision: moved.revision,
       hash: moved.hash,
       "original-kept-at": keptAt.member,
       ...(keptAt.log === undefined ? {} : { "original-log-kept-at": keptAt.log }),
     });
   } catch (error) {
-    if (error instanceof LivedInError) throw new Error(rejection);
+    if (error instanceof MemberHasRunError) throw new Error(rejection);
     throw error;
   } finally {
     lock.release();

@@ -20,9 +20,9 @@ test("URLs for HTTP only are listened on too", async () => {
     readFile: async () => Buffer.alloc(0),
   });
   assert.ok(resolution.kind === "run");
-  const doors = await Listeners.bind(resolution.settings);
+  const listeners = await Listeners.bind(resolution.settings);
   assert.ok((await stat(join(directory, "http"))).isSocket());
-  await doors.close(0);
-  await doors.closePeers();
+  await listeners.close(0);
+  await listeners.closePeers();
   await rm(directory, { recursive: true });
 });

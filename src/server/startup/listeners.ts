@@ -43,12 +43,12 @@ class PendingListener {
     this.setting = setting;
   }
 
-  readonly takePlain = (socket: Socket): void => {
+  readonly acceptPlain = (socket: Socket): void => {
     if (this.#accept !== undefined) this.#accept.plain(socket);
     else this.#wait(socket, false);
   };
 
-  readonly takeSecure = (socket: Socket): void => {
+  readonly acceptSecure = (socket: Socket): void => {
     if (this.#accept !== undefined) this.#accept.secure(socket);
     else this.#wait(socket, true);
   };
@@ -84,22 +84,22 @@ export class Listeners {
 
   /** @throws {ListenError} naming the setting and the address */
   static async bind(settings: Settings): Promise<Listeners> {
-    const doors = new Listeners();
-    const wanted: readonly { url: EtcdUrl; door: PendingListener; setting?: string }[] = [
-      ...settings.listenPeerUrls.map((url) => ({ url, door: doors.#peers })),
-      ...settings.listenClientUrls.map((url) => ({ url, door: doors.#clients })),
+    const bound = new Listeners();
+    const wanted: readonly { url: EtcdUrl; pending: PendingListener; setting?: string }[] = [
+      ...settings.listenPeerUrls.map((url) => ({ url, pending: bound.#peers })),
+      ...settings.listenClientUrls.map((url) => ({ url, pending: bound.#clients })),
       ...settings.listenClientHttpUrls.map((url) => {
-        return { url, door: doors.#clients, setting: "--listen-client-http-urls" };
+        return { url, pending: bound.#clients, setting: "--listen-client-http-urls" };
       }),
-      ...settings.listenMetricsUrls.map((url) => ({ url, door: doors.#metrics })),
+      ...settings.listenMetricsUrls.map((url) => ({ url, pending: bound.#metrics })),
     ];
     const reusePort = settings.socketReusePort;
-    for (const { url, door, setting = door.setting } of wanted) {
-      const onConnection = isTls(url) ? door.takeSecure : door.takePlain;
-      const listeners = door === doors.#peers ? doors.#peerListeners : doors.#listeners;
+    for (const { url, pending, setting = pending.setting } of wanted) {
+      const onConnection = isTls(url) ? pending.acceptSecure : pending.acceptPlain;
+      const listeners = pending === bound.#peers ? bound.#peerListeners : bound.#listeners;
       listeners.push(await openListener(url.href, { setting, onConnection, reusePort }));
     }
-    return doors;
+    return bound;
   }
 
   /** Serves other members long before clients, as nothing starts without them. */

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { Logger } from "../../platform/base/index.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
-import { isThere, movedPeersPath } from "../../platform/host/index.ts";
+import { pathExists, movedPeersPath } from "../../platform/host/index.ts";
 import type { Member } from "../core/index.ts";
 import { MovedMembers } from "./moved-members.ts";
 
@@ -45,7 +45,7 @@ test("the cluster records a member's own URLs at once, and those of others if th
   const dataDir = await dataDirWith(t, JSON.stringify(moved));
   const updates = await recordedBy(dataDir, { refusals: 1 });
   assert.deepEqual(updates, ["a http://new-a:1 after 1000", "b http://new-b:1 after 5000"]);
-  assert.equal(await isThere(movedPeersPath(dataDir)), false);
+  assert.equal(await pathExists(movedPeersPath(dataDir)), false);
 });
 
 test("two members exchange their URLs through a temporary third URL", async (t) => {

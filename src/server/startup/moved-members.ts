@@ -1,7 +1,7 @@
 // Handles members whose addresses changed while all were down. This member dials the new URLs, and once there is a
 // leader, the cluster commits them through its log. The set of voters never changes, so members given different
 // addresses cannot split into two clusters.
-import { type Clock, EtcdError, idText, type Logger } from "../../platform/base/index.ts";
+import { type Clock, EtcdError, formatHexId, type Logger } from "../../platform/base/index.ts";
 import { forgetMovedPeers, type MovedPeer, type MovedPeers, readMovedPeers } from "../../platform/host/index.ts";
 import type { Member, MemberPlace } from "../core/index.ts";
 
@@ -9,8 +9,8 @@ import type { Member, MemberPlace } from "../core/index.ts";
  * Delay before updating another member's URLs. Each member knows its own best and goes first, but upstream members
  * never update theirs.
  */
-const patienceMs = 5_000;
-const betweenLooksMs = 1_000;
+const othersDelayMs = 5_000;
+const pollIntervalMs = 1_000;
 
 interface Recording {
   readonly member: Pick<Member, "id" | "members">;
@@ -59,7 +59,7 @@ export class MovedMembers {
   async record({ advertised, member, clock, logger }: Recording): Promise<void> {
     const startedMs = clock.monotonicMs();
     for (;;) {
-      const isPatient = clock.monotonicMs() - startedMs < patienceMs;
+      const isDelaying = clock.monotonicMs() - startedMs < othersDelayMs;
       const members = await member.members.list({ linearizable: false });
       // This machine is authoritative only for its own URLs.
       const left = members.flatMap(({ id, peerUrls }) => {
@@ -68,12 +68,12 @@ export class MovedMembers {
       });
       if (left.length === 0) break;
       for (const { id, last, peerUrls } of left) {
-        if (id !== member.id && isPatient) continue;
+        if (id !== member.id && isDelaying) continue;
         const isTaken = members.some((other) => other.id !== id && other.peerUrls.some((url) => last.includes(url)));
         const to = isTaken ? this.#moved.get(id)?.via : last;
         // Another member has to release the URL first.
         if (to === undefined || isSame(to, peerUrls)) continue;
-        const fields = { "member-id": idText(id), "peer-urls": to };
+        const fields = { "member-id": formatHexId(id), "peer-urls": to };
         try {
           await member.members.update(id, to);
           logger.info("recorded the new peer URLs of a moved member", fields);
@@ -83,7 +83,7 @@ export class MovedMembers {
           logger.warn("cannot record the new peer URLs of a moved member yet", reason);
         }
       }
-      await new Promise<void>((resolve) => clock.after(betweenLooksMs, resolve));
+      await new Promise<void>((resolve) => clock.after(pollIntervalMs, resolve));
     }
     await forgetMovedPeers(this.#dataDir);
   }

@@ -21,15 +21,15 @@ export function openAuditLog(
   if (auditLog === "") return undefined;
   const sink = log.openOutput(auditLog === "journal" ? "systemd/journal" : auditLog, setting);
   const logger = log.logger("bin/open-audit-log.ts");
-  const complaints = new LogRateLimiter(clock);
-  let toldLines = 0;
+  const limiter = new LogRateLimiter(clock);
+  let reportedLines = 0;
   metrics.etcd.etcd_server_audit_lines_lost_total.readFrom(() => sink.lostLines);
   return {
     write(line, entry) {
       sink.write(line, entry);
       const { lostLines } = sink;
-      if (lostLines === toldLines || complaints.admit(setting) === undefined) return;
-      toldLines = lostLines;
+      if (lostLines === reportedLines || limiter.admit(setting) === undefined) return;
+      reportedLines = lostLines;
       logger.warn("dropped audit log lines: the output is slow or failing", { output: auditLog, count: lostLines });
     },
   };

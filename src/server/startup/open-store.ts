@@ -4,7 +4,7 @@ import {
   findAside,
   isDamage,
   openLevelBackend,
-  putAside,
+  moveAside,
   removeTree,
 } from "../../store/backend/index.ts";
 import type { MemberDeps, StoreRecovery } from "../core/index.ts";
@@ -26,7 +26,7 @@ interface StorePlace {
  */
 export async function openStore(place: StorePlace): Promise<Pick<MemberDeps, "backend" | "renewal">> {
   const renewal: StoreRecovery = {
-    putAside: () => openInstead(place),
+    putAside: () => replaceDamagedStore(place),
     // Uses the library for streaming calls, which few members need.
     fetch: async function* fetch(own, from) {
       const { fetchStore } = await import("./fetch-store.ts");
@@ -35,7 +35,7 @@ export async function openStore(place: StorePlace): Promise<Pick<MemberDeps, "ba
     },
   };
   const backend = await open(place);
-  await mindAside(place, backend);
+  await cleanUpDamagedStore(place, backend);
   return { backend, renewal };
 }
 
@@ -45,17 +45,17 @@ async function open(place: StorePlace): Promise<Backend> {
   } catch (error) {
     if (!isDamage(error)) throw error;
     place.logger.warn("the store is damaged", { error: String(error) });
-    return openInstead(place);
+    return replaceDamagedStore(place);
   }
 }
 
-async function openInstead(place: StorePlace): Promise<Backend> {
-  const aside = await putAside(place.disk, place.path);
+async function replaceDamagedStore(place: StorePlace): Promise<Backend> {
+  const aside = await moveAside(place.disk, place.path);
   place.logger.warn("moved the damaged store aside", { path: aside });
   return openLevelBackend(place);
 }
 
-async function mindAside({ disk, path, logger }: StorePlace, backend: Backend): Promise<void> {
+async function cleanUpDamagedStore({ disk, path, logger }: StorePlace, backend: Backend): Promise<void> {
   const aside = await findAside(disk, path);
   if (aside === undefined) return;
   if (backend.consistentIndex.index === 0) {

@@ -16,11 +16,11 @@ export function reportStatus(
   member: Member,
   { clock, notify }: { readonly clock: Clock; readonly notify: SystemdNotify },
 ): void {
-  let told = "";
+  let reported = "";
   const report = (): void => {
     const line = statusLine(member);
-    if (line !== told) notify.status(line);
-    told = line;
+    if (line !== reported) notify.status(line);
+    reported = line;
     clock.after(intervalMs, report);
   };
   report();
@@ -32,11 +32,11 @@ export function statusLine(member: Member): string {
   const leader = raft.leader === 0n ? "no leader" : `leader ${raft.leader.toString(16)}`;
   const size = (member.sizeBytes / (1024 * 1024)).toFixed(1);
   const facts = [role, leader, `revision ${member.header().revision}`, `db ${size} MiB`];
-  return [...troubles(member), ...facts, `version ${applianceVersion}`].join(", ");
+  return [...writeBlockers(member), ...facts, `version ${applianceVersion}`].join(", ");
 }
 
 /** Conditions that block writes. */
-function troubles({ alarms, diskTrouble }: Member): string[] {
+function writeBlockers({ alarms, diskTrouble }: Member): string[] {
   if (diskTrouble !== undefined) return [`NOT WRITING: ${diskTrouble}`];
   return alarms.active().map(({ alarm, memberId }) => {
     const on = `member ${memberId.toString(16)}`;

@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import type { Clock, Logger } from "../../platform/base/index.ts";
-import { linesPassedOver, type RunResolution, type Settings } from "../../platform/config/index.ts";
+import { ignoredLineWarnings, type RunResolution, type Settings } from "../../platform/config/index.ts";
 import {
   compileSooner,
   dataDirLockName,
   dataNames,
-  dieOf,
+  exitWithSignal,
   finishImport,
   hostDisk,
   isImportUnfinished,
@@ -30,7 +30,7 @@ import {
   type Environment,
   type MemberTls,
   openMemberTls,
-  otherMember,
+  findOtherMember,
   readSettingsFiles,
   startServer,
   storeDir,
@@ -46,7 +46,7 @@ import { MovedMembers } from "./moved-members.ts";
 import { openAuditLog } from "./open-audit-log.ts";
 import { openCredentials } from "./open-credentials.ts";
 import { openStore } from "./open-store.ts";
-import { keepPeersNote } from "./peers-note.ts";
+import { maintainPeersFile } from "./peers-file.ts";
 import { reportStatus, statusLine } from "./report-status.ts";
 import { requireLogins, rootPasswordVariable } from "./require-logins.ts";
 import { warnReaddressed } from "./warn-readdressed.ts";
@@ -61,13 +61,13 @@ const stopGraceMs = 300;
  */
 export function runMember(
   resolution: RunResolution,
-  surroundings: Environment,
+  environment: Environment,
 ): Promise<undefined | "cluster is full"> {
   const { settings } = resolution;
-  const start = { settings, env: surroundings.env, caller: "bin/run-member.ts" };
+  const start = { settings, env: environment.env, caller: "bin/run-member.ts" };
   return startServer(start, async ({ clock, log }) => {
     try {
-      await serve(resolution, { clock, log, surroundings });
+      await serve(resolution, { clock, log, surroundings: environment });
       return undefined;
     } catch (error) {
       // As in etcd, this is for v2 discovery only.
@@ -83,7 +83,7 @@ export function runMember(
 
 async function serve(
   resolution: RunResolution,
-  { clock, log, surroundings }: { readonly clock: Clock; readonly log: Log; readonly surroundings: Environment },
+  { clock, log, surroundings: environment }: { readonly clock: Clock; readonly log: Log; readonly surroundings: Environment },
 ): Promise<void> {
   const { settings } = resolution;
   const logger = log.logger("bin/run-member.ts");
@@ -92,8 +92,8 @@ async function serve(
     const reason = { proxy: settings.proxy, "data-dir": settings.dataDir };
     logger.warn("--proxy has no effect: the data directory holds a member", reason);
   }
-  const unitFiles = await readSettingsFiles(surroundings);
-  for (const { message, fields } of linesPassedOver(unitFiles)) {
+  const unitFiles = await readSettingsFiles(environment);
+  for (const { message, fields } of ignoredLineWarnings(unitFiles)) {
     logger.warn(message, fields);
   }
   const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
@@ -112,7 +112,7 @@ async function serve(
     process.exit(1);
   };
   const isNew = await checkDataDir(settings, { clock, logger });
-  const other = isNew ? await otherMember(resolution, unitFiles) : undefined;
+  const other = isNew ? await findOtherMember(resolution, unitFiles) : undefined;
   if (other !== undefined) throw new Error(`Cannot start: ${other.text}: ${other.remedy}`);
   notify.status(isNew ? "looking for the cluster" : "loading");
   const profiler = await startProfiler(settings, clock);
@@ -126,10 +126,10 @@ async function serve(
   });
   const makeSecureAgent = tls.makePeerAgent;
   const found = isNew ? await findClusterFor(resolution, { clock, logger, makeSecureAgent }) : undefined;
-  const doors = await Listeners.bind(settings);
+  const listeners = await Listeners.bind(settings);
   const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
   const moved = isNew ? undefined : await MovedMembers.read(settings.dataDir);
-  const running = await openMember(settings, { clock, log, metrics, doors, tls, moved, found, fatal });
+  const running = await openMember(settings, { clock, log, metrics, listeners, tls, moved, found, fatal });
   describeMember(log, running.member);
   let stopping: Promise<void> | undefined;
   const stop = (): Promise<void> => {
@@ -138,10 +138,10 @@ async function serve(
   };
   const stopOnce = async (): Promise<void> => {
     notify.stopping("stopping");
-    await doors.close(stopGraceMs);
+    await listeners.close(stopGraceMs);
     limits?.stop();
     await running.stop();
-    await doors.closePeers();
+    await listeners.closePeers();
     await traces?.stop();
     tls.stop();
     lock.release();
@@ -152,7 +152,7 @@ async function serve(
   onStopSignals({
     graceful: (signal) => {
       logger.info("received signal; shutting down", { signal });
-      stop().then(() => dieOf(signal), fatal);
+      stop().then(() => exitWithSignal(signal), fatal);
     },
     forced: () => log.flushNow(),
   });
@@ -170,14 +170,14 @@ async function serve(
     if (stopping === undefined) throw error;
     return;
   }
-  const rootPassword = surroundings.env[rootPasswordVariable] ?? "";
+  const rootPassword = environment.env[rootPasswordVariable] ?? "";
   if (rootPassword !== "") {
     const isStopping = (): boolean => stopping !== undefined;
     await requireLogins(member, rootPassword, { clock, logger, isStopping });
     // Authentication may still be disabled.
     if (isStopping()) return;
   }
-  doors.serve(settings, {
+  listeners.serve(settings, {
     member,
     clock,
     logger: log.logger("api"),
@@ -187,7 +187,7 @@ async function serve(
     limits,
     profiler,
     traces,
-    console: settings.console ? await consoleOf({ member, settings, clock }) : undefined,
+    console: settings.console ? await loadConsole({ member, settings, clock }) : undefined,
   });
   logger.info("ready to serve client requests");
   const advertised = settings.initialAdvertisePeerUrls.map(({ href }) => href);
@@ -201,13 +201,13 @@ async function serve(
   }
   notify.ready(statusLine(member));
   reportStatus(member, { clock, notify });
-  keepPeersNote(settings.dataDir, { member, clock, logger });
+  maintainPeersFile(settings.dataDir, { member, clock, logger });
   notify.startWatchdog(() => member.isAlive);
   compileSooner();
 }
 
 /** Loads the console's code only if the console is enabled. @throws {Error} if the page is missing */
-async function consoleOf(deps: MemberConsoleDeps) {
+async function loadConsole(deps: MemberConsoleDeps) {
   const { openConsole } = await import("./console/open-console.ts");
   return openConsole(deps);
 }
@@ -233,7 +233,7 @@ async function checkDataDir(
       lock.release();
     }
   }
-  const report = await prepareDataDir(dataDir, { lockName: dataDirLockName, ourStore: storeDir });
+  const report = await prepareDataDir(dataDir, { lockName: dataDirLockName, applianceStore: storeDir });
   if (report.looseMode !== undefined) {
     logger.warn("data directory is open to other users; expected mode 700", { path: dataDir, mode: report.looseMode });
   }
@@ -259,7 +259,7 @@ async function openMember(
     readonly clock: Clock;
     readonly log: Log;
     readonly metrics: Metrics;
-    readonly doors: Listeners;
+    readonly listeners: Listeners;
     readonly tls: MemberTls;
     readonly moved: MovedMembers | undefined;
     readonly found: FoundCluster | undefined;

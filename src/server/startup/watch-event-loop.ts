@@ -7,11 +7,11 @@ const intervalMs = 100;
 /** Records event loop stalls, which delay requests. They are measured by how late a timer fires. */
 export function watchEventLoop(clock: Clock, stages: StageTimes): void {
   let dueMs = clock.monotonicMs() + intervalMs;
-  const look = (): void => {
+  const poll = (): void => {
     const nowMs = clock.monotonicMs();
     stages.took("queue", nowMs - dueMs, nowMs);
     dueMs = nowMs + intervalMs;
-    clock.after(intervalMs, look);
+    clock.after(intervalMs, poll);
   };
-  clock.after(intervalMs, look);
+  clock.after(intervalMs, poll);
 }

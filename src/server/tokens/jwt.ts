@@ -73,8 +73,8 @@ export class JwtKeys {
       this.#private = privateKey;
       return;
     }
-    if (privateKey !== undefined) this.#private = this.#fitting(createPrivateKey(privateKey));
-    const given = publicKey && this.#fitting(createPublicKey(publicKey));
+    if (privateKey !== undefined) this.#private = this.#checkKeyType(createPrivateKey(privateKey));
+    const given = publicKey && this.#checkKeyType(createPublicKey(publicKey));
     const own = this.#private && createPublicKey(this.#private as KeyObject);
     if (given !== undefined && own !== undefined && !given.equals(own)) {
       throw new Error("auth: public and private keys don't match");
@@ -85,12 +85,12 @@ export class JwtKeys {
     }
   }
 
-  #fitting(key: KeyObject): KeyObject {
+  #checkKeyType(key: KeyObject): KeyObject {
     const { keyType, curve } = this.#method;
     const found = [key.asymmetricKeyType, key.asymmetricKeyDetails?.namedCurve];
     if (found[0] === keyType && (curve === undefined || found[1] === curve)) return key;
-    const said = found.filter((part) => part !== undefined).join(" ");
-    throw new Error(`a key of type ${said} cannot be used with ${this.#name}`);
+    const actual = found.filter((part) => part !== undefined).join(" ");
+    throw new Error(`a key of type ${actual} cannot be used with ${this.#name}`);
   }
 
   /** Without the private key, tokens can only be verified. */

@@ -36,14 +36,14 @@ interface Thread {
 export class BcryptPasswords {
   readonly #cost: number;
   /** Matches no password; used for unknown users. */
-  readonly #hashOfNobody: string;
+  readonly #dummyHash: string;
   readonly #threads: Thread[] = [];
   #nextId = 0;
 
   /** @param cost - `--bcrypt-cost`, 4 to 31: each step doubles the time */
   constructor(cost: number) {
     this.#cost = cost;
-    this.#hashOfNobody = `$2a$${String(cost).padStart(2, "0")}$${".".repeat(53)}`;
+    this.#dummyHash = `$2a$${String(cost).padStart(2, "0")}$${".".repeat(53)}`;
   }
 
   async hash(password: string): Promise<string> {
@@ -54,7 +54,7 @@ export class BcryptPasswords {
   async matches(password: string, hash: string | undefined): Promise<boolean> {
     const cost = Number(hashForm.exec(hash ?? "")?.[1]);
     const isKnown = hash !== undefined && cost >= 4 && cost <= Math.max(this.#cost, storedCostMax);
-    const against = { hash: isKnown ? hash : this.#hashOfNobody };
+    const against = { hash: isKnown ? hash : this.#dummyHash };
     return (await this.#run({ password, against })) === true && isKnown;
   }
 

@@ -20,7 +20,7 @@ interface ExporterOptions {
 export class Exporter {
   readonly #options: ExporterOptions;
   readonly #client: LightClient;
-  readonly #guard: LogRateLimiter;
+  readonly #logLimiter: LogRateLimiter;
   #queue: Span[] = [];
   #dropped = 0;
   #timer: Timer | undefined;
@@ -30,7 +30,7 @@ export class Exporter {
   constructor(options: ExporterOptions) {
     this.#options = options;
     this.#client = new LightClient({ endpoints: [options.address], whenUnreachable: "fail" });
-    this.#guard = new LogRateLimiter(options.clock);
+    this.#logLimiter = new LogRateLimiter(options.clock);
   }
 
   add(span: Span): void {
@@ -75,7 +75,7 @@ export class Exporter {
       );
     } catch (error) {
       this.#dropped += spans.length;
-      const held = this.#guard.admit("lost");
+      const held = this.#logLimiter.admit("lost");
       if (held === undefined) return;
       this.#options.logger.warn("cannot export traces to the collector", {
         address: this.#options.address,

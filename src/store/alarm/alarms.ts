@@ -29,7 +29,7 @@ export async function loadAlarms(backend: Backend): Promise<Alarms> {
   return alarms;
 }
 
-function nameOf({ memberId, alarm }: AlarmMember): string {
+function alarmKey({ memberId, alarm }: AlarmMember): string {
   return `${alarm} ${memberId}`;
 }
 
@@ -42,7 +42,7 @@ class StoredAlarms implements Alarms {
   }
 
   restore(member: AlarmMember): void {
-    this.#active.set(nameOf(member), member);
+    this.#active.set(alarmKey(member), member);
   }
 
   get isEmpty(): boolean {
@@ -60,16 +60,16 @@ class StoredAlarms implements Alarms {
 
   activate(memberId: bigint, type: AlarmType): readonly AlarmMember[] {
     const member = AlarmMember.create({ memberId, alarm: type });
-    const raised = this.#active.get(nameOf(member));
+    const raised = this.#active.get(alarmKey(member));
     if (raised !== undefined) return [raised];
-    this.#active.set(nameOf(member), member);
+    this.#active.set(alarmKey(member), member);
     this.#backend.put("alarm", AlarmMember.encode(member), emptyBytes);
     return [member];
   }
 
   deactivate(memberId: bigint, type: AlarmType): readonly AlarmMember[] {
     const member = AlarmMember.create({ memberId, alarm: type });
-    if (!this.#active.delete(nameOf(member))) return [];
+    if (!this.#active.delete(alarmKey(member))) return [];
     this.#backend.delete("alarm", AlarmMember.encode(member));
     return [member];
   }

@@ -10,16 +10,16 @@ export function applyAlarm(state: ReplicatedState, request: etcdserverpb.AlarmRe
       return state.alarms.list(request.alarm);
     case AlarmAction.ACTIVATE:
       if (request.alarm === AlarmType.NONE) return [];
-      return told(state, "raised", state.alarms.activate(request.memberId, request.alarm));
+      return reportAlarms(state, "raised", state.alarms.activate(request.memberId, request.alarm));
     case AlarmAction.DEACTIVATE:
-      return told(state, "disarmed", state.alarms.deactivate(request.memberId, request.alarm));
+      return reportAlarms(state, "disarmed", state.alarms.deactivate(request.memberId, request.alarm));
     default:
       return [];
   }
 }
 
 /** Logs the change and updates the metric: operators look for alarms in every member's log and dashboard. */
-function told({ logger, metrics }: ReplicatedState, change: "raised" | "disarmed", alarms: AlarmList): AlarmList {
+function reportAlarms({ logger, metrics }: ReplicatedState, change: "raised" | "disarmed", alarms: AlarmList): AlarmList {
   for (const { memberId, alarm } of alarms) {
     const name = enumName(AlarmType, alarm);
     const from = memberId.toString(16);

@@ -34,5 +34,5 @@ export type {
 } from "./results.ts";
 export { type Steps, Unfinished } from "./steps.ts";
 export { checkRevisions } from "./txn-path.ts";
-export { clearPasswordOf, withPasswordHash } from "./users.ts";
+export { findPlaintextPassword, withPasswordHash } from "./users.ts";
 export { applyV2 } from "./v2.ts";

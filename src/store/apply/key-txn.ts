@@ -10,14 +10,14 @@ import { type Steps, whenLoaded } from "./steps.ts";
 type PutRequest = etcdserverpb.PutRequest;
 
 /** Whether a client of this member waits for the response to an entry. */
-export interface Responding {
+export interface ClientPresence {
   readonly hasClient: boolean;
 }
 
 /** Runs `operations` as one revision. @throws {EtcdError} also AppliedWithoutResponse, after everything was written */
 export function* inKeyTxn<Result>(
   space: KeySpace,
-  { hasClient }: Responding,
+  { hasClient }: ClientPresence,
   operations: (txn: KeyTxn) => Steps<Result>,
 ): Steps<Result> {
   const budget = hasClient ? new ReadBudget(space.store, space.readLimits) : undefined;

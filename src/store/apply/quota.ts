@@ -4,7 +4,7 @@ import { allTxns } from "./txn-tree.ts";
 /** etcd's default quota: `--quota-backend-bytes 0`. */
 export const quotaDefaultBytes = 2 * 1024 * 1024 * 1024;
 /** Estimated overhead of a key-value. */
-const pairOverheadBytes = 256;
+const keyValueOverheadBytes = 256;
 export const leaseCostBytes = 64;
 
 /**
@@ -27,13 +27,13 @@ export class Quota {
 }
 
 export function costOfPut(request: etcdserverpb.PutRequest): number {
-  return pairOverheadBytes + request.key.length + request.value.length;
+  return keyValueOverheadBytes + request.key.length + request.value.length;
 }
 
 /** The cost of the more expensive branch, including nested transactions. */
 export function costOfTxn(request: etcdserverpb.TxnRequest): number {
   if (request instanceof PlainPuts) {
-    return pairOverheadBytes * request.keys.length + request.pairBytes;
+    return keyValueOverheadBytes * request.keys.length + request.pairBytes;
   }
   const txns = allTxns(request);
   if (txns.length === 1) return costOfLevel(request, noCosts);

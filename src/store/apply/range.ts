@@ -14,7 +14,7 @@ const { SortOrder, SortTarget } = etcdserverpb;
  * (etcd: only with an explicit sort order; a sort target alone sorts after the limit is applied).
  */
 export function rangeQuery(request: RangeRequest): RangeQuery {
-  const isSorted = request.sortOrder !== SortOrder.NONE && orderOf(request) !== "as found";
+  const isSorted = request.sortOrder !== SortOrder.NONE && resolveOrder(request) !== "as found";
   const needsAll = isSorted || hasFilter(request);
   const limit = clampToNumber(request.limit);
   return {
@@ -41,39 +41,39 @@ export function clampToNumber(value: bigint): number {
 
 /** Filters, sorts and limits the key-values found. If they are many, use `shapeInSteps`. */
 export function shapeRange(request: RangeRequest, found: Found): RangeResult {
-  const isWanted = filterOf(request);
+  const isWanted = buildFilter(request);
   let payloads = found.payloads;
   if (isWanted !== undefined) payloads = payloads.filter(isWanted);
-  const order = orderOf(request);
+  const order = resolveOrder(request);
   if (order === "backwards") payloads = payloads.toReversed();
   else if (order !== "as found") {
     const sorted = payloads.map((payload) => sortItem(payload, order));
     payloads = sorted.sort(order.compare).map((item) => item.payload);
   }
-  const { shown, more } = cut(request, payloads);
-  const answered = request.keysOnly ? shown.map(withoutValue) : shown;
-  return rangeResult(found, { payloads: answered, more });
+  const { shown, more } = applyLimit(request, payloads);
+  const returned = request.keysOnly ? shown.map(withoutValue) : shown;
+  return rangeResult(found, { payloads: returned, more });
 }
 
 /** The same in steps. */
 export function* shapeInSteps(request: RangeRequest, found: Found): Steps<RangeResult> {
-  const isWanted = filterOf(request);
+  const isWanted = buildFilter(request);
   let { payloads } = found;
   if (isWanted !== undefined) payloads = yield* filterInSteps(payloads, isWanted);
-  const order = orderOf(request);
+  const order = resolveOrder(request);
   if (order === "backwards") payloads = payloads.toReversed();
   else if (order !== "as found") {
     const items = yield* mapInSteps(payloads, (payload) => sortItem(payload, order));
     const sorted = yield* sortInSteps(items, order.compare);
     payloads = yield* mapInSteps(sorted, (item) => item.payload);
   }
-  const { shown, more } = cut(request, payloads);
-  const answered = request.keysOnly ? yield* mapInSteps(shown, withoutValue) : shown;
-  return rangeResult(found, { payloads: answered, more });
+  const { shown, more } = applyLimit(request, payloads);
+  const returned = request.keysOnly ? yield* mapInSteps(shown, withoutValue) : shown;
+  return rangeResult(found, { payloads: returned, more });
 }
 
 /** The first key-values up to the limit. */
-function cut(
+function applyLimit(
   request: RangeRequest,
   payloads: readonly Payload[],
 ): { readonly shown: readonly Payload[]; readonly more: boolean } {
@@ -99,7 +99,7 @@ export function hasFilter(request: RangeRequest): boolean {
 }
 
 /** Which key-values match; undefined if all do. */
-function filterOf(request: RangeRequest): ((payload: Payload) => boolean) | undefined {
+function buildFilter(request: RangeRequest): ((payload: Payload) => boolean) | undefined {
   if (!hasFilter(request)) return undefined;
   const within = (value: number, min: bigint, max: bigint): boolean =>
     (min === 0n || value >= min) && (max === 0n || value <= max);
@@ -124,7 +124,7 @@ interface Sorting {
 }
 
 /** The order of key-values that a request wants; the store returns them in key order. */
-function orderOf(request: RangeRequest): "as found" | "backwards" | Sorting {
+function resolveOrder(request: RangeRequest): "as found" | "backwards" | Sorting {
   const descending = request.sortOrder === SortOrder.DESCEND;
   const by = sortedBy[request.sortTarget];
   if (by === undefined) {

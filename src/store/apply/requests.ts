@@ -4,10 +4,10 @@
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, PlainPuts } from "../../wire/protobuf/index.ts";
 import type { Need } from "../auth/index.ts";
-import { compareMinors, has34, parseVersion, type Version } from "../membership/index.ts";
+import { compareMinors, hasV34Members, parseVersion, type Version } from "../membership/index.ts";
 import { applyAlarm } from "./alarms.ts";
 import { clientError } from "./client-error.ts";
-import type { Responding } from "./key-txn.ts";
+import type { ClientPresence } from "./key-txn.ts";
 import { grantLease, revokeLease } from "./leases.ts";
 import { needOfLease, needsOfDeleteRange, needsOfPut, needsOfTxn } from "./needs.ts";
 import { costOfPut, costOfTxn, hasOnlyNestedPuts, leaseCostBytes } from "./quota.ts";
@@ -16,7 +16,7 @@ import type { ReplicatedState } from "./replicated-state.ts";
 import { begin, type Steps, Unfinished } from "./steps.ts";
 import { deleteRange, put, putAll, txn } from "./txn.ts";
 import { UnsupportedEntryError } from "./unsupported-entry-error.ts";
-import { userRows } from "./users.ts";
+import { authHandlers } from "./users.ts";
 import { applyV2 } from "./v2.ts";
 
 const { AlarmType } = etcdserverpb;
@@ -26,7 +26,7 @@ type InternalRaftRequest = etcdserverpb.InternalRaftRequest;
 export type RequestKind = Exclude<keyof InternalRaftRequest, "header" | "id" | "unknown">;
 type RequestOf<Kind extends RequestKind> = NonNullable<InternalRaftRequest[Kind]>;
 
-interface EntryContext extends Responding {
+interface EntryContext extends ClientPresence {
   /** Position in the log. */
   readonly index: number;
 }
@@ -35,7 +35,7 @@ interface AppliedEntry extends EntryContext {
   readonly whole: InternalRaftRequest;
 }
 
-interface RequestRow<Request, Result> {
+interface RequestHandlerEntry<Request, Result> {
   /**
    * @returns `Unfinished` if it takes several steps: until the last one, no other entry may be applied, and nothing of
    * it may reach the disk.
@@ -63,7 +63,7 @@ const v35: Version = { major: 3, minor: 5, patch: 0 };
 const v36: Version = { major: 3, minor: 6, patch: 0 };
 
 /** Upstream members send some queries through the log. Here the member that receives such a query serves it locally. */
-const question = {
+const unsupportedQuery = {
   touchesData: false,
   apply(): never {
     throw etcdError("NotCapable");
@@ -79,7 +79,7 @@ const clusterChange = {
 };
 
 /** Frequent kinds come first, as `kindOf` checks them in this order. */
-const rows = {
+const handlers = {
   put: { apply: put, costBytes: costOfPut, needs: needsOfPut, touchesData: true },
   txn: {
     apply: (state: ReplicatedState, request: etcdserverpb.TxnRequest, entry: AppliedEntry) =>
@@ -114,25 +114,25 @@ const rows = {
     apply: (state: ReplicatedState, request: etcdserverpb.Request) => applyV2(state, request, "hidden"),
     touchesData: false,
   },
-  range: { ...question, touchesData: true },
+  range: { ...unsupportedQuery, touchesData: true },
   v2: { apply: (state: ReplicatedState, request: etcdserverpb.Request) => applyV2(state, request), touchesData: false },
   clusterVersionSet: clusterChange,
   clusterMemberAttrSet: clusterChange,
   downgradeInfoSet: clusterChange,
-  downgradeVersionTest: { ...question, since: v36 },
-  ...userRows,
-  authStatus: { ...question, since: v35 },
-  authUserGet: question,
-  authUserList: question,
-  authRoleGet: question,
-  authRoleList: question,
-} satisfies { readonly [Kind in RequestKind]: RequestRow<RequestOf<Kind>, unknown> };
+  downgradeVersionTest: { ...unsupportedQuery, since: v36 },
+  ...authHandlers,
+  authStatus: { ...unsupportedQuery, since: v35 },
+  authUserGet: unsupportedQuery,
+  authUserList: unsupportedQuery,
+  authRoleGet: unsupportedQuery,
+  authRoleList: unsupportedQuery,
+} satisfies { readonly [Kind in RequestKind]: RequestHandlerEntry<RequestOf<Kind>, unknown> };
 
 type Settled<Result> = Result extends Unfinished<infer Rest> ? Rest : Result;
 /** The result of a request, by its kind. */
-export type ResultOf<Kind extends RequestKind> = Settled<ReturnType<(typeof rows)[Kind]["apply"]>>;
+export type ResultOf<Kind extends RequestKind> = Settled<ReturnType<(typeof handlers)[Kind]["apply"]>>;
 
-const kinds = Object.keys(rows) as readonly RequestKind[];
+const kinds = Object.keys(handlers) as readonly RequestKind[];
 
 /** undefined for a request of a later version, and for an empty one */
 export function kindOf(request: Partial<InternalRaftRequest>): RequestKind | undefined {
@@ -140,14 +140,14 @@ export function kindOf(request: Partial<InternalRaftRequest>): RequestKind | und
   return undefined;
 }
 
-function rowOf(kind: RequestKind): RequestRow<unknown, unknown> {
-  return rows[kind] as RequestRow<unknown, unknown>;
+function findHandler(kind: RequestKind): RequestHandlerEntry<unknown, unknown> {
+  return handlers[kind] as RequestHandlerEntry<unknown, unknown>;
 }
 
 /** Whether all members of a cluster of this version (`3.4.0`; undefined: not decided) can apply the request. */
 export function isKnownToAll(request: Partial<InternalRaftRequest>, clusterVersion: string | undefined): boolean {
   const kind = kindOf(request);
-  const since = kind === undefined ? undefined : rowOf(kind).since;
+  const since = kind === undefined ? undefined : findHandler(kind).since;
   if (since === undefined) return true;
   const version = clusterVersion === undefined ? undefined : parseVersion(clusterVersion);
   return version !== undefined && compareMinors(version, since) >= 0;
@@ -164,7 +164,7 @@ export function mayPropose(request: Partial<InternalRaftRequest>, clusterVersion
 /** Bytes that the request may add to the store. */
 export function costOf(request: Partial<InternalRaftRequest>): number {
   const kind = kindOf(request);
-  return kind === undefined ? 0 : (rowOf(kind).costBytes?.(request[kind]) ?? 0);
+  return kind === undefined ? 0 : (findHandler(kind).costBytes?.(request[kind]) ?? 0);
 }
 
 /** See `RequestHandlerEntry.apply` for what it returns and throws. */
@@ -178,22 +178,22 @@ export function applyRequest(
     if (request.unknown !== undefined) throw new UnsupportedEntryError("of a later version");
     throw etcdError("NotCapable");
   }
-  const row = rowOf(kind);
-  const costBytes = row.costBytes?.(request[kind]) ?? 0;
+  const handler = findHandler(kind);
+  const costBytes = handler.costBytes?.(request[kind]) ?? 0;
   if (state.auth.isEnabled) checkNeeds(state, request);
-  if (!state.alarms.isEmpty) checkAlarms(state, request, { touchesData: row.touchesData, costBytes });
+  if (!state.alarms.isEmpty) checkAlarms(state, request, { touchesData: handler.touchesData, costBytes });
   const overQuota = state.quota.hasRoomFor(costBytes) ? undefined : noSpaceAfter(state);
   let result: unknown;
   try {
-    result = row.apply(state, request[kind], { whole: request, index, hasClient });
+    result = handler.apply(state, request[kind], { whole: request, index, hasClient });
   } catch (error) {
     throw clientError(error);
   }
-  if (result instanceof Unfinished) return begin(inTheEnd(result, overQuota));
+  if (result instanceof Unfinished) return begin(finishSteps(result, overQuota));
   return overQuota?.() ?? result;
 }
 
-function* inTheEnd(unfinished: Unfinished, overQuota: (() => never) | undefined): Steps<unknown> {
+function* finishSteps(unfinished: Unfinished, overQuota: (() => never) | undefined): Steps<unknown> {
   try {
     const result = yield* unfinished.rest();
     return overQuota?.() ?? result;
@@ -217,7 +217,7 @@ function noSpaceAfter({ store }: ReplicatedState): () => never {
 /** Permissions that the request's user needs while authentication is enabled. */
 export function needsOf(request: Partial<InternalRaftRequest>, lessor: ReplicatedState["lessor"]): readonly Need[] {
   const kind = kindOf(request);
-  return kind === undefined ? [] : (rowOf(kind).needs?.(request[kind], lessor) ?? []);
+  return kind === undefined ? [] : (findHandler(kind).needs?.(request[kind], lessor) ?? []);
 }
 
 /**
@@ -237,6 +237,6 @@ function checkAlarms(
   if (touchesData && alarms.isActive(AlarmType.CORRUPT)) throw etcdError("Corrupt");
   if (costBytes === 0 || !alarms.isActive(AlarmType.NOSPACE)) return;
   const { txn } = request;
-  if (txn !== undefined && has34(cluster.version) && hasOnlyNestedPuts(txn)) return;
+  if (txn !== undefined && hasV34Members(cluster.version) && hasOnlyNestedPuts(txn)) return;
   throw etcdError("NoSpace");
 }

@@ -94,8 +94,8 @@ export function checkRevisions(store: Revisions, ranges: readonly etcdserverpb.R
 }
 
 /** In a transaction, a negative revision does not mean the current one, but a compacted one. */
-function checkRevision(store: Revisions, asked: bigint): void {
-  const revision = clampToNumber(asked);
+function checkRevision(store: Revisions, requested: bigint): void {
+  const revision = clampToNumber(requested);
   if (revision === 0) return;
   if (revision > store.currentRevision) throw etcdError("FutureRev");
   if (revision < store.compactRevision) throw etcdError("Compacted");

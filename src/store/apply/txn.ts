@@ -1,6 +1,6 @@
 // The requests that write keys: put, delete and transaction.
 import type { etcdserverpb, PlainPuts } from "../../wire/protobuf/index.ts";
-import { inKeyTxn, type KeyTxn, needsExisting, type Responding, writePut } from "./key-txn.ts";
+import { inKeyTxn, type KeyTxn, needsExisting, type ClientPresence, writePut } from "./key-txn.ts";
 import type { KeySpace } from "./replicated-state.ts";
 import type { DeleteRangeResult, OperationResult, PutResult, TxnResult } from "./results.ts";
 import { begin, type Steps, type Unfinished } from "./steps.ts";
@@ -11,7 +11,7 @@ type TxnRequest = etcdserverpb.TxnRequest;
 export function put(
   space: KeySpace,
   request: etcdserverpb.PutRequest,
-  responding: Responding,
+  responding: ClientPresence,
 ): PutResult | Unfinished<PutResult> {
   // As in upstream etcd, the order is the reverse of that in a transaction.
   checkLease(space, request);
@@ -48,13 +48,13 @@ export function putAll(space: KeySpace, puts: PlainPuts): TxnResult {
 export function deleteRange(
   space: KeySpace,
   request: etcdserverpb.DeleteRangeRequest,
-  responding: Responding,
+  responding: ClientPresence,
 ): DeleteRangeResult | Unfinished<DeleteRangeResult> {
   return begin(inKeyTxn(space, responding, (txn) => txn.deleteRange(request)));
 }
 
 /** What can fail on the chosen path is checked before anything is written, so that the transaction fails as a whole. */
-export function txn(space: KeySpace, request: TxnRequest, responding: Responding): TxnResult | Unfinished<TxnResult> {
+export function txn(space: KeySpace, request: TxnRequest, responding: ClientPresence): TxnResult | Unfinished<TxnResult> {
   // Not an inline generator function: V8 would build a prototype and a hidden class for each request.
   return begin(inKeyTxn(space, responding, (keyTxn) => runTxn(space, keyTxn, request)));
 }

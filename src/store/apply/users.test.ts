@@ -4,7 +4,7 @@ import { authpb, etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Identity, SimpleTokens } from "../auth/index.ts";
 import { applyRequest } from "./requests.ts";
 import { finish, openState } from "./testing/key-space.ts";
-import { clearPasswordOf, withPasswordHash } from "./users.ts";
+import { findPlaintextPassword, withPasswordHash } from "./users.ts";
 
 type Fields = Partial<etcdserverpb.InternalRaftRequest>;
 const { Permission, PermissionType, UserAddOptions } = authpb;
@@ -146,7 +146,7 @@ test("a token is valid from its entry until user deletion, a password change or 
 });
 
 test("a plain password from a 3.4 member is hashed before it is applied", () => {
-  const of = (fields: Fields) => clearPasswordOf(InternalRaftRequest.create(fields));
+  const of = (fields: Fields) => findPlaintextPassword(InternalRaftRequest.create(fields));
   const added = AuthUserAddRequest.create({ name: "ann", password: "x" });
   const changed = AuthUserChangePasswordRequest.create({ name: "ann", password: "y" });
   assert.equal(of({ authUserAdd: added }), "x");

@@ -3,7 +3,7 @@
 import { etcdError } from "../../platform/base/index.ts";
 import { type AnyMessage, etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Need } from "../auth/index.ts";
-import { has34 } from "../membership/index.ts";
+import { hasV34Members } from "../membership/index.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
 import { begin, type Steps, type Unfinished } from "./steps.ts";
 
@@ -53,7 +53,7 @@ function log(done: string, { logger, auth }: ReplicatedState, request: Named): v
 }
 
 /** Entries for the table of request handlers. */
-export const userRows = {
+export const authHandlers = {
   authEnable: change("enabled authentication", ({ auth }) => auth.enable()),
   authDisable: change("disabled authentication", ({ auth, tokens }) => {
     auth.disable();
@@ -103,7 +103,7 @@ export const userRows = {
     "granted a permission to a role",
     ({ auth, cluster }, request: etcdserverpb.AuthRoleGrantPermissionRequest) =>
       // 3.4 members grant empty ranges too, and all must do the same.
-      auth.grantPermission(request, { takesEmptyRanges: has34(cluster.version) }),
+      auth.grantPermission(request, { allowsEmptyRanges: hasV34Members(cluster.version) }),
   ),
   authRoleRevokePermission: change(
     "revoked a permission from a role",
@@ -115,7 +115,7 @@ export const userRows = {
  * The password in a request of a 3.4 member, which sends it unhashed: each member hashes it before it applies the
  * request.
  */
-export function clearPasswordOf(request: InternalRaftRequest): string | undefined {
+export function findPlaintextPassword(request: InternalRaftRequest): string | undefined {
   const { authUserAdd, authUserChangePassword } = request;
   const { password = "", hashedPassword = "" } = authUserAdd ?? authUserChangePassword ?? {};
   const isWanted = !authUserAdd?.options?.noPassword;

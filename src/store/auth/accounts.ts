@@ -13,7 +13,7 @@ type User = authpb.User;
 const { Role, User } = authpb;
 
 /** Users whose roles are checked per event loop tick. */
-const usersPerTurn = 1_000;
+const usersPerTick = 1_000;
 
 interface RoleRecord {
   readonly permissions: Permissions;
@@ -28,7 +28,7 @@ export class Accounts {
   readonly #userNames = new SortedNames();
   readonly #roleNames = new SortedNames();
   /** A deleted role that some users still have. */
-  #goneRole: string | undefined;
+  #deletedRole: string | undefined;
 
   constructor(backend: Backend) {
     this.#backend = backend;
@@ -52,8 +52,8 @@ export class Accounts {
 
   user(name: string): User | undefined {
     const user = this.#users.get(name);
-    if (user === undefined || this.#goneRole === undefined) return user;
-    return withoutRole(user, this.#goneRole);
+    if (user === undefined || this.#deletedRole === undefined) return user;
+    return withoutRole(user, this.#deletedRole);
   }
 
   hasRole(name: string): boolean {
@@ -111,14 +111,14 @@ export class Accounts {
     this.#roles.delete(name);
     this.#roleNames.delete(name);
     this.#backend.delete("authRoles", Buffer.from(name));
-    this.#goneRole = name;
+    this.#deletedRole = name;
     let users = 0;
     for (const user of this.#users.values()) {
       const changed = withoutRole(user, name);
       if (changed !== user) this.putUser(changed);
-      if (++users % usersPerTurn === 0) yield;
+      if (++users % usersPerTick === 0) yield;
     }
-    this.#goneRole = undefined;
+    this.#deletedRole = undefined;
   }
 }
 
@@ -152,11 +152,11 @@ class SortedNames {
   }
 
   add(name: string): void {
-    this.#names.splice(placeOf(name, this.#names), 0, name);
+    this.#names.splice(findNameIndex(name, this.#names), 0, name);
   }
 
   delete(name: string): void {
-    this.#names.splice(placeOf(name, this.#names), 1);
+    this.#names.splice(findNameIndex(name, this.#names), 1);
   }
 }
 
@@ -164,7 +164,7 @@ class SortedNames {
  * The index of the name in Go's string order, or its insertion point. Go compares bytes, which differs from
  * JavaScript's order beyond U+FFFF.
  */
-export function placeOf(name: string, names: readonly string[]): number {
+export function findNameIndex(name: string, names: readonly string[]): number {
   const bytes = Buffer.from(name);
   return countBefore(names.length, (at) => Buffer.compare(Buffer.from(names[at]!), bytes) < 0);
 }

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { authpb, etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
-import { type AuthStore, loadAuthStore, type Need, nobody } from "./auth-store.ts";
+import { type AuthStore, loadAuthStore, type Need, anonymous } from "./auth-store.ts";
 
 const { Permission, PermissionType, UserAddOptions } = authpb;
 const { AuthRoleGrantPermissionRequest, AuthUserAddRequest } = etcdserverpb;
@@ -44,16 +44,16 @@ async function startEnabled() {
   addUser(auth, "ann", "reader");
   addUser(auth, "root", "root");
   auth.enable();
-  const rejection = (user: string, need: Need) => auth.refusal({ user, revision: auth.revision }, need);
-  return { ...deps, refusal: rejection };
+  const rejection = (user: string, need: Need) => auth.findRejection({ user, revision: auth.revision }, need);
+  return { ...deps, findRejection: rejection };
 }
 
 const refused = (kind: string) => ({ name: "EtcdError", kind });
 
 test("while authentication is disabled, every request is allowed", async () => {
   const { auth } = await start();
-  assert.equal(auth.refusal(nobody, { to: "administer" }), undefined);
-  assert.equal(auth.refusal(nobody, { to: "write", key: "a", end: "" }), undefined);
+  assert.equal(auth.findRejection(anonymous, { to: "administer" }), undefined);
+  assert.equal(auth.findRejection(anonymous, { to: "write", key: "a", end: "" }), undefined);
 });
 
 test("enabling requires a user root with the role root, which need not be stored", async () => {
@@ -72,7 +72,7 @@ test("enabling requires a user root with the role root, which need not be stored
 });
 
 test("permissions for adjacent ranges are merged", async () => {
-  const { refusal: rejection } = await startEnabled();
+  const { findRejection: rejection } = await startEnabled();
   assert.equal(rejection("ann", { to: "read", key: "a", end: "d" }), undefined);
   assert.equal(rejection("ann", { to: "write", key: "b", end: "" }), undefined);
   const denied = "PermissionDenied";
@@ -86,25 +86,25 @@ test("permissions for adjacent ranges are merged", async () => {
 test("requests without a user are rejected, and so are those of users who logged in before a change", async () => {
   const { auth } = await startEnabled();
   const key = { to: "read", key: "a", end: "" } as const;
-  assert.equal(auth.refusal(nobody, key), "UserEmpty");
-  assert.equal(auth.refusal(nobody, { to: "enter" }), "UserEmpty");
-  assert.equal(auth.refusal(nobody, { to: "administer" }), "UserEmpty");
+  assert.equal(auth.findRejection(anonymous, key), "UserEmpty");
+  assert.equal(auth.findRejection(anonymous, { to: "enter" }), "UserEmpty");
+  assert.equal(auth.findRejection(anonymous, { to: "administer" }), "UserEmpty");
   for (const user of ["ann", "root"]) {
     const early = { user, revision: auth.revision - 1 };
-    assert.equal(auth.refusal(early, key), "AuthOldRevision");
-    assert.equal(auth.refusal(early, { to: "enter" }), undefined);
+    assert.equal(auth.findRejection(early, key), "AuthOldRevision");
+    assert.equal(auth.findRejection(early, { to: "enter" }), undefined);
   }
 });
 
 test("admin operations require root, and others get the specific error", async () => {
-  const { refusal: rejection } = await startEnabled();
+  const { findRejection: rejection } = await startEnabled();
   assert.equal(rejection("root", { to: "administer" }), undefined);
   assert.equal(rejection("ann", { to: "administer" }), "PermissionDenied");
   assert.equal(rejection("bob", { to: "administer" }), "UserNotFound");
 });
 
 test("users can get themselves and their roles, and root can get all", async () => {
-  const { refusal: rejection } = await startEnabled();
+  const { findRejection: rejection } = await startEnabled();
   assert.equal(rejection("ann", { to: "see user", name: "ann" }), undefined);
   assert.equal(rejection("ann", { to: "see user", name: "root" }), "PermissionDenied");
   assert.equal(rejection("ann", { to: "see role", name: "reader" }), undefined);
@@ -114,7 +114,7 @@ test("users can get themselves and their roles, and root can get all", async () 
 });
 
 test("users may manage a lease if they may write all of its keys", async () => {
-  const { refusal: rejection } = await startEnabled();
+  const { findRejection: rejection } = await startEnabled();
   const writing = (...keys: string[]) =>
     ({ to: "write all", keys: { from: (key: string) => keys.find((one) => one >= key) } }) as const;
   assert.equal(rejection("ann", writing("b")), undefined);
@@ -207,8 +207,8 @@ test("users, roles and revision survive a restart", async () => {
   assert.deepEqual(after.userNames(), ["ann", "root"]);
   assert.deepEqual(after.roleNames(), ["reader"]);
   const who = { user: "ann", revision: after.revision };
-  assert.equal(after.refusal(who, { to: "read", key: "a", end: "d" }), undefined);
-  assert.equal(after.refusal(who, { to: "read", key: "d", end: "" }), "PermissionDenied");
+  assert.equal(after.findRejection(who, { to: "read", key: "a", end: "d" }), undefined);
+  assert.equal(after.findRejection(who, { to: "read", key: "d", end: "" }), "PermissionDenied");
 });
 
 test("a role with very many permissions is changed, checked and stored like others", async () => {
@@ -231,7 +231,7 @@ test("a role with very many permissions is changed, checked and stored like othe
   const { auth: after } = await start(backend);
   for (const store of [auth, after]) {
     const may = (to: "read" | "write", key: string, end = ""): boolean =>
-      store.refusal({ user: "ann", revision: store.revision }, { to, key, end }) === undefined;
+      store.findRejection({ user: "ann", revision: store.revision }, { to, key, end }) === undefined;
     const keys = store.permissionsOf("large").map(({ key }) => String(key));
     assert.deepEqual(
       keys,
@@ -249,8 +249,8 @@ test("a role with very many permissions is changed, checked and stored like othe
   }
   assert.equal(after.permissionsOf("large").length, 2_000);
   const who = { user: "ann", revision: after.revision };
-  assert.equal(after.refusal(who, { to: "read", key: keyOf(1), end: "" }), undefined);
-  assert.equal(after.refusal(who, { to: "read", key: keyOf(2), end: "" }), "PermissionDenied");
+  assert.equal(after.findRejection(who, { to: "read", key: keyOf(1), end: "" }), undefined);
+  assert.equal(after.findRejection(who, { to: "read", key: keyOf(2), end: "" }), "PermissionDenied");
 });
 
 test("while a role is being removed from very many users, no user has it", async () => {

@@ -6,7 +6,7 @@
 import { type Clock, type EtcdErrorKind, etcdError } from "../../platform/base/index.ts";
 import { authpb, emptyBytes, type etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Backend } from "../backend/index.ts";
-import { Accounts, placeOf, withoutRole } from "./accounts.ts";
+import { Accounts, findNameIndex, withoutRole } from "./accounts.ts";
 import { isGrantable, type JoinedRanges, type KeyRange, keyRangeOf, type OrderedKeys } from "./key-ranges.ts";
 import { type Access, joinedRanges, type Permissions } from "./permissions.ts";
 
@@ -31,7 +31,7 @@ export interface Identity {
   readonly expiresWithRevision?: true;
 }
 
-export const nobody: Identity = { user: "", revision: 0 };
+export const anonymous: Identity = { user: "", revision: 0 };
 
 /** The permission that a request needs. */
 export type Need =
@@ -45,7 +45,7 @@ export type Need =
   | { readonly to: "enter" };
 
 /** The known fields of a request. */
-type Asked<Request> = Omit<Request, "unknown">;
+type KnownFields<Request> = Omit<Request, "unknown">;
 
 type Ranges = { readonly [To in Access]: JoinedRanges };
 
@@ -86,38 +86,38 @@ export class AuthStore {
 
   /** The cluster's own identity: leases must expire regardless of who may write their keys. */
   get itself(): Identity {
-    return this.#isEnabled ? { user: root, revision: this.#revision } : nobody;
+    return this.#isEnabled ? { user: root, revision: this.#revision } : anonymous;
   }
 
   /** Makes every permission decision. @returns the error to reject the request with; undefined if it is allowed */
-  refusal(who: Identity, need: Need): EtcdErrorKind | undefined {
+  findRejection(who: Identity, need: Need): EtcdErrorKind | undefined {
     if (!this.#isEnabled) return undefined;
-    const rejection = this.#upstreamRejection(who, need);
+    const rejection = this.#checkAsUpstream(who, need);
     const isExpired = who.expiresWithRevision === true && who.revision < this.#revision;
     // Clients log in again after either error.
     return isExpired && rejection !== "AuthOldRevision" ? "InvalidAuthToken" : rejection;
   }
 
-  #upstreamRejection(who: Identity, need: Need): EtcdErrorKind | undefined {
+  #checkAsUpstream(who: Identity, need: Need): EtcdErrorKind | undefined {
     switch (need.to) {
       case "read":
       case "write":
-        return this.#rejectionOfKeys(who, (ranges) => ranges[need.to].covers(need));
+        return this.#checkKeys(who, (ranges) => ranges[need.to].covers(need));
       case "read all":
       case "write all": {
         const isNone = need.keys.from("") === undefined;
-        if (isNone || this.#rejectionOfRoot(who) === undefined) return undefined;
+        if (isNone || this.#checkRoot(who) === undefined) return undefined;
         const to = need.to === "read all" ? "read" : "write";
-        return this.#rejectionOfKeys(who, (ranges) => ranges[to].coversAll(need.keys));
+        return this.#checkKeys(who, (ranges) => ranges[to].coversAll(need.keys));
       }
       case "see user":
-        return need.name === who.user ? undefined : this.#rejectionOfRoot(who);
+        return need.name === who.user ? undefined : this.#checkRoot(who);
       case "see role": {
         const isOwn = this.#accounts.user(who.user)?.roles.includes(need.name);
-        return isOwn ? undefined : this.#rejectionOfRoot(who);
+        return isOwn ? undefined : this.#checkRoot(who);
       }
       case "administer":
-        return this.#rejectionOfRoot(who);
+        return this.#checkRoot(who);
       case "enter":
         return who.revision === 0 ? "UserEmpty" : undefined;
     }
@@ -125,11 +125,11 @@ export class AuthStore {
 
   /** @throws {EtcdError} if permission is denied */
   check(who: Identity, need: Need): void {
-    const rejection = this.refusal(who, need);
+    const rejection = this.findRejection(who, need);
     if (rejection !== undefined) throw etcdError(rejection);
   }
 
-  #rejectionOfKeys(who: Identity, isCovered: (ranges: Ranges) => boolean): EtcdErrorKind | undefined {
+  #checkKeys(who: Identity, isCovered: (ranges: Ranges) => boolean): EtcdErrorKind | undefined {
     const { revision } = who;
     if (revision === 0) return "UserEmpty";
     if (revision < this.#revision) return "AuthOldRevision";
@@ -140,7 +140,7 @@ export class AuthStore {
   }
 
   /** As in upstream etcd, changes since the login do not matter for root. */
-  #rejectionOfRoot({ user: name }: Identity): EtcdErrorKind | undefined {
+  #checkRoot({ user: name }: Identity): EtcdErrorKind | undefined {
     if (name === "") return "UserEmpty";
     const user = this.#accounts.user(name);
     if (user === undefined) return "UserNotFound";
@@ -196,7 +196,7 @@ export class AuthStore {
     return this.#accounts.user(name)?.options?.noPassword ?? false;
   }
 
-  addUser(request: Asked<etcdserverpb.AuthUserAddRequest>): void {
+  addUser(request: KnownFields<etcdserverpb.AuthUserAddRequest>): void {
     if (request.name === "") throw etcdError("UserEmpty");
     if (this.#accounts.user(request.name) !== undefined) throw etcdError("UserAlreadyExist");
     const options = request.options ?? UserAddOptions.create();
@@ -205,30 +205,30 @@ export class AuthStore {
     this.#changed();
   }
 
-  deleteUser({ name }: Asked<etcdserverpb.AuthUserDeleteRequest>): void {
+  deleteUser({ name }: KnownFields<etcdserverpb.AuthUserDeleteRequest>): void {
     if (this.#isEnabled && name === root) throw etcdError("InvalidAuthMgmt");
     this.#user(name);
     this.#accounts.deleteUser(name);
     this.#changed();
   }
 
-  changePassword({ name, hashedPassword }: Asked<etcdserverpb.AuthUserChangePasswordRequest>): void {
+  changePassword({ name, hashedPassword }: KnownFields<etcdserverpb.AuthUserChangePasswordRequest>): void {
     const user = this.#user(name);
     const password = user.options?.noPassword ? emptyBytes : decodeHash(hashedPassword);
     this.#accounts.putUser({ ...user, password });
     this.#changed();
   }
 
-  grantRole({ user: name, role }: Asked<etcdserverpb.AuthUserGrantRoleRequest>): void {
+  grantRole({ user: name, role }: KnownFields<etcdserverpb.AuthUserGrantRoleRequest>): void {
     const user = this.#user(name);
     if (role !== root) this.#permissions(role);
     if (user.roles.includes(role)) return;
-    const roles = user.roles.toSpliced(placeOf(role, user.roles), 0, role);
+    const roles = user.roles.toSpliced(findNameIndex(role, user.roles), 0, role);
     this.#accounts.putUser({ ...user, roles });
     this.#changed();
   }
 
-  revokeRole({ name, role }: Asked<etcdserverpb.AuthUserRevokeRoleRequest>): void {
+  revokeRole({ name, role }: KnownFields<etcdserverpb.AuthUserRevokeRoleRequest>): void {
     if (this.#isEnabled && name === root && role === root) throw etcdError("InvalidAuthMgmt");
     const user = this.#user(name);
     if (!user.roles.includes(role)) throw etcdError("RoleNotGranted");
@@ -244,7 +244,7 @@ export class AuthStore {
     return this.#accounts.userNames();
   }
 
-  addRole({ name }: Asked<etcdserverpb.AuthRoleAddRequest>): void {
+  addRole({ name }: KnownFields<etcdserverpb.AuthRoleAddRequest>): void {
     if (name === "") throw etcdError("RoleEmpty");
     if (this.#accounts.hasRole(name)) throw etcdError("RoleAlreadyExist");
     this.#accounts.addRole(name);
@@ -252,7 +252,7 @@ export class AuthStore {
   }
 
   /** In steps, since very many users may have it: see `Accounts.deleteRole`. */
-  *deleteRole({ role: name }: Asked<etcdserverpb.AuthRoleDeleteRequest>): Generator<undefined, void> {
+  *deleteRole({ role: name }: KnownFields<etcdserverpb.AuthRoleDeleteRequest>): Generator<undefined, void> {
     if (this.#isEnabled && name === root) throw etcdError("InvalidAuthMgmt");
     this.#permissions(name);
     this.#changed();
@@ -261,17 +261,17 @@ export class AuthStore {
 
   /** Replaces a permission for the same range. */
   grantPermission(
-    { name, perm }: Asked<etcdserverpb.AuthRoleGrantPermissionRequest>,
-    { takesEmptyRanges = false } = {},
+    { name, perm }: KnownFields<etcdserverpb.AuthRoleGrantPermissionRequest>,
+    { allowsEmptyRanges = false } = {},
   ): void {
     if (perm === undefined) throw etcdError("PermissionNotGiven");
-    if (!takesEmptyRanges && !isGrantable(keyRangeOf(perm))) throw etcdError("InvalidAuthMgmt");
+    if (!allowsEmptyRanges && !isGrantable(keyRangeOf(perm))) throw etcdError("InvalidAuthMgmt");
     const permissions = this.#permissions(name);
     this.#accounts.setPermissions(name, permissions.withOne(Permission.create(perm)));
     this.#changed();
   }
 
-  revokePermission(request: Asked<etcdserverpb.AuthRoleRevokePermissionRequest>): void {
+  revokePermission(request: KnownFields<etcdserverpb.AuthRoleRevokePermissionRequest>): void {
     const left = this.#permissions(request.role).without(request);
     if (left === undefined) throw etcdError("PermissionNotGranted");
     this.#accounts.setPermissions(request.role, left);

@@ -25,7 +25,7 @@ export interface OrderedKeys {
   from(key: string): string | undefined;
 }
 
-function spanOf({ key, end }: KeyRange): Span {
+function toSpan({ key, end }: KeyRange): Span {
   if (end === "") return { begin: key, end: `${key}\0` };
   return { begin: key, end: end === "\0" ? afterAllKeys : end };
 }
@@ -46,7 +46,7 @@ export class KeyRanges implements Coverage {
 
   constructor(ranges: readonly KeyRange[]) {
     // Old upstream members accepted permissions for the empty key, which no key has.
-    const sorted = ranges.filter(({ key }) => key !== "").map(spanOf);
+    const sorted = ranges.filter(({ key }) => key !== "").map(toSpan);
     sorted.sort((a, b) => (a.begin < b.begin ? -1 : a.begin > b.begin ? 1 : 0));
     const merged: Span[] = [];
     for (const span of sorted) {
@@ -79,7 +79,7 @@ export class JoinedRanges {
 
   /** Whether all keys of the range are covered. If the range ends before it begins, its key must be. */
   covers(range: KeyRange): boolean {
-    const { begin, end } = spanOf(range);
+    const { begin, end } = toSpan(range);
     let covered = this.#endFrom(begin);
     while (covered !== undefined && covered < end) covered = this.#endFrom(covered);
     return covered !== undefined;

@@ -64,7 +64,7 @@ function allows({ permType }: Permission, to: Access): boolean {
   return permType === READWRITE || permType === (to === "read" ? READ : WRITE);
 }
 
-function chunksOf(permissions: readonly Permission[]): Chunk[] {
+function splitIntoChunks(permissions: readonly Permission[]): Chunk[] {
   const chunks: Chunk[] = [];
   for (let at = 0; at < permissions.length; at += chunkPermissionsMax) {
     chunks.push(new Chunk(permissions.slice(at, at + chunkPermissionsMax)));
@@ -83,7 +83,7 @@ export class Permissions {
 
   /** @param permissions - sorted by key */
   static of(permissions: readonly Permission[]): Permissions {
-    return new Permissions(chunksOf(permissions));
+    return new Permissions(splitIntoChunks(permissions));
   }
 
   /** Whether all of them can be processed in one event loop tick. */
@@ -152,7 +152,7 @@ export class Permissions {
       const others = chunk.permissions.filter(isOther);
       if (others.length === chunk.permissions.length) return [chunk];
       isAny = true;
-      return chunksOf(others);
+      return splitIntoChunks(others);
     });
     if (!isAny) return undefined;
     return this.#replace(begin, end - begin, left);

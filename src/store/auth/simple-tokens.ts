@@ -22,14 +22,14 @@ interface TokenOptions {
 export class SimpleTokens {
   readonly #options: TokenOptions;
   /** Keyed by the random prefix, in order of expiry, accurate to a tenth of the TTL. */
-  readonly #byLetters = new Map<string, Token>();
+  readonly #byPrefix = new Map<string, Token>();
 
   constructor(options: TokenOptions) {
     this.#options = options;
   }
 
   get size(): number {
-    return this.#byLetters.size;
+    return this.#byPrefix.size;
   }
 
   /** Records a login. An empty prefix means that the user has another token type. */
@@ -37,28 +37,28 @@ export class SimpleTokens {
     if (letters === "") return;
     const nowMs = this.#options.clock.monotonicMs();
     let left = removedAtOnce;
-    for (const [others, { endMs }] of this.#byLetters) {
-      if (endMs > nowMs && this.#byLetters.size < simpleTokensMax) break;
+    for (const [others, { endMs }] of this.#byPrefix) {
+      if (endMs > nowMs && this.#byPrefix.size < simpleTokensMax) break;
       if (left-- === 0) break;
-      this.#byLetters.delete(others);
+      this.#byPrefix.delete(others);
     }
-    this.#byLetters.set(letters, { user, endMs: nowMs + this.#options.ttlMs });
+    this.#byPrefix.set(letters, { user, endMs: nowMs + this.#options.ttlMs });
   }
 
   /** The user of a token; undefined if it is not valid. Refreshes its TTL. */
   userOf(letters: string): string | undefined {
-    const token = this.#byLetters.get(letters);
+    const token = this.#byPrefix.get(letters);
     if (token === undefined) return undefined;
     const nowMs: MonotonicMs = this.#options.clock.monotonicMs();
     if (token.endMs <= nowMs) {
-      this.#byLetters.delete(letters);
+      this.#byPrefix.delete(letters);
       return undefined;
     }
     const { ttlMs } = this.#options;
     // Moving the token to the end costs more than the rest.
     if (token.endMs < nowMs + 0.9 * ttlMs) {
-      this.#byLetters.delete(letters);
-      this.#byLetters.set(letters, token);
+      this.#byPrefix.delete(letters);
+      this.#byPrefix.set(letters, token);
       token.endMs = nowMs + ttlMs;
     }
     return token.user;
@@ -66,13 +66,13 @@ export class SimpleTokens {
 
   /** Invalidates the tokens of a user who was deleted or has a new password. */
   forget(user: string): void {
-    for (const [letters, token] of this.#byLetters) {
-      if (token.user === user) this.#byLetters.delete(letters);
+    for (const [letters, token] of this.#byPrefix) {
+      if (token.user === user) this.#byPrefix.delete(letters);
     }
   }
 
   clear(): void {
-    this.#byLetters.clear();
+    this.#byPrefix.clear();
   }
 }
 

@@ -47,14 +47,14 @@ export class BatchWriter {
         break;
       } catch (error) {
         if (this.#clock === undefined || !isDiskFull(error)) throw error;
-        this.#tell(error as Error);
+        this.#notify(error as Error);
         do {
           await this.#pause(this.#clock);
           if (this.#isStopped) throw error;
         } while (!(await this.#level.recover(batch.bytes)));
       }
     }
-    this.#tell(undefined);
+    this.#notify(undefined);
   }
 
   /** Stops waiting for a full disk. */
@@ -63,7 +63,7 @@ export class BatchWriter {
     this.#endPause?.();
   }
 
-  #tell(error: Error | undefined): void {
+  #notify(error: Error | undefined): void {
     const isFull = error !== undefined;
     if (isFull === this.#isDiskFull) return;
     this.#isDiskFull = isFull;

@@ -4,7 +4,7 @@ import type { Disk } from "../../platform/base/index.ts";
 const contentName = /^(?:CURRENT|MANIFEST-\d{6,20}|\d{6,20}\.(?:ldb|sst|log))$/;
 const tableName = /\.(?:ldb|sst)$/;
 /** Files that it recreates: its lock, its own log messages, and temporary files. */
-const passingName = /^(?:LOCK|LOG|LOG\.old|\d{6,20}\.dbtmp)$/;
+const transientName = /^(?:LOCK|LOG|LOG\.old|\d{6,20}\.dbtmp)$/;
 
 export function isContent(name: string): boolean {
   return contentName.test(name);
@@ -23,7 +23,7 @@ export function isLog(name: string): boolean {
 /** Removes a closed database's files, but no others in the directory. */
 export async function removeDatabaseFiles(disk: Disk, path: string): Promise<void> {
   for (const { name, isDirectory } of await disk.readDirectory(path)) {
-    if (isDirectory || !(isContent(name) || passingName.test(name))) continue;
+    if (isDirectory || !(isContent(name) || transientName.test(name))) continue;
     await disk.remove(`${path}/${name}`);
   }
 }

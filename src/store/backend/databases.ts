@@ -64,7 +64,7 @@ export class Databases {
     // below.
     await disk.syncDirectory(this.#dir);
     const path = (await this.#readPointer(inUseName)) ?? this.#dir;
-    await this.#mend(path);
+    await this.#repair(path);
     const level = await this.#engine.open(path, { create: path === this.#dir });
     try {
       this.#successor = await this.#readPointer(preparedName);
@@ -80,7 +80,7 @@ export class Databases {
   async openComplete(): Promise<OpenDatabase | undefined> {
     const path = await this.#readPointer(preparedName);
     if (path === undefined) return undefined;
-    await this.#mend(path);
+    await this.#repair(path);
     return this.#open(path, { create: false });
   }
 
@@ -128,7 +128,7 @@ export class Databases {
   async makeDurable(path: string): Promise<void> {
     const disk = this.#disk;
     for (const { name } of await disk.readDirectory(path)) {
-      if (isLog(name)) await syncIfThere(disk, `${path}/${name}`);
+      if (isLog(name)) await syncIfExists(disk, `${path}/${name}`);
     }
     await disk.syncDirectory(path);
   }
@@ -186,12 +186,12 @@ export class Databases {
       return { path, level: await this.#engine.open(path, options) };
     } catch (cause) {
       const code = options.create ? "open" : "corrupt";
-      const reason = reasonOf(cause);
+      const reason = describeCause(cause);
       throw new BackendError(code, `Cannot open the database at ${path}: ${reason}`, { cause });
     }
   }
 
-  async #mend(path: string): Promise<void> {
+  async #repair(path: string): Promise<void> {
     const { droppedBytes } = await repairDatabase(this.#disk, path);
     if (droppedBytes === 0) return;
     this.#logger?.warn("a power failure left gaps in the backend; later changes will be replayed from the WAL", {
@@ -229,7 +229,7 @@ export class Databases {
   }
 }
 
-async function syncIfThere(disk: Disk, path: string): Promise<void> {
+async function syncIfExists(disk: Disk, path: string): Promise<void> {
   let file: DiskFile;
   try {
     file = await disk.open(path, "existing");
@@ -245,7 +245,7 @@ async function syncIfThere(disk: Disk, path: string): Promise<void> {
 }
 
 /** LevelDB's own error is the cause of its driver's error. */
-function reasonOf(error: unknown): string {
+function describeCause(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return error.cause instanceof Error ? error.cause.message : error.message;
 }

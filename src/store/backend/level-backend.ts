@@ -17,7 +17,7 @@ import { Batch, type Generation, LateChange, overlay, type PendingChange, stored
 import { BatchWriter, type FullListeners } from "./batch-writer.ts";
 import type { Databases, OpenDatabase } from "./databases.ts";
 import type { LevelIterator, LevelPort, StoredBounds } from "./level-port.ts";
-import { mergedWalk } from "./merged-walk.ts";
+import { mergedIterator } from "./merged-iterator.ts";
 import { PositionWriter } from "./position-writer.ts";
 import { readPosition, type StoredPosition } from "./stored-position.ts";
 
@@ -148,7 +148,7 @@ export class LevelBackend implements Backend {
     changes: readonly PendingChange[],
   ): AsyncIterable<readonly BucketEntry[]> {
     const asError = (cause: unknown) => this.#readError(`Cannot iterate over bucket ${bucket}`, cause);
-    return mergedWalk(iterator, changes, asError);
+    return mergedIterator(iterator, changes, asError);
   }
 
   #storedKey(bucket: Bucket, key: Buffer): Buffer {
@@ -176,13 +176,13 @@ export class LevelBackend implements Backend {
   }
 
   commit(options: { readonly sync: boolean } = { sync: false }): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       if (this.#state.kind !== "superseded") await this.#writeOpenBatch(options);
     });
   }
 
   /** Serializes all write jobs. */
-  #inTurn<Result>(job: () => Promise<Result>): Promise<Result> {
+  #enqueue<Result>(job: () => Promise<Result>): Promise<Result> {
     const result = this.#tail.then(job);
     this.#tail = result.then(
       () => undefined,
@@ -192,7 +192,7 @@ export class LevelBackend implements Backend {
   }
 
   snapshot(atMoment: () => void = () => undefined): Promise<BackendSnapshot> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await this.#writeOpenBatch({ sync: false, inMeta: true }, atMoment);
       const consistentIndex = this.#position.recorded;
       const generation = this.#generation;
@@ -209,7 +209,7 @@ export class LevelBackend implements Backend {
     const databases = this.#databases;
     const path = await databases.makeCheckpointDirectory();
     try {
-      const { consistentIndex, opening } = await this.#inTurn(async () => {
+      const { consistentIndex, opening } = await this.#enqueue(async () => {
         await this.#writeOpenBatch({ sync: false }, atMoment);
         // Read it only now: if the batch hit a full disk, the database was reopened.
         const { opening } = this.#level;
@@ -250,16 +250,16 @@ export class LevelBackend implements Backend {
   async successor(fill?: (files: FilesSink) => Promise<void>): Promise<BackendSuccessor> {
     this.#assertUsable();
     const databases = this.#databases;
-    return this.#succeededBy(await (fill === undefined ? databases.create() : databases.receive(fill)));
+    return this.#wrapSuccessor(await (fill === undefined ? databases.create() : databases.receive(fill)));
   }
 
   async completeSuccessor(): Promise<BackendSuccessor | undefined> {
     this.#assertUsable();
     const database = await this.#databases.openComplete();
-    return database === undefined ? undefined : this.#succeededBy(database);
+    return database === undefined ? undefined : this.#wrapSuccessor(database);
   }
 
-  async #succeededBy(database: OpenDatabase): Promise<BackendSuccessor> {
+  async #wrapSuccessor(database: OpenDatabase): Promise<BackendSuccessor> {
     const databases = this.#databases;
     const backend = await this.#openBeside(database);
     const complete = async (): Promise<void> => {
@@ -271,7 +271,7 @@ export class LevelBackend implements Backend {
       complete,
       takeOver: async () => {
         await complete();
-        await this.#inTurn(() => this.#yieldToComplete());
+        await this.#enqueue(() => this.#switchToSuccessor());
         // Any remaining files are removed at the next start.
         backend.#removing = this.#remove().catch(() => undefined);
       },
@@ -298,7 +298,7 @@ export class LevelBackend implements Backend {
     }
   }
 
-  async #yieldToComplete(): Promise<void> {
+  async #switchToSuccessor(): Promise<void> {
     this.#assertUsable();
     try {
       await this.#databases.useComplete();
@@ -337,7 +337,7 @@ export class LevelBackend implements Backend {
    */
   #compact(bounds: StoredBounds): Promise<void> {
     const compacted = this.#compacting.then(async () => {
-      await this.#inTurn(() => this.#writeOpenBatch({ sync: false, isNeverEmpty: true }));
+      await this.#enqueue(() => this.#writeOpenBatch({ sync: false, isNeverEmpty: true }));
       await this.#level.compact(bounds);
     });
     this.#compacting = compacted.catch(() => undefined);

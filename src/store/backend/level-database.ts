@@ -8,8 +8,8 @@ import type { LevelIterator, LevelOperation, LevelPort, LevelSnapshot, StoredBou
 import { batchSliceBytesMax, operationCostBytes } from "./limits.ts";
 
 /** Maximum memory for the key-values that an iteration reads ahead. */
-const walkBytesMax = 1 << 20;
-const walkOptions = { fillCache: false, highWaterMarkBytes: walkBytesMax };
+const readAheadBytesMax = 1 << 20;
+const iteratorOptions = { fillCache: false, highWaterMarkBytes: readAheadBytesMax };
 /** Disk space needed to open a database besides its tables: a manifest, a log. */
 const openingBytes = 1 << 20;
 
@@ -35,9 +35,9 @@ export class LevelDatabase implements LevelPort {
   /** Set while the database is being reopened: readers wait for it. */
   #reopening: PromiseWithResolvers<void> | undefined;
   #recovering: Promise<boolean> | undefined;
-  #walks = 0;
+  #openIterators = 0;
   #opening = {};
-  #lastWalkEnded: (() => void) | undefined;
+  #onLastIteratorClosed: (() => void) | undefined;
 
   /** Takes ownership of an open database. */
   constructor(database: Database, options: LevelDatabaseOptions) {
@@ -97,17 +97,17 @@ export class LevelDatabase implements LevelPort {
    * key-values.
    */
   iterate(bounds: StoredBounds): LevelIterator {
-    const open = () => this.#database.iterator({ ...bounds, ...walkOptions });
+    const open = () => this.#database.iterator({ ...bounds, ...iteratorOptions });
     const waiting = this.#reopening?.promise;
-    if (waiting === undefined) return this.#walk(open());
-    const late = waiting.then(() => this.#walk(open()));
+    if (waiting === undefined) return this.#trackIterator(open());
+    const late = waiting.then(() => this.#trackIterator(open()));
     return { nextv: async (count) => (await late).nextv(count), close: async () => (await late).close() };
   }
 
   snapshot(): LevelSnapshot {
     const snapshot = this.#database.snapshot();
     return {
-      iterate: (bounds) => this.#cutWalk(this.#database.iterator({ ...bounds, ...walkOptions, snapshot })),
+      iterate: (bounds) => this.#interruptibleIterator(this.#database.iterator({ ...bounds, ...iteratorOptions, snapshot })),
       close: () => snapshot.close(),
     };
   }
@@ -116,8 +116,8 @@ export class LevelDatabase implements LevelPort {
    * A remote client may read a snapshot very slowly: so reopening waits only for the current read, and ends the
    * iteration.
    */
-  #cutWalk(iterator: LevelIterator): LevelIterator {
-    const walk = this.#walk(iterator);
+  #interruptibleIterator(iterator: LevelIterator): LevelIterator {
+    const walk = this.#trackIterator(iterator);
     return {
       nextv: async (count) => {
         if (this.#reopening !== undefined) throw new Error("the database is being reopened");
@@ -127,9 +127,9 @@ export class LevelDatabase implements LevelPort {
     };
   }
 
-  #walk(iterator: LevelIterator): LevelIterator {
-    this.#walks++;
-    return { nextv: (count) => iterator.nextv(count), close: () => iterator.close().finally(() => this.#walkEnded()) };
+  #trackIterator(iterator: LevelIterator): LevelIterator {
+    this.#openIterators++;
+    return { nextv: (count) => iterator.nextv(count), close: () => iterator.close().finally(() => this.#iteratorClosed()) };
   }
 
   async clear(bounds: StoredBounds): Promise<void> {
@@ -165,7 +165,7 @@ export class LevelDatabase implements LevelPort {
     this.#reopening ??= Promise.withResolvers<void>();
     let isStillFull = false;
     try {
-      await this.#walksEnded();
+      await this.#waitForIterators();
       await this.#database.close();
       this.#opening = {};
       await this.#database.open({ ...tuning });
@@ -196,17 +196,17 @@ export class LevelDatabase implements LevelPort {
     await this.#database.close();
   }
 
-  #walkEnded(): void {
-    this.#walks--;
-    if (this.#walks === 0) this.#lastWalkEnded?.();
+  #iteratorClosed(): void {
+    this.#openIterators--;
+    if (this.#openIterators === 0) this.#onLastIteratorClosed?.();
   }
 
-  async #walksEnded(): Promise<void> {
-    if (this.#walks === 0) return;
+  async #waitForIterators(): Promise<void> {
+    if (this.#openIterators === 0) return;
     await new Promise<void>((resolve) => {
-      this.#lastWalkEnded = resolve;
+      this.#onLastIteratorClosed = resolve;
     });
-    this.#lastWalkEnded = undefined;
+    this.#onLastIteratorClosed = undefined;
   }
 }
 

@@ -53,9 +53,9 @@ export class PositionWriter {
     assert(position.index >= index, "the consistent index never goes back");
     const appended = this.#appended;
     this.#appended = undefined;
-    const isNews = position.index !== index || position.term !== term;
+    const hasChanged = position.index !== index || position.term !== term;
     const isFound = this.#mark === undefined || !(this.#isMarkLost || inMeta);
-    if (isFound && !isNews) return [];
+    if (isFound && !hasChanged) return [];
     const mark = inMeta || appended === undefined ? undefined : markKey(appended);
     this.#recorded = position;
     this.#mark = mark;

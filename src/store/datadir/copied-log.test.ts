@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { type Entry, EntryType } from "../../raft/index.ts";
 import { etcdserverpb, membershippb } from "../../wire/protobuf/index.ts";
 import { attributesRequest, versionRequest } from "../membership/index.ts";
-import { fitEntry } from "./copied-log.ts";
+import { adaptEntry } from "./copied-log.ts";
 
 const { DowngradeInfoSetRequest, ClusterMemberAttrSetRequest, ClusterVersionSetRequest } = membershippb;
 const { InternalRaftRequest, PutRequest, Request, RequestHeader } = etcdserverpb;
@@ -24,14 +24,14 @@ function v3(fields: Partial<etcdserverpb.InternalRaftRequest>): Entry {
 const versionSet = (ver: string) => v3({ clusterVersionSet: ClusterVersionSetRequest.create({ ver }) });
 
 test("a cluster version is lowered to that of the program, in either form", () => {
-  assert.deepEqual(fitEntry(versionSet("3.6.0"), "3.5.17"), versionSet("3.5.0"));
+  assert.deepEqual(adaptEntry(versionSet("3.6.0"), "3.5.17"), versionSet("3.5.0"));
   const raised = v2(versionRequest("3.6.0"));
-  assert.deepEqual(fitEntry(raised, "3.5.17"), v2(versionRequest("3.5.0")));
-  assert.deepEqual(fitEntry(raised, "3.4.0"), v2(versionRequest("3.4.0")));
+  assert.deepEqual(adaptEntry(raised, "3.5.17"), v2(versionRequest("3.5.0")));
+  assert.deepEqual(adaptEntry(raised, "3.4.0"), v2(versionRequest("3.4.0")));
 });
 
 test("an unknown entry is converted to the form that the program knows, or becomes empty", () => {
-  assert.deepEqual(fitEntry(versionSet("3.5.0"), "3.4.0"), v2(versionRequest("3.4.0")));
+  assert.deepEqual(adaptEntry(versionSet("3.5.0"), "3.4.0"), v2(versionRequest("3.4.0")));
   const attributes = { name: "m1", clientUrls: ["http://h:2379"] };
   const published = v3({
     clusterMemberAttrSet: ClusterMemberAttrSetRequest.create({
@@ -39,9 +39,9 @@ test("an unknown entry is converted to the form that the program knows, or becom
       memberAttributes: membershippb.Attributes.create(attributes),
     }),
   });
-  assert.deepEqual(fitEntry(published, "3.4.0"), v2(attributesRequest(0xabn, attributes)));
+  assert.deepEqual(adaptEntry(published, "3.4.0"), v2(attributesRequest(0xabn, attributes)));
   const downgrade = v3({ downgradeInfoSet: DowngradeInfoSetRequest.create({ enabled: true, ver: "3.5.0" }) });
-  assert.deepEqual(fitEntry(downgrade, "3.4.0"), entryOf(Buffer.alloc(0)));
+  assert.deepEqual(adaptEntry(downgrade, "3.4.0"), entryOf(Buffer.alloc(0)));
 });
 
 test("all other entries are unchanged", () => {
@@ -54,5 +54,5 @@ test("all other entries are unchanged", () => {
     entryOf(Buffer.alloc(0)),
     entryOf(Buffer.from("any"), EntryType.confChange),
   ];
-  for (const entry of kept) assert.equal(fitEntry(entry, "3.5.17"), entry);
+  for (const entry of kept) assert.equal(adaptEntry(entry, "3.5.17"), entry);
 });

@@ -13,7 +13,7 @@ import {
   parseVersion,
   versionRequest,
 } from "../membership/index.ts";
-import { type LogRequest, requestIn } from "../snapshot/index.ts";
+import { type LogRequest, decodeLogRequest } from "../snapshot/index.ts";
 import { newestSnapshot, openWal, SnapshotFiles, WalCorruptionError, WalMissingError } from "../wal/index.ts";
 import type { MemberTools } from "./data-dir.ts";
 import { copyFiles, exists } from "./new-directory.ts";
@@ -38,7 +38,7 @@ export interface CopiedLog {
   /** undefined if the log does not contain the index. */
   termAt(index: number): number | undefined;
   /** Entries with a higher index, committed or not. */
-  entriesBehind(index: number): readonly Entry[];
+  entriesAfter(index: number): readonly Entry[];
 }
 
 const segmentNames = /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
@@ -86,11 +86,11 @@ async function copyAndOpen(from: LogDirs, to: LogDirs, { disk, clock, logger }: 
     snapshot,
     lastIndex: start.index + entries.length,
     termAt: (index) => (index === start.index ? start.term : entries[index - start.index - 1]?.term),
-    entriesBehind: (index) => entries.slice(Math.max(0, index - start.index)),
+    entriesAfter: (index) => entries.slice(Math.max(0, index - start.index)),
   };
 }
 
-interface LogToFit {
+interface LogToAdapt {
   readonly wal: string;
   /** The copied log. */
   readonly log: CopiedLog;
@@ -105,12 +105,12 @@ interface LogToFit {
  * Adapts the entries of a copied log that are not in the store yet, so that the program can apply them: rewritten
  * entries replace those with the same indexes.
  */
-export async function fitLog(
-  { wal: dir, log, place, program, isUpstream = false }: LogToFit,
+export async function adaptLog(
+  { wal: dir, log, place, program, isUpstream = false }: LogToAdapt,
   { disk, clock, logger }: MemberTools,
 ): Promise<void> {
-  const entries = log.entriesBehind(place.index);
-  const fitted = entries.map((entry) => fitEntry(entry, program, { isUpstream }));
+  const entries = log.entriesAfter(place.index);
+  const fitted = entries.map((entry) => adaptEntry(entry, program, { isUpstream }));
   const first = fitted.findIndex((entry, n) => entry !== entries[n]);
   if (first < 0) return;
   const changed = fitted.filter((entry, n) => entry !== entries[n]).map(({ index }) => index);
@@ -160,7 +160,7 @@ interface Seal {
 }
 
 /** Makes a copied log begin at the store's position. Entries that are not in the store yet stay. */
-export async function beginBehindStore(
+export async function startLogAtStoreIndex(
   { wal: dir, snap, log, membership, place, v2State = encodeV2State(membership) }: Seal,
   { disk, clock, logger }: MemberTools,
 ): Promise<void> {
@@ -192,47 +192,47 @@ const nothing = Buffer.alloc(0);
  * entry itself if possible, so that members moved one after the other have the same log.
  * @param isUpstream - the program is upstream etcd
  */
-export function fitEntry(
+export function adaptEntry(
   entry: Entry,
   program: string,
   { isUpstream = false }: { readonly isUpstream?: boolean } = {},
 ): Entry {
-  const requested = requestIn(entry);
+  const requested = decodeLogRequest(entry);
   if (requested === undefined) return entry;
   let data: Buffer | undefined;
-  if (requested.kind === "v3") data = fitV3(requested.request, program);
-  else if (decodeV2Request(requested.request) !== undefined) data = fitV2(requested.request, program);
-  else if (isUpstream) data = fitKeys(requested, program);
+  if (requested.kind === "v3") data = adaptV3(requested.request, program);
+  else if (decodeV2Request(requested.request) !== undefined) data = adaptV2(requested.request, program);
+  else if (isUpstream) data = adaptV2KeyRequest(requested, program);
   return data === undefined ? entry : { ...entry, data };
 }
 
 /** Upstream members from 3.6 on have no v2 store, and exit on v2 requests. Earlier ones know only one form. */
-function fitKeys({ request, isBesideRange }: Extract<LogRequest, { kind: "v2" }>, program: string): Buffer | undefined {
+function adaptV2KeyRequest({ request, isBesideRange }: Extract<LogRequest, { kind: "v2" }>, program: string): Buffer | undefined {
   if (!isNewer("3.6.0", program)) return nothing;
   return isBesideRange ? Request.encode(request) : undefined;
 }
 
 /** Whether it uses the v2 store for anything but the members' own attributes. */
 export function isUsersV2Request(entry: Entry): boolean {
-  const requested = requestIn(entry);
+  const requested = decodeLogRequest(entry);
   return requested?.kind === "v2" && decodeV2Request(requested.request) === undefined;
 }
 
 /** The cluster change in an entry, in either form, except its configuration; undefined if there is none. */
 export function clusterChangeIn(entry: Entry): ClusterChange | undefined {
-  const requested = requestIn(entry);
+  const requested = decodeLogRequest(entry);
   if (requested === undefined) return undefined;
   return requested.kind === "v2" ? decodeV2Request(requested.request) : decodeClusterRequest(requested.request);
 }
 
 /** undefined: unchanged. */
-function fitV2(request: etcdserverpb.Request, program: string): Buffer | undefined {
+function adaptV2(request: etcdserverpb.Request, program: string): Buffer | undefined {
   const change = decodeV2Request(request);
   if (change?.kind !== "version" || !isNewer(change.version, program)) return undefined;
   return Request.encode({ ...request, val: versionAtMost(change.version, program) });
 }
 
-function fitV3(request: etcdserverpb.InternalRaftRequest, program: string): Buffer | undefined {
+function adaptV3(request: etcdserverpb.InternalRaftRequest, program: string): Buffer | undefined {
   const change = decodeClusterRequest(request);
   const isKnown = isKnownToAll(request, program);
   if (change?.kind === "version") {

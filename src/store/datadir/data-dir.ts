@@ -36,10 +36,10 @@ interface LogOutput {
 /** Messages go to standard error; progress only to a terminal. */
 export function memberTools({ stderr }: { readonly stderr: LogOutput }): MemberTools {
   const quiet = (): void => undefined;
-  const told: Logger["warn"] = (text, fields) =>
+  const print: Logger["warn"] = (text, fields) =>
     stderr.write(`${fields === undefined ? text : `${text} ${JSON.stringify(fields)}`}\n`);
-  const info = stderr.isTerminal ? told : quiet;
-  const logger: Logger = { debug: quiet, info, warn: told, error: told };
+  const info = stderr.isTerminal ? print : quiet;
+  const logger: Logger = { debug: quiet, info, warn: print, error: print };
   return { disk: hostDisk(), clock: new RealClock(), logger };
 }
 
@@ -78,7 +78,7 @@ export async function rejectLinksIn(...paths: readonly string[]): Promise<void> 
 }
 
 /** Locks a data directory of the appliance. @throws {DataInUseError} if a member uses it */
-export async function takeDataDir(dataDir: string, tools: MemberTools): Promise<DataDirLock> {
+export async function acquireDataDir(dataDir: string, tools: MemberTools): Promise<DataDirLock> {
   // A timer of the clock would not keep the process alive.
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(new Error("waited long enough")), lockWaitMs);
@@ -134,7 +134,7 @@ export async function stoppedMembers(dataDir: string): Promise<readonly ClusterM
 async function readMembers(dataDir: string): Promise<readonly ClusterMember[]> {
   const { store } = memberPaths(dataDir);
   const tools = memberTools({ stderr: { isTerminal: false, write: () => undefined } });
-  const lock = await takeDataDir(dataDir, tools);
+  const lock = await acquireDataDir(dataDir, tools);
   const scratch = await mkdtemp(join(dataDir, ".etcd-members-"));
   try {
     const copy = join(scratch, "store");

@@ -4,10 +4,10 @@ import { etcdVersion } from "../../platform/base/index.ts";
 import { memberPaths } from "../../platform/host/index.ts";
 import { type Backend, openLevelBackend } from "../backend/index.ts";
 import { encodeV2Cluster, encodeV2State, isNewer, loadMembership, type MembershipStore } from "../membership/index.ts";
-import { planStoreImage, wholeV2State } from "../snapshot/index.ts";
+import { planStoreImage, serializeV2State } from "../snapshot/index.ts";
 import { hasV2Keys } from "../v2store/index.ts";
-import { beginBehindStore, confStateOf, copyLog, fitLog, lowerVersion } from "./copied-log.ts";
-import { type MemberTools, takeDataDir } from "./data-dir.ts";
+import { startLogAtStoreIndex, confStateOf, copyLog, adaptLog, lowerVersion } from "./copied-log.ts";
+import { type MemberTools, acquireDataDir } from "./data-dir.ts";
 import { type MemberImport, type MovedMember, memberNamesOf } from "./import-member.ts";
 import { copyDatabases, exists, makeDirectory } from "./new-directory.ts";
 import { checkSameStore, openStoreFile } from "./store-file.ts";
@@ -30,7 +30,7 @@ export async function exportMember(
   if (!(await exists(paths.store))) {
     throw new Error(`${from} holds no member of this etcd: ${paths.store} does not exist`);
   }
-  const lock = await takeDataDir(from, tools);
+  const lock = await acquireDataDir(from, tools);
   try {
     return await makeDirectory(to, async (building) => {
       const target = memberPaths(building);
@@ -49,11 +49,11 @@ export async function exportMember(
         const membership = await loadMembership({ backend });
         const place = backend.consistentIndex;
         const program = targetVersion ?? membership.clusterVersion ?? etcdVersion;
-        await fitLog({ wal: target.wal, log, place, program, isUpstream: true }, tools);
+        await adaptLog({ wal: target.wal, log, place, program, isUpstream: true }, tools);
         const isLowered = targetVersion !== undefined && lowerVersion(membership, targetVersion, tools);
         const v2State = await v2StateFor(program, { backend, membership }, tools);
         if (isLowered || v2State !== undefined) {
-          await beginBehindStore({ ...target, log, membership, place, v2State }, tools);
+          await startLogAtStoreIndex({ ...target, log, membership, place, v2State }, tools);
         }
         const { memberId, clusterId, lastIndex } = log;
         const identity = { memberId, clusterId, lastIndex, storeIndex: index };
@@ -78,7 +78,7 @@ async function v2StateFor(
   { clock, logger }: MemberTools,
 ): Promise<Buffer | undefined> {
   if (isNewer("3.6.0", program)) {
-    return wholeV2State(backend, { clusterNode: encodeV2Cluster(membership), clock });
+    return serializeV2State(backend, { clusterNode: encodeV2Cluster(membership), clock });
   }
   if (!(await hasV2Keys(backend))) return undefined;
   logger.warn(`skipping v2 keys: upstream etcd ${program} has no v2 API`);

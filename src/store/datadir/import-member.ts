@@ -1,6 +1,6 @@
 import { readdir, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { EtcdError, etcdVersion, idText } from "../../platform/base/index.ts";
+import { EtcdError, etcdVersion, formatHexId } from "../../platform/base/index.ts";
 import {
   importedDir,
   importedLogDir,
@@ -16,11 +16,11 @@ import type { Backend } from "../backend/index.ts";
 import { decodeConfChange, loadMembership, type MembershipStore } from "../membership/index.ts";
 import { adoptMembers, indexKey, readMeta, rebuildV2 } from "../snapshot/index.ts";
 import { loadV2Store, unixNs } from "../v2store/index.ts";
-import { beginBehindStore, type CopiedLog, clusterChangeIn, copyLog, fitLog, lowerVersion } from "./copied-log.ts";
+import { startLogAtStoreIndex, type CopiedLog, clusterChangeIn, copyLog, adaptLog, lowerVersion } from "./copied-log.ts";
 import { isFileLocked, type MemberTools } from "./data-dir.ts";
 import { exists, makeDirectory } from "./new-directory.ts";
 import { fillStore, firstTerm } from "./restore-member.ts";
-import { checkSameStore, openStoreFile, type SameStore, type StoreFile } from "./store-file.ts";
+import { checkSameStore, openStoreFile, type VerifiedStore, type StoreFile } from "./store-file.ts";
 
 export interface MemberImport {
   /** Data directory of a stopped upstream member. It is only read. */
@@ -36,12 +36,12 @@ export interface MemberImport {
 }
 
 /** The data belong to a member that has run, but only those of a fresh restore are accepted. */
-export class LivedInError extends Error {
+export class MemberHasRunError extends Error {
   override readonly name = "LivedInError";
 }
 
 /** The result of moving a member. */
-export interface MovedMember extends SameStore {
+export interface MovedMember extends VerifiedStore {
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly memberNames: readonly string[];
@@ -71,11 +71,11 @@ export async function importMember(
   const fill = async (target: MemberPaths): Promise<MovedMember> => {
     const log = await copyLog({ ...paths, store: paths.upstreamStore }, target, tools);
     if (onlyJustRestored && !isJustRestored(log)) {
-      throw new LivedInError(`${from} holds a member that has already run`);
+      throw new MemberHasRunError(`${from} holds a member that has already run`);
     }
     const { file, place } = await openUpstreamStore(paths, log);
     try {
-      let same: SameStore | undefined;
+      let same: VerifiedStore | undefined;
       let memberNames: readonly string[] = [];
       // The v2 store is in the log and its snapshots.
       const filled = { file: file.bolt, metadata: place, leftOut: ["v2store"] as const };
@@ -83,8 +83,8 @@ export async function importMember(
         tools,
         async change(backend) {
           same = await checkSameStore(file.bolt, backend, tools);
-          memberNames = await settleMembers(backend, { ...target, log, place }, tools);
-          await takeV2Keys(backend, { log, place }, tools);
+          memberNames = await reconcileMembers(backend, { ...target, log, place }, tools);
+          await importV2Keys(backend, { log, place }, tools);
         },
       });
       return {
@@ -120,13 +120,13 @@ async function rejectSecondLog(from: string, walDir: string): Promise<void> {
 }
 
 /** Rebuilds the v2 store up to the store's log position. The member applies later entries itself. */
-async function takeV2Keys(
+async function importV2Keys(
   backend: Backend,
   { log, place }: SettledStore,
   { clock, logger }: MemberTools,
 ): Promise<void> {
   const store = await loadV2Store({ backend, nowNs: () => unixNs(clock) });
-  const entries = log.entriesBehind(0).filter(({ index }) => index <= place.index);
+  const entries = log.entriesAfter(0).filter(({ index }) => index <= place.index);
   rebuildV2(store, { snapshot: log.snapshot, entries, logger });
 }
 
@@ -136,19 +136,19 @@ interface SettledStore {
 }
 
 /** Makes sure that the members are known, and that the cluster's version is supported. */
-async function settleMembers(
+async function reconcileMembers(
   backend: Backend,
   target: SettledStore & { readonly wal: string; readonly snap: string },
   tools: MemberTools,
 ): Promise<readonly string[]> {
   const { memberId } = target.log;
   const membership = await membershipOf(backend, target, tools);
-  await fitLog({ ...target, program: etcdVersion }, tools);
+  await adaptLog({ ...target, program: etcdVersion }, tools);
   if (lowerVersion(membership, etcdVersion, tools)) {
-    await beginBehindStore({ ...target, membership }, tools);
+    await startLogAtStoreIndex({ ...target, membership }, tools);
   }
   if (membership.isRemoved(memberId)) {
-    tools.logger.warn(`member ${idText(memberId)} was removed from its cluster: it will not start`);
+    tools.logger.warn(`member ${formatHexId(memberId)} was removed from its cluster: it will not start`);
   }
   return memberNamesOf(membership);
 }
@@ -159,7 +159,7 @@ async function membershipOf(
   tools: MemberTools,
 ): Promise<MembershipStore> {
   const { index } = place;
-  if (place.isOfKeysOnly && hasConfigurationBehind(log, index)) {
+  if (place.isOfKeysOnly && hasConfChangeAfter(log, index)) {
     return membersAt({ index, log }, backend, tools);
   }
   const membership = await loadMembership({ backend });
@@ -171,18 +171,18 @@ async function membershipOf(
 
 /** Member names, or IDs for members that have never run. */
 export function memberNamesOf(membership: MembershipStore): string[] {
-  return membership.members().map(({ id, name }) => (name === "" ? idText(id) : name));
+  return membership.members().map(({ id, name }) => (name === "" ? formatHexId(id) : name));
 }
 
 // Reads from `meta` upstream etcd's position in the log, and chooses the file that is the store.
 
 interface UpstreamStore {
   readonly file: StoreFile;
-  readonly place: StorePlace;
+  readonly place: UpstreamPosition;
 }
 
 /** The last log entry in a store. */
-interface StorePlace {
+interface UpstreamPosition {
   readonly index: number;
   readonly term: number;
   /** Members of 3.4 only count entries that change the key space: the store may contain more of the others. */
@@ -265,15 +265,15 @@ async function membersAt(
   await backend.commit();
   const membership = await loadMembership({ backend });
   if (log.snapshot !== undefined) adoptMembers(membership, log.snapshot, logger);
-  for (const entry of log.entriesBehind(0)) {
+  for (const entry of log.entriesAfter(0)) {
     if (entry.index <= index) apply(entry, membership);
   }
   return membership;
 }
 
 /** Whether the log has a configuration change that is not applied yet according to the store's position. */
-function hasConfigurationBehind(log: CopiedLog, index: number): boolean {
-  return log.entriesBehind(index).some(({ type }) => type !== EntryType.normal);
+function hasConfChangeAfter(log: CopiedLog, index: number): boolean {
+  return log.entriesAfter(index).some(({ type }) => type !== EntryType.normal);
 }
 
 function apply(entry: Entry, membership: MembershipStore): void {
@@ -314,7 +314,7 @@ function isJustRestored({ snapshot, hardState, lastIndex }: CopiedLog): boolean 
 }
 
 /** Information about an upstream member, read from its store alone. */
-interface UpstreamFacts {
+interface UpstreamInfo {
   /** Version of the cluster: `3.4.0`. */
   readonly version: string | undefined;
   readonly revision: bigint;
@@ -323,7 +323,7 @@ interface UpstreamFacts {
 }
 
 /** Advice on importing the data described by `describeUpstreamData`. */
-export function waysToImport(dataDir: string): string {
+export function importAdvice(dataDir: string): string {
   return `import it with "etcdutl import ${dataDir} --data-dir <new directory>", or start with --import-official-data`;
 }
 
@@ -336,7 +336,7 @@ export async function describeUpstreamData(dataDir: string): Promise<string> {
   return `${what} (cluster version ${version}, revision ${revision}, members ${members.join(", ")})`;
 }
 
-interface TakeOver {
+interface InPlaceImport {
   readonly dataDir: string;
   /** `--wal-dir` of the upstream member, and of the new one; empty if the WAL is in the data directory. */
   readonly logDir: string;
@@ -351,7 +351,7 @@ interface TakeOver {
  * @throws {Error} with a single-line message, with the directories unchanged
  */
 export async function importInPlace(
-  { dataDir, logDir, onlyJustRestored = false }: TakeOver,
+  { dataDir, logDir, onlyJustRestored = false }: InPlaceImport,
   tools: MemberTools,
 ): Promise<{ readonly moved: MovedMember; readonly keptAt: KeptOriginal }> {
   const walDir = resolve(logDir) === resolve(memberPaths(dataDir).wal) ? "" : logDir;
@@ -380,7 +380,7 @@ export async function importInPlace(
   return { moved, keptAt };
 }
 
-async function factsOf(path: string): Promise<UpstreamFacts> {
+async function factsOf(path: string): Promise<UpstreamInfo> {
   const file = await openStoreFile(path);
   try {
     return await readFacts(file);
@@ -389,7 +389,7 @@ async function factsOf(path: string): Promise<UpstreamFacts> {
   }
 }
 
-async function readFacts({ bolt }: StoreFile): Promise<UpstreamFacts> {
+async function readFacts({ bolt }: StoreFile): Promise<UpstreamInfo> {
   const names = await bolt.bucketNames();
   const version = names.includes("cluster") ? await bolt.get("cluster", Buffer.from("clusterVersion")) : undefined;
   const members: string[] = [];

@@ -6,7 +6,7 @@ export {
   memberTools,
   rejectLinksIn,
   stoppedMembers,
-  takeDataDir,
+  acquireDataDir,
   waitForDataDir,
 } from "./data-dir.ts";
 export { exportMember, writeStoreFile } from "./export-member.ts";
@@ -14,11 +14,11 @@ export {
   describeUpstreamData,
   importInPlace,
   importMember,
-  LivedInError,
+  MemberHasRunError,
   looksJustRestored,
   type MemberImport,
   type MovedMember,
-  waysToImport,
+  importAdvice,
 } from "./import-member.ts";
 export { copyDatabases, exists, isVacant, unfinishedPath } from "./new-directory.ts";
 export { openSnapshot, type TestRestore, testRestore } from "./open-snapshot.ts";

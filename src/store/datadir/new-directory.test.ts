@@ -55,7 +55,7 @@ test("an existing empty directory is kept, and filled atomically", async (t) => 
 
 test("an empty directory is emptied again if it cannot be filled", async (t) => {
   const { directory, power } = await place(t);
-  power.refuseSync(() => {
+  power.onBeforeSync(() => {
     if (existsSync(join(directory, "member"))) throw new Error("i/o error");
   });
   await assert.rejects(makeDirectory(directory, fill), /i\/o error/);
@@ -65,7 +65,7 @@ test("an empty directory is emptied again if it cannot be filled", async (t) => 
 test("a directory whose name cannot be made durable is removed again", async (t) => {
   const { directory, power } = await place(t);
   const path = join(directory, "data");
-  power.refuseSync(() => {
+  power.onBeforeSync(() => {
     if (existsSync(path)) throw Object.assign(new Error("i/o error"), { code: "EIO" });
   });
   await assert.rejects(makeDirectory(path, fill), { code: "EIO" });

@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { actAs, memberPaths } from "../../platform/host/index.ts";
 import { openLevelBackend } from "../backend/index.ts";
 import { loadMembership } from "../membership/index.ts";
-import { findDataOwner, type MemberTools, memberTools, takeDataDir } from "./data-dir.ts";
+import { findDataOwner, type MemberTools, memberTools, acquireDataDir } from "./data-dir.ts";
 import { writeStoreFile } from "./export-member.ts";
 import { copyDatabases, exists } from "./new-directory.ts";
 import { firstMembers, leftOutOfRestore, restoreMember } from "./restore-member.ts";
@@ -13,7 +13,7 @@ import {
   checkHash,
   checkSameStore,
   openStoreFile,
-  type SameStore,
+  type VerifiedStore,
   type StoreFile,
   type StoreStatus,
   statusOf,
@@ -34,7 +34,7 @@ export async function openSnapshot(path: string): Promise<StoreFile> {
 }
 
 /** A store is restored as that of a single member; its former members do not matter for the comparison. */
-const loneMember = {
+const singleMember = {
   name: "default",
   initialCluster: "default=http://localhost:2380",
   token: "etcd-cluster",
@@ -46,7 +46,7 @@ export interface TestRestore {
   /** As `etcdutl snapshot status` prints them. */
   readonly status: StoreStatus;
   /** The HashKV shared by the snapshot and the restored store, with its revisions. */
-  readonly store: SameStore;
+  readonly store: VerifiedStore;
 }
 
 /**
@@ -59,7 +59,7 @@ export async function testRestore(path: string, scratch: string, tools: MemberTo
   try {
     await checkHash(file, false);
     const status = await statusOf(file.bolt);
-    const restore = { file: file.bolt, first: firstMembers(loneMember), dataDir: scratch };
+    const restore = { file: file.bolt, first: firstMembers(singleMember), dataDir: scratch };
     await restoreMember({ ...restore, walDir: "", bumpedRevision: undefined }, tools);
     return { status, store: await readBack(file, scratch, tools) };
   } finally {
@@ -69,7 +69,7 @@ export async function testRestore(path: string, scratch: string, tools: MemberTo
 }
 
 /** The restore has compared data in memory; this reads it from the disk. */
-async function readBack({ bolt }: StoreFile, dataDir: string, tools: MemberTools): Promise<SameStore> {
+async function readBack({ bolt }: StoreFile, dataDir: string, tools: MemberTools): Promise<VerifiedStore> {
   const { store: path } = memberPaths(dataDir);
   const backend = await openLevelBackend({ path, disk: tools.disk });
   try {
@@ -95,7 +95,7 @@ async function openStoreDirectory(path: string): Promise<StoreFile> {
   if (!(await holdsDatabase(store))) {
     throw new Error(`${path} is a directory without a store; expected a snapshot file or a member/store directory`);
   }
-  const scratch = await mkdtemp(join(await roomyPlace(store), ".etcd-store-"));
+  const scratch = await mkdtemp(join(await chooseScratchParent(store), ".etcd-store-"));
   const clear = () => rm(scratch, { recursive: true, force: true });
   try {
     const file = join(scratch, "db");
@@ -128,7 +128,7 @@ async function holdsDatabase(path: string): Promise<boolean> {
 }
 
 /** Beside the store, where there is room and tables can be shared; elsewhere if that directory is read-only. */
-async function roomyPlace(store: string): Promise<string> {
+async function chooseScratchParent(store: string): Promise<string> {
   const beside = dirname(store);
   try {
     await rm(await mkdtemp(join(beside, ".etcd-store-")), { recursive: true });
@@ -141,7 +141,7 @@ async function roomyPlace(store: string): Promise<string> {
 async function writeCopy(store: string, file: string, copy: string): Promise<void> {
   const tools = memberTools({ stderr: { isTerminal: false, write: () => undefined } });
   const member = dirname(store);
-  const lock = basename(member) === "member" ? await takeDataDir(dirname(member), tools) : undefined;
+  const lock = basename(member) === "member" ? await acquireDataDir(dirname(member), tools) : undefined;
   try {
     await copyDatabases(store, copy);
   } finally {

@@ -13,7 +13,7 @@ const pageCacheBytesMax = 64 << 20;
 const pendingBytesMax = 32 << 20;
 const recordsPerStep = 1_000;
 /** TTL for a lease that expired before its TTL was recorded. Its keys expire soon after the restore. */
-const unknownTermSeconds = 60n;
+const unknownTtlSeconds = 60n;
 
 /** Everything that one revision has changed, in order. */
 export interface RecordedRevision {
@@ -31,7 +31,7 @@ export interface Point {
   /**
    * The TTL in seconds of a lease granted after the snapshot; undefined if unknown. Called after the changes were read.
    */
-  leaseTerm(id: bigint): bigint | undefined;
+  leaseTtl(id: bigint): bigint | undefined;
 }
 
 interface PointRestore {
@@ -68,7 +68,7 @@ export async function restorePoint(
     async change(backend, store) {
       const raisedTo = raised(store.currentRevision);
       const facts = { revision: store.currentRevision, raisedTo, keys: store.keyCount };
-      const token = `${tokenPrefix}-${await contentSum(backend, store, raisedTo)}`;
+      const token = `${tokenPrefix}-${await contentHash(backend, store, raisedTo)}`;
       restored = { ...facts, token };
       return membersOf(member, token);
     },
@@ -137,7 +137,7 @@ async function replay(point: Point, { backend, store }: Replay): Promise<void> {
     for (const { kv } of recorded.events) if (kv !== undefined && kv.lease !== 0n) leases.add(kv.lease);
     if (backend.pendingBytes > pendingBytesMax) await backend.commit();
   }
-  for (const id of leases) await grantUnlessThere(id, point, backend);
+  for (const id of leases) await grantIfMissing(id, point, backend);
 }
 
 /** The store assigns revisions and versions itself. They must match the recorded ones. */
@@ -164,18 +164,18 @@ function otherCluster(revision: number): Error {
   );
 }
 
-async function grantUnlessThere(id: bigint, point: Point, backend: Backend): Promise<void> {
+async function grantIfMissing(id: bigint, point: Point, backend: Backend): Promise<void> {
   const key = Buffer.alloc(8);
   key.writeBigInt64BE(id);
   if ((await backend.get("lease", key)) !== undefined) return;
-  const ttl = point.leaseTerm(id) ?? unknownTermSeconds;
+  const ttl = point.leaseTtl(id) ?? unknownTtlSeconds;
   backend.put("lease", key, leasepb.Lease.encode(leasepb.Lease.create({ id, ttl })));
 }
 
 /** Truncated SHA-256 of the state that all members must share: live keys, users and the revision. */
-async function contentSum(backend: Backend, store: Store, raisedTo: number | undefined): Promise<string> {
+async function contentHash(backend: Backend, store: Store, raisedTo: number | undefined): Promise<string> {
   const sum = createHash("sha256").update(`${store.currentRevision} ${raisedTo}\n`);
-  for await (const { bytes, start, end } of livingKeys(store, "\0", openEnd)) {
+  for await (const { bytes, start, end } of liveKeys(store, "\0", openEnd)) {
     sum.update(bytes.subarray(start, end));
   }
   for (const bucket of ["auth", "authRoles", "authUsers"] as const) {
@@ -186,7 +186,7 @@ async function contentSum(backend: Backend, store: Store, raisedTo: number | und
   return sum.digest("hex").slice(0, 16);
 }
 
-async function* livingKeys(store: Store, key: string, end: string): AsyncGenerator<Payload> {
+async function* liveKeys(store: Store, key: string, end: string): AsyncGenerator<Payload> {
   const cursor = store.cursor({ key, end, revision: 0, limit: 0, countOnly: false });
   try {
     for (;;) {
@@ -221,7 +221,7 @@ export async function readPoint(
   try {
     await restoreTo({ point, first, dataDir: scratch, walDir: "" }, tools, {
       async change(_, store) {
-        for await (const payload of livingKeys(store, key, end)) {
+        for await (const payload of liveKeys(store, key, end)) {
           const { key: name, value, ...numbers } = decodeKeyValue(payload);
           found.push(
             mvccpb.KeyValue.create({ ...numbers, key: Buffer.from(name, "latin1"), value: Buffer.from(value) }),

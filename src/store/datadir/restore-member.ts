@@ -48,7 +48,7 @@ export const leftOutOfRestore = ["cluster", "members", "members_removed"] as con
  */
 export async function restoreMember(restore: MemberRestore, tools: MemberTools): Promise<void> {
   const { dataDir, walDir } = restore;
-  const inside = walDir === "" ? undefined : placeInside(dataDir, walDir);
+  const inside = walDir === "" ? undefined : relativePathInside(dataDir, walDir);
   const isLogApart = walDir !== "" && inside === undefined;
   let isLogMade = false;
   const making = makeDirectory(dataDir, async (building) => {
@@ -76,12 +76,12 @@ async function removeWal(walDir: string): Promise<void> {
 /** Like `restoreMember`. Root restores as the owner of the directories, if there is one. */
 export function restoreAsOwner(restore: MemberRestore, tools: MemberTools): Promise<void> {
   const { dataDir, walDir } = restore;
-  const isWalApart = walDir !== "" && placeInside(dataDir, walDir) === undefined;
+  const isWalApart = walDir !== "" && relativePathInside(dataDir, walDir) === undefined;
   return fillAsOwner([dataDir, ...(isWalApart ? [walDir] : [])], () => restoreMember(restore, tools));
 }
 
 /** The path from one directory to another inside it; undefined if it is not inside. */
-function placeInside(outer: string, path: string): string | undefined {
+function relativePathInside(outer: string, path: string): string | undefined {
   const way = relative(resolve(outer), resolve(path));
   return way === ".." || way.startsWith("../") || isAbsolute(way) ? undefined : way;
 }
@@ -91,7 +91,7 @@ async function restoreStore(
   path: string,
   tools: MemberTools,
 ): Promise<RestoredMembers> {
-  const from = { file, metadata: firstPlace(first), isNewLog: true, leftOut: leftOutOfRestore };
+  const from = { file, metadata: initialPosition(first), isNewLog: true, leftOut: leftOutOfRestore };
   let restored: RestoredMembers | undefined;
   await fillStore(path, from, {
     tools,
@@ -124,7 +124,7 @@ interface RestoredMembers extends FirstMembers {
 }
 
 /** The position of a new cluster's store in its log. */
-function firstPlace({ members }: FirstMembers) {
+function initialPosition({ members }: FirstMembers) {
   return { index: members.length, term: firstTerm };
 }
 
@@ -135,7 +135,7 @@ async function beginLog(
   { disk, clock, logger }: MemberTools,
 ): Promise<void> {
   const { members, own, membership } = first;
-  const place = firstPlace(first);
+  const place = initialPosition(first);
   const ids = members.map(({ id }) => id);
   const metadata = etcdserverpb.Metadata.encode(
     etcdserverpb.Metadata.create({ nodeId: own.id, clusterId: computeClusterId(ids, sha1) }),

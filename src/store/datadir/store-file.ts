@@ -6,7 +6,7 @@ import { type Clock, crc32c, type Logger } from "../../platform/base/index.ts";
 import { openTrusted } from "../../platform/host/index.ts";
 import { type BoltFile, openBolt } from "../backend/bolt/index.ts";
 import { type Backend, type Bucket, buckets } from "../backend/index.ts";
-import { hashRevisionPairs, openStore } from "../mvcc/index.ts";
+import { hashRevisionEntries, openStore } from "../mvcc/index.ts";
 import { isFirstAuthRevision, ownMetaKeys, readMeta } from "../snapshot/index.ts";
 
 const sumBytes = 32;
@@ -34,7 +34,7 @@ export async function openStoreFile(path: string): Promise<StoreFile> {
       sizeBytes: pagesBytes,
       read: (offset, length) => readExactly(handle, offset, length),
     }).catch(async (error: unknown) => {
-      const other = await otherThanStore(handle);
+      const other = await describeFileType(handle);
       throw other === undefined ? error : new Error(`${path} is not a snapshot: ${other}`);
     });
     return {
@@ -98,7 +98,7 @@ const tarMark = { at: 257, text: "ustar" };
 const headBytes = 512;
 
 /** The problem in a few words, with the remedy; undefined for unknown files. */
-async function otherThanStore(file: FileHandle): Promise<string | undefined> {
+async function describeFileType(file: FileHandle): Promise<string | undefined> {
   const { bytesRead, buffer } = await file.read(Buffer.alloc(headBytes), 0, headBytes, 0);
   if (bytesRead === 0) return "the file is empty: use another copy";
   const head = buffer.toString("hex", 0, bytesRead);
@@ -135,7 +135,7 @@ export const lockNoteMs = 1_000;
  */
 export async function hashOfFile(bolt: BoltFile, revision: number) {
   const meta = await readMeta(bolt);
-  return hashRevisionPairs(
+  return hashRevisionEntries(
     { pairs: () => bolt.pairs("key"), meta: (key) => meta.get(key.toString("latin1")) },
     revision,
   );
@@ -181,7 +181,7 @@ interface Comparison {
   readonly leftOut?: readonly Bucket[];
 }
 
-export interface SameStore {
+export interface VerifiedStore {
   readonly hash: number;
   readonly revision: number;
   readonly compactRevision: number;
@@ -192,23 +192,23 @@ export async function checkSameStore(
   file: BoltFile,
   backend: Backend,
   { clock, logger, leftOut = [] }: Comparison,
-): Promise<SameStore> {
+): Promise<VerifiedStore> {
   logger.info("comparing the stores");
   const names = await file.bucketNames();
   for (const bucket of buckets) {
     if (bucket === "key" || leftOut.includes(bucket)) continue;
-    const ofFile = names.includes(bucket) ? await sumOf(bucket, file.pairs(bucket)) : 0;
-    const ofStore = await sumOf(bucket, backend.entries(bucket));
-    if (ofFile !== ofStore) throw differing(`bucket ${bucket}`, ofFile, ofStore);
+    const ofFile = names.includes(bucket) ? await bucketChecksum(bucket, file.pairs(bucket)) : 0;
+    const ofStore = await bucketChecksum(bucket, backend.entries(bucket));
+    if (ofFile !== ofStore) throw mismatchError(`bucket ${bucket}`, ofFile, ofStore);
   }
   const store = await openStore({ backend, clock, pageCacheBytesMax });
   try {
     const ofStore = await store.hashKv(0);
     const ofFile = await hashOfFile(file, 0);
-    const textOf = ({ hash, hashRevision, compactRevision }: typeof ofStore): string =>
+    const formatHash = ({ hash, hashRevision, compactRevision }: typeof ofStore): string =>
       `hash ${hash} at revision ${hashRevision}, compacted at ${compactRevision}`;
-    if (textOf(ofFile) !== textOf(ofStore)) {
-      throw new Error(`The stores differ: the file has ${textOf(ofFile)}, the store ${textOf(ofStore)}`);
+    if (formatHash(ofFile) !== formatHash(ofStore)) {
+      throw new Error(`The stores differ: the file has ${formatHash(ofFile)}, the store ${formatHash(ofStore)}`);
     }
     const { hash, hashRevision: revision, compactRevision } = ofStore;
     return { hash, revision, compactRevision };
@@ -217,14 +217,14 @@ export async function checkSameStore(
   }
 }
 
-function differing(what: string, ofFile: number, ofStore: number): Error {
+function mismatchError(what: string, ofFile: number, ofStore: number): Error {
   return new Error(
     `The stores differ in ${what}: the file has checksum ${ofFile.toString(16)}, the store ${ofStore.toString(16)}`,
   );
 }
 
 /** 0 for no key-values. */
-async function sumOf(
+async function bucketChecksum(
   bucket: Bucket,
   chunks: AsyncIterable<readonly { readonly key: Buffer; readonly value: Buffer }[]>,
 ): Promise<number> {

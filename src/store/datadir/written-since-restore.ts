@@ -7,7 +7,7 @@ import type { MemberPaths } from "../../platform/host/index.ts";
 import { type Entry, EntryType } from "../../raft/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { decodeClusterRequest, decodeV2Request } from "../membership/index.ts";
-import { requestIn } from "../snapshot/index.ts";
+import { decodeLogRequest } from "../snapshot/index.ts";
 import { copyLog } from "./copied-log.ts";
 import type { MemberTools } from "./data-dir.ts";
 import { firstTerm } from "./restore-member.ts";
@@ -25,7 +25,7 @@ export async function isWrittenSinceRestore(
     const logger = { ...tools.logger, info: () => undefined, warn: () => undefined };
     const log = await copyLog({ wal, snap }, copy, { ...tools, logger });
     // A later snapshot hides the entries before it.
-    return log.snapshot?.metadata.term !== firstTerm || log.entriesBehind(0).some(isWrite);
+    return log.snapshot?.metadata.term !== firstTerm || log.entriesAfter(0).some(isWrite);
   } catch {
     return true;
   } finally {
@@ -36,7 +36,7 @@ export async function isWrittenSinceRestore(
 /** Everything except the entries of elections, starts, logins and health checks. */
 function isWrite(entry: Entry): boolean {
   if (entry.type !== EntryType.normal) return true;
-  const found = requestIn(entry);
+  const found = decodeLogRequest(entry);
   if (found === undefined) return false;
   if (found.kind === "v2") {
     const { method } = found.request;

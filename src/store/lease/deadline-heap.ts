@@ -23,7 +23,7 @@ export class DeadlineHeap<Item> {
   add(item: Item, atMs: number): HeapNode<Item> {
     const node = { item, atMs, position: this.#nodes.length };
     this.#nodes.push(node);
-    this.#rise(node);
+    this.#siftUp(node);
     return node;
   }
 
@@ -32,8 +32,8 @@ export class DeadlineHeap<Item> {
     const last = this.#nodes.pop()!;
     if (last !== node) {
       this.#place(last, node.position);
-      this.#rise(last);
-      this.#sink(last);
+      this.#siftUp(last);
+      this.#siftDown(last);
     }
     node.position = -1;
   }
@@ -43,7 +43,7 @@ export class DeadlineHeap<Item> {
     node.position = position;
   }
 
-  #rise(node: HeapNode<Item>): void {
+  #siftUp(node: HeapNode<Item>): void {
     while (node.position > 0) {
       const parent = this.#nodes[(node.position - 1) >>> 1]!;
       if (parent.atMs <= node.atMs) return;
@@ -53,7 +53,7 @@ export class DeadlineHeap<Item> {
     }
   }
 
-  #sink(node: HeapNode<Item>): void {
+  #siftDown(node: HeapNode<Item>): void {
     for (;;) {
       const left = this.#nodes[2 * node.position + 1];
       const right = this.#nodes[2 * node.position + 2];

@@ -9,7 +9,7 @@ export interface Checkpoint {
   readonly remainingTtl: bigint;
 }
 
-interface PrimaryTimesOptions {
+interface ExpiryQueueOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
   /** undefined: no checkpoints. */
   readonly checkpointIntervalMs: number | undefined;
@@ -26,7 +26,7 @@ export class ExpiryQueue {
   /** A lease that has no deadline yet counts its TTL from this time. */
   #startedMs = 0;
 
-  constructor({ clock, checkpointIntervalMs }: PrimaryTimesOptions) {
+  constructor({ clock, checkpointIntervalMs }: ExpiryQueueOptions) {
     this.#clock = clock;
     this.#checkpointIntervalMs = checkpointIntervalMs;
   }
@@ -83,7 +83,7 @@ export class ExpiryQueue {
   }
 
   remove(lease: Lease): void {
-    const time = this.#timeOf(lease);
+    const time = this.#findTime(lease);
     lease.isRevoked = true;
     if (time === undefined) return;
     this.#expiries.remove(time.expiry);
@@ -94,19 +94,19 @@ export class ExpiryQueue {
   /** Resets the deadline to the full TTL from now. */
   renew(lease: Lease): void {
     const deadlineMs = this.#clock.monotonicMs() + lease.ttlSeconds * 1_000;
-    const time = this.#timeOf(lease);
+    const time = this.#findTime(lease);
     if (time === undefined) this.#start(lease, deadlineMs);
     else time.deadlineMs = deadlineMs;
   }
 
   /** Zero or less once it has expired. */
   remainingMs(lease: Lease): number {
-    const deadlineMs = this.#timeOf(lease)?.deadlineMs ?? this.#startedMs + secondsLeft(lease) * 1_000;
+    const deadlineMs = this.#findTime(lease)?.deadlineMs ?? this.#startedMs + secondsLeft(lease) * 1_000;
     return deadlineMs - this.#clock.monotonicMs();
   }
 
   /** undefined if the lease has no deadline yet; see `addAll`. */
-  #timeOf({ time }: Lease): LeaseTime | undefined {
+  #findTime({ time }: Lease): LeaseTime | undefined {
     return time?.owner === this ? time : undefined;
   }
 
@@ -117,7 +117,7 @@ export class ExpiryQueue {
     for (let node = this.#expiries.first; found.length < max; node = this.#expiries.first) {
       if (node === undefined || node.atMs > nowMs) break;
       const lease = node.item;
-      const time = this.#timeOf(lease)!;
+      const time = this.#findTime(lease)!;
       const isExpired = time.deadlineMs <= nowMs;
       if (isExpired) found.push(lease);
       this.#expiries.remove(node);
@@ -129,7 +129,7 @@ export class ExpiryQueue {
   /** Short leases need no checkpoint: they would expire before it is due. */
   scheduleCheckpoint(lease: Lease): void {
     if (this.#checkpointIntervalMs === undefined) return;
-    const time = this.#timeOf(lease);
+    const time = this.#findTime(lease);
     if (time === undefined) return;
     if (time.checkpoint !== undefined) this.#checkpoints.remove(time.checkpoint);
     time.checkpoint = undefined;

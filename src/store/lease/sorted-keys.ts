@@ -12,7 +12,7 @@ export class SortedKeys implements Iterable<string> {
   add(key: string): void {
     const at = this.#chunkFor(key);
     const chunk = this.#chunks[at]!;
-    const place = placeOf(chunk, key);
+    const place = lowerBound(chunk, key);
     // Pushing to an empty array would reserve room for seventeen keys, and most leases have one.
     if (chunk.length === 0) this.#chunks[at] = [key];
     else if (place === chunk.length) chunk.push(key);
@@ -28,7 +28,7 @@ export class SortedKeys implements Iterable<string> {
   delete(key: string): boolean {
     const at = this.#chunkFor(key);
     const chunk = this.#chunks[at]!;
-    const place = placeOf(chunk, key);
+    const place = lowerBound(chunk, key);
     if (chunk[place] !== key) return false;
     chunk.splice(place, 1);
     if (chunk.length === 0 && this.#chunks.length > 1) this.#chunks.splice(at, 1);
@@ -39,7 +39,7 @@ export class SortedKeys implements Iterable<string> {
   from(key: string): string | undefined {
     const at = this.#chunkFor(key);
     const chunk = this.#chunks[at]!;
-    return chunk[placeOf(chunk, key)] ?? this.#chunks[at + 1]?.[0];
+    return chunk[lowerBound(chunk, key)] ?? this.#chunks[at + 1]?.[0];
   }
 
   /** Copies all keys. Fast even for very many keys. */
@@ -69,7 +69,7 @@ export class SortedKeys implements Iterable<string> {
 }
 
 /** The index of the key in ascending keys, or where it would be inserted. */
-function placeOf(keys: readonly string[], key: string): number {
+function lowerBound(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;
   while (low < high) {

@@ -3,7 +3,7 @@
 //
 //   clusterMemberAttrSet   PUT /0/members/<hex id>/attributes   {"name":"default","clientURLs":[..]}
 //   clusterVersionSet      PUT /0/version                       3.5.0
-import { idText } from "../../platform/base/index.ts";
+import { formatHexId } from "../../platform/base/index.ts";
 import { etcdserverpb, membershippb } from "../../wire/protobuf/index.ts";
 import { type Attributes, decodeAttributes, encodeAttributes } from "./member-json.ts";
 import type { ClusterChange } from "./membership-change.ts";
@@ -16,7 +16,7 @@ const attributesPath = /^\/0\/members\/([0-9a-fA-F]{1,16})\/attributes$/;
 const versionPath = "/0/version";
 
 export function attributesRequest(id: bigint, attributes: Attributes): etcdserverpb.Request {
-  const path = `/0/members/${idText(id)}/attributes`;
+  const path = `/0/members/${formatHexId(id)}/attributes`;
   return Request.create({ method: "PUT", path, val: encodeAttributes(attributes) });
 }
 
@@ -25,16 +25,16 @@ export function versionRequest(version: string): etcdserverpb.Request {
 }
 
 /** Attributes that members publish about themselves, and the cluster's version. */
-export type StatedChange = Exclude<ClusterChange, { readonly kind: "downgrade" }>;
+export type PublishedChange = Exclude<ClusterChange, { readonly kind: "downgrade" }>;
 
 /** A change in the v2 form, which 3.4 can read. */
-export function encodeV2Change(change: StatedChange): etcdserverpb.Request {
+export function encodeV2Change(change: PublishedChange): etcdserverpb.Request {
   return change.kind === "version" ? versionRequest(change.version) : attributesRequest(change.id, change.attributes);
 }
 
 /** A change in the v3 form, introduced by 3.5. */
 export function encodeClusterChange(
-  change: StatedChange,
+  change: PublishedChange,
 ): Pick<Partial<etcdserverpb.InternalRaftRequest>, "clusterVersionSet" | "clusterMemberAttrSet"> {
   if (change.kind === "version") {
     return { clusterVersionSet: ClusterVersionSetRequest.create({ ver: change.version }) };

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isDowngraded, nextClusterVersion, storageVersionOf } from "./cluster-version.ts";
 import { isLearnerReady } from "./learner-readiness.ts";
-import { rejectionOfVersion } from "./own-version.ts";
+import { checkOwnVersion } from "./own-version.ts";
 
 const none = { enabled: false, targetVersion: "" };
 const to34 = { enabled: true, targetVersion: "3.4.0" };
@@ -39,10 +39,10 @@ test("while a downgrade is in progress the version goes down to its target and s
 
 test("a downgrade is complete when all members run its target version or are appliances", () => {
   const upstream = (...servers: readonly string[]) => servers.map((server) => ({ server, isFlexible: false }));
-  const ours = { server: "3.7.4", isFlexible: true };
+  const appliance = { server: "3.7.4", isFlexible: true };
   assert.ok(isDowngraded(to34, upstream("3.4.23", "3.4.9")));
-  assert.ok(isDowngraded(to34, [...upstream("3.4.23"), ours]));
-  assert.ok(!isDowngraded(to34, [ours, ours]));
+  assert.ok(isDowngraded(to34, [...upstream("3.4.23"), appliance]));
+  assert.ok(!isDowngraded(to34, [appliance, appliance]));
   assert.ok(!isDowngraded(to34, upstream("3.4.23", "3.5.17")));
   assert.ok(!isDowngraded(to34, [...upstream("3.4.23"), undefined]));
   assert.ok(!isDowngraded(none, upstream("3.4.23")));
@@ -56,7 +56,7 @@ test("the storage version is the cluster's version, but at least 3.5", () => {
 
 test("a member older than its cluster is rejected, unless the cluster is being downgraded to its version", () => {
   const rejection = (own: string, clusterVersion: string | undefined, downgrade = none) =>
-    rejectionOfVersion(own, { clusterVersion, downgrade });
+    checkOwnVersion(own, { clusterVersion, downgrade });
   assert.equal(rejection("3.5.17", undefined), undefined);
   assert.equal(rejection("3.5.17", "3.5.0"), undefined);
   assert.equal(rejection("3.5.17", "3.4.0"), undefined);

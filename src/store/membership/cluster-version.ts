@@ -29,7 +29,7 @@ interface VersionsView {
  */
 export function nextClusterVersion(view: VersionsView): string | undefined {
   const { clusterVersion, downgrade } = view;
-  const lowest = lowestOf(view.servers);
+  const lowest = lowestVersion(view.servers);
   if (clusterVersion === undefined) {
     return lowest === undefined ? clusterVersionMin : clusterVersionOf(lowest);
   }
@@ -42,7 +42,7 @@ export function nextClusterVersion(view: VersionsView): string | undefined {
 }
 
 /** undefined if any is unknown. */
-function lowestOf(servers: readonly (string | undefined)[]): Version | undefined {
+function lowestVersion(servers: readonly (string | undefined)[]): Version | undefined {
   let lowest: Version | undefined;
   for (const text of servers) {
     const version = text === undefined ? undefined : parseVersion(text);
@@ -72,10 +72,10 @@ export function isDowngraded(
   const target = parseVersion(targetVersion);
   if (!enabled || target === undefined || members.includes(undefined)) return false;
   const fixed = members.filter((member) => !member!.isFlexible);
-  return fixed.length > 0 && fixed.every((member) => isOf(member!.server, target));
+  return fixed.length > 0 && fixed.every((member) => hasMinorVersion(member!.server, target));
 }
 
-function isOf(text: string, wanted: Version): boolean {
+function hasMinorVersion(text: string, wanted: Version): boolean {
   const version = parseVersion(text);
   return version !== undefined && compareMinors(version, wanted) === 0;
 }

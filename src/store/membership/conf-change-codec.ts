@@ -3,7 +3,7 @@
 // learner also has `"maxLearners":<n>`, which upstream members ignore.
 import { raftpb } from "../../wire/protobuf/index.ts";
 import type { ClusterMember } from "./member.ts";
-import { encodeMember, flagOf, MembershipFormatError, memberFields, memberOf, parseObject } from "./member-json.ts";
+import { encodeMember, parseBoolean, MembershipFormatError, memberFields, parseMember, parseObject } from "./member-json.ts";
 import type { ConfigurationChange } from "./membership-change.ts";
 
 const { ConfChange, ConfChangeType } = raftpb;
@@ -55,7 +55,7 @@ function bare(id: bigint): ClusterMember {
 export function decodeConfChange({ type, nodeId, context }: Parts): ConfigurationChange {
   if (type === ConfChangeType.ConfChangeRemoveNode) return { kind: "remove", id: nodeId };
   const object = parseObject(context?.toString() ?? "");
-  const member = memberOf(object);
+  const member = parseMember(object);
   if (member.id !== nodeId) {
     throw new MembershipFormatError(`Cannot change member ${nodeId}: the context is of member ${member.id}`);
   }
@@ -66,7 +66,7 @@ export function decodeConfChange({ type, nodeId, context }: Parts): Configuratio
     }
     case ConfChangeType.ConfChangeAddNode:
     case ConfChangeType.ConfChangeAddLearnerNode:
-      if (flagOf(object.isPromote)) return { kind: "promote", id: nodeId };
+      if (parseBoolean(object.isPromote)) return { kind: "promote", id: nodeId };
       return typeof object.maxLearners === "bigint"
         ? { kind: "add", member, learnersMax: Number(object.maxLearners) }
         : { kind: "add", member };

@@ -20,7 +20,7 @@ export function hasReachedTarget({ clusterVersion, downgrade }: DowngradeView): 
  * Whether all members can be in a cluster of this version. Upstream members may be at most one minor version above it.
  * @param members undefined for one that could not be queried
  */
-export function canAllFollow(members: readonly (MemberVersion | undefined)[], clusterVersion: string): boolean {
+export function allMembersSupport(members: readonly (MemberVersion | undefined)[], clusterVersion: string): boolean {
   const wanted = parseVersion(clusterVersion);
   if (wanted === undefined) return false;
   const newest = { ...wanted, minor: wanted.minor + 1 };

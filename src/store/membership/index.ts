@@ -4,7 +4,7 @@ export {
   decodeV2Request,
   encodeClusterChange,
   encodeV2Change,
-  type StatedChange,
+  type PublishedChange,
   versionRequest,
 } from "./cluster-change-codec.ts";
 export {
@@ -15,7 +15,7 @@ export {
 } from "./cluster-version.ts";
 export { decodeConfChange, encodeConfChange } from "./conf-change-codec.ts";
 export {
-  canAllFollow,
+  allMembersSupport,
   checkDowngrade,
   checkDowngradeCancel,
   type DowngradeView,
@@ -28,7 +28,7 @@ export { computeClusterId, computeMemberId, type Sha1 } from "./member-id.ts";
 export { decodeMembers, encodeMembers, MembershipFormatError } from "./member-json.ts";
 export type { ClusterChange, ConfigurationChange, Downgrade } from "./membership-change.ts";
 export { loadMembership, MembershipStore, type WriteListener } from "./membership-store.ts";
-export { rejectionOfVersion } from "./own-version.ts";
+export { checkOwnVersion } from "./own-version.ts";
 export { arePeerUrls, parsePeerUrls } from "./peer-urls.ts";
 export {
   checkAddition,
@@ -43,10 +43,10 @@ export { checkNotLastVoter } from "./validate-change.ts";
 export {
   clusterVersionOf,
   compareMinors,
-  has34,
-  isDecided,
+  hasV34Members,
+  isVersionDecided,
   isNewer,
-  minorText,
+  formatMinorVersion,
   parseVersion,
   type Version,
 } from "./version.ts";

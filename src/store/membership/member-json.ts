@@ -59,19 +59,19 @@ export function encodeMembers(members: readonly ClusterMember[]): string {
 
 /** @throws {MembershipFormatError} */
 export function decodeMember(text: string): ClusterMember {
-  return memberOf(parseObject(text));
+  return parseMember(parseObject(text));
 }
 
 /** @throws {MembershipFormatError} */
 export function decodeMembers(text: string): ClusterMember[] {
   const value = parse(text);
   if (!Array.isArray(value)) throw unexpected("a list of members", value);
-  return value.map((item) => memberOf(asObject(item)));
+  return value.map((item) => parseMember(asObject(item)));
 }
 
 /** @throws {MembershipFormatError} */
 export function decodeAttributes(text: string): Attributes {
-  return attributesOf(parseObject(text));
+  return parseAttributes(parseObject(text));
 }
 
 export type JsonObject = Readonly<Record<string, unknown>>;
@@ -81,17 +81,17 @@ export function parseObject(text: string): JsonObject {
   return asObject(parse(text));
 }
 
-export function memberOf(object: JsonObject): ClusterMember {
+export function parseMember(object: JsonObject): ClusterMember {
   return {
-    id: idOf(object.id),
-    peerUrls: stringsOf(object.peerURLs),
-    isLearner: flagOf(object.isLearner),
-    ...attributesOf(object),
+    id: parseId(object.id),
+    peerUrls: parseStrings(object.peerURLs),
+    isLearner: parseBoolean(object.isLearner),
+    ...parseAttributes(object),
   };
 }
 
-function attributesOf(object: JsonObject): Attributes {
-  return { name: textOf(object.name), clientUrls: stringsOf(object.clientURLs) };
+function parseAttributes(object: JsonObject): Attributes {
+  return { name: parseString(object.name), clientUrls: parseStrings(object.clientURLs) };
 }
 
 function parse(text: string): unknown {
@@ -109,29 +109,29 @@ function asObject(value: unknown): JsonObject {
   return value as JsonObject;
 }
 
-function idOf(value: unknown): bigint {
+function parseId(value: unknown): bigint {
   if (typeof value !== "bigint" || value < 0n || value >= 1n << 64n) {
     throw unexpected("an unsigned 64-bit number", value);
   }
   return value;
 }
 
-export function textOf(value: unknown): string {
+export function parseString(value: unknown): string {
   if (value === undefined || value === null) return "";
   if (typeof value !== "string") throw unexpected("a string", value);
   return value;
 }
 
-export function flagOf(value: unknown): boolean {
+export function parseBoolean(value: unknown): boolean {
   if (value === undefined || value === null) return false;
   if (typeof value !== "boolean") throw unexpected("a boolean", value);
   return value;
 }
 
-function stringsOf(value: unknown): readonly string[] {
+function parseStrings(value: unknown): readonly string[] {
   if (value === undefined || value === null) return [];
   if (!Array.isArray(value)) throw unexpected("a list of strings", value);
-  return value.map(textOf);
+  return value.map(parseString);
 }
 
 function unexpected(wanted: string, value: unknown): MembershipFormatError {

@@ -5,10 +5,10 @@
 //   cluster           clusterVersion     3.5.0
 //   cluster           downgrade          {"target-version":"3.4.0","enabled":true}
 
-import { goJsonString, idText } from "../../platform/base/index.ts";
+import { goJsonString, formatHexId } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { byId, type ClusterMember } from "./member.ts";
-import { decodeMember, encodeMember, flagOf, parseObject, textOf } from "./member-json.ts";
+import { decodeMember, encodeMember, parseBoolean, parseObject, parseString } from "./member-json.ts";
 import type { ClusterChange, ConfigurationChange, Downgrade } from "./membership-change.ts";
 import { learnersMaxDefault, type MembershipView, validateChange } from "./validate-change.ts";
 import { isNewer } from "./version.ts";
@@ -104,7 +104,7 @@ export class MembershipStore implements MembershipView {
         break;
       case "remove":
         this.#onWrite("delete", v2Path(change.id));
-        this.#onWrite("create", `/0/removed_members/${idText(change.id)}`);
+        this.#onWrite("create", `/0/removed_members/${formatHexId(change.id)}`);
         this.#members.delete(change.id);
         this.#removed.add(change.id);
         this.#backend.delete("members", memberKey(change.id));
@@ -184,11 +184,11 @@ export async function loadMembership(
 }
 
 function v2Path(id: bigint, ...below: readonly string[]): string {
-  return ["/0/members", idText(id), ...below].join("/");
+  return ["/0/members", formatHexId(id), ...below].join("/");
 }
 
 function memberKey(id: bigint): Buffer {
-  return Buffer.from(idText(id));
+  return Buffer.from(formatHexId(id));
 }
 
 function encodeDowngrade({ enabled, targetVersion }: Downgrade): string {
@@ -197,5 +197,5 @@ function encodeDowngrade({ enabled, targetVersion }: Downgrade): string {
 
 function decodeDowngrade(text: string): Downgrade {
   const object = parseObject(text);
-  return { enabled: flagOf(object.enabled), targetVersion: textOf(object["target-version"]) };
+  return { enabled: parseBoolean(object.enabled), targetVersion: parseString(object["target-version"]) };
 }

@@ -4,7 +4,7 @@ import { compareMinors, parseVersion } from "./version.ts";
 /**
  * Why a member of version `own` (`3.5.17`) cannot join the cluster; undefined if it can (etcd: mustDetectDowngrade).
  */
-export function rejectionOfVersion(
+export function checkOwnVersion(
   own: string,
   cluster: { readonly clusterVersion: string | undefined; readonly downgrade: Downgrade },
 ): string | undefined {

@@ -46,11 +46,11 @@ test("the cluster is read from a snapshot of etcd 3.4.23", () => {
 
 test("a written state has the same form as etcd's", () => {
   const view = { members: () => [learner, voter], removedIds: () => [0x91654c3a356984acn], clusterVersion: "3.4.0" };
-  const ours = JSON.parse(encodeV2State(view).toString());
+  const appliance = JSON.parse(encodeV2State(view).toString());
   const theirs = JSON.parse(upstream);
-  assert.deepEqual(shape(ours.Root.Children[0]), shape(theirs.Root.Children[0]));
-  assert.deepEqual(Object.keys(ours), Object.keys(theirs));
-  assert.deepEqual(Object.keys(ours.WatcherHub.EventHistory.Queue), Object.keys(theirs.WatcherHub.EventHistory.Queue));
+  assert.deepEqual(shape(appliance.Root.Children[0]), shape(theirs.Root.Children[0]));
+  assert.deepEqual(Object.keys(appliance), Object.keys(theirs));
+  assert.deepEqual(Object.keys(appliance.WatcherHub.EventHistory.Queue), Object.keys(theirs.WatcherHub.EventHistory.Queue));
 });
 
 /** A tree without its indexes, which count earlier writes. */

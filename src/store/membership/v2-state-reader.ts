@@ -1,7 +1,7 @@
 // Reads the v2 tree (layout in v2-state.ts) from a snapshot made by a 3.4 or 3.5 member.
-import { idText } from "../../platform/base/index.ts";
+import { formatHexId } from "../../platform/base/index.ts";
 import { byId, type ClusterMember } from "./member.ts";
-import { type JsonObject, MembershipFormatError, memberOf, parseObject } from "./member-json.ts";
+import { type JsonObject, MembershipFormatError, parseMember, parseObject } from "./member-json.ts";
 import { isVersion } from "./version.ts";
 
 /** The cluster as described in a raft snapshot. */
@@ -34,7 +34,7 @@ const hexId = /^[0-9a-fA-F]{1,16}$/;
  * @throws {MembershipFormatError} if they are not a v2 tree, or its members cannot be read.
  */
 export function decodeV2State(bytes: Buffer): V2State {
-  const top = childrenOf(nodeOf("", objectOf(parse(bytes), "the state").Root));
+  const top = childrenOf(parseNode("", parseJsonObject(parse(bytes), "the state").Root));
   const cluster = top.get("0");
   if (cluster === undefined) throw new MembershipFormatError("Cannot read a v2 tree: no node /0");
   const parts = childrenOf(cluster);
@@ -42,10 +42,10 @@ export function decodeV2State(bytes: Buffer): V2State {
   if (version !== undefined && !isVersion(version)) {
     throw new MembershipFormatError(`Cannot read a v2 tree: /0/version is ${quote(version)}`);
   }
-  const members = [...childrenOf(parts.get("members"))].map(([name, node]) => memberAt(idOf(name, node), node));
+  const members = [...childrenOf(parts.get("members"))].map(([name, node]) => memberAt(parseId(name, node), node));
   return {
     members: members.sort(byId),
-    removedIds: [...childrenOf(parts.get("removed_members"))].map(([name, node]) => idOf(name, node)),
+    removedIds: [...childrenOf(parts.get("removed_members"))].map(([name, node]) => parseId(name, node)),
     clusterVersion: version,
     hasCustomContent: [...top].some(([name, node]) => isCustom(name, node)),
   };
@@ -62,13 +62,13 @@ function memberAt(id: bigint, node: Node): ClusterMember {
   const parts = childrenOf(node);
   const raftAttributes = parts.get("raftAttributes")?.value;
   if (raftAttributes === undefined) {
-    throw new MembershipFormatError(`Cannot read a v2 tree: member ${idText(id)} has no raftAttributes`);
+    throw new MembershipFormatError(`Cannot read a v2 tree: member ${formatHexId(id)} has no raftAttributes`);
   }
   const attributes = parts.get("attributes")?.value ?? "{}";
-  return memberOf({ ...parseObject(attributes), ...parseObject(raftAttributes), id });
+  return parseMember({ ...parseObject(attributes), ...parseObject(raftAttributes), id });
 }
 
-function idOf(name: string, { path }: Node): bigint {
+function parseId(name: string, { path }: Node): bigint {
   if (!hexId.test(name)) {
     throw new MembershipFormatError(`Cannot read a v2 tree: ${quote(path)} does not name a member`);
   }
@@ -79,12 +79,12 @@ function idOf(name: string, { path }: Node): bigint {
 function childrenOf(node: Node | undefined): Children {
   const children = node?.json.Children ?? null;
   if (node === undefined || children === null) return new Map();
-  const named = Object.entries(objectOf(children, node.path === "" ? "/" : node.path));
-  return new Map(named.map(([name, json]) => [name, nodeOf(`${node.path}/${name}`, json)]));
+  const named = Object.entries(parseJsonObject(children, node.path === "" ? "/" : node.path));
+  return new Map(named.map(([name, json]) => [name, parseNode(`${node.path}/${name}`, json)]));
 }
 
-function nodeOf(path: string, json: unknown): Node {
-  const object = objectOf(json, path === "" ? "/" : path);
+function parseNode(path: string, json: unknown): Node {
+  const object = parseJsonObject(json, path === "" ? "/" : path);
   const value = object.Value;
   if (typeof value !== "string") {
     throw new MembershipFormatError(`Cannot read a v2 tree: ${quote(path)} has no value`);
@@ -101,7 +101,7 @@ function parse(bytes: Buffer): unknown {
   }
 }
 
-function objectOf(value: unknown, what: string): JsonObject {
+function parseJsonObject(value: unknown, what: string): JsonObject {
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
     throw new MembershipFormatError(`Cannot read a v2 tree: ${quote(what)} is not an object`);
   }

@@ -7,7 +7,7 @@
 //   /1                                   the keys of clients: see src/store/v2store
 //
 // Each node is {"Path","CreatedIndex","ModifiedIndex","ExpireTime","Value","Children"}; Children is null for a file.
-import { goJsonString, idText } from "../../platform/base/index.ts";
+import { goJsonString, formatHexId } from "../../platform/base/index.ts";
 import { type ClusterMember, isStarted } from "./member.ts";
 import { encodeAttributes, encodeRaftAttributes } from "./member-json.ts";
 
@@ -48,9 +48,9 @@ function countFiles(tree: Tree): number {
 
 function clusterTree(view: ClusterView): Tree {
   const tree: Record<string, Tree> = {
-    members: Object.fromEntries(view.members().map((m) => [idText(m.id), memberTree(m)])),
+    members: Object.fromEntries(view.members().map((m) => [formatHexId(m.id), memberTree(m)])),
   };
-  const removed = view.removedIds().map((id) => [idText(id), ""]);
+  const removed = view.removedIds().map((id) => [formatHexId(id), ""]);
   if (removed.length > 0) tree.removed_members = Object.fromEntries(removed);
   if (view.clusterVersion !== undefined) tree.version = view.clusterVersion;
   return tree;

@@ -38,16 +38,16 @@ export function isNewer(text: string, than: string): boolean {
 /**
  * False until all of a new cluster's first members have started: it has no version then, or 3.0, and they may run any.
  */
-export function isDecided(clusterVersion: string | undefined): boolean {
+export function isVersionDecided(clusterVersion: string | undefined): boolean {
   return isNewer(clusterVersion ?? "", "3.0.0");
 }
 
 /** Whether a cluster of this version has members of upstream etcd 3.4, which support fewer features. */
-export function has34(clusterVersion: string | undefined): boolean {
-  return isDecided(clusterVersion) && isNewer("3.5.0", clusterVersion ?? "");
+export function hasV34Members(clusterVersion: string | undefined): boolean {
+  return isVersionDecided(clusterVersion) && isNewer("3.5.0", clusterVersion ?? "");
 }
 
 /** `3.5` for 3.5.17. */
-export function minorText(text: string): string {
+export function formatMinorVersion(text: string): string {
   return text.split(".", 2).join(".");
 }

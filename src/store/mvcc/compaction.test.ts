@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Backend, BucketRange } from "../backend/index.ts";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
-import { CompactionQueue, compactionJobsMax, SpaceReclaim } from "./compaction.ts";
+import { CompactionQueue, compactionJobsMax, SpaceReclaimer } from "./compaction.ts";
 import { History } from "./history.ts";
 import { PageCache } from "./page-cache.ts";
 import { neverCompacted } from "./revision.ts";
@@ -59,7 +59,7 @@ async function openTarget(pages: number) {
       },
     },
   });
-  const space = new SpaceReclaim({ backend: counted, history, isClosed: () => isClosed });
+  const space = new SpaceReclaimer({ backend: counted, history, isClosed: () => isClosed });
   const close = (): void => {
     isClosed = true;
   };

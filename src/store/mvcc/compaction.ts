@@ -1,9 +1,9 @@
 import type { Backend } from "../backend/index.ts";
 import type { EntryId, EntryTable } from "./entry-table.ts";
 import { type History, RevisionMarks } from "./history.ts";
-import type { KeyIndex, Remains } from "./key-index.ts";
+import type { KeyIndex, SweepResult } from "./key-index.ts";
 import { scheduledCompactKey } from "./load.ts";
-import { olderAt, olderIsTombstone, olderRevision } from "./older-lists.ts";
+import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
 import {
   Page,
   pageBytesMax,
@@ -107,7 +107,7 @@ async function dropFromIndex(
   revision: number,
 ): Promise<RevisionMarks | undefined> {
   const dead = new RevisionMarks(history);
-  const examine = (id: EntryId): Remains => dropRevisions(index.table, id, { revision, dead });
+  const examine = (id: EntryId): SweepResult => dropRevisions(index.table, id, { revision, dead });
   for (let from: Key | undefined = ""; from !== undefined; ) {
     if (isClosed()) return undefined;
     from = index.sweep(from, examine);
@@ -122,7 +122,7 @@ interface Dropping {
 }
 
 /** Marks the entry's superseded revisions as dead and drops them from the index. */
-function dropRevisions(table: EntryTable, id: EntryId, { revision, dead }: Dropping): Remains {
+function dropRevisions(table: EntryTable, id: EntryId, { revision, dead }: Dropping): SweepResult {
   const older = table.older(id);
   const mod = table.mod(id);
   if (mod <= revision) {
@@ -197,7 +197,7 @@ interface Survivor {
 function repack(sources: readonly Source[], target: RepackTarget): Repacked {
   const survivors: Survivor[] = [];
   let total = 0;
-  for (const source of sources) total += survey(source, survivors);
+  for (const source of sources) total += collectSurvivors(source, survivors);
   const pages: Page[] = [];
   let keptBytes = 0;
   for (let from = 0; from < survivors.length; ) {
@@ -223,15 +223,15 @@ function repack(sources: readonly Source[], target: RepackTarget): Repacked {
 }
 
 /** Copies the page's surviving records and returns how many records it has. */
-function survey({ page, dead }: Source, survivors: Survivor[]): number {
+function collectSurvivors({ page, dead }: Source, survivors: Survivor[]): number {
   const bytes = page.bytes!;
   let records = 0;
   let next = 0;
   for (let offset = 0; offset < page.byteLength; records++) {
     const end = recordEnd(bytes, offset);
-    const doomed = dead[next];
+    const nextDead = dead[next];
     const isDead =
-      doomed !== undefined && doomed.main === recordMain(bytes, offset) && doomed.sub === recordSub(bytes, offset);
+      nextDead !== undefined && nextDead.main === recordMain(bytes, offset) && nextDead.sub === recordSub(bytes, offset);
     if (isDead) next++;
     else survivors.push({ page, offset, end });
     offset = end;
@@ -244,7 +244,7 @@ function fill(survivors: readonly Survivor[], byteLength: number, { index, histo
   const head = survivors[0]!;
   const first = { main: recordMain(head.page.bytes!, head.offset), sub: recordSub(head.page.bytes!, head.offset) };
   const page = new Page(first, bytes, { byteLength, isStored: true });
-  history.enlist(page);
+  history.register(page);
   let at = 0;
   for (const { page: source, offset, end } of survivors) {
     source.bytes!.copy(bytes, at, offset, end);
@@ -329,7 +329,7 @@ interface ReclaimTarget {
  * removed page with the table that holds its deletion. Runs once the removed bytes reach the live bytes, so each byte
  * is rewritten at most once more, and the disk holds about twice the live data.
  */
-export class SpaceReclaim {
+export class SpaceReclaimer {
   readonly #target: ReclaimTarget;
   #removedBytes = 0;
   #isRunning = false;

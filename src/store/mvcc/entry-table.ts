@@ -1,7 +1,7 @@
 import { assert } from "../../platform/base/index.ts";
 import type { RecordHead } from "./key-value.ts";
 import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
-import { OlderLists, packOlder } from "./older-lists.ts";
+import { OlderRevisionLists, packOlder } from "./older-revision-lists.ts";
 import type { Page } from "./page.ts";
 
 // The metadata of all keys with a history, in rows of numbers outside the JavaScript heap: a third of the size of
@@ -43,7 +43,7 @@ export interface Appended {
 }
 
 /** Create revision and version of a put; both 0 for a tombstone. */
-export interface Made {
+export interface KeyVersion {
   readonly created: number;
   readonly version: number;
 }
@@ -52,11 +52,11 @@ export class EntryTable {
   /** Two views of the same memory. */
   readonly #doubles: Float64Array[] = [];
   readonly #words: Uint32Array[] = [];
-  readonly #older = new OlderLists();
+  readonly #older = new OlderRevisionLists();
   #free: EntryId[] = [];
   #rows = 0;
 
-  add(written: Appended, made: Made): EntryId {
+  add(written: Appended, made: KeyVersion): EntryId {
     const id = this.#free.pop() ?? this.#rows++;
     if (id >>> chunkShift === this.#doubles.length) this.#addChunk(new ArrayBuffer(chunkBytes));
     this.#write(id, written, made);
@@ -89,7 +89,7 @@ export class EntryTable {
   }
 
   /** Adds a newer record; the current one becomes an earlier revision. */
-  supersede(id: EntryId, written: Appended, made: Made): void {
+  supersede(id: EntryId, written: Appended, made: KeyVersion): void {
     this.#makeOlder(id, written.main, written.sub);
     this.#write(id, written, made);
   }
@@ -112,9 +112,9 @@ export class EntryTable {
     const packed = packOlder(sub, this.version(id) === 0);
     const words = this.#words[id >>> chunkShift]!;
     const at = (id & rowMask) * rowWords + olderAt;
-    const name = words[at]!;
+    const handle = words[at]!;
     const lists = this.#older;
-    words[at] = name === 0 ? lists.addOne(mod, packed) : lists.push(name, mod, packed);
+    words[at] = handle === 0 ? lists.addOne(mod, packed) : lists.push(handle, mod, packed);
   }
 
   remove(id: EntryId): void {
@@ -122,7 +122,7 @@ export class EntryTable {
     this.#free.push(id);
   }
 
-  #write(id: EntryId, { page, offset, main, sub }: Appended, { created, version }: Made): void {
+  #write(id: EntryId, { page, offset, main, sub }: Appended, { created, version }: KeyVersion): void {
     const doubles = this.#doubles[id >>> chunkShift]!;
     const row = (id & rowMask) * rowDoubles;
     doubles[row + modAt] = main;
@@ -171,8 +171,8 @@ export class EntryTable {
 
   /** Earlier revisions, if any. */
   older(id: EntryId): readonly number[] | undefined {
-    const name = this.#words[id >>> chunkShift]![(id & rowMask) * rowWords + olderAt]!;
-    return name === 0 ? undefined : this.#older.get(name);
+    const handle = this.#words[id >>> chunkShift]![(id & rowMask) * rowWords + olderAt]!;
+    return handle === 0 ? undefined : this.#older.get(handle);
   }
 
   /** @param older owned by the table from now on */
@@ -186,7 +186,7 @@ export class EntryTable {
 }
 
 /** A record of a page in memory. One object is reused for all of them, as there are millions. */
-export class GatheredRecord implements Appended, RecordHead {
+export class CollectedRecord implements Appended, RecordHead {
   readonly page: Page;
   offset = 0;
   main = 0;

@@ -6,9 +6,9 @@ import type { Backend } from "../backend/index.ts";
 import { createMemoryDisk } from "../backend/testing/memory-backend.ts";
 import { bumpRevision } from "./compaction.ts";
 import { RevisionPairError } from "./errors.ts";
-import { type HashedPairs, hashRevisionPairs } from "./hash.ts";
+import { type HashSource, hashRevisionEntries } from "./hash.ts";
 import { openStore } from "./mvcc-store.ts";
-import { revisionPairs } from "./revision-pairs.ts";
+import { revisionEntries } from "./revision-entries.ts";
 import { EagerClock } from "./testing/eager-clock.ts";
 
 async function open() {
@@ -16,12 +16,12 @@ async function open() {
   return { backend, store: await openStore({ backend, clock: new EagerClock() }) };
 }
 
-async function pairsIn(backend: Backend): Promise<HashedPairs> {
+async function pairsIn(backend: Backend): Promise<HashSource> {
   const meta = new Map<string, Buffer>();
   for await (const chunk of backend.entries("meta")) {
     for (const { key, value } of chunk) meta.set(key.toString(), value);
   }
-  return { pairs: () => revisionPairs(backend.entries("key")), meta: (key) => meta.get(key.toString()) };
+  return { pairs: () => revisionEntries(backend.entries("key")), meta: (key) => meta.get(key.toString()) };
 }
 
 test("the hash over bbolt key-values equals the store's at every uncompacted revision", async () => {
@@ -47,23 +47,23 @@ test("the hash over bbolt key-values equals the store's at every uncompacted rev
     const revisions = [0, first, first + random.below(store.currentRevision - first + 1)];
     for (const revision of revisions) {
       const expected = await store.hashKv(revision);
-      assert.deepEqual(await hashRevisionPairs(source, revision), expected, `seed ${seed}`);
+      assert.deepEqual(await hashRevisionEntries(source, revision), expected, `seed ${seed}`);
     }
-    const beyond = hashRevisionPairs(source, store.currentRevision + 1);
+    const beyond = hashRevisionEntries(source, store.currentRevision + 1);
     await assert.rejects(beyond, { name: "FutureRevisionError" });
   }
 });
 
 test("an empty store has a hash; key-values that are not records are rejected", async () => {
   const { backend, store } = await open();
-  assert.deepEqual(await hashRevisionPairs(await pairsIn(backend), 0), await store.hashKv(0));
-  const odd: HashedPairs = {
+  assert.deepEqual(await hashRevisionEntries(await pairsIn(backend), 0), await store.hashKv(0));
+  const odd: HashSource = {
     async *pairs() {
       yield [{ key: Buffer.from("odd"), value: Buffer.alloc(0) }];
     },
     meta: () => undefined,
   };
-  await assert.rejects(hashRevisionPairs(odd, 0), RevisionPairError);
+  await assert.rejects(hashRevisionEntries(odd, 0), RevisionPairError);
 });
 
 test("a store with a bumped revision continues above it, and has the same hash as in etcd", async () => {
@@ -77,7 +77,7 @@ test("a store with a bumped revision continues above it, and has the same hash a
   const again = await openStore({ backend, clock: new EagerClock() });
   assert.deepEqual([again.currentRevision, again.compactRevision], [1_000, 1_000]);
   assert.equal(again.isCompactionPending, true);
-  assert.deepEqual(await hashRevisionPairs(await pairsIn(backend), 0), await again.hashKv(0));
+  assert.deepEqual(await hashRevisionEntries(await pairsIn(backend), 0), await again.hashKv(0));
   await again.runCompaction();
   assert.deepEqual(again.state("k"), { createRevision: 2, modRevision: 2, version: 1 });
   for (const value of ["w", "x"]) {
@@ -89,7 +89,7 @@ test("a store with a bumped revision continues above it, and has the same hash a
   await again.runCompaction();
   await backend.commit();
   const { hash } = await again.hashKv(0);
-  assert.equal((await hashRevisionPairs(await pairsIn(backend), 0)).hash, hash);
+  assert.equal((await hashRevisionEntries(await pairsIn(backend), 0)).hash, hash);
   await again.close();
   const reopened = await openStore({ backend, clock: new EagerClock() });
   assert.equal((await reopened.hashKv(0)).hash, hash);

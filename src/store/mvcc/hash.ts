@@ -6,7 +6,7 @@ import { type History, RevisionMarks } from "./history.ts";
 import { entryOf, isStale, type KeyIndex } from "./key-index.ts";
 import { readPutHead, readTombstone } from "./key-value.ts";
 import { finishedCompactKey, scheduledCompactKey } from "./load.ts";
-import { olderAt, olderIsTombstone, olderRevision } from "./older-lists.ts";
+import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
 import { type Page, recordEnd, recordIsTombstone, recordMain, recordPayloadStart, recordSub } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
 import {
@@ -147,7 +147,7 @@ function markSkipped(
 }
 
 /** These differ between members and are omitted of Maintenance.Hash. */
-const memberOwnKeys: ReadonlySet<string> = new Set(["consistent_index", "term"]);
+const memberLocalKeys: ReadonlySet<string> = new Set(["consistent_index", "term"]);
 
 /** Maintenance.Hash: every bucket's name and key-values, in order. */
 export async function hashBuckets(target: HashTarget, backend: Backend): Promise<number> {
@@ -177,7 +177,7 @@ async function hashBucket(backend: Backend, bucket: Bucket, before: number): Pro
   let crc = crc32c(before, Buffer.from(bucket));
   for await (const chunk of backend.entries(bucket)) {
     for (const { key, value } of chunk) {
-      if (bucket === "meta" && memberOwnKeys.has(key.toString("latin1"))) continue;
+      if (bucket === "meta" && memberLocalKeys.has(key.toString("latin1"))) continue;
       crc = crc32c(crc32c(crc, key), value);
     }
   }
@@ -191,14 +191,14 @@ interface Pair {
   readonly value: Buffer;
 }
 
-export interface HashedPairs {
+export interface HashSource {
   /** Iterates over bucket `key` from its beginning, with the same key-values at every call. */
   pairs(): AsyncIterable<readonly Pair[]>;
   /** Reads from bucket `meta`. */
   meta(key: Buffer): Buffer | undefined;
 }
 
-interface PairRecord extends Revision {
+interface RevisionRecord extends Revision {
   readonly isTombstone: boolean;
 }
 
@@ -207,8 +207,8 @@ interface PairRecord extends Revision {
  * @throws {RevisionPairError} if a key-value is malformed
  * @throws {CompactedError | FutureRevisionError} if the revision is compacted, or does not exist yet
  */
-export async function hashRevisionPairs(source: HashedPairs, revision: number): Promise<KeyValueHash> {
-  const compactRevision = compactRevisionOf(source);
+export async function hashRevisionEntries(source: HashSource, revision: number): Promise<KeyValueHash> {
+  const compactRevision = readCompactRevision(source);
   const currentRevision = Math.max(await lastRevision(source), compactRevision, emptyStoreRevision);
   const hashRevision = revision === 0 ? currentRevision : revision;
   if (hashRevision < compactRevision) throw new CompactedError(hashRevision, compactRevision);
@@ -218,12 +218,12 @@ export async function hashRevisionPairs(source: HashedPairs, revision: number): 
   let hash = crc32c(0, Buffer.from("key"));
   for await (const pairs of source.pairs()) {
     for (const { key, value } of pairs) {
-      const record = recordOf(key);
+      const record = parseRevisionKey(key);
       if (record.main > hashRevision) break;
       if (record.main <= compactRevision) {
         // Older members removed this tombstone during the compaction and newer ones keep it, so neither hashes it.
         if (record.isTombstone && record.main === compactRevision) continue;
-        if (keepsAny && !isKept(record, seen.get(nameOf(key, value, record))!)) continue;
+        if (keepsAny && !isKept(record, seen.get(decodeKey(key, value, record))!)) continue;
       }
       hash = crc32c(crc32c(hash, key), value);
     }
@@ -231,7 +231,7 @@ export async function hashRevisionPairs(source: HashedPairs, revision: number): 
   return { hash, hashRevision, compactRevision, currentRevision };
 }
 
-function compactRevisionOf({ meta }: HashedPairs): number {
+function readCompactRevision({ meta }: HashSource): number {
   const revisions = [scheduledCompactKey, finishedCompactKey].map((key) => {
     const value = meta(key);
     if (value === undefined) return neverCompacted;
@@ -242,36 +242,36 @@ function compactRevisionOf({ meta }: HashedPairs): number {
   return Math.max(...revisions);
 }
 
-async function lastRevision({ pairs }: HashedPairs): Promise<number> {
+async function lastRevision({ pairs }: HashSource): Promise<number> {
   let last = 0;
-  for await (const some of pairs()) last = recordOf(some.at(-1)!.key).main;
+  for await (const some of pairs()) last = parseRevisionKey(some.at(-1)!.key).main;
   return last;
 }
 
-async function seenAt({ pairs }: HashedPairs, revision: number): Promise<Map<string, PairRecord>> {
-  const seen = new Map<string, PairRecord>();
+async function seenAt({ pairs }: HashSource, revision: number): Promise<Map<string, RevisionRecord>> {
+  const seen = new Map<string, RevisionRecord>();
   for await (const some of pairs()) {
     for (const { key, value } of some) {
-      const record = recordOf(key);
+      const record = parseRevisionKey(key);
       if (record.main > revision) return seen;
-      seen.set(nameOf(key, value, record), record);
+      seen.set(decodeKey(key, value, record), record);
     }
   }
   return seen;
 }
 
-function isKept(record: PairRecord, newest: PairRecord): boolean {
+function isKept(record: RevisionRecord, newest: RevisionRecord): boolean {
   return !newest.isTombstone && newest.main === record.main && newest.sub === record.sub;
 }
 
-function recordOf(key: Buffer): PairRecord {
+function parseRevisionKey(key: Buffer): RevisionRecord {
   const isTombstone = key.length === etcdRevisionBytes + 1 && key.at(-1) === tombstoneMark;
   const revision = readEtcdRevision(isTombstone ? key.subarray(0, etcdRevisionBytes) : key);
   if (revision === undefined) throw new RevisionPairError("its key is not a revision", key);
   return { ...revision, isTombstone };
 }
 
-function nameOf(key: Buffer, value: Buffer, { isTombstone }: PairRecord): string {
+function decodeKey(key: Buffer, value: Buffer, { isTombstone }: RevisionRecord): string {
   if (value.length === 0 && !isTombstone) return "";
   const payload = { bytes: value, start: 0, end: value.length };
   const name = isTombstone ? readTombstone(payload) : readPutHead(payload)?.key;

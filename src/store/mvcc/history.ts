@@ -2,7 +2,7 @@ import { assert } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
 import type { Appended } from "./entry-table.ts";
 import { type KeyValueFields, keyValueBytes, tombstoneBytes, writeKeyValue, writeTombstone } from "./key-value.ts";
-import { Numbered } from "./numbered.ts";
+import { IdTable } from "./id-table.ts";
 import { Page, pageBytesMax, pageKey, pageKeyOf, recordHeaderBytes, writeRecordHeader } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
 import { compareRevisions, type Revision } from "./revision.ts";
@@ -24,7 +24,7 @@ export class History {
   readonly pages: Page[] = [];
   readonly #backend: Backend;
   readonly #cache: PageCache;
-  readonly #numbered = new Numbered<Page>();
+  readonly #numbered = new IdTable<Page>();
   #tail: Tail | undefined;
   #bytes = 0;
   /** A page was sealed since the last commit. */
@@ -44,7 +44,7 @@ export class History {
   }
 
   /** Assigns a number to a new page, so that the index can refer to it. */
-  enlist(page: Page): void {
+  register(page: Page): void {
     page.number = this.#numbered.add(page);
   }
 
@@ -90,7 +90,7 @@ export class History {
     if (this.#tail === undefined) {
       const slab = Buffer.allocUnsafeSlow(Math.max(pageBytesMax, needed));
       const page = new Page(revision, slab, { byteLength: 0, isStored: false });
-      this.enlist(page);
+      this.register(page);
       this.pages.push(page);
       this.#cache.admit(page);
       this.#tail = { page, slab, storedBytes: 0, partKeys: [], unstoredFirst: undefined };
@@ -173,7 +173,7 @@ export class History {
   /** Like `adopt`, for a page that is read on demand. */
   adoptUnread(page: Page): void {
     page.isChecked = false;
-    this.enlist(page);
+    this.register(page);
     this.pages.push(page);
     this.#bytes += page.byteLength;
   }
@@ -191,7 +191,7 @@ export class History {
       this.#bytes += page.byteLength;
     }
     this.#numbered.replaceAll(numbered);
-    if (parts !== undefined) this.#growAgain(pages.at(-1)!, parts);
+    if (parts !== undefined) this.#resumeTail(pages.at(-1)!, parts);
   }
 
   /** The trailing pages that together fit into one: after a restart, most likely the parts of the growing tail. */
@@ -214,16 +214,16 @@ export class History {
       part.isReplaced = true;
       this.#numbered.remove(part.number);
     }
-    this.enlist(page);
+    this.register(page);
     this.pages.length -= parts.length;
     this.pages.push(page);
-    this.#growAgain(page, parts);
+    this.#resumeTail(page, parts);
     for (const part of parts) this.#cache.forget(part);
     return page;
   }
 
   /** Makes the last page the growing tail again. @param parts all of its records, as stored */
-  #growAgain(page: Page, parts: readonly Page[]): void {
+  #resumeTail(page: Page, parts: readonly Page[]): void {
     const slab = Buffer.allocUnsafeSlow(Math.max(pageBytesMax, page.byteLength));
     let storedBytes = 0;
     for (const part of parts) {

@@ -11,7 +11,7 @@ import { openStore } from "./mvcc-store.ts";
 import { PageCache } from "./page-cache.ts";
 import type { Store } from "./store-contract.ts";
 import { EagerClock } from "./testing/eager-clock.ts";
-import { leavesOf } from "./testing/leaves-of.ts";
+import { listLeaves } from "./testing/list-leaves.ts";
 
 const clock = new EagerClock();
 const large = 1 << 20;
@@ -34,9 +34,9 @@ async function loaded(backend: Backend, image?: Buffer) {
       byteLength,
       isStored,
     })),
-    aliveInLeaves: leavesOf(index).reduce((sum, leaf) => sum + leaf.alive, 0),
-    newest: Math.max(...leavesOf(index).map((leaf) => leaf.modMax)),
-    keys: leavesOf(index).flatMap((leaf) => {
+    aliveInLeaves: listLeaves(index).reduce((sum, leaf) => sum + leaf.alive, 0),
+    newest: Math.max(...listLeaves(index).map((leaf) => leaf.modMax)),
+    keys: listLeaves(index).flatMap((leaf) => {
       assert.ok(leaf.ids.every((id) => table.mod(id) <= leaf.modMax));
       return leaf.ids.map((id, slot) => ({
         key: leaf.keys.at(slot),

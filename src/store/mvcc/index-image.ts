@@ -24,7 +24,7 @@ import type { EntryId } from "./entry-table.ts";
 import { IndexImageError } from "./errors.ts";
 import type { History } from "./history.ts";
 import type { KeyIndex } from "./key-index.ts";
-import { olderIsTombstone, olderRevision } from "./older-lists.ts";
+import { olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
 import { Page } from "./page.ts";
 import { compareRevisions, neverCompacted, type Revision } from "./revision.ts";
 import type { Slicer } from "./slicer.ts";
@@ -35,8 +35,8 @@ const states = {
   tombstone: 0,
   put: 1,
   /** The key has further records after the boundary. */
-  passedTombstone: 2,
-  passedPut: 3,
+  supersededTombstone: 2,
+  supersededPut: 3,
 } as const;
 
 interface ImageSource {
@@ -47,7 +47,7 @@ interface ImageSource {
   readonly currentRevision: number;
   readonly compactRevision: number;
   /** False if a compaction has started since. */
-  readonly isSound: () => boolean;
+  readonly isValid: () => boolean;
 }
 
 /**
@@ -69,14 +69,14 @@ export async function writeIndexImage(source: ImageSource, bytesMax: number): Pr
     writer.number(byteLength);
     main = firstMain;
     if (slicer.isDue) await slicer.pause();
-    if (!source.isSound()) return undefined;
+    if (!source.isValid()) return undefined;
   }
   const keys = new KeyWriter(writer, index, boundary);
   for (let run = index.runFrom(""); run.keys.length > 0; ) {
     for (const [at, id] of run.ids.entries()) keys.add(run.keys[at]!, id);
     const last = run.keys.at(-1);
     if (slicer.isDue) await slicer.pause();
-    if (!source.isSound() || writer.byteLength > bytesMax) return undefined;
+    if (!source.isValid() || writer.byteLength > bytesMax) return undefined;
     run = index.runFrom(`${last}\0`);
   }
   writer.number(0);
@@ -100,7 +100,7 @@ class KeyWriter {
     const newest = { main: table.mod(id), sub: table.sub(id) };
     const older = table.older(id) ?? [];
     if (compareRevisions(newest, this.#boundary) >= 0) {
-      this.#addPassed(key, older);
+      this.#addSuperseded(key, older);
       return;
     }
     const writer = this.#writer;
@@ -119,13 +119,13 @@ class KeyWriter {
   /**
    * Adds a key written after the boundary. The offsets of its records before it are unknown; the newest is superseded.
    */
-  #addPassed(key: Key, older: readonly number[]): void {
+  #addSuperseded(key: Key, older: readonly number[]): void {
     let end = older.length;
     while (end > 0 && compareRevisions(olderRevision(older, end - 2), this.#boundary) >= 0) end -= 2;
     if (end === 0) return;
     const newest = end - 2;
     const isTombstone = olderIsTombstone(older, newest);
-    this.#begin(key, newest / 2, isTombstone ? states.passedTombstone : states.passedPut);
+    this.#begin(key, newest / 2, isTombstone ? states.supersededTombstone : states.supersededPut);
     const { main, sub } = olderRevision(older, newest);
     this.#writer.number(main);
     this.#writer.number(sub);
@@ -237,8 +237,8 @@ class KeyReader {
     const state = counted % statesCount;
     const main = reader.number();
     const sub = reader.number();
-    const isPassed = state === states.passedPut || state === states.passedTombstone;
-    const isPut = state === states.put || state === states.passedPut;
+    const isPassed = state === states.supersededPut || state === states.supersededTombstone;
+    const isPut = state === states.put || state === states.supersededPut;
     const page = this.#pageOf({ main, sub });
     const offset = isPassed ? 0 : reader.number();
     if (offset >= page.byteLength) throw new IndexImageError("a record is outside of its page");

@@ -1,10 +1,10 @@
 export { bumpRevision } from "./compaction.ts";
 export { CompactedError, CorruptPageError, FutureRevisionError } from "./errors.ts";
-export { hashRevisionPairs } from "./hash.ts";
+export { hashRevisionEntries } from "./hash.ts";
 export { decodeKeyValue, withoutValue } from "./key-value.ts";
 export { openStore } from "./mvcc-store.ts";
 export type { PageLease, PageRef } from "./page.ts";
-export { createPairImporter, revisionPairSizes, revisionPairs } from "./revision-pairs.ts";
+export { createRevisionImporter, revisionEntrySizes, revisionEntries } from "./revision-entries.ts";
 export { Slicer } from "./slicer.ts";
 export type { StoreOptions } from "./store-contract.ts";
 export * from "./store-contract.ts";

@@ -14,9 +14,9 @@ const itemWords = 3;
 const headBytes = 7;
 const moreMark = headBytes + 1;
 /** Groups below this size use insertion sort. */
-const fewKeys = 40;
+const insertionSortKeysMax = 40;
 /** Keys processed between two checks of the clock: a millisecond at most. */
-const lookKeys = 1 << 12;
+const keysPerClockCheck = 1 << 12;
 
 /**
  * Large enough that merging a batch into the index costs little per key, small enough to sort within the CPU caches.
@@ -91,14 +91,14 @@ export class KeyBatch {
 
   #reserve(words: number, bytes: number): void {
     if (bytes > this.#text.length) {
-      const roomier = Buffer.allocUnsafeSlow(2 * bytes);
-      this.#text.copy(roomier);
-      this.#text = roomier;
+      const grown = Buffer.allocUnsafeSlow(2 * bytes);
+      this.#text.copy(grown);
+      this.#text = grown;
     }
     if (words <= this.#keys.length) return;
-    const roomier = new Uint32Array(2 * words);
-    roomier.set(this.#keys);
-    this.#keys = roomier;
+    const grown = new Uint32Array(2 * words);
+    grown.set(this.#keys);
+    this.#keys = grown;
   }
 
   clear(): void {
@@ -117,7 +117,7 @@ export class KeyBatch {
         number: keys[place + 1]!,
         main: keys[place + 3]! * 0x1_0000_0000 + keys[place + 2]!,
       });
-      if (at % lookKeys === 0 && slicer.isDue) await slicer.pause();
+      if (at % keysPerClockCheck === 0 && slicer.isDue) await slicer.pause();
     }
   }
 
@@ -134,18 +134,18 @@ export class KeyBatch {
       const { first, end } = group;
       let { depth } = group;
       let isSame = this.#readHeads(group);
-      while (isSame && this.#goesOn(first)) {
+      while (isSame && this.#hasMoreBytes(first)) {
         depth += headBytes;
         isSame = this.#readHeads({ first, end, depth });
-        if (end - first > lookKeys && slicer.isDue) await slicer.pause();
+        if (end - first > keysPerClockCheck && slicer.isDue) await slicer.pause();
       }
       if (!isSame) {
-        if (end - first <= fewKeys) this.#sortFew(group);
+        if (end - first <= insertionSortKeysMax) this.#sortFew(group);
         else this.#sortMany(group);
         this.#addRuns(groups, { first, end, depth: depth + headBytes });
       }
       looked += end - first;
-      if (looked < lookKeys) continue;
+      if (looked < keysPerClockCheck) continue;
       looked = 0;
       if (slicer.isDue) await slicer.pause();
     }
@@ -185,7 +185,7 @@ export class KeyBatch {
   }
 
   /** Whether the key has more bytes than its words hold. */
-  #goesOn(at: number): boolean {
+  #hasMoreBytes(at: number): boolean {
     return (this.#items[at * itemWords + 1]! & 0xff) === moreMark;
   }
 
@@ -257,7 +257,7 @@ export class KeyBatch {
       const [item, start] = [at * itemWords, run * itemWords];
       const isSame = items[item] === items[start] && items[item + 1] === items[start + 1];
       if (at < end && isSame) continue;
-      if (at - run > 1 && this.#goesOn(run)) groups.push({ first: run, end: at, depth });
+      if (at - run > 1 && this.#hasMoreBytes(run)) groups.push({ first: run, end: at, depth });
       run = at;
     }
   }

@@ -4,7 +4,7 @@ import { fc } from "../../platform/base/testing/fast-check.ts";
 import { KeyIndex } from "./key-index.ts";
 import { KeyTree } from "./key-tree.ts";
 import { Page } from "./page.ts";
-import { leavesOf } from "./testing/leaves-of.ts";
+import { listLeaves } from "./testing/list-leaves.ts";
 
 /** Entries of a 4 KiB leaf with the shortest keys. */
 const leafEntriesMax = 337;
@@ -36,7 +36,7 @@ class Reference {
 }
 
 function keysIn(index: KeyIndex): string[] {
-  return leavesOf(index).flatMap((leaf) => leaf.ids.map((_, slot) => leaf.keys[slot]!));
+  return listLeaves(index).flatMap((leaf) => leaf.ids.map((_, slot) => leaf.keys[slot]!));
 }
 
 test("the index behaves like a sorted array through puts, deletes and removals", () => {
@@ -75,11 +75,11 @@ function checkShape(index: KeyIndex, reference: Reference): void {
   assert.equal(index.alive, living.length);
   const wanted = living.filter((key) => key >= "1" && key < "z");
   for (const keysMax of [Number.POSITIVE_INFINITY, wanted.length, 3]) {
-    assert.deepEqual(index.livingKeys("1", "z", keysMax), { keys: wanted.slice(0, keysMax), next: wanted[keysMax] });
+    assert.deepEqual(index.liveKeys("1", "z", keysMax), { keys: wanted.slice(0, keysMax), next: wanted[keysMax] });
   }
-  for (const leaf of leavesOf(index)) {
+  for (const leaf of listLeaves(index)) {
     assert.ok(leaf.keys.length <= leafEntriesMax);
-    assert.ok(leaf.keys.length > 0 || leavesOf(index).length === 1);
+    assert.ok(leaf.keys.length > 0 || listLeaves(index).length === 1);
     assert.equal(leaf.alive, leaf.ids.filter((id) => index.table.version(id) > 0).length);
     assert.ok(leaf.ids.every((id) => index.table.mod(id) <= leaf.modMax));
   }
@@ -97,5 +97,5 @@ test("keys inserted in ascending order leave full leaves", () => {
     const key = at.toString().padStart(8, "0");
     index.record(key, { page, offset: 0, main: at + 2, sub: 0 }, { created: at + 2, version: 1 });
   }
-  assert.ok(leavesOf(index).length <= 11);
+  assert.ok(listLeaves(index).length <= 11);
 });

@@ -1,7 +1,7 @@
 import { assert } from "../../platform/base/index.ts";
-import { type Appended, type EntryId, EntryTable, type GatheredRecord, type Made } from "./entry-table.ts";
+import { type Appended, type EntryId, EntryTable, type CollectedRecord, type KeyVersion } from "./entry-table.ts";
 import type { BatchedKey, KeyBatch } from "./key-batch.ts";
-import { aliveMark, KeyTree, staleMark, type Way } from "./key-tree.ts";
+import { aliveMark, KeyTree, staleMark, type TreePath } from "./key-tree.ts";
 import { payloadKeyEnd, payloadKeyStart } from "./key-value.ts";
 import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 import type { NodeId } from "./node-memory.ts";
@@ -22,7 +22,7 @@ interface Run {
 const sweptLeavesMax = 1000;
 
 /** The state of an entry after a compaction. */
-export type Remains =
+export type SweepResult =
   /** The entry is removed. */
   | "gone"
   /** Only the live record remains: a later compaction has nothing to remove. */
@@ -81,7 +81,7 @@ export class KeyIndex {
   }
 
   /** Records a key's newest revision: a put with this create revision and version, or a tombstone if both are 0. */
-  record(key: Key, written: Appended, made: Made): void {
+  record(key: Key, written: Appended, made: KeyVersion): void {
     if (this.#located !== key) this.find(key);
     const { tree, table } = this;
     const found = tree.found;
@@ -98,7 +98,7 @@ export class KeyIndex {
   }
 
   /** Adds a record whose key `recordAll` will look up. Records of one key must come in order. */
-  gather(record: GatheredRecord, into: KeyBatch): void {
+  gather(record: CollectedRecord, into: KeyBatch): void {
     const marks = record.version > 0 ? aliveMark : staleMark;
     const number = numberOf(this.table.add(record, record), marks);
     const { keyStart: start, keyEnd: end, main } = record;
@@ -115,7 +115,7 @@ export class KeyIndex {
 
   #recordNext(text: Buffer, { start, end, number, main }: BatchedKey): void {
     const { tree, table } = this;
-    const found = tree.findOnward(text, start, end);
+    const found = tree.findForward(text, start, end);
     if (found < 0) {
       tree.insert(number, main);
       this.#size++;
@@ -127,9 +127,9 @@ export class KeyIndex {
   }
 
   /** Adds a key above all others. @param older see `EntryTable.older`; owned by the index from now on */
-  append(key: Key, written: Appended, { older, ...made }: Made & { readonly older: number[] | undefined }): EntryId {
+  append(key: Key, written: Appended, { older, ...made }: KeyVersion & { readonly older: number[] | undefined }): EntryId {
     this.#located = undefined;
-    this.tree.findBehindAll(key);
+    this.tree.findAfterAll(key);
     const id = this.table.add(written, made);
     if (older !== undefined) this.table.setOlder(id, older);
     const alive = made.version > 0 ? aliveMark : 0;
@@ -158,7 +158,7 @@ export class KeyIndex {
    * Scans a few leaves, starting at `from`, and examines the entries that compaction may shrink or remove. Returns
    * where to continue; undefined: at the end.
    */
-  sweep(from: Key, examine: (id: EntryId) => Remains): Key | undefined {
+  sweep(from: Key, examine: (id: EntryId) => SweepResult): Key | undefined {
     const { tree } = this;
     this.#located = undefined;
     tree.find(from);
@@ -169,7 +169,7 @@ export class KeyIndex {
       if (passed === sweptLeavesMax) return tree.key(leaf, 0);
     }
     const next = tree.next(leaf);
-    const goOn = next < 0 ? undefined : tree.key(next, 0);
+    const resumeKey = next < 0 ? undefined : tree.key(next, 0);
     tree.find(tree.key(leaf, 0));
     tree.renumberStale((number) => {
       const id = entryOf(number);
@@ -179,7 +179,7 @@ export class KeyIndex {
       this.#forget(id);
       return -1;
     });
-    return goOn;
+    return resumeKey;
   }
 
   /** The live key's state. */
@@ -199,7 +199,7 @@ export class KeyIndex {
   }
 
   /** Up to `keysMax` keys of the range that are alive now, in order; and where to continue. */
-  livingKeys(key: Key, end: RangeEnd, keysMax: number): { keys: Key[]; next: Key | undefined } {
+  liveKeys(key: Key, end: RangeEnd, keysMax: number): { keys: Key[]; next: Key | undefined } {
     const living: Key[] = [];
     for (const walk = this.walk(key, end, Infinity); !walk.isAtEnd; walk.step()) {
       if ((walk.number & aliveMark) === 0) continue;
@@ -212,7 +212,7 @@ export class KeyIndex {
   /** Number of keys of the range alive at the revision. @param isAlive called for entries with a newer record */
   countAlive(key: Key, end: RangeEnd, counted: Counted): number {
     this.#located = undefined;
-    return countAlive(this.tree, { from: key, to: keyBehind(key, end) }, counted);
+    return countAlive(this.tree, { from: key, to: rangeUpperBound(key, end) }, counted);
   }
 
   /** The numbers of some entries from the key on, in order; and where to continue. */
@@ -265,7 +265,7 @@ function numberOf(id: EntryId, marks: number): number {
 }
 
 /** First key after a range; undefined if it has no end. Not below `key`, so that an empty range is empty. */
-function keyBehind(key: Key, end: RangeEnd): Key | undefined {
+function rangeUpperBound(key: Key, end: RangeEnd): Key | undefined {
   if (end === "\0") return undefined;
   // The smallest key greater than `key` is key + "\0".
   if (end === "") return `${key}\0`;
@@ -288,10 +288,10 @@ export class KeyWalk {
   ) {
     this.#tree = tree;
     this.#aliveAt = aliveAt;
-    const behind = keyBehind(key, end);
-    if (behind !== undefined) tree.find(behind);
-    this.#endLeaf = behind === undefined ? -1 : tree.leaf;
-    this.#endSlot = behind === undefined ? 0 : tree.slot;
+    const upperBound = rangeUpperBound(key, end);
+    if (upperBound !== undefined) tree.find(upperBound);
+    this.#endLeaf = upperBound === undefined ? -1 : tree.leaf;
+    this.#endSlot = upperBound === undefined ? 0 : tree.slot;
     tree.find(key);
     this.#leaf = tree.leaf;
     this.#slot = tree.slot;
@@ -345,8 +345,8 @@ interface Counted {
 interface Part {
   readonly node: NodeId;
   readonly level: number;
-  readonly low: Way | undefined;
-  readonly high: Way | undefined;
+  readonly low: TreePath | undefined;
+  readonly high: TreePath | undefined;
 }
 
 /** Counts the live keys from `from` on and below `to`; undefined: all from `from` on. */
@@ -357,7 +357,7 @@ export function countAlive(
 ): number {
   tree.find(from);
   const low = tree.way();
-  let high: Way | undefined;
+  let high: TreePath | undefined;
   if (to !== undefined) {
     tree.find(to);
     high = tree.way();

@@ -1,6 +1,6 @@
 import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 import { type NodeId, NodeMemory } from "./node-memory.ts";
-import { Numbered } from "./numbered.ts";
+import { IdTable } from "./id-table.ts";
 import type { Key } from "./store-contract.ts";
 
 // Sorted keys, each with a number, in nodes of fixed size. The prefix that all keys of a node share is stored once, and
@@ -53,13 +53,13 @@ export class KeyNodes {
   readonly #nodeBytes: number;
   /** Longer keys are long keys. */
   readonly #shortBytesMax: number;
-  readonly #long = new Numbered<Buffer>();
+  readonly #long = new IdTable<Buffer>();
   /** Holds a copy of a node while it is rewritten. */
   readonly #scratch: NodeId;
   /** The key of an entry that is moved to another node. */
-  readonly #moved = new SoughtKey();
-  readonly #first = new SoughtKey();
-  readonly #last = new SoughtKey();
+  readonly #moved = new SearchKey();
+  readonly #first = new SearchKey();
+  readonly #last = new SearchKey();
 
   constructor(nodeBytes: number) {
     this.memory = new NodeMemory(nodeBytes);
@@ -105,7 +105,7 @@ export class KeyNodes {
   }
 
   /** Removes all entries. Those added later must share the first `prefix` bytes of `key`. */
-  clear(id: NodeId, key: SoughtKey, prefix: number): void {
+  clear(id: NodeId, key: SearchKey, prefix: number): void {
     const { memory } = this;
     const shared = Math.min(prefix, this.#shortBytesMax);
     const start = this.#nodeBytes - prefixWords(shared) * 4;
@@ -122,7 +122,7 @@ export class KeyNodes {
    * Slot of the key, or the bitwise complement (~) of the slot of the first greater key.
    * @param from the key is in no slot before this one
    */
-  search(id: NodeId, key: SoughtKey, from = 0): number {
+  search(id: NodeId, key: SearchKey, from = 0): number {
     const { memory } = this;
     const words = memory.words[id >>> memory.chunkShift]!;
     const base = memory.start(id);
@@ -152,7 +152,7 @@ export class KeyNodes {
     return ~low;
   }
 
-  #sharedWithPrefix(id: NodeId, key: SoughtKey): number {
+  #sharedWithPrefix(id: NodeId, key: SearchKey): number {
     const { memory } = this;
     const chunk = id >>> memory.chunkShift;
     const words = memory.words[chunk]!;
@@ -170,7 +170,7 @@ export class KeyNodes {
     return Math.min(at, key.length);
   }
 
-  #isBelowPrefix(id: NodeId, key: SoughtKey, shared: number): boolean {
+  #isBelowPrefix(id: NodeId, key: SearchKey, shared: number): boolean {
     if (shared === key.length) return true;
     const { memory } = this;
     const bytes = memory.bytes[id >>> memory.chunkShift]!;
@@ -183,7 +183,7 @@ export class KeyNodes {
    * Positive if the key is greater than the entry's, whose head and prefix it shares.
    * @param entry its first word in the chunk
    */
-  #compareText(id: NodeId, entry: number, key: SoughtKey): number {
+  #compareText(id: NodeId, entry: number, key: SearchKey): number {
     const { memory } = this;
     const chunk = id >>> memory.chunkShift;
     const place = memory.words[chunk]![entry + 1]!;
@@ -256,7 +256,7 @@ export class KeyNodes {
   }
 
   /** Rewrites the node without wasted bytes. @param prefix how many bytes of `key` all entries share */
-  rewrite(id: NodeId, key: SoughtKey, prefix: number): void {
+  rewrite(id: NodeId, key: SearchKey, prefix: number): void {
     const { memory } = this;
     const scratch = this.#scratch;
     const base = memory.start(id);
@@ -327,12 +327,12 @@ export class KeyNodes {
   }
 
   /** The key of an entry. */
-  read(id: NodeId, slot: number, into: SoughtKey): void {
+  read(id: NodeId, slot: number, into: SearchKey): void {
     this.#readPrefix(id, into);
     this.#readSuffix(id, slot, { key: into, prefix: into.length });
   }
 
-  #readPrefix(id: NodeId, into: SoughtKey): void {
+  #readPrefix(id: NodeId, into: SearchKey): void {
     const { memory } = this;
     const prefix = memory.word(id, prefixAt);
     const start = (memory.start(id) + this.#nodeWords - prefixWords(prefix)) * 4;
@@ -343,7 +343,7 @@ export class KeyNodes {
   #readSuffix(
     id: NodeId,
     slot: number,
-    { key, prefix }: { readonly key: SoughtKey; readonly prefix: number },
+    { key, prefix }: { readonly key: SearchKey; readonly prefix: number },
   ): number | undefined {
     const { memory } = this;
     const words = memory.words[id >>> memory.chunkShift]!;
@@ -368,7 +368,7 @@ export class KeyNodes {
 }
 
 interface NewEntry {
-  readonly key: SoughtKey;
+  readonly key: SearchKey;
   readonly payload: number;
 }
 
@@ -378,7 +378,7 @@ const shortKeyBytes = 48;
 const padding = 4;
 
 /** A key as bytes, so that comparisons do not depend on how V8 stores the string. */
-export class SoughtKey {
+export class SearchKey {
   bytes: Buffer = Buffer.alloc(256);
   /** The same memory, for tests of equality. */
   words = new Int32Array(this.bytes.buffer);
@@ -402,10 +402,10 @@ export class SoughtKey {
   /** Keeps the bytes up to the shorter of both lengths. */
   resize(length: number): void {
     if (length + padding > this.bytes.length) {
-      const roomier = Buffer.alloc((2 * length + padding + 7) & ~7);
-      this.bytes.copy(roomier, 0, 0, this.length);
-      this.bytes = roomier;
-      this.words = new Int32Array(roomier.buffer);
+      const grown = Buffer.alloc((2 * length + padding + 7) & ~7);
+      this.bytes.copy(grown, 0, 0, this.length);
+      this.bytes = grown;
+      this.words = new Int32Array(grown.buffer);
     }
     this.length = length;
     for (let at = length; at < length + padding; at++) this.bytes[at] = 0;
@@ -435,7 +435,7 @@ export class SoughtKey {
 }
 
 /** Length of the common prefix. */
-export function sharedBytes(a: SoughtKey, b: SoughtKey): number {
+export function sharedBytes(a: SearchKey, b: SearchKey): number {
   const most = Math.min(a.length, b.length);
   let at = 0;
   while (at < most && a.bytes[at] === b.bytes[at]) at++;
@@ -443,7 +443,7 @@ export function sharedBytes(a: SoughtKey, b: SoughtKey): number {
 }
 
 /** Whether `a` is below `b`. */
-export function isBelow(a: SoughtKey, b: SoughtKey): boolean {
+export function isBelow(a: SearchKey, b: SearchKey): boolean {
   const most = Math.min(a.length, b.length);
   const whole = most >>> 2;
   let word = 0;

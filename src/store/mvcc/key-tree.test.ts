@@ -139,7 +139,7 @@ test("keys in ascending order are found starting from the previous key", () => {
       tree.find("");
       for (const key of keys) {
         const bytes = Buffer.from(key, "latin1");
-        assert.equal(tree.findOnward(bytes, 0, bytes.length), numbers.get(key) ?? -1);
+        assert.equal(tree.findForward(bytes, 0, bytes.length), numbers.get(key) ?? -1);
         const number = numbers.size * 4;
         if (numbers.has(key)) tree.renumber(number, 1);
         else tree.insert(number, 1);

@@ -1,5 +1,5 @@
 import { assert } from "../../platform/base/index.ts";
-import { isBelow, KeyNodes, SoughtKey, sharedBytes } from "./key-nodes.ts";
+import { isBelow, KeyNodes, SearchKey, sharedBytes } from "./key-nodes.ts";
 import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 import type { NodeId } from "./node-memory.ts";
 
@@ -33,7 +33,7 @@ const sparseShare = 0.25;
 const mergedShare = 0.625;
 
 /** The slot in the leaf, then the index of the child at each level above. */
-export type Way = readonly number[];
+export type TreePath = readonly number[];
 
 export class KeyTree {
   readonly #nodes: KeyNodes;
@@ -42,7 +42,7 @@ export class KeyTree {
   /** Levels above the leaves. */
   #height = 0;
   /** The key looked up last. It can be added or removed without another lookup. */
-  readonly #key = new SoughtKey();
+  readonly #key = new SearchKey();
   /** The path to it: at each level, from the leaves up, the node and the index of the child taken. */
   readonly #path: NodeId[] = [];
   readonly #children: number[] = [];
@@ -50,10 +50,10 @@ export class KeyTree {
   #found = -1;
   /** All keys of leaf `#endOf` are below `#end`; the last leaf has no end. */
   #endOf: NodeId = -1;
-  readonly #end = new SoughtKey();
+  readonly #end = new SearchKey();
   #isLast = false;
-  readonly #first = new SoughtKey();
-  readonly #last = new SoughtKey();
+  readonly #first = new SearchKey();
+  readonly #last = new SearchKey();
 
   /** @param nodeBytes a power of two, at least 256 */
   constructor(nodeBytes: number = nodeBytesDefault) {
@@ -173,7 +173,7 @@ export class KeyTree {
   }
 
   /** Like `findBytes`, for a key >= the previous one, if only `insert` and `renumber` were called since. */
-  findOnward(bytes: Uint8Array, start: number, end: number): number {
+  findForward(bytes: Uint8Array, start: number, end: number): number {
     this.#key.setBytes(bytes, start, end);
     const leaf = this.#path[0];
     if (leaf === undefined) return this.#descend();
@@ -197,7 +197,7 @@ export class KeyTree {
   }
 
   /** Looks up a key greater than all others. Since the last call only `insert` may have changed the tree. */
-  findBehindAll(key: string): void {
+  findAfterAll(key: string): void {
     const last = this.#path[0];
     this.#key.set(key);
     if (last === undefined || this.next(last) >= 0) this.#descend();
@@ -220,7 +220,7 @@ export class KeyTree {
   }
 
   /** The path to the key looked up last. */
-  way(): Way {
+  way(): TreePath {
     return [this.slot, ...this.#children.slice(1, this.#height + 1)];
   }
 
@@ -231,7 +231,7 @@ export class KeyTree {
     const leaf = this.#path[0]!;
     const before = this.#nodes.payload(leaf, this.#found);
     this.#nodes.setPayload(leaf, this.#found, number);
-    this.#note(number, before, newest);
+    this.#updateCounters(number, before, newest);
   }
 
   /** Adds the key, which must not exist. */
@@ -242,11 +242,11 @@ export class KeyTree {
       this.#descend();
     }
     this.#found = ~this.#found;
-    this.#note(number, 0, newest);
+    this.#updateCounters(number, 0, newest);
   }
 
   /** Updates the counters at all levels from the flags. */
-  #note(number: number, before: number, newest: number): void {
+  #updateCounters(number: number, before: number, newest: number): void {
     const { memory } = this.#nodes;
     const alive = (number & aliveMark) - (before & aliveMark);
     const stale = ((number & staleMark) - (before & staleMark)) / staleMark;
@@ -262,9 +262,9 @@ export class KeyTree {
   remove(): void {
     const leaf = this.#path[0]!;
     const before = this.#nodes.payload(leaf, this.#found);
-    this.#note(0, before, 0);
+    this.#updateCounters(0, before, 0);
     this.#nodes.remove(leaf, this.#found);
-    this.#tidy();
+    this.#rebalance();
   }
 
   /** Renumbers all stale keys of the leaf; -1 removes a key. */
@@ -275,16 +275,16 @@ export class KeyTree {
       if ((before & staleMark) === 0) continue;
       const after = renumber(before);
       if (after === before) continue;
-      this.#note(Math.max(after, 0), before, 0);
+      this.#updateCounters(Math.max(after, 0), before, 0);
       if (after < 0) this.#nodes.remove(leaf, slot);
       else this.#nodes.setPayload(leaf, slot, after);
     }
-    this.#tidy();
+    this.#rebalance();
   }
 
   /** Splits the node of this level or, if its parent is full, that one. The path must be looked up again afterwards. */
   #split(level: number): void {
-    if (level === this.#height) this.#raise();
+    if (level === this.#height) this.#addRoot();
     const nodes = this.#nodes;
     const node = this.#path[level]!;
     const count = nodes.count(node);
@@ -292,7 +292,7 @@ export class KeyTree {
     const isAscending = (level === 0 ? this.slot : this.#children[level]!) === count;
     const right = this.#newNode();
     const at = isAscending ? (level === 0 ? count : count - 1) : count >>> 1;
-    const separator = level === 0 ? this.#separatorAt(node, at) : this.#keyOf(node, at);
+    const separator = level === 0 ? this.#separatorAt(node, at) : this.#readKey(node, at);
     const parent = this.#path[level + 1]!;
     const entry = { key: separator, payload: right };
     if (!nodes.insert(parent, this.#children[level + 1]!, entry)) {
@@ -306,7 +306,7 @@ export class KeyTree {
   }
 
   /** Adds a new root above the current one. */
-  #raise(): void {
+  #addRoot(): void {
     const { memory } = this.#nodes;
     const child = this.#root;
     this.#root = this.#newNode();
@@ -317,7 +317,7 @@ export class KeyTree {
     this.#sum(this.#root, this.#height);
   }
 
-  #keyOf(node: NodeId, slot: number): SoughtKey {
+  #readKey(node: NodeId, slot: number): SearchKey {
     this.#nodes.read(node, slot, this.#last);
     return this.#last;
   }
@@ -326,7 +326,7 @@ export class KeyTree {
    * The shortest separator: greater than the key before the slot, and at most the key in the slot or the key being
    * inserted.
    */
-  #separatorAt(leaf: NodeId, slot: number): SoughtKey {
+  #separatorAt(leaf: NodeId, slot: number): SearchKey {
     const separator = this.#last;
     this.#nodes.read(leaf, slot - 1, this.#first);
     if (slot < this.#nodes.count(leaf)) this.#nodes.read(leaf, slot, separator);
@@ -343,7 +343,7 @@ export class KeyTree {
     if (slot < count) nodes.read(leaf, count - 1, this.#last);
     const last = slot < count ? this.#last : this.#key;
     nodes.clear(right, this.#first, sharedBytes(this.#first, last));
-    this.#moveBehind(leaf, slot, right);
+    this.#moveTail(leaf, slot, right);
     const next = memory.word(leaf, nextAt);
     memory.setWord(right, nextAt, next);
     memory.setWord(right, previousAt, leaf);
@@ -352,7 +352,7 @@ export class KeyTree {
     memory.setDouble(right, memory.double(leaf));
   }
 
-  #moveBehind(node: NodeId, slot: number, right: NodeId): void {
+  #moveTail(node: NodeId, slot: number, right: NodeId): void {
     const nodes = this.#nodes;
     const end = nodes.count(node);
     nodes.append(right, node, { first: slot, end });
@@ -370,7 +370,7 @@ export class KeyTree {
       nodes.read(node, count - 1, this.#last);
       nodes.clear(right, this.#first, sharedBytes(this.#first, this.#last));
     }
-    this.#moveBehind(node, slot + 1, right);
+    this.#moveTail(node, slot + 1, right);
     nodes.remove(node, slot);
   }
 
@@ -402,7 +402,7 @@ export class KeyTree {
   }
 
   /** After a removal: removes empty nodes on the path and merges sparse ones. */
-  #tidy(): void {
+  #rebalance(): void {
     for (let level = 0; level < this.#height; level++) {
       const node = this.#path[level]!;
       const isEmpty = level === 0 ? this.count(node) === 0 : this.#nodes.memory.word(node, firstChildAt) < 0;

@@ -1,6 +1,6 @@
 import type { Clock } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
-import { GatheredRecord } from "./entry-table.ts";
+import { CollectedRecord } from "./entry-table.ts";
 import { CorruptPageError, IndexImageError } from "./errors.ts";
 import type { History } from "./history.ts";
 import { type ImageRead, readIndexImage } from "./index-image.ts";
@@ -54,10 +54,10 @@ export async function load(target: LoadTarget, image?: Buffer): Promise<Loaded> 
   const { finishedRevision, compactRevision } = await readCompactRevisions(target.backend);
   const slicer = new Slicer(target.clock);
   const read = image === undefined ? undefined : await readIndexImage(image, { ...target, slicer });
-  const isItsOwn =
+  const isMatching =
     read === undefined || (read.compactRevision === compactRevision && finishedRevision === compactRevision);
-  if (!isItsOwn) throw new IndexImageError("the store is compacted at a different revision");
-  const gatherer = new RecordGatherer(target.index, { compactRevision, from: read?.boundary });
+  if (!isMatching) throw new IndexImageError("the store is compacted at a different revision");
+  const recordCollector = new RecordCollector(target.index, { compactRevision, from: read?.boundary });
   const from = read === undefined ? {} : { from: pageKey(read.boundary) };
   let reported = 0;
   target.cache.isFilling = true;
@@ -65,23 +65,23 @@ export async function load(target: LoadTarget, image?: Buffer): Promise<Loaded> 
     for (const { key, value } of chunk) {
       const first = checkPage(key, value);
       const page = new Page(first, value, { byteLength: value.length, isStored: true });
-      target.history.enlist(page);
-      gatherer.addPage(page, key);
+      target.history.register(page);
+      recordCollector.addPage(page, key);
       target.history.adopt(page);
       if (slicer.isDue) await slicer.pause();
     }
-    if (gatherer.batch.isFull) await target.index.recordAll(gatherer.batch, slicer);
-    if (gatherer.records - reported >= progressRecords) {
-      reported = gatherer.records;
+    if (recordCollector.batch.isFull) await target.index.recordAll(recordCollector.batch, slicer);
+    if (recordCollector.records - reported >= progressRecords) {
+      reported = recordCollector.records;
       target.onProgress({ records: reported, bytes: target.history.bytes });
     }
   }
-  await target.index.recordAll(gatherer.batch, slicer);
+  await target.index.recordAll(recordCollector.batch, slicer);
   target.cache.isFilling = false;
-  if (read !== undefined) checkComplete(read, { gatherer, index: target.index });
+  if (read !== undefined) checkComplete(read, { gatherer: recordCollector, index: target.index });
   await reopenTail(target);
-  target.onProgress({ records: gatherer.records, bytes: target.history.bytes });
-  const currentRevision = Math.max(gatherer.lastMain, compactRevision, emptyStoreRevision);
+  target.onProgress({ records: recordCollector.records, bytes: target.history.bytes });
+  const currentRevision = Math.max(recordCollector.lastMain, compactRevision, emptyStoreRevision);
   return { currentRevision, compactRevision, finishedRevision };
 }
 
@@ -93,9 +93,9 @@ export async function loadSaved(target: LoadTarget, blocks: readonly Buffer[]): 
   const stored = await readCompactRevisions(target.backend);
   const slicer = new Slicer(target.clock);
   const saved = await restoreIndex(blocks, { ...target, slicer });
-  const isItsOwn =
+  const isMatching =
     saved.compactRevision === stored.compactRevision && stored.finishedRevision === stored.compactRevision;
-  if (!isItsOwn) throw new IndexImageError("the store is compacted at a different revision");
+  if (!isMatching) throw new IndexImageError("the store is compacted at a different revision");
   return { ...saved, finishedRevision: stored.finishedRevision };
 }
 
@@ -108,10 +108,10 @@ async function readCompactRevisions(backend: Backend): Promise<Pick<Loaded, "com
 /** @throws {IndexImageError} */
 function checkComplete(
   { boundary, currentRevision, passed }: ImageRead,
-  { gatherer, index: { table } }: { readonly gatherer: RecordGatherer; readonly index: KeyIndex },
+  { gatherer: recordCollector, index: { table } }: { readonly gatherer: RecordCollector; readonly index: KeyIndex },
 ): void {
-  if (gatherer.lastMain !== currentRevision) {
-    throw new IndexImageError(`it is for revision ${currentRevision}, but the pages end at ${gatherer.lastMain}`);
+  if (recordCollector.lastMain !== currentRevision) {
+    throw new IndexImageError(`it is for revision ${currentRevision}, but the pages end at ${recordCollector.lastMain}`);
   }
   for (const id of passed) {
     const newest = { main: table.mod(id), sub: table.sub(id) };
@@ -164,7 +164,7 @@ async function* readAhead<T>(source: AsyncIterable<T>): AsyncGenerator<T> {
 }
 
 /** Reads the records of pages, in order, for the index. */
-class RecordGatherer {
+class RecordCollector {
   readonly #index: KeyIndex;
   readonly #compactRevision: number;
   /** Records collected since the index consumed the last batch. */
@@ -188,7 +188,7 @@ class RecordGatherer {
   /** @param key the page's key, for errors. @throws {CorruptPageError} */
   addPage(page: Page, key: Buffer): void {
     const bytes = page.bytes!;
-    const record = new GatheredRecord(page);
+    const record = new CollectedRecord(page);
     for (let offset = 0, end = 0; offset < page.byteLength; offset = end) {
       end = recordEnd(bytes, offset);
       record.offset = offset;
@@ -217,7 +217,7 @@ class RecordGatherer {
     return `the history has a gap between revisions ${before} and ${main}`;
   }
 
-  #readHead(payload: Payload, record: GatheredRecord): boolean {
+  #readHead(payload: Payload, record: CollectedRecord): boolean {
     const { main, offset } = record;
     if (recordIsTombstone(payload.bytes, offset)) return readDeletion(payload, record);
     if (!isBlank(payload, main, this.#compactRevision)) return readPut(payload, record) === main;

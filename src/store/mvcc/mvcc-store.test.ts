@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Exclusive } from "./mvcc-store.ts";
+import { SerialQueue } from "./mvcc-store.ts";
 
 test("jobs run one at a time, even after one fails", async () => {
-  const exclusive = new Exclusive();
+  const exclusive = new SerialQueue();
   const log: string[] = [];
   const job = (name: string) => async (): Promise<string> => {
     log.push(`${name} begins`);

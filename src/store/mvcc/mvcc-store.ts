@@ -1,7 +1,7 @@
 import { assert, type Clock } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { readChanges } from "./changes.ts";
-import { type CompactionJob, CompactionQueue, removeSuperseded, SpaceReclaim } from "./compaction.ts";
+import { type CompactionJob, CompactionQueue, removeSuperseded, SpaceReclaimer } from "./compaction.ts";
 import { Readers, StoreCursor } from "./cursor.ts";
 import { CompactedError, CorruptPageError, FutureRevisionError, IndexImageError } from "./errors.ts";
 import { hashBuckets, hashRecords } from "./hash.ts";
@@ -11,10 +11,10 @@ import { KeyIndex } from "./key-index.ts";
 import { finishedCompactKey, type Loaded, type LoadTarget, load, loadSaved, scheduledCompactKey } from "./load.ts";
 import { Page, type PageLease, type PageRef } from "./page.ts";
 import { PageCache } from "./page-cache.ts";
-import { pairAt, readRange, readRevision } from "./range.ts";
+import { keyValueAt, readRange, readRevision } from "./range.ts";
 import { encodeEtcdRevision } from "./revision.ts";
 import { saveIndex } from "./saved-index.ts";
-import { Slicer, thinSliceMs } from "./slicer.ts";
+import { Slicer, lowPrioritySliceMs } from "./slicer.ts";
 import type {
   ChangesFound,
   ChangesLimits,
@@ -90,7 +90,7 @@ class MvccStore implements Store {
   readonly #parts: StoreParts;
   readonly #readers = new Readers();
   /** Hashing and compaction are mutually exclusive: a hash must not see records that the index has already dropped. */
-  readonly #exclusive = new Exclusive();
+  readonly #exclusive = new SerialQueue();
   readonly #compactions: CompactionQueue;
   readonly #listeners = new Set<ChangesListener>();
   readonly #writeTarget: WriteTarget;
@@ -103,7 +103,7 @@ class MvccStore implements Store {
   #compacting: Slicer | undefined;
   #hashes: KeyValueHash[] = [];
   #isClosed = false;
-  readonly #space: SpaceReclaim;
+  readonly #space: SpaceReclaimer;
 
   constructor(parts: StoreParts, loaded: Loaded) {
     this.#parts = parts;
@@ -116,7 +116,7 @@ class MvccStore implements Store {
       compactRevision: () => this.compactRevision,
       finish: (result) => this.#finishWrite(result),
     };
-    this.#space = new SpaceReclaim({ ...parts, isClosed: () => this.#isClosed });
+    this.#space = new SpaceReclaimer({ ...parts, isClosed: () => this.#isClosed });
     // Never removed: the commit after `close` must still include earlier writes.
     parts.backend.onBeforeCommit(() => parts.history.store());
   }
@@ -196,7 +196,7 @@ class MvccStore implements Store {
 
   at(key: Key, revision: number): Payload | undefined | Missing {
     if (revision < this.compactRevision || revision > this.#currentRevision) return undefined;
-    return pairAt(this, key, revision);
+    return keyValueAt(this, key, revision);
   }
 
   changesFrom(revision: number, limits: ChangesLimits): ChangesFound | Missing {
@@ -355,14 +355,14 @@ class MvccStore implements Store {
     await this.#untilWritten();
     if (this.isCompactionPending) return undefined;
     const { compactRevision, currentRevision } = this;
-    const isSound = () => this.compactRevision === compactRevision;
-    const slicer = new Slicer(this.#parts.clock, thinSliceMs);
-    const source = { ...this.#parts, slicer, compactRevision, currentRevision, isSound };
+    const isValid = () => this.compactRevision === compactRevision;
+    const slicer = new Slicer(this.#parts.clock, lowPrioritySliceMs);
+    const source = { ...this.#parts, slicer, compactRevision, currentRevision, isValid };
     const writer = await writeIndexImage(source, bytesMax);
     if (writer === undefined) return undefined;
     return {
       finish: () => {
-        if (!isSound()) return undefined;
+        if (!isValid()) return undefined;
         writer.number(this.#currentRevision);
         return writer.chunks();
       },
@@ -381,14 +381,14 @@ class MvccStore implements Store {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#compacting?.hurry();
+    this.#compacting?.skipSleeps();
     await this.#running;
     await this.#exclusive.run(() => Promise.resolve());
   }
 }
 
 /** Runs one job at a time, in order of arrival. */
-export class Exclusive {
+export class SerialQueue {
   #last: Promise<unknown> = Promise.resolve();
 
   run<T>(job: () => Promise<T>): Promise<T> {

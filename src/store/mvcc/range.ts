@@ -2,7 +2,7 @@ import type { EntryId, EntryTable } from "./entry-table.ts";
 import { CompactedError, FutureRevisionError } from "./errors.ts";
 import type { History } from "./history.ts";
 import { entryOf, type KeyIndex } from "./key-index.ts";
-import { olderAt, olderIsTombstone, olderRevision } from "./older-lists.ts";
+import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
 import { findRecord, type Page, recordEnd, recordPayloadStart } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
 import type { Found, Payload, RangeQuery, RangeStep } from "./store-contract.ts";
@@ -16,11 +16,11 @@ export interface View {
 }
 
 /** The revision to read at. @throws {CompactedError | FutureRevisionError} */
-export function readRevision(view: View, asked: number): number {
-  if (asked > view.currentRevision) throw new FutureRevisionError(asked, view.currentRevision);
-  if (asked <= 0) return view.currentRevision;
-  if (asked < view.compactRevision) throw new CompactedError(asked, view.compactRevision);
-  return asked;
+export function readRevision(view: View, requested: number): number {
+  if (requested > view.currentRevision) throw new FutureRevisionError(requested, view.currentRevision);
+  if (requested <= 0) return view.currentRevision;
+  if (requested < view.compactRevision) throw new CompactedError(requested, view.compactRevision);
+  return requested;
 }
 
 /** Internal form of `Missing`. */
@@ -30,7 +30,7 @@ export interface MissingPages {
 }
 
 /** Collects payloads, or the missing pages that hold them. */
-class Gathering {
+class PayloadCollector {
   readonly payloads: Payload[] = [];
   readonly missing = new Set<Page>();
   /** Bytes of the payloads and the missing pages. */
@@ -81,7 +81,7 @@ function isAliveAt(table: EntryTable, id: EntryId, revision: number): boolean {
 }
 
 /** Adds the key-value at the revision, at which it must be alive. */
-function gather({ index, history }: View, id: EntryId, revision: number, into: Gathering): void {
+function gather({ index, history }: View, id: EntryId, revision: number, into: PayloadCollector): void {
   const { table } = index;
   if (table.mod(id) <= revision) {
     into.add(history.pageNumbered(table.pageNumber(id)), table.offset(id));
@@ -94,32 +94,32 @@ function gather({ index, history }: View, id: EntryId, revision: number, into: G
 }
 
 /** Reads one key at a revision that is neither compacted nor in the future. */
-export function pairAt(view: View, key: string, revision: number): Payload | undefined | MissingPages {
+export function keyValueAt(view: View, key: string, revision: number): Payload | undefined | MissingPages {
   const id = view.index.find(key);
   if (id === undefined || !isAliveAt(view.index.table, id, revision)) return undefined;
-  const gathering = new Gathering();
-  gather(view, id, revision, gathering);
-  if (gathering.missing.size > 0) return { kind: "missing", pages: [...gathering.missing] };
-  return gathering.payloads[0];
+  const collector = new PayloadCollector();
+  gather(view, id, revision, collector);
+  if (collector.missing.size > 0) return { kind: "missing", pages: [...collector.missing] };
+  return collector.payloads[0];
 }
 
 export function readRange(view: View, query: RangeQuery): Found | MissingPages {
   const revision = readRevision(view, query.revision);
-  const gathering = new Gathering();
+  const collector = new PayloadCollector();
   const limit = query.countOnly ? 0 : query.limit <= 0 ? Number.POSITIVE_INFINITY : query.limit;
   const count =
     query.end === ""
-      ? readOne(view, query.key, { revision, limit, into: gathering })
-      : walk(view, query, { revision, limit, into: gathering });
-  if (gathering.missing.size > 0) return { kind: "missing", pages: [...gathering.missing] };
-  return { kind: "found", revision: view.currentRevision, count, payloads: gathering.payloads };
+      ? readOne(view, query.key, { revision, limit, into: collector })
+      : walk(view, query, { revision, limit, into: collector });
+  if (collector.missing.size > 0) return { kind: "missing", pages: [...collector.missing] };
+  return { kind: "found", revision: view.currentRevision, count, payloads: collector.payloads };
 }
 
 interface Walk {
   readonly revision: number;
   /** Maximum number of key-values to collect; further ones are only counted. */
   readonly limit: number;
-  readonly into: Gathering;
+  readonly into: PayloadCollector;
 }
 
 function readOne(view: View, key: string, { revision, limit, into }: Walk): number {
@@ -167,22 +167,22 @@ export interface StepBounds {
 /** The key-values from `query.key` on. None are returned while pages are missing. */
 export function readStep(view: View, query: RangeQuery, bounds: StepBounds): RangeStep | MissingPages {
   const { index } = view;
-  const gathering = new Gathering();
+  const collector = new PayloadCollector();
   const keys = index.walk(query.key, query.end, query.revision);
   for (let examined = 0; !keys.isAtEnd; keys.step()) {
     const isFull =
-      gathering.payloads.length + gathering.missing.size >= bounds.recordsMax ||
-      gathering.missing.size >= stepMissingMax ||
-      gathering.bytes >= bounds.bytesMax ||
+      collector.payloads.length + collector.missing.size >= bounds.recordsMax ||
+      collector.missing.size >= stepMissingMax ||
+      collector.bytes >= bounds.bytesMax ||
       examined++ >= bounds.entriesMax;
-    if (isFull) return finishStep(gathering, keys.key);
+    if (isFull) return finishStep(collector, keys.key);
     const id = entryOf(keys.number);
-    if (isAliveAt(index.table, id, query.revision)) gather(view, id, query.revision, gathering);
+    if (isAliveAt(index.table, id, query.revision)) gather(view, id, query.revision, collector);
   }
-  return finishStep(gathering, undefined);
+  return finishStep(collector, undefined);
 }
 
-function finishStep(gathering: Gathering, nextKey: string | undefined): RangeStep | MissingPages {
-  if (gathering.missing.size > 0) return { kind: "missing", pages: [...gathering.missing] };
-  return { payloads: gathering.payloads, nextKey };
+function finishStep(collector: PayloadCollector, nextKey: string | undefined): RangeStep | MissingPages {
+  if (collector.missing.size > 0) return { kind: "missing", pages: [...collector.missing] };
+  return { payloads: collector.payloads, nextKey };
 }

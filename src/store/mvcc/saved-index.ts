@@ -42,7 +42,7 @@ export async function saveIndex(
 ): Promise<readonly Buffer[]> {
   const to = new BlockWriter(slicer);
   await to.numbers([layout, currentRevision, compactRevision]);
-  await to.numbers(numbersOf(history.pages));
+  await to.numbers(encodePages(history.pages));
   const newest = history.pages.slice(-1);
   const lease = await cache.load(newest);
   const sum = newest.reduce((_, { bytes, byteLength }) => crc32c(0, bytes!, 0, byteLength), 0);
@@ -52,7 +52,7 @@ export async function saveIndex(
   return to.blocks;
 }
 
-function* numbersOf(pages: readonly Page[]): Generator<number> {
+function* encodePages(pages: readonly Page[]): Generator<number> {
   for (const { firstMain, firstSub, byteLength, number } of pages) {
     yield firstMain;
     yield firstSub;
@@ -69,10 +69,10 @@ export async function restoreIndex(blocks: readonly Buffer[], place: Place): Pro
   const from = new BlockReader(blocks, place.slicer);
   const [savedLayout, currentRevision, compactRevision] = await from.numbers();
   if (savedLayout !== layout) throw new IndexImageError("it was written by a different version");
-  const pages = pagesOf(await from.numbers());
+  const pages = decodePages(await from.numbers());
   const [isGrowing, sum] = await from.numbers();
   const newest = pages.at(-1);
-  const parts = newest === undefined ? [] : await partsOf(newest, place.backend);
+  const parts = newest === undefined ? [] : await readParts(newest, place.backend);
   const bytes = Buffer.concat(parts.map(({ bytes }) => bytes!));
   if (bytes.length !== (newest?.byteLength ?? 0) || crc32c(0, bytes) !== sum) {
     throw new IndexImageError("the newest page does not match");
@@ -83,7 +83,7 @@ export async function restoreIndex(blocks: readonly Buffer[], place: Place): Pro
   return { currentRevision: currentRevision!, compactRevision: compactRevision! };
 }
 
-function pagesOf(numbers: readonly number[]): Page[] {
+function decodePages(numbers: readonly number[]): Page[] {
   const pages: Page[] = [];
   for (let at = 0; at < numbers.length; at += pageNumbers) {
     const first = { main: numbers[at]!, sub: numbers[at + 1]! };
@@ -96,7 +96,7 @@ function pagesOf(numbers: readonly number[]): Page[] {
 }
 
 /** Everything that the store has from the page's first record on. */
-async function partsOf(page: Page, backend: Backend): Promise<Page[]> {
+async function readParts(page: Page, backend: Backend): Promise<Page[]> {
   const parts: Page[] = [];
   for await (const chunk of backend.entries("key", { from: pageKeyOf(page) })) {
     for (const { key, value } of chunk) {

@@ -2,15 +2,15 @@ import type { Clock } from "../../platform/base/index.ts";
 
 /** How long background work may hold the event loop; the second value is for work with the lowest priority. */
 const sliceMs = 5;
-export const thinSliceMs = 1;
+export const lowPrioritySliceMs = 1;
 
 /** Splits long-running work into time slices: call `pause` wherever the work can be interrupted. */
 export class Slicer {
   readonly #clock: Clock;
   readonly #sliceMs: number;
   #startedMs: number;
-  #endRest: (() => void) | undefined;
-  #isHurried = false;
+  #wake: (() => void) | undefined;
+  #skipsSleeps = false;
 
   constructor(clock: Clock, heldMs: number = sliceMs) {
     this.#clock = clock;
@@ -30,18 +30,18 @@ export class Slicer {
 
   /** A longer pause, for work that must stay in the background. */
   async rest(restMs: number): Promise<void> {
-    if (restMs <= 0 || this.#isHurried) return this.pause();
+    if (restMs <= 0 || this.#skipsSleeps) return this.pause();
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = this.#clock.after(restMs, resolve);
-    this.#endRest = resolve;
+    this.#wake = resolve;
     await promise;
     timer.cancel();
     this.#startedMs = this.#clock.monotonicMs();
   }
 
   /** Ends the current sleep, and skips all later ones. */
-  hurry(): void {
-    this.#isHurried = true;
-    this.#endRest?.();
+  skipSleeps(): void {
+    this.#skipsSleeps = true;
+    this.#wake?.();
   }
 }

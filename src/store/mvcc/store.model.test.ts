@@ -7,7 +7,7 @@ import { CompactedError, FutureRevisionError } from "./errors.ts";
 import { decodeKeyValue } from "./key-value.ts";
 import { openStore } from "./mvcc-store.ts";
 import { readEtcdRevision } from "./revision.ts";
-import { revisionPairs } from "./revision-pairs.ts";
+import { revisionEntries } from "./revision-entries.ts";
 import type { Payload, RangeQuery, Store } from "./store-contract.ts";
 import { EagerClock } from "./testing/eager-clock.ts";
 import { type ModelOperation, ModelStore } from "./testing/model-store.ts";
@@ -298,7 +298,7 @@ class Pair {
     });
     const found: object[] = [];
     await this.backend.commit();
-    for await (const chunk of revisionPairs(this.backend.entries("key"))) {
+    for await (const chunk of revisionEntries(this.backend.entries("key"))) {
       for (const { key } of chunk) {
         const { main, sub } = readEtcdRevision(key.subarray(0, 17))!;
         found.push({ main, sub, isTombstone: key.length === 18 });

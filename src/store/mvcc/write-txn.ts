@@ -31,7 +31,7 @@ export interface WriteTarget {
 }
 
 /** Index entries examined per requested key-value: skipping a deleted key is cheaper than reading a key-value. */
-const examinedPerPair = 4;
+const examinedPerKeyValue = 4;
 /** A step ends with the key-value or missing page that reaches this size. */
 const stepBytesMax = 4 * 1024 * 1024;
 
@@ -66,21 +66,21 @@ export class StoreWriteTxn implements WriteTxn {
     const pair = { key, createRevision: created, modRevision: main, version, value, lease };
     const written = history.appendPut({ main, sub }, pair);
     index.record(key, written, { created, version });
-    this.#note(written, { kind: "put", key, isCreate: created === main });
+    this.#recordChange(written, { kind: "put", key, isCreate: created === main });
   }
 
   deleteRange(key: Key, end: RangeEnd, keysMax = Number.POSITIVE_INFINITY): Deleted {
     assert(!this.#isEnded, "a transaction does not write after it has ended");
     const { index, history } = this.#target;
-    const doomedKeys = end === "" ? this.#livingKey(key) : index.livingKeys(key, end, keysMax);
-    for (const doomed of doomedKeys.keys) {
+    const keysToDelete = end === "" ? this.#liveKey(key) : index.liveKeys(key, end, keysMax);
+    for (const deletedKey of keysToDelete.keys) {
       const main = this.#main;
       const sub = this.#written;
-      const written = history.appendTombstone({ main, sub }, doomed);
-      index.record(doomed, written, { created: 0, version: 0 });
-      this.#note(written, { kind: "delete", key: doomed, isCreate: false });
+      const written = history.appendTombstone({ main, sub }, deletedKey);
+      index.record(deletedKey, written, { created: 0, version: 0 });
+      this.#recordChange(written, { kind: "delete", key: deletedKey, isCreate: false });
     }
-    return doomedKeys;
+    return keysToDelete;
   }
 
   range(query: RangeQuery): Found | Missing {
@@ -92,7 +92,7 @@ export class StoreWriteTxn implements WriteTxn {
   rangeStep(query: RangeQuery, pairsMax: number): RangeStep | Missing {
     const view = this.#view();
     const revision = readRevision(view, query.revision);
-    const entriesMax = examinedPerPair * pairsMax;
+    const entriesMax = examinedPerKeyValue * pairsMax;
     const bounds = { recordsMax: pairsMax, bytesMax: stepBytesMax, entriesMax };
     const result = readStep(view, { ...query, revision }, bounds);
     if ("kind" in result) return result;
@@ -117,14 +117,14 @@ export class StoreWriteTxn implements WriteTxn {
     return result;
   }
 
-  #livingKey(key: Key): Deleted {
+  #liveKey(key: Key): Deleted {
     const { index } = this.#target;
     const id = index.find(key);
     const isAlive = id !== undefined && index.table.version(id) > 0;
     return { keys: isAlive ? [key] : [], next: undefined };
   }
 
-  #note(
+  #recordChange(
     { page, offset, main, sub }: Appended,
     { kind, key, isCreate }: Pick<Change, "kind" | "key" | "isCreate">,
   ): void {

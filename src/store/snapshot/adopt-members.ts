@@ -1,7 +1,7 @@
 // Decides which members a snapshot contains. Upstream etcd up to 3.5 uses the v2 tree in the snapshot, from 3.6 on the
 // buckets of the store that comes with it, and either may be outdated. The one that matches the configuration of the
 // consensus core is right.
-import { idText, type Logger } from "../../platform/base/index.ts";
+import { formatHexId, type Logger } from "../../platform/base/index.ts";
 import type { ConfState, Snapshot } from "../../raft/index.ts";
 import { decodeV2State, MembershipFormatError, type MembershipStore, type V2State } from "../membership/index.ts";
 import { SnapshotRejectedError } from "./errors.ts";
@@ -22,8 +22,8 @@ export function adoptMembers(membership: MembershipStore, snapshot: Snapshot, lo
   if (members.length === 0) throw new SnapshotRejectedError("it contains no members");
   if (agrees(members, configured)) return;
   logger.warn("the snapshot's members do not match its raft configuration", {
-    members: members.map(({ id }) => idText(id)),
-    configuration: [...configured].map(idText),
+    members: members.map(({ id }) => formatHexId(id)),
+    configuration: [...configured].map(formatHexId),
   });
 }
 

@@ -6,7 +6,7 @@ import { SnapshotRejectedError } from "./errors.ts";
 export const indexKey = "consistent_index";
 const termKey = "term";
 /** In bucket `v2store`: `consistent_index` when that was written. */
-export const v2PlaceKey: Buffer = Buffer.from("at");
+export const v2PositionKey: Buffer = Buffer.from("at");
 
 export function bigEndian(value: number): Buffer {
   const bytes = Buffer.alloc(8);
@@ -31,7 +31,7 @@ export async function readMeta(file: BoltFile): Promise<ReadonlyMap<string, Buff
  * The log position of a member's store. Stores of 3.4 do not contain the term.
  * @throws {SnapshotRejectedError | BoltError}
  */
-export async function readPlace(file: BoltFile): Promise<{ readonly index: number; readonly term: number }> {
+export async function readStorePosition(file: BoltFile): Promise<{ readonly index: number; readonly term: number }> {
   const meta = await readMeta(file);
   const [index, term] = [indexKey, termKey].map((key) => {
     const bytes = meta.get(key);

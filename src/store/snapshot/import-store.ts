@@ -6,9 +6,9 @@ import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { SnapshotMetadata } from "../../raft/index.ts";
 import type { BoltFile, BoltPair } from "../backend/bolt/index.ts";
 import { type Backend, type Bucket, storedBuckets } from "../backend/index.ts";
-import { createPairImporter, Slicer } from "../mvcc/index.ts";
+import { createRevisionImporter, Slicer } from "../mvcc/index.ts";
 import { SnapshotRejectedError } from "./errors.ts";
-import { indexKey, ownMetaKeys, readMeta, v2PlaceKey } from "./file-meta.ts";
+import { indexKey, ownMetaKeys, readMeta, v2PositionKey } from "./file-meta.ts";
 import { importBatchBytes } from "./limits.ts";
 
 export interface StoreImport {
@@ -81,7 +81,7 @@ async function importKeys(
   { file }: StoreImport,
   { meta, writer }: { readonly meta: ReadonlyMap<string, Buffer>; readonly writer: SlicedWriter },
 ): Promise<void> {
-  const importer = createPairImporter({ backend: writer, meta: (key) => meta.get(`${key}`) });
+  const importer = createRevisionImporter({ backend: writer, meta: (key) => meta.get(`${key}`) });
   for await (const pairs of file.pairs("key")) {
     for (const { key, value } of pairs) importer.add(key, value);
     await writer.rest();
@@ -101,7 +101,7 @@ async function importV2(
   let isCurrent = false;
   for await (const pairs of file.pairs("v2store")) {
     const [first] = pairs;
-    const isPlace = first?.key.equals(v2PlaceKey) ?? false;
+    const isPlace = first?.key.equals(v2PositionKey) ?? false;
     if (isPlace) isCurrent = index?.equals(first!.value) ?? false;
     if (!isCurrent) return;
     await writer.copy("v2store", isPlace ? pairs.slice(1) : pairs);

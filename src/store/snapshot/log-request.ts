@@ -12,7 +12,7 @@ export type LogRequest =
   | { readonly kind: "v3"; readonly request: etcdserverpb.InternalRaftRequest };
 
 /** undefined for configuration changes, and for empty entries. @throws {ProtobufError} */
-export function requestIn({ type, data }: Entry): LogRequest | undefined {
+export function decodeLogRequest({ type, data }: Entry): LogRequest | undefined {
   if (type !== EntryType.normal || data.length === 0) return undefined;
   const content = decodeEntry(data);
   if (content.kind === "v2") return content;

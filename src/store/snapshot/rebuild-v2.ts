@@ -11,8 +11,8 @@ import {
   MembershipFormatError,
   MembershipStore,
 } from "../membership/index.ts";
-import { recordsIn, type V2Store } from "../v2store/index.ts";
-import { requestIn } from "./log-request.ts";
+import { parseV2Records, type V2Store } from "../v2store/index.ts";
+import { decodeLogRequest } from "./log-request.ts";
 
 interface LogOfV2 {
   /** The snapshot at which the log begins. */
@@ -42,7 +42,7 @@ export function rebuildV2(store: V2Store, { snapshot, entries, logger }: LogOfV2
 export function adoptV2(store: V2Store, { data }: Pick<Snapshot, "data">, logger: Logger): void {
   if (data.length === 0) return;
   try {
-    store.adopt(recordsIn(data));
+    store.adopt(parseV2Records(data));
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof TypeError)) throw error;
     logger.warn("the snapshot's v2 keys cannot be read", { error: error.message });
@@ -66,12 +66,12 @@ function apply(entry: Entry, store: V2Store, membership: MembershipStore): void 
     applyConfiguration(entry, membership);
     return;
   }
-  const asked = requestIn(entry);
-  if (asked === undefined) return;
-  const change = asked.kind === "v2" ? decodeV2Request(asked.request) : decodeClusterRequest(asked.request);
-  const isHidden = asked.kind === "v2" && asked.isBesideRange === true;
+  const decoded = decodeLogRequest(entry);
+  if (decoded === undefined) return;
+  const change = decoded.kind === "v2" ? decodeV2Request(decoded.request) : decodeClusterRequest(decoded.request);
+  const isHidden = decoded.kind === "v2" && decoded.isBesideRange === true;
   if (change !== undefined) membership.applyCluster(change, { isHidden });
-  else if (asked.kind === "v2") store.applyAtOnce(asked.request, membership.clusterVersion);
+  else if (decoded.kind === "v2") store.applyAtOnce(decoded.request, membership.clusterVersion);
 }
 
 function applyConfiguration({ type, data }: Entry, membership: MembershipStore): void {

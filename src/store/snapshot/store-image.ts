@@ -15,9 +15,9 @@ import type { ConfState } from "../../raft/index.ts";
 import { type BoltBucket, planBolt } from "../backend/bolt/index.ts";
 import { type BackendSnapshot, type Bucket, type BucketEntry, buckets, storedBuckets } from "../backend/index.ts";
 import { isNewer, storageVersionOf } from "../membership/index.ts";
-import { revisionPairSizes, revisionPairs } from "../mvcc/index.ts";
+import { revisionEntrySizes, revisionEntries } from "../mvcc/index.ts";
 import { hasV2Keys } from "../v2store/index.ts";
-import { bigEndian, v2PlaceKey } from "./file-meta.ts";
+import { bigEndian, v2PositionKey } from "./file-meta.ts";
 
 type Pairs = AsyncIterable<readonly BucketEntry[]>;
 
@@ -77,8 +77,8 @@ function boltBucket(name: Bucket, { snapshot, confState }: StoreImageParts): Bol
   if (name === "key") {
     return {
       name,
-      pairs: () => revisionPairs(freedAfterUse(pairs())),
-      sizes: () => revisionPairSizes(freedAfterUse(pairs())),
+      pairs: () => revisionEntries(freedAfterUse(pairs())),
+      sizes: () => revisionEntrySizes(freedAfterUse(pairs())),
     };
   }
   if (name === "auth") return { name, pairs: () => authPairs(pairs()) };
@@ -137,7 +137,7 @@ async function* authPairs(stored: Pairs): AsyncGenerator<readonly BucketEntry[]>
  * marks these key-values as stale.
  */
 async function* v2Pairs(snapshot: BackendSnapshot): AsyncGenerator<readonly BucketEntry[]> {
-  yield [{ key: v2PlaceKey, value: bigEndian(snapshot.consistentIndex.index) }];
+  yield [{ key: v2PositionKey, value: bigEndian(snapshot.consistentIndex.index) }];
   yield* snapshot.entries("v2store");
 }
 

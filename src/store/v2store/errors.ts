@@ -1,5 +1,5 @@
 // Errors of the v2 API, with its codes and messages.
-import { textJson } from "./event.ts";
+import { encodeJsonString } from "./event.ts";
 
 /** Code, message and HTTP status of each error. */
 const errors = {
@@ -27,8 +27,8 @@ export type V2ErrorKind = keyof typeof errors;
 /** The error as sent to clients. The subject is shown without `root`. */
 export function errorJson({ number, message, subject, index }: V2Error, root: string): string {
   const cause = subject.startsWith(root) ? subject.slice(root.length) : subject;
-  const shown = cause === "" ? "" : `,"cause":${textJson(cause)}`;
-  return `{"errorCode":${number},"message":${textJson(message)}${shown},"index":${index}}`;
+  const shown = cause === "" ? "" : `,"cause":${encodeJsonString(cause)}`;
+  return `{"errorCode":${number},"message":${encodeJsonString(message)}${shown},"index":${index}}`;
 }
 
 /** A v2 API error that is returned to the client. */

@@ -43,13 +43,13 @@ const special = /[<>&\u2028\u2029\ufffd]|\\[bf]/;
  * Encodes a string like Go's encoding/json. Invalid UTF-8 is decoded to the replacement character, which Go writes as
  * `\ufffd`.
  */
-export function textJson(text: string): string {
+export function encodeJsonString(text: string): string {
   const json = JSON.stringify(text);
   return special.test(json) ? goJsonString(text).replaceAll("\ufffd", "\\ufffd") : json;
 }
 
 function nodeJson(node: NodeView, root: string): string {
-  return `{${[...fieldsBeforeNodes(node, root), ...fieldsBehindNodes(node)].join(",")}}`;
+  return `{${[...fieldsBeforeNodes(node, root), ...fieldsAfterNodes(node)].join(",")}}`;
 }
 
 /** The fields before the list of children. */
@@ -57,16 +57,16 @@ export function fieldsBeforeNodes(node: NodeView, root: string): string[] {
   const { key, value, isDirectory, expiresNs, ttlSeconds } = node;
   const shown = key.startsWith(root) ? key.slice(root.length) : key;
   const fields: string[] = [];
-  if (shown !== "") fields.push(`"key":${textJson(shown)}`);
-  if (value !== undefined) fields.push(`"value":${textJson(value)}`);
+  if (shown !== "") fields.push(`"key":${encodeJsonString(shown)}`);
+  if (value !== undefined) fields.push(`"value":${encodeJsonString(value)}`);
   if (isDirectory) fields.push('"dir":true');
-  if (expiresNs !== undefined) fields.push(`"expiration":"${timeText(expiresNs)}"`);
+  if (expiresNs !== undefined) fields.push(`"expiration":"${formatTime(expiresNs)}"`);
   if (ttlSeconds) fields.push(`"ttl":${ttlSeconds}`);
   return fields;
 }
 
 /** The fields after the list of children. Built-in directories have none. */
-export function fieldsBehindNodes({ modifiedIndex, createdIndex }: NodeView): string[] {
+export function fieldsAfterNodes({ modifiedIndex, createdIndex }: NodeView): string[] {
   const fields: string[] = [];
   if (modifiedIndex > 0) fields.push(`"modifiedIndex":${modifiedIndex}`);
   if (createdIndex > 0) fields.push(`"createdIndex":${createdIndex}`);
@@ -82,7 +82,7 @@ export function unixNs(clock: Pick<Clock, "wallMs">): bigint {
 const nsPerSecond = 1_000_000_000n;
 
 /** As Go writes a time in UTC: 2026-12-22T16:42:00.55769554Z. */
-export function timeText(ns: bigint): string {
+export function formatTime(ns: bigint): string {
   const fraction = ((ns % nsPerSecond) + nsPerSecond) % nsPerSecond;
   const seconds = new Date(Number((ns - fraction) / nsPerMs)).toISOString().slice(0, 19);
   const digits = fraction.toString().padStart(9, "0").replace(/0+$/, "");

@@ -32,7 +32,7 @@ export class Expirations {
     const added = { path, atNs, place: this.#heap.length };
     this.#byPath.set(path, added);
     this.#heap.push(added);
-    this.#rise(added.place);
+    this.#siftUp(added.place);
   }
 
   delete(path: string): void {
@@ -43,7 +43,7 @@ export class Expirations {
     const last = this.#heap.length - 1;
     if (place !== last) {
       this.#swap(place, last);
-      if (!this.#sink(place, last)) this.#rise(place);
+      if (!this.#siftDown(place, last)) this.#siftUp(place);
     }
     this.#heap.pop();
   }
@@ -61,7 +61,7 @@ export class Expirations {
     return this.#heap[a]!.atNs < this.#heap[b]!.atNs;
   }
 
-  #rise(from: number): void {
+  #siftUp(from: number): void {
     for (let at = from; at > 0; ) {
       const parent = (at - 1) >> 1;
       if (!this.#isBefore(at, parent)) return;
@@ -71,7 +71,7 @@ export class Expirations {
   }
 
   /** Returns whether it has moved. */
-  #sink(from: number, end: number): boolean {
+  #siftDown(from: number, end: number): boolean {
     let at = from;
     for (;;) {
       const left = 2 * at + 1;

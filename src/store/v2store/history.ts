@@ -4,7 +4,7 @@ import { historyBytesMax, historyEvents } from "./limits.ts";
 import { isBelow } from "./paths.ts";
 
 /** The events that a watcher waits for. */
-export interface Interest {
+export interface WatchFilter {
   readonly path: string;
   /** Also changes below the path. */
   readonly isRecursive: boolean;
@@ -47,10 +47,10 @@ export class V2History {
   }
 
   /** The first event that the watcher waits for. @throws {V2Error} eventIndexCleared */
-  find({ path, isRecursive, since }: Interest): V2Event | undefined {
+  find({ path, isRecursive, since }: WatchFilter): V2Event | undefined {
     if (since < this.firstIndex) {
-      const asked = `the requested history has been cleared [${this.firstIndex}/${since}]`;
-      throw new V2Error("eventIndexCleared", asked);
+      const detail = `the requested history has been cleared [${this.firstIndex}/${since}]`;
+      throw new V2Error("eventIndexCleared", detail);
     }
     return this.#events.find((event) => {
       const { action, node, previous, isRefresh } = event;

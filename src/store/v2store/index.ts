@@ -1,10 +1,10 @@
 export { errorJson, V2Error, type V2ErrorKind } from "./errors.ts";
 export { eventJson, isCreation, unixNs, type V2Event } from "./event.ts";
-export { keysOf, type V2Key } from "./keys.ts";
+export { listV2Keys, type V2Key } from "./keys.ts";
 export { loadV2Store } from "./load.ts";
 export { NodeSnapshot } from "./node-snapshot.ts";
-export { cleanPath, keysRoot, partsOf } from "./paths.ts";
-export { recordsIn, snapshotJson, v2IndexOf } from "./snapshot-json.ts";
+export { cleanPath, keysRoot, splitPath } from "./paths.ts";
+export { parseV2Records, snapshotJson, parseV2Index } from "./snapshot-json.ts";
 export { type V2Result, V2Store } from "./store.ts";
-export { hasV2Keys } from "./stored-form.ts";
+export { hasV2Keys } from "./persistence.ts";
 export type { V2Watcher } from "./watchers.ts";

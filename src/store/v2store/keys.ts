@@ -13,7 +13,7 @@ export interface V2Key {
 }
 
 /** The keys of clients without hidden ones, in the order in which they were last written. */
-export function keysOf(store: V2Store): V2Key[] {
+export function listV2Keys(store: V2Store): V2Key[] {
   const keys: V2Key[] = [];
   for (const [path, node] of walk("", store.root.children!.get(keysRoot.slice(1))!)) {
     const { value, expiresNs, createdIndex, modifiedIndex } = node;

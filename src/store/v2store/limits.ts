@@ -3,4 +3,4 @@ export const historyEvents = 1_000;
 /** Total size of their values. Beyond it the oldest events are evicted. */
 export const historyBytesMax = 256 * 1024 * 1024;
 /** Nodes that are listed, deleted or expire in one event loop tick: a few microseconds each. */
-export const nodesPerTurn = 200;
+export const nodesPerTick = 200;

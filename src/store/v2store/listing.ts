@@ -1,10 +1,10 @@
 // The JSON of a node with those below it, a piece for each node.
-import { fieldsBeforeNodes, fieldsBehindNodes, type NodeView, secondsUntil } from "./event.ts";
-import { nodesPerTurn } from "./limits.ts";
+import { fieldsBeforeNodes, fieldsAfterNodes, type NodeView, secondsUntil } from "./event.ts";
+import { nodesPerTick } from "./limits.ts";
 import { childPath, compareText, isHiddenName } from "./paths.ts";
 import type { TreeNode } from "./tree.ts";
 
-export function viewOf(key: string, node: TreeNode, nowNs: bigint): NodeView {
+export function toNodeView(key: string, node: TreeNode, nowNs: bigint): NodeView {
   const { value, children, expiresNs, modifiedIndex, createdIndex } = node;
   return {
     key,
@@ -40,11 +40,11 @@ export function* listingJson(path: string, node: TreeNode, options: ListingOptio
   const stack: Open[] = [];
   let text = "";
   const begin = function* (key: string, of: TreeNode): Generator<string> {
-    const view = viewOf(key, of, nowNs);
+    const view = toNodeView(key, of, nowNs);
     const fields = fieldsBeforeNodes(view, root);
     const isListed = of.children !== undefined && (isRecursive || stack.length === 0);
     if (!isListed) {
-      text += `{${[...fields, ...fieldsBehindNodes(view)].join(",")}}`;
+      text += `{${[...fields, ...fieldsAfterNodes(view)].join(",")}}`;
       return;
     }
     text += `{${fields.join(",")}`;
@@ -58,8 +58,8 @@ export function* listingJson(path: string, node: TreeNode, options: ListingOptio
     const { done, value } = open.children.next();
     if (done) {
       stack.pop();
-      const behind = fieldsBehindNodes(open.view).map((field) => `,${field}`);
-      text += `${open.hasAny ? "]" : ""}${behind.join("")}}`;
+      const after = fieldsAfterNodes(open.view).map((field) => `,${field}`);
+      text += `${open.hasAny ? "]" : ""}${after.join("")}}`;
       continue;
     }
     text += open.hasAny ? "," : ',"nodes":[';
@@ -88,7 +88,7 @@ function* inOrder(
   let run: (readonly [string, TreeNode])[] = [];
   for (const child of children) {
     run.push(child);
-    if (run.length < nodesPerTurn) continue;
+    if (run.length < nodesPerTick) continue;
     runs.push(run.sort(byName));
     run = [];
     yield "";
@@ -114,7 +114,7 @@ function* merge(
   while (inA < a.length || inB < b.length) {
     const isFromA = inB >= b.length || (inA < a.length && byName(a[inA]!, b[inB]!) <= 0);
     merged.push(isFromA ? a[inA++]! : b[inB++]!);
-    if (merged.length % nodesPerTurn === 0) yield "";
+    if (merged.length % nodesPerTick === 0) yield "";
   }
   return merged;
 }

@@ -1,6 +1,6 @@
 import type { Backend, BackendSnapshot } from "../backend/index.ts";
 import { V2Store, type V2StoreDeps } from "./store.ts";
-import { StoredForm, storedRecords } from "./stored-form.ts";
+import { V2Persistence, storedRecords } from "./persistence.ts";
 
 interface LoadDeps extends Pick<V2StoreDeps, "nowNs"> {
   readonly backend: Pick<BackendSnapshot, "entries"> & Pick<Backend, "put" | "delete">;
@@ -8,7 +8,7 @@ interface LoadDeps extends Pick<V2StoreDeps, "nowNs"> {
 
 /** Loads the store from the backend. @throws {BackendError} */
 export async function loadV2Store({ backend, nowNs }: LoadDeps): Promise<V2Store> {
-  const store = new V2Store({ stored: new StoredForm(backend), nowNs });
+  const store = new V2Store({ stored: new V2Persistence(backend), nowNs });
   for await (const records of storedRecords(backend)) {
     for (const record of records) store.restore(record);
   }

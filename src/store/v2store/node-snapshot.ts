@@ -1,4 +1,4 @@
-import { nodesPerTurn } from "./limits.ts";
+import { nodesPerTick } from "./limits.ts";
 import { type ListingOptions, listingJson } from "./listing.ts";
 import { compareText, isHiddenName, keysRoot } from "./paths.ts";
 import type { TreeNode } from "./tree.ts";
@@ -25,7 +25,7 @@ export class NodeSnapshot {
     this.index = index;
     this.#node = node;
     this.#nodes = listingJson(path, node, { ...options, root: keysRoot });
-    for (let turn = 0; turn < nodesPerTurn; turn++) {
+    for (let turn = 0; turn < nodesPerTick; turn++) {
       const { done, value } = this.#nodes.next();
       if (done) {
         this.#isShort = true;

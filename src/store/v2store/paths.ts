@@ -13,7 +13,7 @@ export function cleanPath(path: string): string {
   return `/${parts.join("/")}`;
 }
 
-export function partsOf(path: string): string[] {
+export function splitPath(path: string): string[] {
   return path === "/" ? [] : path.slice(1).split("/");
 }
 

@@ -8,11 +8,11 @@
 //
 // `Children` is null for a key. The node /0 holds member attributes. It is built from, and restored to, the membership.
 import type { Counts } from "./counts.ts";
-import { eventJson, type NodeView, parseTime, textJson, timeText, type V2Event } from "./event.ts";
+import { eventJson, type NodeView, parseTime, encodeJsonString, formatTime, type V2Event } from "./event.ts";
 import { historyEvents } from "./limits.ts";
 import { childPath, keysRoot } from "./paths.ts";
 import type { V2Store } from "./store.ts";
-import type { StoredRecord } from "./stored-form.ts";
+import type { StoredRecord } from "./persistence.ts";
 import type { TreeNode } from "./tree.ts";
 
 const never = "0001-01-01T00:00:00Z";
@@ -59,7 +59,7 @@ function* nodeJson(top: string, root: TreeNode, first: string): Generator<string
     }
     const [name, node] = value;
     const path = childPath(open.path, name);
-    yield `${open.separator}${textJson(name)}:${beginJson(path, node)}`;
+    yield `${open.separator}${encodeJsonString(name)}:${beginJson(path, node)}`;
     open.separator = ",";
     if (node.children === undefined) yield "null}";
     else stack.push({ path, children: node.children.entries(), separator: "" });
@@ -68,10 +68,10 @@ function* nodeJson(top: string, root: TreeNode, first: string): Generator<string
 
 function beginJson(path: string, node: TreeNode): string {
   const { createdIndex, modifiedIndex, expiresNs, value = "", children } = node;
-  const expires = expiresNs === undefined ? never : timeText(expiresNs);
+  const expires = expiresNs === undefined ? never : formatTime(expiresNs);
   const indexes = `"CreatedIndex":${createdIndex},"ModifiedIndex":${modifiedIndex}`;
-  const rest = `"ExpireTime":"${expires}","Value":${textJson(value)},"Children":`;
-  return `{"Path":${textJson(path)},${indexes},${rest}${children === undefined ? "" : "{"}`;
+  const rest = `"ExpireTime":"${expires}","Value":${encodeJsonString(value)},"Children":`;
+  return `{"Path":${encodeJsonString(path)},${indexes},${rest}${children === undefined ? "" : "{"}`;
 }
 
 // Reading
@@ -114,10 +114,10 @@ interface ViewJson {
  * The records that the backend keeps of such a state, without those of the node /0.
  * @throws {SyntaxError | TypeError}
  */
-export function* recordsIn(state: Buffer): Generator<StoredRecord> {
+export function* parseV2Records(state: Buffer): Generator<StoredRecord> {
   const json = JSON.parse(state.toString()) as StateJson;
   const events = json.WatcherHub?.EventHistory?.Queue?.Events ?? [];
-  const known = events.flatMap((event) => (event === null ? [] : [eventOf(event)]));
+  const known = events.flatMap((event) => (event === null ? [] : [parseEvent(event)]));
   known.sort((a, b) => a.node.modifiedIndex - b.node.modifiedIndex);
   for (const event of known) yield { kind: "event", event };
   const waiting: (readonly [string, NodeJson])[] = Object.entries(json.Root.Children ?? {})
@@ -125,7 +125,7 @@ export function* recordsIn(state: Buffer): Generator<StoredRecord> {
     .map(([name, node]) => [`/${name}`, node]);
   for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
     const [path, node] = next;
-    if (path !== keysRoot) yield { kind: "node", path, fields: fieldsOf(node) };
+    if (path !== keysRoot) yield { kind: "node", path, fields: parseFields(node) };
     for (const [name, child] of Object.entries(node.Children ?? {})) {
       waiting.push([childPath(path, name), child]);
     }
@@ -134,11 +134,11 @@ export function* recordsIn(state: Buffer): Generator<StoredRecord> {
 }
 
 /** The store index (number of writes) of such a state. @throws {SyntaxError} */
-export function v2IndexOf(state: Buffer): number {
+export function parseV2Index(state: Buffer): number {
   return (JSON.parse(state.toString()) as StateJson).CurrentIndex ?? 0;
 }
 
-function fieldsOf(node: NodeJson): Extract<StoredRecord, { kind: "node" }>["fields"] {
+function parseFields(node: NodeJson): Extract<StoredRecord, { kind: "node" }>["fields"] {
   return {
     createdIndex: node.CreatedIndex,
     modifiedIndex: node.ModifiedIndex,
@@ -147,12 +147,12 @@ function fieldsOf(node: NodeJson): Extract<StoredRecord, { kind: "node" }>["fiel
   };
 }
 
-function eventOf({ action, node, prevNode, refresh }: EventJson): V2Event {
-  const previous = prevNode && viewOf(prevNode);
-  return { action, node: viewOf(node), previous, isRefresh: refresh === true };
+function parseEvent({ action, node, prevNode, refresh }: EventJson): V2Event {
+  const previous = prevNode && parseView(prevNode);
+  return { action, node: parseView(node), previous, isRefresh: refresh === true };
 }
 
-function viewOf(view: ViewJson): NodeView {
+function parseView(view: ViewJson): NodeView {
   return {
     key: view.key ?? "",
     value: view.value,

@@ -7,10 +7,10 @@ import type { Backend } from "../backend/index.ts";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
 import { V2Error } from "./errors.ts";
 import { eventJson } from "./event.ts";
-import { nodesPerTurn } from "./limits.ts";
+import { nodesPerTick } from "./limits.ts";
 import { loadV2Store } from "./load.ts";
 import { NodeSnapshot } from "./node-snapshot.ts";
-import { recordsIn, snapshotJson } from "./snapshot-json.ts";
+import { parseV2Records, snapshotJson } from "./snapshot-json.ts";
 import type { V2Result, V2Store } from "./store.ts";
 
 const { Request } = etcdserverpb;
@@ -63,7 +63,7 @@ test("a store is unchanged after a reload and after a snapshot round trip", asyn
   assert.deepEqual(historyOf(loaded), historyOf(store));
   assert.equal(loaded.nextExpirationNs, store.nextExpirationNs);
   const { store: sent } = await openStore();
-  sent.adopt(recordsIn(Buffer.from(everythingIn(store))));
+  sent.adopt(parseV2Records(Buffer.from(everythingIn(store))));
   assert.equal(listOf(sent), listOf(store));
   assert.equal(sent.index, store.index);
   assert.deepEqual(historyOf(sent), historyOf(store));
@@ -107,7 +107,7 @@ test("watchers get their matching events, even after the store is replaced", asy
       isRecursive,
       isStream: true,
       since: store.index + 1,
-      tell: (event) => heard.push(`${path}: ${eventJson(event, "/1")}`),
+      onEvent: (event) => heard.push(`${path}: ${eventJson(event, "/1")}`),
       lost: () => heard.push(`${path}: lost`),
     });
   watch("/1/a", true);
@@ -115,19 +115,19 @@ test("watchers get their matching events, even after the store is replaced", asy
   apply(store, { path: "/1/a/_h", val: "1" });
   assert.equal(heard.length, 1);
   const { store: next } = await openStore();
-  next.adopt(recordsIn(Buffer.from(everythingIn(store))));
+  next.adopt(parseV2Records(Buffer.from(everythingIn(store))));
   apply(next, { path: "/1/a/b", val: "missed" });
   next.replace(store);
   assert.match(heard.at(-1)!, /^\/1\/a: .*missed/);
   for (let n = 0; n < 1_100; n++) apply(next, { path: "/1/other", val: `${n}` });
   const { store: later } = await openStore();
-  later.adopt(recordsIn(Buffer.from(everythingIn(next))));
+  later.adopt(parseV2Records(Buffer.from(everythingIn(next))));
   for (let n = 0; n < 1_100; n++) apply(later, { path: "/1/other", val: `${n}` });
   later.replace(next);
   assert.deepEqual(heard.slice(-2), ["/1/a: lost", "/1/a/_h: lost"]);
 });
 
-const manyKeys = 10 * nodesPerTurn;
+const manyKeys = 10 * nodesPerTick;
 
 async function openWithManyKeys(): ReturnType<typeof openStore> {
   const opened = await openStore();
@@ -149,7 +149,7 @@ for (const [name, fields] of Object.entries({
     for (let isDone = false; !isDone; deletes = mock.callCount()) {
       isDone = steps.next().done === true;
       // Each node may also evict an event from the history.
-      assert.ok(mock.callCount() - deletes <= 2 * nodesPerTurn + 1);
+      assert.ok(mock.callCount() - deletes <= 2 * nodesPerTick + 1);
     }
     assert.ok(deletes >= manyKeys);
   });
@@ -159,6 +159,6 @@ test("a large directory is sorted in steps and listed node by node", async () =>
   const { store } = await openWithManyKeys();
   const pieces = [...store.read("/1/many", { isRecursive: true, isSorted: true }).json()];
   // One pass sorts runs, and at least three merge them.
-  assert.ok(pieces.filter((piece) => piece === "").length >= (4 * manyKeys) / nodesPerTurn);
+  assert.ok(pieces.filter((piece) => piece === "").length >= (4 * manyKeys) / nodesPerTick);
   assert.ok(pieces.every((piece) => piece.split('"key"').length <= 2));
 });

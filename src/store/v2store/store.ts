@@ -3,12 +3,12 @@ import { type CountName, type Counts, newCounts } from "./counts.ts";
 import { V2Error } from "./errors.ts";
 import type { Action, V2Event } from "./event.ts";
 import { Expirations } from "./expirations.ts";
-import { type Interest, V2History } from "./history.ts";
-import { nodesPerTurn } from "./limits.ts";
-import { type ListingOptions, viewOf } from "./listing.ts";
+import { type WatchFilter, V2History } from "./history.ts";
+import { nodesPerTick } from "./limits.ts";
+import { type ListingOptions, toNodeView } from "./listing.ts";
 import { NodeSnapshot } from "./node-snapshot.ts";
-import { childPath, cleanPath, keysRoot, partsOf } from "./paths.ts";
-import type { StoredForm, StoredRecord } from "./stored-form.ts";
+import { childPath, cleanPath, keysRoot, splitPath } from "./paths.ts";
+import type { V2Persistence, StoredRecord } from "./persistence.ts";
 import { isNode, Tree, type TreeNode, walk } from "./tree.ts";
 import { type V2Watcher, Watchers } from "./watchers.ts";
 
@@ -21,7 +21,7 @@ export type V2Result = V2Event | NodeSnapshot | V2Error | undefined;
 type Steps<Result> = Generator<undefined, Result, undefined>;
 
 export interface V2StoreDeps {
-  readonly stored: StoredForm;
+  readonly stored: V2Persistence;
   /** Unix time. Members may differ: it only decides which TTLs are shown. */
   nowNs(): bigint;
 }
@@ -45,7 +45,7 @@ const expiresNsMin = 946_684_800_000_000_000n;
  * same requests to it, in the order of the log.
  */
 export class V2Store {
-  readonly #stored: StoredForm;
+  readonly #stored: V2Persistence;
   readonly #nowNs: () => bigint;
   readonly #tree = new Tree();
   readonly #expirations = new Expirations();
@@ -130,7 +130,7 @@ export class V2Store {
     let since = watcher.since;
     try {
       for (let past = this.#past(watcher, since); past !== undefined; ) {
-        watcher.tell(past);
+        watcher.onEvent(past);
         if (!watcher.isStream) return;
         since = past.node.modifiedIndex + 1;
         past = this.#past(watcher, since);
@@ -142,7 +142,7 @@ export class V2Store {
     this.#watchers.add(watcher);
   }
 
-  #past(interest: Interest, since: number): V2Event | undefined {
+  #past(interest: WatchFilter, since: number): V2Event | undefined {
     const { path, isRecursive } = interest;
     return this.#history.find({ path, isRecursive, since });
   }
@@ -243,7 +243,7 @@ export class V2Store {
   ): V2Event {
     this.#rejectRoots(path);
     const index = this.#index + 1;
-    const old = this.#makeRoom(action, path, index);
+    const old = this.#createParents(action, path, index);
     const isLasting = expiresNs === undefined || expiresNs < expiresNsMin;
     const fields = {
       createdIndex: index,
@@ -252,23 +252,23 @@ export class V2Store {
       value: isDirectory ? undefined : value,
     };
     const node = isDirectory ? this.#tree.directory(fields) : keyNode(fields);
-    this.#keep(path, node);
+    this.#putNode(path, node);
     this.#index = index;
     const nowNs = this.#nowNs();
-    const previous = old && viewOf(path, old, nowNs);
-    return { action, node: viewOf(path, node, nowNs), previous, isRefresh };
+    const previous = old && toNodeView(path, old, nowNs);
+    return { action, node: toNodeView(path, node, nowNs), previous, isRefresh };
   }
 
   /** Creates the parent directories. Returns the key that is to be replaced. */
-  #makeRoom(action: "create" | "set", path: string, index: number): TreeNode | undefined {
-    const parts = partsOf(path);
+  #createParents(action: "create" | "set", path: string, index: number): TreeNode | undefined {
+    const parts = splitPath(path);
     parts.pop();
     let above = "/";
     for (const part of parts) {
       above = childPath(above, part);
       const found = this.#tree.get(above);
       if (found === undefined) {
-        this.#keep(above, this.#tree.directory({ createdIndex: index, modifiedIndex: index }));
+        this.#putNode(above, this.#tree.directory({ createdIndex: index, modifiedIndex: index }));
       } else if (found.children === undefined) {
         this.#counts.setsFail++;
         throw this.#error("notDirectory", above);
@@ -316,7 +316,7 @@ export class V2Store {
     { old, change }: { readonly old: TreeNode; readonly change: Change },
   ): V2Event {
     const nowNs = this.#nowNs();
-    const previous = viewOf(path, old, nowNs);
+    const previous = toNodeView(path, old, nowNs);
     const { expiresNs, isRefresh } = change;
     this.#index++;
     const isDirectory = old.children !== undefined;
@@ -324,8 +324,8 @@ export class V2Store {
     // A directory keeps its index.
     const changed = isDirectory ? {} : { value, modifiedIndex: this.#index };
     const node = { ...old, ...changed, expiresNs };
-    this.#keep(path, node);
-    const view = { ...viewOf(path, node, nowNs), modifiedIndex: this.#index };
+    this.#putNode(path, node);
+    const view = { ...toNodeView(path, node, nowNs), modifiedIndex: this.#index };
     return { action, node: view, previous, isRefresh };
   }
 
@@ -337,9 +337,9 @@ export class V2Store {
         if (!dir && !recursive) throw this.#error("notFile", path);
         if (found.children.size > 0 && !recursive) throw this.#error("directoryNotEmpty", path);
       }
-      return { node: found, event: this.#gone("delete", path, found) };
+      return { node: found, event: this.#removeNode("delete", path, found) };
     });
-    yield* this.#forget(path, node);
+    yield* this.#deleteStored(path, node);
     return event;
   }
 
@@ -347,8 +347,8 @@ export class V2Store {
     const node = this.#counted("compareAndDelete", () => this.#find(path));
     if (node.children !== undefined) throw this.#error("notFile", path);
     this.#compare(node, request);
-    const event = this.#gone("compareAndDelete", path, node);
-    yield* this.#forget(path, node);
+    const event = this.#removeNode("compareAndDelete", path, node);
+    yield* this.#deleteStored(path, node);
     return event;
   }
 
@@ -358,34 +358,34 @@ export class V2Store {
       const { path } = next;
       const node = this.#tree.get(path)!;
       this.#counts.expireCount++;
-      this.#gone("expire", path, node);
-      yield* this.#forget(path, node);
-      if (this.#counts.expireCount % nodesPerTurn === 0) yield;
+      this.#removeNode("expire", path, node);
+      yield* this.#deleteStored(path, node);
+      if (this.#counts.expireCount % nodesPerTick === 0) yield;
     }
     return undefined;
   }
 
   /** Removes a node and its descendants from the tree, and notifies watchers. */
-  #gone(action: Action, path: string, node: TreeNode): V2Event {
-    const previous = viewOf(path, node, this.#nowNs());
+  #removeNode(action: Action, path: string, node: TreeNode): V2Event {
+    const previous = toNodeView(path, node, this.#nowNs());
     this.#index++;
     const { createdIndex } = node;
     const isDirectory = node.children !== undefined;
     const view = { key: path, isDirectory, modifiedIndex: this.#index, createdIndex };
     const event = { action, node: view, previous };
-    this.#watchers.notifyGone(event, (below) => this.#tree.get(below) !== undefined);
+    this.#watchers.notifyRemoved(event, (below) => this.#tree.get(below) !== undefined);
     this.#tree.delete(path);
     this.#publish(event);
     return event;
   }
 
   /** Deletes a removed node and its descendants from the backend. */
-  *#forget(path: string, node: TreeNode): Steps<void> {
+  *#deleteStored(path: string, node: TreeNode): Steps<void> {
     let nodes = 0;
     for (const [gone, { expiresNs }] of walk(path, node)) {
       this.#stored.deleteNode(gone);
       if (expiresNs !== undefined) this.#expirations.delete(gone);
-      if (++nodes % nodesPerTurn === 0) yield;
+      if (++nodes % nodesPerTick === 0) yield;
     }
   }
 
@@ -401,7 +401,7 @@ export class V2Store {
     this.#stored.putState({ index: this.#index, counts: this.#counts });
   }
 
-  #keep(path: string, node: TreeNode): void {
+  #putNode(path: string, node: TreeNode): void {
     this.#tree.set(path, node);
     this.#expirations.set(path, node.expiresNs);
     this.#stored.putNode(path, node);

@@ -1,5 +1,5 @@
 import { hashOfKey, ShardedMap } from "../../platform/base/index.ts";
-import { childPath, partsOf } from "./paths.ts";
+import { childPath, splitPath } from "./paths.ts";
 
 /** A key with a value, or a directory. It never changes, except that an unfrozen directory gets and loses children. */
 export interface TreeNode {
@@ -18,7 +18,7 @@ export interface TreeNode {
 type NodeFields = Omit<TreeNode, "children" | "generation">;
 
 /** Where a path lookup stopped early. */
-interface DeadEnd {
+interface LookupMiss {
   readonly path: string;
   /** True: the node is a key, so it has no children. False: it does not exist. */
   readonly isKey: boolean;
@@ -47,10 +47,10 @@ export class Tree {
     };
   }
 
-  find(path: string): TreeNode | DeadEnd {
+  find(path: string): TreeNode | LookupMiss {
     let node = this.#root;
     let at = "/";
-    for (const name of partsOf(path)) {
+    for (const name of splitPath(path)) {
       if (node.children === undefined) return { path: at, isKey: true };
       const child = node.children.get(name);
       at = childPath(at, name);
@@ -79,7 +79,7 @@ export class Tree {
 
   /** The mutable children of a node's parent, copied first if frozen. */
   #placeOf(path: string): { parent: ShardedMap<string, TreeNode>; name: string } {
-    const parts = partsOf(path);
+    const parts = splitPath(path);
     const name = parts.pop()!;
     this.#root = this.#own(this.#root);
     let parent = this.#root.children!;
@@ -98,7 +98,7 @@ export class Tree {
   }
 }
 
-export function isNode(found: TreeNode | DeadEnd): found is TreeNode {
+export function isNode(found: TreeNode | LookupMiss): found is TreeNode {
   return "createdIndex" in found;
 }
 

@@ -1,14 +1,14 @@
 import type { V2Event } from "./event.ts";
-import type { Interest } from "./history.ts";
-import { childPath, isBelow, isHiddenFrom, partsOf } from "./paths.ts";
+import type { WatchFilter } from "./history.ts";
+import { childPath, isBelow, isHiddenFrom, splitPath } from "./paths.ts";
 
-export interface V2Watcher extends Interest {
+export interface V2Watcher extends WatchFilter {
   /** Also updated when the store is replaced. */
   since: number;
   /** The watcher receives all events, not only the first. */
   readonly isStream: boolean;
   /** Called synchronously; must not throw. */
-  tell(event: V2Event): void;
+  onEvent(event: V2Event): void;
   /** Called when the watcher may have missed an event. It receives no more. */
   lost(): void;
 }
@@ -45,7 +45,7 @@ export class Watchers {
     if (this.#size === 0) return;
     let path = "/";
     this.#notifyAt(path, event, false);
-    for (const part of partsOf(event.node.key)) {
+    for (const part of splitPath(event.node.key)) {
       path = childPath(path, part);
       this.#notifyAt(path, event, false);
     }
@@ -55,7 +55,7 @@ export class Watchers {
    * Notifies the watchers of a removed node and of its descendants. `notify` sends the event a second time to a stream
    * on the node itself, as upstream etcd does.
    */
-  notifyGone(event: V2Event, wasThere: (path: string) => boolean): void {
+  notifyRemoved(event: V2Event, wasThere: (path: string) => boolean): void {
     if (this.#size === 0) return;
     const { key } = event.node;
     this.#notifyAt(key, event, true);
@@ -73,7 +73,7 @@ export class Watchers {
       if (!isInterested || modifiedIndex < watcher.since) continue;
       if (key !== path && isHiddenFrom(path, key)) continue;
       if (!watcher.isStream) this.delete(watcher);
-      watcher.tell(event);
+      watcher.onEvent(event);
     }
   }
 }

@@ -47,7 +47,7 @@ export async function lastNonZero(file: DiskFile, region: Region): Promise<numbe
 }
 
 /** Bytes at the start of a frame that identify it: header, type, crc, data tag and length. */
-export const frameSignBytes = frameHeaderBytes + 2 + 6 + 1 + 8;
+export const frameSignatureBytes = frameHeaderBytes + 2 + 6 + 1 + 8;
 
 /** Whether the bytes at `at` look like the start of a frame whose lengths all agree and which ends in the file. */
 function looksLikeFrame(bytes: Buffer, at: number, bytesLeftInFile: number): boolean {
@@ -63,7 +63,7 @@ function looksLikeFrame(bytes: Buffer, at: number, bytesLeftInFile: number): boo
   if (next === recordEnd) return true;
   if (bytes[next++] !== 0x1a) return false;
   let dataBytes = 0;
-  for (let scale = 1; next < at + frameSignBytes; scale *= 0x80) {
+  for (let scale = 1; next < at + frameSignatureBytes; scale *= 0x80) {
     const byte = bytes[next++]!;
     dataBytes += (byte & 0x7f) * scale;
     if (byte < 0x80) break;
@@ -78,7 +78,7 @@ function looksLikeFrame(bytes: Buffer, at: number, bytesLeftInFile: number): boo
  */
 export async function findFrame(file: DiskFile, region: Region): Promise<number | undefined> {
   const fileBytes = await file.size();
-  const overlap = frameSignBytes;
+  const overlap = frameSignatureBytes;
   return findInSlices(file, { ...region, overlap }, (slice, offset) => {
     const isLast = offset + slice.length >= fileBytes;
     const padded = isLast ? Buffer.concat([slice, zeros.subarray(0, overlap)]) : slice;
@@ -92,8 +92,8 @@ export async function findFrame(file: DiskFile, region: Region): Promise<number 
 }
 
 /** Whether the lengths of the frame at `offset` agree, so that its end can be trusted. */
-export async function isFrameSound(file: DiskFile, offset: number): Promise<boolean> {
-  const sign = Buffer.alloc(frameSignBytes + frameHeaderBytes);
+export async function isFrameConsistent(file: DiskFile, offset: number): Promise<boolean> {
+  const sign = Buffer.alloc(frameSignatureBytes + frameHeaderBytes);
   await file.read(sign, offset);
   return looksLikeFrame(sign, 0, (await file.size()) - offset);
 }

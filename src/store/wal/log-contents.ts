@@ -3,7 +3,7 @@
 import { type Entry, emptyHardState, type HardState } from "../../raft/index.ts";
 import { type RecordView, recordTypes } from "./frame.ts";
 import { readEntry, readHardState, readSnapshotMark } from "./messages.ts";
-import type { Fault } from "./segment-scan.ts";
+import type { RecordFault } from "./segment-scan.ts";
 import type { SnapshotMark } from "./snapshot-mark.ts";
 
 export interface LogStart {
@@ -43,13 +43,13 @@ export class LogContents {
   }
 
   /** Adds one record; returns the error if it is invalid, in which case nothing has changed. */
-  take(record: RecordView): Fault | undefined {
+  take(record: RecordView): RecordFault | undefined {
     const fault = this.#checkPlace(record.type) ?? this.#takeContent(record);
     if (fault === undefined) this.#recordsInSegment++;
     return fault;
   }
 
-  #checkPlace(type: number): Fault | undefined {
+  #checkPlace(type: number): RecordFault | undefined {
     const place = this.#recordsInSegment;
     const isHead = type === recordTypes.crc || type === recordTypes.metadata;
     const wanted = place === 0 ? recordTypes.crc : place === 1 ? recordTypes.metadata : undefined;
@@ -58,7 +58,7 @@ export class LogContents {
     return { code: "misplaced-record", expected, found: `type ${type}` };
   }
 
-  #takeContent(record: RecordView): Fault | undefined {
+  #takeContent(record: RecordView): RecordFault | undefined {
     const { bytes, dataStart, dataEnd } = record;
     switch (record.type) {
       case recordTypes.entry:
@@ -77,7 +77,7 @@ export class LogContents {
   }
 
   /** An entry at or before the last one replaces it and everything after it (raft paper 5.3: conflicting entries). */
-  #takeEntry(entry: Entry): Fault | undefined {
+  #takeEntry(entry: Entry): RecordFault | undefined {
     const place = entry.index - this.start.index - 1;
     if (place < 0) {
       if (place === -1) this.#startTerm = entry.term;
@@ -103,7 +103,7 @@ export class LogContents {
     return undefined;
   }
 
-  #takeHardState(state: HardState): Fault | undefined {
+  #takeHardState(state: HardState): RecordFault | undefined {
     if (state.term < this.hardState.term) {
       return {
         code: "term-regression",
@@ -115,7 +115,7 @@ export class LogContents {
     return undefined;
   }
 
-  #takeMark(mark: SnapshotMark): Fault | undefined {
+  #takeMark(mark: SnapshotMark): RecordFault | undefined {
     if (mark.index === this.start.index) {
       if (mark.term !== this.start.term) {
         return {
@@ -143,7 +143,7 @@ export class LogContents {
     return this.entries[index - this.start.index - 1]?.term;
   }
 
-  #takeMetadata(metadata: Buffer): Fault | undefined {
+  #takeMetadata(metadata: Buffer): RecordFault | undefined {
     if (this.metadata !== undefined && !this.metadata.equals(metadata)) {
       return {
         code: "metadata-conflict",

@@ -26,7 +26,7 @@ interface LogWriterOptions {
 
 export class LogWriter {
   readonly #options: LogWriterOptions;
-  readonly #supply: FilePipeline;
+  readonly #pipeline: FilePipeline;
   #file: DiskFile;
   #zeros: ZeroAhead;
   #durable: LogPosition;
@@ -36,7 +36,7 @@ export class LogWriter {
     this.#file = file;
     this.#durable = position;
     this.#options = options;
-    this.#supply = new FilePipeline(options.disk, options);
+    this.#pipeline = new FilePipeline(options.disk, options);
     this.#zeros = this.#zerosFrom(position.offset);
   }
 
@@ -47,14 +47,14 @@ export class LogWriter {
 
   /** Starts to create the next segment, unless that has already begun. */
   prepareSegment(): void {
-    this.#supply.prepare((error) => {
+    this.#pipeline.prepare((error) => {
       const { dir, logger } = this.#options;
       logger?.warn("failed to prepare the next WAL segment", { dir, error: String(error) });
     });
   }
 
   /** Writes what is new in the batch, without a sync. The batch keeps it. */
-  async writePlainly(batch: WriteBatch): Promise<void> {
+  async writeUnsynced(batch: WriteBatch): Promise<void> {
     const bytes = batch.encoder.bytes(batch.writtenBytes);
     const position = batch.start.offset + batch.writtenBytes;
     batch.writtenBytes += bytes.length;
@@ -85,7 +85,7 @@ export class LogWriter {
     await this.#zeros.stop();
     // A background sync may have failed since then; its error must still be thrown.
     await this.#zeros.makeWay(offset);
-    await this.#supply.discard();
+    await this.#pipeline.discard();
     await this.#file.truncate(offset);
     await this.#file.sync();
     await this.#file.writeDurable(Buffer.alloc(recoverProbeBytes), offset);
@@ -96,7 +96,7 @@ export class LogWriter {
 
   async close(): Promise<void> {
     await this.#zeros.stop();
-    await this.#supply.discard();
+    await this.#pipeline.discard();
     await this.#file.close();
   }
 
@@ -106,7 +106,7 @@ export class LogWriter {
   async #writeSegment(batch: WriteBatch, bytes: Buffer): Promise<void> {
     const { disk, dir } = this.#options;
     const full = this.#file;
-    const spare = await this.#supply.take();
+    const spare = await this.#pipeline.take();
     try {
       await full.truncate(this.#durable.offset);
       await writeDurable(spare.file, bytes, 0);

@@ -3,9 +3,9 @@ import { dirname } from "node:path";
 import type { Disk } from "../../platform/base/index.ts";
 import type { Entry, HardState } from "../../raft/index.ts";
 import { segmentBytesDefault } from "./limits.ts";
-import { checkContents, type LogReading, type ReadWalOptions, readLog } from "./read-wal.ts";
+import { checkContents, type WalScan, type ReadWalOptions, readLog } from "./read-wal.ts";
 import { RecordEncoder } from "./record-encoder.ts";
-import { cutTail, judgeTail, type TailRepair } from "./tail-repair.ts";
+import { truncateTail, checkTail, type TailRepair } from "./tail-repair.ts";
 import { Wal, type WalOptions } from "./wal.ts";
 import { encodeSegmentHead, type LogPosition } from "./write-batch.ts";
 
@@ -38,9 +38,9 @@ export async function openWal(disk: Disk, options: OpenWalOptions): Promise<Open
   const { contents, end, segments } = reading;
   const { path } = segments.at(-1)!;
   const hasHead = contents.segmentHasHead;
-  const damage = await judgeTail(disk, { path, end, hasHead, clock });
+  const damage = await checkTail(disk, { path, end, hasHead, clock });
   const metadata = checkContents(reading);
-  const repaired = damage === undefined ? undefined : await cutTail(disk, damage, clock);
+  const repaired = damage === undefined ? undefined : await truncateTail(disk, damage, clock);
   await removeSpares(disk, dir);
   // A killed process may have left names that are not durable yet: the last segment's, and the log's own.
   await disk.syncDirectory(dir);
@@ -63,7 +63,7 @@ export async function openWal(disk: Disk, options: OpenWalOptions): Promise<Open
   }
 }
 
-function positionOf(reading: LogReading, end: { readonly offset: number; readonly crc: number }): LogPosition {
+function positionOf(reading: WalScan, end: { readonly offset: number; readonly crc: number }): LogPosition {
   const { hardState, lastIndex } = reading.contents;
   return { segment: reading.segments.at(-1)!, offset: end.offset, crc: end.crc, lastIndex, hardState };
 }

@@ -12,7 +12,7 @@ export interface ReadWalOptions {
   readonly start?: LogStart;
 }
 
-export interface LogReading {
+export interface WalScan {
   readonly contents: LogContents;
   /** How the last segment ends; tail-repair.ts handles "broken" ends. */
   readonly end: SegmentEnd;
@@ -24,7 +24,7 @@ export interface LogReading {
  * Reads without changing anything on disk.
  * @throws {WalCorruptionError | WalMissingError}
  */
-export async function readLog(disk: Disk, options: ReadWalOptions): Promise<LogReading> {
+export async function readLog(disk: Disk, options: ReadWalOptions): Promise<WalScan> {
   const { dir, clock, start = { index: 0, term: 0 } } = options;
   const segments = await listSegments(disk, dir);
   const contents = new LogContents(start);
@@ -41,27 +41,27 @@ export async function readLog(disk: Disk, options: ReadWalOptions): Promise<LogR
  * Returns the metadata.
  * @throws {WalCorruptionError} If raft cannot start from these records.
  */
-export function checkContents(reading: LogReading): Buffer {
+export function checkContents(reading: WalScan): Buffer {
   const { contents, end, segments } = reading;
   const { start, metadata, hardState, replacedBy } = contents;
-  const refuse = (code: CorruptionCode, expected: string, found: string): never => {
+  const reject = (code: CorruptionCode, expected: string, found: string): never => {
     const file = segments.at(-1)!.path;
     throw new WalCorruptionError({ code, file, offset: end.offset, expected, found });
   };
-  if (metadata === undefined) return refuse("metadata-missing", "a metadata record", "none");
+  if (metadata === undefined) return reject("metadata-missing", "a metadata record", "none");
   if (!contents.startMarked) {
     const wanted = `a mark of snapshot index ${start.index}, term ${start.term}`;
-    refuse("snapshot-mark-missing", wanted, "none");
+    reject("snapshot-mark-missing", wanted, "none");
   }
   if (replacedBy !== undefined && replacedBy.index <= hardState.commit) {
     const { index, term } = replacedBy;
     const wanted = `to start from the snapshot of index ${index}, term ${term}, which replaced the log`;
-    refuse("snapshot-needed", wanted, `a start from index ${start.index}`);
+    reject("snapshot-needed", wanted, `a start from index ${start.index}`);
   }
   const last = start.index + contents.entries.length;
   if (hardState.commit > last) {
     const wanted = `entries up to the committed index ${hardState.commit}`;
-    refuse("commit-beyond-log", wanted, `entries up to ${last}`);
+    reject("commit-beyond-log", wanted, `entries up to ${last}`);
   }
   return metadata;
 }

@@ -8,7 +8,7 @@ import { readSliceBytes } from "./limits.ts";
 import { ImplausibleError } from "./messages.ts";
 
 /** Why a record cannot be used. */
-export interface Fault {
+export interface RecordFault {
   readonly code: CorruptionCode;
   readonly expected: string;
   readonly found: string;
@@ -30,11 +30,11 @@ export type SegmentEnd =
       readonly recordEnd: number | undefined;
       /** The file ends inside the record. */
       readonly cutShort: boolean;
-      readonly fault: Fault;
+      readonly fault: RecordFault;
     };
 
 /** Receives a record with a valid checksum; returns what is wrong with its content, if anything. */
-type RecordVisitor = (record: RecordView, offset: number) => Fault | undefined;
+type RecordVisitor = (record: RecordView, offset: number) => RecordFault | undefined;
 
 interface SegmentScanOptions {
   readonly clock: Clock;
@@ -119,7 +119,7 @@ export class SegmentScan {
     return frameHeaderBytes;
   }
 
-  #readRecord(recordBytes: number): Fault | undefined {
+  #readRecord(recordBytes: number): RecordFault | undefined {
     const start = this.#at + frameHeaderBytes;
     const view = this.#view;
     try {
@@ -133,7 +133,7 @@ export class SegmentScan {
     }
   }
 
-  #checkCrc(view: RecordView): Fault | undefined {
+  #checkCrc(view: RecordView): RecordFault | undefined {
     if (view.type !== recordTypes.crc) {
       const crc = crc32c(this.#crc, view.bytes, view.dataStart, view.dataEnd);
       if (crc === view.crc) return undefined;
@@ -147,7 +147,7 @@ export class SegmentScan {
     return { code: "crc-chain-broken", expected: `crc ${hex(before)}`, found: hex(view.crc) };
   }
 
-  #broken(recordEnd: number | undefined, fault: Fault): SegmentEnd {
+  #broken(recordEnd: number | undefined, fault: RecordFault): SegmentEnd {
     const [offset, crc] = [this.#offset, this.#crc];
     return { kind: "broken", offset, crc, recordEnd, cutShort: false, fault };
   }
@@ -157,7 +157,7 @@ export class SegmentScan {
     const left = this.#fileBytes - offset;
     if (left === 0) return { kind: "end", offset, crc: this.#crc };
     const recordBytes = left < frameHeaderBytes ? undefined : readFrameHeader(this.#slice, this.#at);
-    const fault: Fault = {
+    const fault: RecordFault = {
       code: "bad-frame",
       expected: recordBytes === undefined ? "a frame header" : `a record of ${recordBytes} bytes`,
       found: `the end of the file after ${left} bytes`,

@@ -4,7 +4,7 @@ import { WalCorruptionError, WalMissingError } from "./errors.ts";
 import { findNonZero } from "./file-tail.ts";
 import type { RecordView } from "./frame.ts";
 import { formatSegmentName, parseSegmentName, type SegmentName } from "./segment-name.ts";
-import { type Fault, type SegmentEnd, SegmentScan } from "./segment-scan.ts";
+import { type RecordFault, type SegmentEnd, SegmentScan } from "./segment-scan.ts";
 
 export interface Segment extends SegmentName {
   readonly path: string;
@@ -69,10 +69,10 @@ interface SegmentWalk {
   readonly segments: readonly Segment[];
   readonly clock: Clock;
   readonly beginSegment?: () => void;
-  readonly visit: (record: RecordView) => Fault | undefined;
+  readonly visit: (record: RecordView) => RecordFault | undefined;
 }
 
-export function corruption(path: string, offset: number, fault: Fault): WalCorruptionError {
+export function corruption(path: string, offset: number, fault: RecordFault): WalCorruptionError {
   const { code, expected, found } = fault;
   return new WalCorruptionError({ code, file: path, offset, expected, found });
 }

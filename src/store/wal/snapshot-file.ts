@@ -139,19 +139,19 @@ export class SnapshotFiles {
   async #load(name: string): Promise<Snapshot> {
     const path = `${this.#options.dir}/${name}`;
     const bytes = await this.#disk.readFile(path);
-    const refuse = (expected: string, found: string): never => {
+    const reject = (expected: string, found: string): never => {
       throw new WalCorruptionError({ code: "snapshot-file-bad", file: path, offset: 0, expected, found });
     };
     try {
       const { crc, data } = snappb.Snapshot.decode(bytes);
-      if (data === undefined) return refuse("a snapshot", "no data");
+      if (data === undefined) return reject("a snapshot", "no data");
       const sum = await this.#checksum(data);
-      if (sum !== crc) refuse(`crc ${crc.toString(16)}`, `bytes with crc ${sum.toString(16)}`);
+      if (sum !== crc) reject(`crc ${crc.toString(16)}`, `bytes with crc ${sum.toString(16)}`);
       const snapshot = readSnapshot(data);
       const own = formatSnapshotName(snapshot.metadata);
-      return own === name ? snapshot : refuse(`the snapshot of its name`, `that of ${own}`);
+      return own === name ? snapshot : reject(`the snapshot of its name`, `that of ${own}`);
     } catch (error) {
-      if (error instanceof ProtobufError) return refuse("a snapshot message", error.message);
+      if (error instanceof ProtobufError) return reject("a snapshot message", error.message);
       throw error;
     }
   }

@@ -10,9 +10,9 @@
 // Before anything is cut off, the whole segment is copied to `<name>.broken`, as etcd does.
 import { dirname } from "node:path";
 import type { Clock, Disk, DiskFile } from "../../platform/base/index.ts";
-import { findFrame, findNonZero, frameSignBytes, hasUnwrittenSector, isFrameSound, lastNonZero } from "./file-tail.ts";
+import { findFrame, findNonZero, frameSignatureBytes, hasUnwrittenSector, isFrameConsistent, lastNonZero } from "./file-tail.ts";
 import { readSliceBytes, writeBytesMax } from "./limits.ts";
-import type { Fault, SegmentEnd } from "./segment-scan.ts";
+import type { RecordFault, SegmentEnd } from "./segment-scan.ts";
 import { corruption } from "./segments.ts";
 
 /** A tail that was cut off. */
@@ -45,7 +45,7 @@ type TailDamage = Omit<TailRepair, "copy">;
  * Where another record seems to begin after the broken one: from `recordEnd` on, if that is known, else anywhere after
  * its first byte.
  */
-async function findFollower(
+async function findNextRecord(
   file: DiskFile,
   at: { readonly offset: number; readonly recordEnd: number | undefined; readonly clock: Clock },
 ): Promise<number | undefined> {
@@ -63,22 +63,22 @@ async function findFollower(
  * What to cut off, or undefined if the WAL ends properly.
  * @throws {WalCorruptionError} If the damage is not at the tail.
  */
-export async function judgeTail(disk: Disk, tail: Tail): Promise<TailDamage | undefined> {
+export async function checkTail(disk: Disk, tail: Tail): Promise<TailDamage | undefined> {
   const file = await disk.open(tail.path, "existing");
   try {
-    return await judgeOpenTail(file, tail);
+    return await checkOpenTail(file, tail);
   } finally {
     await file.close();
   }
 }
 
-async function judgeOpenTail(file: DiskFile, tail: Tail): Promise<TailDamage | undefined> {
+async function checkOpenTail(file: DiskFile, tail: Tail): Promise<TailDamage | undefined> {
   const { path, end, clock } = tail;
   const from = end.offset;
   const last = await lastNonZero(file, { from, clock });
   if (last === undefined && end.kind === "end") return undefined;
   const droppedBytes = last === undefined ? 0 : last + 1 - from;
-  const fault: Fault =
+  const fault: RecordFault =
     end.kind === "broken"
       ? end.fault
       : {
@@ -89,12 +89,12 @@ async function judgeOpenTail(file: DiskFile, tail: Tail): Promise<TailDamage | u
   if (fault.final) throw corruption(path, from, fault);
   // A flipped bit in the length moves the record's end into the zeros of the file, and must not pass for a torn write.
   const claimedEnd = end.kind === "broken" ? end.recordEnd : undefined;
-  const sound = claimedEnd !== undefined && (await isFrameSound(file, from));
+  const sound = claimedEnd !== undefined && (await isFrameConsistent(file, from));
   const recordEnd = sound ? claimedEnd : undefined;
-  const to = recordEnd ?? from + frameSignBytes;
+  const to = recordEnd ?? from + frameSignatureBytes;
   const unwritten = tail.hasHead && (await hasUnwrittenSector(file, { from, to, clock }));
   const mayBeOneWrite = unwritten && droppedBytes <= writeBytesMax;
-  const follower = mayBeOneWrite ? undefined : await findFollower(file, { offset: from, recordEnd, clock });
+  const follower = mayBeOneWrite ? undefined : await findNextRecord(file, { offset: from, recordEnd, clock });
   if (follower !== undefined) {
     const found = `${fault.found}, and another record at byte ${follower}`;
     throw corruption(path, from, { ...fault, found });
@@ -105,7 +105,7 @@ async function judgeOpenTail(file: DiskFile, tail: Tail): Promise<TailDamage | u
 }
 
 /** Cuts the segment off after its last usable record, and keeps a copy of the original. */
-export async function cutTail(disk: Disk, damage: TailDamage, clock: Clock): Promise<TailRepair> {
+export async function truncateTail(disk: Disk, damage: TailDamage, clock: Clock): Promise<TailRepair> {
   const file = await disk.open(damage.file, "existing");
   try {
     const copy = `${damage.file}.broken`;

@@ -275,7 +275,7 @@ export class Wal {
       for (let batch = this.#next(); batch !== undefined; batch = this.#next()) {
         const waiters = batch.waiters.length;
         if (batch.mustBeDurable) await this.#writeDurably(batch);
-        else await this.#writer.writePlainly(batch);
+        else await this.#writer.writeUnsynced(batch);
         for (const waiter of batch.waiters.splice(0, waiters)) waiter.resolve();
       }
     } catch (error) {

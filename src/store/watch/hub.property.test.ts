@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { eventText, type WatchClient } from "./testing/client.ts";
-import { createWatchWorld, type WatchWorld } from "./testing/world.ts";
+import { createWatchFixture, type WatchFixture } from "./testing/fixture.ts";
 
 // For any order of writes, compactions, watches and cancellations, and for clients of any speed: each watcher gets
 // exactly the events of its range from its start revision on, in order, whole revisions at a time, or is canceled
@@ -80,14 +80,14 @@ const script = fc.array(
 );
 
 class Model {
-  readonly world: WatchWorld;
+  readonly world: WatchFixture;
   readonly clients: readonly WatchClient[];
   readonly #changes: ModelChange[] = [];
   readonly #watchers: ModelWatcher[] = [];
   readonly #values = new Map<string, string>();
   #writes = 0;
 
-  constructor(world: WatchWorld) {
+  constructor(world: WatchFixture) {
     this.world = world;
     this.clients = [world.client(), world.client({ roomMax: 4 }), world.client({ roomMax: 2 })];
   }
@@ -243,8 +243,8 @@ async function run(model: Model, step: Step): Promise<void> {
 
 test("every watcher gets exactly the events it requested, however slow its client is", async () => {
   await fc.assert(
-    fc.asyncProperty(script, fc.constantFrom(1, 1_000), async (all, toldAtOnceMax) => {
-      const world = await createWatchWorld({ pageCacheBytesMax: 64 * 1024, toldAtOnceMax });
+    fc.asyncProperty(script, fc.constantFrom(1, 1_000), async (all, syncNotifyWatchersMax) => {
+      const world = await createWatchFixture({ pageCacheBytesMax: 64 * 1024, syncNotifyWatchersMax });
       const model = new Model(world);
       for (const step of all) {
         await run(model, step);

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { listedChangesMax } from "../mvcc/index.ts";
-import { createWatchWorld } from "./testing/world.ts";
+import { createWatchFixture } from "./testing/fixture.ts";
 
 const { FilterType } = etcdserverpb;
 
 test("a watcher gets the changes of its key from its creation on", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   world.put("a", "0");
   client.create({ key: "a" });
@@ -18,7 +18,7 @@ test("a watcher gets the changes of its key from its creation on", async () => {
 });
 
 test("a revision with too many changes to list reaches the watchers of its range, and no others", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const names = Array.from({ length: listedChangesMax + 1 }, (_, n) => `k${100_000 + n}`);
   world.txn(Object.fromEntries(names.map((name) => [name, "1"])));
   assert.equal(world.store.currentRevision, 2);
@@ -46,7 +46,7 @@ test("a revision with too many changes to list reaches the watchers of its range
 });
 
 test("ranges exclude their end, are open-ended, or contain all keys", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   client.create({ key: "b", rangeEnd: "d" });
   client.create({ key: "c", rangeEnd: "\0" });
@@ -65,7 +65,7 @@ test("ranges exclude their end, are open-ended, or contain all keys", async () =
 });
 
 test("an empty key stands for the key of one zero byte", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   client.create({ key: "" });
   client.take();
@@ -74,7 +74,7 @@ test("an empty key stands for the key of one zero byte", async () => {
 });
 
 test("a transaction's events come in one response", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   world.put("a/3", "0");
   client.create({ key: "a/", rangeEnd: "a0" });
@@ -84,7 +84,7 @@ test("a transaction's events come in one response", async () => {
 });
 
 test("a watcher with a start revision first gets the history, then new events", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   for (const value of ["0", "1", "2"]) world.put("a", value);
   client.create({ key: "a", startRevision: 3n });
@@ -97,7 +97,7 @@ test("a watcher with a start revision first gets the history, then new events", 
 });
 
 test("a watcher that starts in the future waits for its revision", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   client.create({ key: "a", startRevision: 4n });
   for (const value of ["0", "1", "2"]) world.put("a", value);
@@ -105,7 +105,7 @@ test("a watcher that starts in the future waits for its revision", async () => {
 });
 
 test("watchers read the history round-robin, a thousand revisions at a time", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   for (let n = 0; n < 2_500; n++) world.put("a", "1");
   client.create({ key: "a", startRevision: 1n });
@@ -117,7 +117,7 @@ test("watchers read the history round-robin, a thousand revisions at a time", as
 });
 
 test("a watch from the compact revision is served; a lower one is canceled with that revision", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   for (const value of ["0", "1", "2"]) world.put("a", value);
   world.store.compact(3);
@@ -134,7 +134,7 @@ test("a watch from the compact revision is served; a lower one is canceled with 
 });
 
 test("a negative start revision and an empty range are rejected", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   client.create({ key: "a", startRevision: -1n });
   client.create({ key: "b", rangeEnd: "b" });
@@ -147,7 +147,7 @@ test("a negative start revision and an empty range are rejected", async () => {
 });
 
 test("ids are assigned from 0 upward, skipping those in use, and a used one is rejected", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   client.create({ key: "a", watchId: 1n });
   client.create({ key: "a" });
@@ -163,7 +163,7 @@ test("ids are assigned from 0 upward, skipping those in use, and a used one is r
 });
 
 test("a cancelled watcher gets one cancel response, and nothing more", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   client.create({ key: "a" });
   client.stream.cancel(0n);
@@ -174,7 +174,7 @@ test("a cancelled watcher gets one cancel response, and nothing more", async () 
 });
 
 test("filters leave events out, and responses that would be empty", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   client.create({ key: "a", filters: [FilterType.NOPUT] });
   client.create({ key: "a", filters: [FilterType.NODELETE] });
@@ -193,7 +193,7 @@ test("filters leave events out, and responses that would be empty", async () => 
 });
 
 test("prev_kv is the previous key-value, unless the key was just created or that key-value is compacted", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   client.create({ key: "a", prevKv: true });
   client.take();
@@ -212,7 +212,7 @@ test("prev_kv is the previous key-value, unless the key was just created or that
 });
 
 test("a deletion event has only the key and mod_revision", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   world.put("a", "1");
   client.create({ key: "a" });
@@ -225,7 +225,7 @@ test("a deletion event has only the key and mod_revision", async () => {
 });
 
 test("the header identifies the responding member", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   client.create({ key: "a" });
   world.put("a", "1");
@@ -237,7 +237,7 @@ test("the header identifies the responding member", async () => {
 });
 
 test("events larger than the request limit come in fragments if the watcher allows it", async () => {
-  const world = await createWatchWorld({ requestBytesMax: 1_000 });
+  const world = await createWatchFixture({ requestBytesMax: 1_000 });
   const client = world.client();
   client.create({ key: "a", rangeEnd: "z", fragment: true });
   client.create({ key: "a", rangeEnd: "z" });
@@ -249,7 +249,7 @@ test("events larger than the request limit come in fragments if the watcher allo
 });
 
 test("watchers of a slow client fall behind, and later continue where they were", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const slow = world.client({ roomMax: 2 });
   const fast = world.client();
   slow.create({ key: "a" });
@@ -269,7 +269,7 @@ test("watchers of a slow client fall behind, and later continue where they were"
 });
 
 test("a slow watcher overtaken by compaction is canceled once its client accepts responses", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client({ roomMax: 1 });
   client.create({ key: "a" });
   for (const value of ["1", "2", "3", "4"]) world.put("a", value);
@@ -282,7 +282,7 @@ test("a slow watcher overtaken by compaction is canceled once its client accepts
 });
 
 test("idle synced watchers get a progress notification every interval", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client({ progressIntervalMs: 1_000 });
   client.create({ key: "a", progressNotify: true });
   client.create({ key: "b", progressNotify: true });
@@ -302,7 +302,7 @@ test("idle synced watchers get a progress notification every interval", async ()
 });
 
 test("a progress request gets a response when all watchers of the stream have caught up", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   world.put("a", "1");
   client.stream.requestProgress();
@@ -317,7 +317,7 @@ test("a progress request gets a response when all watchers of the stream have ca
 });
 
 test("a progress request waits for watchers that start in the future", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   client.create({ key: "a", startRevision: 2n });
   client.take();
@@ -329,7 +329,7 @@ test("a progress request waits for watchers that start in the future", async () 
 });
 
 test("closing a stream cancels only its own watchers", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client({ roomMax: 3 });
   const other = world.client();
   client.create({ key: "a", startRevision: 1n });
@@ -344,7 +344,7 @@ test("closing a stream cancels only its own watchers", async () => {
 });
 
 test("a stream that fails during a send cancels only its own watchers", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const failing = world.client();
   const other = world.client();
   failing.create({ key: "a" });
@@ -362,7 +362,7 @@ test("a stream that fails during a send cancels only its own watchers", async ()
 });
 
 test("no event is created for a key without watchers", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   client.create({ key: "b" });
   client.create({ key: "b", rangeEnd: "c" });
@@ -375,8 +375,8 @@ test("no event is created for a key without watchers", async () => {
 });
 
 test("after the store was replaced, watchers continue in the new one", async () => {
-  const world = await createWatchWorld();
-  const later = await createWatchWorld();
+  const world = await createWatchFixture();
+  const later = await createWatchFixture();
   const client = world.client();
   world.put("a", "1");
   client.create({ key: "a" });
@@ -395,7 +395,7 @@ test("after the store was replaced, watchers continue in the new one", async () 
 });
 
 test("a thousand watchers of one key share the bytes of its events", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const events = new Set<Buffer>();
   let responses = 0;
   for (let n = 0; n < 1_000; n++) {
@@ -413,7 +413,7 @@ test("a thousand watchers of one key share the bytes of its events", async () =>
 });
 
 test("if a key has very many watchers, they are notified in batches, and each gets all changes in order", async () => {
-  const world = await createWatchWorld({ toldAtOnceMax: 500 });
+  const world = await createWatchFixture({ syncNotifyWatchersMax: 500 });
   const client = world.client();
   for (let n = 0; n < 600; n++) client.create({ key: "a" });
   client.take();
@@ -438,7 +438,7 @@ test("if a key has very many watchers, they are notified in batches, and each ge
 });
 
 test("the watchers of a closed stream are removed in steps, and get nothing", async () => {
-  const world = await createWatchWorld();
+  const world = await createWatchFixture();
   const client = world.client();
   for (let n = 0; n < 1_000; n++) client.create({ key: "a", rangeEnd: `b${n}` });
   client.take();

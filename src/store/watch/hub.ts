@@ -2,9 +2,9 @@ import { assert } from "../../platform/base/index.ts";
 import type { Change, ChangedSpan, Missing, Store, WriteResult } from "../mvcc/index.ts";
 import { WatchEvent } from "./event.ts";
 import { WatchHistory } from "./history.ts";
-import { fragmentOverheadBytes, toldAtOnceMax, watchersPerStep } from "./limits.ts";
+import { fragmentOverheadBytes, syncNotifyWatchersMax, watchersPerStep } from "./limits.ts";
 import { eventsResponse, fragmentedResponses, ResponseHeaders, type WatchIdentity } from "./response.ts";
-import { WatchRoster } from "./roster.ts";
+import { WatcherRegistry } from "./watcher-registry.ts";
 import { type WatchHost, type WatchSink, WatchStream } from "./stream.ts";
 import type { Watcher, WatchGroup, WatchOptions, WatchRange } from "./watcher.ts";
 
@@ -21,7 +21,7 @@ interface WatchHubOptions {
    */
   readonly onLag: () => void;
   /** @default syncNotifyWatchersMax */
-  readonly toldAtOnceMax?: number;
+  readonly syncNotifyWatchersMax?: number;
 }
 
 interface WatchStreamOptions {
@@ -52,10 +52,10 @@ interface WatchMetrics {
  * continue where they were when it accepts events again.
  */
 export class WatchHub {
-  readonly #roster: WatchRoster;
+  readonly #registry: WatcherRegistry;
   readonly #headers: ResponseHeaders;
   readonly #fragmentBytes: number;
-  readonly #toldAtOnceMax: number;
+  readonly #syncNotifyWatchersMax: number;
   readonly #streams = new Set<WatchStream>();
   /** Closed streams whose watchers have not all been removed yet. */
   readonly #endedStreams = new Set<WatchStream>();
@@ -66,10 +66,10 @@ export class WatchHub {
   #eventsSent = 0;
 
   constructor({ store, identity, requestBytesMax, onLag, ...limits }: WatchHubOptions) {
-    this.#roster = new WatchRoster(onLag);
+    this.#registry = new WatcherRegistry(onLag);
     this.#headers = new ResponseHeaders(identity);
     this.#fragmentBytes = requestBytesMax + fragmentOverheadBytes;
-    this.#toldAtOnceMax = limits.toldAtOnceMax ?? toldAtOnceMax;
+    this.#syncNotifyWatchersMax = limits.syncNotifyWatchersMax ?? syncNotifyWatchersMax;
     this.#store = store;
     this.#history = new WatchHistory(store);
     this.#revision = store.currentRevision;
@@ -78,8 +78,8 @@ export class WatchHub {
   get metrics(): WatchMetrics {
     return {
       streams: this.#streams.size,
-      watchers: this.#roster.size,
-      slowWatchers: this.#roster.size - this.#roster.synced,
+      watchers: this.#registry.size,
+      slowWatchers: this.#registry.size - this.#registry.synced,
       eventsSent: this.#eventsSent,
     };
   }
@@ -87,14 +87,14 @@ export class WatchHub {
   openStream(sink: WatchSink, { progressIntervalMs }: WatchStreamOptions): WatchStream {
     const stream = new WatchStream(this.#hostOfStreams(), { sink, progressIntervalMs });
     this.#streams.add(stream);
-    if (this.#streams.size === 1) this.#roster.announce();
+    if (this.#streams.size === 1) this.#registry.announce();
     return stream;
   }
 
   #hostOfStreams(): WatchHost {
     return {
       headers: this.#headers,
-      roster: this.#roster,
+      registry: this.#registry,
       currentRevision: () => this.#revision,
       start: (watcher) => this.#start(watcher),
       ended: (stream) => this.#ended(stream),
@@ -105,14 +105,14 @@ export class WatchHub {
     this.#streams.delete(stream);
     if (stream.removeSome()) return;
     this.#endedStreams.add(stream);
-    this.#roster.announce();
+    this.#registry.announce();
   }
 
   #start(watcher: Watcher): void {
     const { state } = watcher;
     if (state.kind !== "created") return;
-    if (state.fromRevision > this.#revision) this.#roster.sync(watcher, state.fromRevision);
-    else this.#roster.lag(watcher, state.fromRevision);
+    if (state.fromRevision > this.#revision) this.#registry.sync(watcher, state.fromRevision);
+    else this.#registry.lag(watcher, state.fromRevision);
   }
 
   /**
@@ -122,12 +122,12 @@ export class WatchHub {
   notify({ revision, changes, span }: WriteResult): void {
     assert(revision > this.#revision, "revisions are delivered in order");
     this.#revision = revision;
-    if (this.#roster.synced === 0) return;
+    if (this.#registry.synced === 0) return;
     if (span !== undefined) {
       this.#lagAll(revision, span);
       return;
     }
-    let told = 0;
+    let notified = 0;
     for (const range of this.#rangesOf(changes)) {
       // A sink may fail and remove its stream's watchers, and with them groups.
       for (const group of [...range.groups]) {
@@ -135,9 +135,9 @@ export class WatchHub {
         if (size === 0) continue;
         const fields = this.#fieldsFor(group.options, range.pending);
         if (fields?.length === 0) continue;
-        told += size;
-        if (told > this.#toldAtOnceMax) this.#roster.lagGroup(group, revision);
-        else this.#handOut(group, fields);
+        notified += size;
+        if (notified > this.#syncNotifyWatchersMax) this.#registry.lagGroup(group, revision);
+        else this.#broadcast(group, fields);
       }
       range.pending.length = 0;
     }
@@ -149,7 +149,7 @@ export class WatchHub {
     const found: WatchRange[] = [];
     for (const change of changes) {
       found.length = 0;
-      this.#roster.ranges.collect(change.key, found);
+      this.#registry.ranges.collect(change.key, found);
       if (found.length === 0) continue;
       const event = new WatchEvent(change);
       for (const range of found) {
@@ -161,12 +161,12 @@ export class WatchHub {
   }
 
   /** @param fields - undefined: see `#fieldsFor` */
-  #handOut(group: WatchGroup, fields: readonly Buffer[] | undefined): void {
+  #broadcast(group: WatchGroup, fields: readonly Buffer[] | undefined): void {
     for (const watcher of group.synced) {
       const { state, stream } = watcher;
       assert(state.kind === "synced", "a group's synced watchers are synced");
       if (this.#revision < state.fromRevision) continue;
-      if (fields === undefined || stream.isFull) this.#roster.lag(watcher, this.#revision);
+      if (fields === undefined || stream.isFull) this.#registry.lag(watcher, this.#revision);
       else this.#send(watcher, fields);
     }
   }
@@ -199,11 +199,11 @@ export class WatchHub {
   catchUp(): CatchUpResult {
     const [ended] = this.#endedStreams;
     if (ended?.removeSome()) this.#endedStreams.delete(ended);
-    const isMore = this.#roster.gather() || this.#endedStreams.size > 0;
-    const watcher = this.#roster.lagging.first();
+    const isMore = this.#registry.requeueBatch() || this.#endedStreams.size > 0;
+    const watcher = this.#registry.lagging.first();
     if (watcher === undefined && isMore) return { kind: "more" };
     if (watcher === undefined) {
-      this.#roster.settled();
+      this.#registry.settled();
       this.#history.release();
       return { kind: "idle" };
     }
@@ -211,7 +211,7 @@ export class WatchHub {
     assert(state.kind === "catching-up", "only lagging watchers are queued");
     const missing = this.#step(watcher, state.nextRevision);
     if (missing !== undefined) return missing;
-    this.#roster.lagging.shift();
+    this.#registry.lagging.shift();
     return { kind: "more" };
   }
 
@@ -224,21 +224,21 @@ export class WatchHub {
       this.#caughtUp(watcher, nextRevision);
     } else if (nextRevision < compactRevision) {
       stream.cancelCompacted(watcher, compactRevision);
-      stream.answerProgress();
+      stream.sendPendingProgress();
     } else {
       const missed = this.#history.missedBy(group, nextRevision);
       if (missed.kind === "missing") return missed;
       if (missed.fields.length > 0) this.#send(watcher, missed.fields);
       if (watcher.state.kind === "cancelled") return undefined;
       if (missed.next > this.#revision) this.#caughtUp(watcher, missed.next);
-      else this.#roster.lag(watcher, missed.next);
+      else this.#registry.lag(watcher, missed.next);
     }
     return undefined;
   }
 
   #caughtUp(watcher: Watcher, fromRevision: number): void {
-    this.#roster.sync(watcher, fromRevision);
-    watcher.stream.answerProgress();
+    this.#registry.sync(watcher, fromRevision);
+    watcher.stream.sendPendingProgress();
   }
 
   /** Sends progress notifications to idle watchers, and pending responses to progress requests. */
@@ -260,17 +260,17 @@ export class WatchHub {
    * start revision.
    */
   #lagAll(revision: number, span?: ChangedSpan): void {
-    for (const group of this.#roster.ranges.groups()) {
+    for (const group of this.#registry.ranges.groups()) {
       if (span !== undefined && !group.range.overlaps(span)) continue;
       if (group.synced.size > watchersPerStep) {
-        this.#roster.lagGroup(group, revision);
+        this.#registry.lagGroup(group, revision);
         continue;
       }
       for (const watcher of group.synced) {
         const { state } = watcher;
         assert(state.kind === "synced", "a group's synced watchers are synced");
         const fromRevision = Math.max(revision, state.fromRevision);
-        if (fromRevision <= this.#revision) this.#roster.lag(watcher, fromRevision);
+        if (fromRevision <= this.#revision) this.#registry.lag(watcher, fromRevision);
       }
     }
   }

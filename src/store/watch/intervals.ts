@@ -84,13 +84,13 @@ function insert<I extends Interval>(tree: Tree<I>, added: Node<I>): Node<I> {
 function split<I extends Interval>(tree: Tree<I>, at: I): [Tree<I>, Tree<I>] {
   if (tree === undefined) return [undefined, undefined];
   if (isBefore(at, tree.interval)) {
-    const [before, behind] = split(tree.left, at);
-    tree.left = behind;
+    const [before, after] = split(tree.left, at);
+    tree.left = after;
     return [before, updated(tree)];
   }
-  const [before, behind] = split(tree.right, at);
+  const [before, after] = split(tree.right, at);
   tree.right = before;
-  return [updated(tree), behind];
+  return [updated(tree), after];
 }
 
 /** Returns the tree unchanged if the interval is not in it. */

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LaggingQueue } from "./lagging-queue.ts";
-import { createWatchWorld } from "./testing/world.ts";
+import { createWatchFixture } from "./testing/fixture.ts";
 import type { Watcher, WatcherState } from "./watcher.ts";
 import { WatchGroup, WatchRange } from "./watcher.ts";
 
 async function watchers(count: number): Promise<Watcher[]> {
-  const { stream } = (await createWatchWorld()).client();
+  const { stream } = (await createWatchFixture()).client();
   const group = new WatchGroup(new WatchRange("a", ""), { prevKv: false, puts: true, deletes: true });
   return Array.from({ length: count }, (_, n) => ({
     id: BigInt(n),

@@ -16,7 +16,7 @@ export const catchUpPagesMax = 64;
  * Maximum number of watchers notified synchronously, in the tick that applies a change. Any others read the change from
  * the history in later ticks.
  */
-export const toldAtOnceMax = 2_000;
+export const syncNotifyWatchersMax = 2_000;
 
 /** Watchers that one catch-up step moves out of an unsynced batch, or removes from a closed stream. */
 export const watchersPerStep = 100;

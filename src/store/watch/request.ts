@@ -35,8 +35,8 @@ export function watchedRange({ key, rangeEnd }: etcdserverpb.WatchCreateRequest)
 
 export function parseWatch(request: etcdserverpb.WatchCreateRequest): WatchSpec | RejectedWatch {
   const { key, end } = watchedRange(request);
-  if (request.startRevision < 0n) return refused("Compacted");
-  if (end !== "" && end !== "\0" && key >= end) return refused("WatcherRangeEmpty");
+  if (request.startRevision < 0n) return rejectWatch("Compacted");
+  if (end !== "" && end !== "\0" && key >= end) return rejectWatch("WatcherRangeEmpty");
   return {
     kind: "watch",
     id: request.watchId,
@@ -53,6 +53,6 @@ export function parseWatch(request: etcdserverpb.WatchCreateRequest): WatchSpec 
   };
 }
 
-function refused(kind: "Compacted" | "WatcherRangeEmpty"): RejectedWatch {
+function rejectWatch(kind: "Compacted" | "WatcherRangeEmpty"): RejectedWatch {
   return { kind: "refused", reason: etcdErrors[kind].message };
 }

@@ -3,7 +3,7 @@ import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { watchersPerStep, watchersPerStreamMax } from "./limits.ts";
 import { parseWatch, type WatchSpec } from "./request.ts";
 import { encodeWatchIdField, noWatchId, type ResponseHeaders, type WatchPieces } from "./response.ts";
-import type { WatchRoster } from "./roster.ts";
+import type { WatcherRegistry } from "./watcher-registry.ts";
 import type { Watcher, WatcherStream } from "./watcher.ts";
 
 /**
@@ -19,7 +19,7 @@ export interface WatchSink {
 /** The hub operations that a stream uses. */
 export interface WatchHost {
   readonly headers: ResponseHeaders;
-  readonly roster: WatchRoster;
+  readonly registry: WatcherRegistry;
   /** All synced watchers have their events up to this revision. */
   currentRevision(): number;
   /** Starts a watcher whose created response has been sent: with all events from its first revision on. */
@@ -34,7 +34,7 @@ export class WatchStream implements WatcherStream {
   readonly #sink: WatchSink;
   readonly #watchers = new Map<bigint, Watcher>();
   /** Ids of watchers canceled by a compaction: upstream etcd keeps them reserved until the client cancels them too. */
-  readonly #spentIds = new Set<bigint>();
+  readonly #compactedIds = new Set<bigint>();
   readonly #progressIntervalMs: number;
   readonly parked = new Set<Watcher>();
   #nextId = 0n;
@@ -60,18 +60,18 @@ export class WatchStream implements WatcherStream {
   }
 
   #isTaken(id: bigint): boolean {
-    return this.#watchers.has(id) || this.#spentIds.has(id);
+    return this.#watchers.has(id) || this.#compactedIds.has(id);
   }
 
   /** Adds a watcher, or sends a cancel response with the reason. The caller has checked the client's permission. */
   create(request: etcdserverpb.WatchCreateRequest): void {
     const spec = parseWatch(request);
     if (spec.kind === "refused") {
-      this.refuse(spec.reason);
-    } else if (this.#watchers.size + this.#spentIds.size >= watchersPerStreamMax) {
-      this.refuse(etcdErrors.RequestTooManyRequests.message);
+      this.rejectCreate(spec.reason);
+    } else if (this.#watchers.size + this.#compactedIds.size >= watchersPerStreamMax) {
+      this.rejectCreate(etcdErrors.RequestTooManyRequests.message);
     } else if (this.#isTaken(spec.id) && spec.id !== 0n) {
-      this.refuse(etcdErrors.WatcherDuplicateId.message);
+      this.rejectCreate(etcdErrors.WatcherDuplicateId.message);
     } else {
       this.#begin(spec);
     }
@@ -86,7 +86,7 @@ export class WatchStream implements WatcherStream {
   }
 
   /** Rejects a create request, for example because permission is denied. */
-  refuse(cancelReason: string): void {
+  rejectCreate(cancelReason: string): void {
     this.#control({ watchId: noWatchId, created: true, canceled: true, cancelReason });
   }
 
@@ -102,7 +102,7 @@ export class WatchStream implements WatcherStream {
       id,
       idField: encodeWatchIdField(id),
       stream: this,
-      group: this.#host.roster.join(spec.key, spec.end, spec.options),
+      group: this.#host.registry.join(spec.key, spec.end, spec.options),
       startRevision,
       allowsFragments,
       progressNotify,
@@ -118,30 +118,30 @@ export class WatchStream implements WatcherStream {
   cancel(id: bigint): void {
     const watcher = this.#watchers.get(id);
     if (watcher !== undefined) this.#remove(watcher);
-    else if (!this.#spentIds.delete(id)) return;
+    else if (!this.#compactedIds.delete(id)) return;
     this.#control({ watchId: id, canceled: true });
   }
 
   cancelCompacted(watcher: Watcher, compactRevision: number): void {
     this.#remove(watcher);
     const { id: watchId } = watcher;
-    this.#spentIds.add(watchId);
+    this.#compactedIds.add(watchId);
     this.#send(this.#host.headers.control(0, { watchId, canceled: true, compactRevision }));
   }
 
   #remove(watcher: Watcher): void {
     this.#watchers.delete(watcher.id);
     if (watcher.progressNotify) this.#notified--;
-    this.#host.roster.remove(watcher);
+    this.#host.registry.remove(watcher);
   }
 
   /** Requests one progress response for all watchers. It is sent when they have all caught up with the store. */
   requestProgress(): void {
     this.#isProgressWanted = true;
-    this.answerProgress();
+    this.sendPendingProgress();
   }
 
-  answerProgress(): void {
+  sendPendingProgress(): void {
     if (!this.#isProgressWanted || this.#isFull) return;
     for (const watcher of this.#watchers.values()) if (!this.#isCurrent(watcher)) return;
     this.#isProgressWanted = false;
@@ -157,7 +157,7 @@ export class WatchStream implements WatcherStream {
    * Sends progress notifications to idle watchers when due. The interval starts at the first call with such a watcher.
    */
   tick(nowMs: number): void {
-    this.answerProgress();
+    this.sendPendingProgress();
     if (this.#notified === 0) {
       this.#progressDueMs = undefined;
       return;
@@ -189,8 +189,8 @@ export class WatchStream implements WatcherStream {
   drained(): void {
     if (!this.#isFull || this.#isClosed) return;
     this.#isFull = false;
-    this.#host.roster.resume(this);
-    this.answerProgress();
+    this.#host.registry.resume(this);
+    this.sendPendingProgress();
   }
 
   /** The call has ended: nothing is sent any more. */

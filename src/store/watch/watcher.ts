@@ -91,7 +91,7 @@ export interface WatcherStream {
   /** Cancels a watcher whose next event is compacted. */
   cancelCompacted(watcher: Watcher, compactRevision: number): void;
   /** A watcher has caught up: a progress response may be due. */
-  answerProgress(): void;
+  sendPendingProgress(): void;
 }
 
 export interface Watcher {

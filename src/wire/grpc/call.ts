@@ -158,7 +158,7 @@ export abstract class Call implements ServerCall {
   }
 
   abort(error: unknown): void {
-    if (!this.#isOver) this.#cancel("server", this.#statusOf(error));
+    if (!this.#isOver) this.#cancel("server", this.#toStatusError(error));
   }
 
   signal(): AbortSignal {
@@ -256,7 +256,7 @@ export abstract class Call implements ServerCall {
    * error".
    */
   protected failWith(error: unknown): void {
-    this.failStatus(this.#statusOf(error));
+    this.failStatus(this.#toStatusError(error));
   }
 
   protected failStatus(error: StatusError): void {
@@ -265,7 +265,7 @@ export abstract class Call implements ServerCall {
     this.stream.finish(errorTrailers(error, this.#trailers ?? none, isWhole));
   }
 
-  #statusOf(error: unknown): StatusError {
+  #toStatusError(error: unknown): StatusError {
     if (error instanceof StatusError) return error;
     if (error instanceof EtcdError) {
       // The catalogue only has gRPC codes.

@@ -1,5 +1,5 @@
 import { InvariantError } from "../../platform/base/index.ts";
-import { goWords, ProtobufError } from "../protobuf/index.ts";
+import { formatGoError, ProtobufError } from "../protobuf/index.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
 /**
@@ -9,6 +9,6 @@ import { StatusCode, StatusError } from "./status.ts";
 export function decodeFailure(what: string, error: unknown): StatusError | InvariantError {
   if (error instanceof InvariantError) return error;
   const words = error instanceof Error ? error.message : String(error);
-  const text = error instanceof ProtobufError ? goWords(error) : words;
+  const text = error instanceof ProtobufError ? formatGoError(error) : words;
   return new StatusError(StatusCode.internal, `grpc: ${what} ${text}`);
 }

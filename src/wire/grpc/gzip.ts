@@ -16,7 +16,7 @@ export const gzipBytesMax = 256 * 1024;
 const compressedFlag = 1;
 
 /** @throws {StatusError} with grpc-go's message, if the data is invalid or too large when decompressed */
-export function unpacked(bytes: Buffer, maxBytes: number): Buffer {
+export function decompressMessage(bytes: Buffer, maxBytes: number): Buffer {
   try {
     return gunzipSync(bytes, { maxOutputLength: maxBytes });
   } catch (cause) {
@@ -34,7 +34,7 @@ export function unpacked(bytes: Buffer, maxBytes: number): Buffer {
 }
 
 /** The compressed message with its prefix. */
-export function packed(message: Buffer): Buffer[] {
+export function compressMessage(message: Buffer): Buffer[] {
   const bytes = gzipSync(message, { level: constants.Z_BEST_SPEED });
   const prefix = Buffer.allocUnsafe(prefixBytes);
   writePrefix(prefix, 0, bytes.length);

@@ -59,9 +59,9 @@ export class LocalCall implements StreamHost {
   #source: PullSource | undefined;
   #end: End | undefined;
   /** Resolves with the next response, or when the call ends. */
-  #news: PromiseWithResolvers<void> | undefined;
+  #responseReady: PromiseWithResolvers<void> | undefined;
   /** Resolves when the method has read requests, or the call ends. */
-  #room: PromiseWithResolvers<void> | undefined;
+  #requestsDrained: PromiseWithResolvers<void> | undefined;
 
   constructor(method: ServerMethod, { metadata, timeoutMs, peer }: LocalHead, context: LocalContext) {
     this.peer = peer;
@@ -82,8 +82,8 @@ export class LocalCall implements StreamHost {
       this.fail(error);
     }
     while (this.#unreadBytes > unreadBytesMax && this.#end === undefined) {
-      this.#room = Promise.withResolvers();
-      await this.#room.promise;
+      this.#requestsDrained = Promise.withResolvers();
+      await this.#requestsDrained.promise;
     }
   }
 
@@ -100,8 +100,8 @@ export class LocalCall implements StreamHost {
   async next(): Promise<Buffer | undefined> {
     if (this.#end === undefined || this.#responses.length > 0) this.#releaseCurrent();
     while (this.#responses.length === 0 && this.#end === undefined) {
-      this.#news = Promise.withResolvers();
-      await this.#news.promise;
+      this.#responseReady = Promise.withResolvers();
+      await this.#responseReady.promise;
     }
     const response = this.#responses.shift();
     if (response === undefined) {
@@ -190,17 +190,17 @@ export class LocalCall implements StreamHost {
 
   finish(stream: Http2Stream, trailers: OutgoingHeaders | undefined): void {
     stream.output = "ended";
-    if (this.#source === undefined) this.#over(errorIn(trailers));
+    if (this.#source === undefined) this.#complete(parseTrailerError(trailers));
     else this.#gather(this.#source).catch((error: unknown) => this.fail(error));
   }
 
   reset(): void {
-    this.#over(new StatusError(StatusCode.internal, "stream terminated by RST_STREAM"));
+    this.#complete(new StatusError(StatusCode.internal, "stream terminated by RST_STREAM"));
   }
 
   consume(_stream: Http2Stream, bytes: number): void {
     this.#unreadBytes -= bytes;
-    this.#room?.resolve();
+    this.#requestsDrained?.resolve();
   }
 
   /** One call holds one request at most, whose size is limited. */
@@ -239,7 +239,7 @@ export class LocalCall implements StreamHost {
     this.#responses.push({ bytes, onWritten: [] });
     this.#countQueued(bytes.length);
     this.#stream.isDrainWanted ||= this.#responseBytes > this.#context.queues.callBytesMax;
-    this.#news?.resolve();
+    this.#responseReady?.resolve();
   }
 
   async #gather(source: PullSource): Promise<void> {
@@ -254,7 +254,7 @@ export class LocalCall implements StreamHost {
       }
       isQueued = this.#end === undefined;
       if (isQueued) this.#push(bytes);
-      this.#over(undefined);
+      this.#complete(undefined);
     } finally {
       if (!isQueued) this.#release(source.length);
       source.close?.();
@@ -263,18 +263,18 @@ export class LocalCall implements StreamHost {
 
   #abandon(error: StatusError | undefined): void {
     if (this.#end !== undefined) return;
-    this.#over(error);
+    this.#complete(error);
     this.#method.onReset(0);
   }
 
-  #over(error: StatusError | undefined): void {
+  #complete(error: StatusError | undefined): void {
     this.#end ??= { error };
-    this.#news?.resolve();
-    this.#room?.resolve();
+    this.#responseReady?.resolve();
+    this.#requestsDrained?.resolve();
   }
 }
 
-function errorIn(trailers: OutgoingHeaders | undefined): StatusError | undefined {
+function parseTrailerError(trailers: OutgoingHeaders | undefined): StatusError | undefined {
   const pairs = trailers === undefined ? [] : "fields" in trailers ? trailers.fields : trailers;
   const found = new Map(pairs);
   const code = Number(found.get("grpc-status") ?? StatusCode.internal);

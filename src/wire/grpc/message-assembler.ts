@@ -1,5 +1,5 @@
 import { freeBuffer } from "../../platform/base/index.ts";
-import { unpacked } from "./gzip.ts";
+import { decompressMessage } from "./gzip.ts";
 import { prefixBytes, prefixLength } from "./message-prefix.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
@@ -129,7 +129,7 @@ export class MessageAssembler {
   #deliver(bytes: Buffer, at: number, end: number): boolean {
     const start = at + prefixBytes;
     if (bytes[at] === 0) return this.#sink.onMessage(bytes, start, end);
-    const message = unpacked(bytes.subarray(start, end), this.#maxBytes);
+    const message = decompressMessage(bytes.subarray(start, end), this.#maxBytes);
     return this.#sink.onMessage(message, 0, message.length);
   }
 

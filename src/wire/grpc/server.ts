@@ -59,18 +59,18 @@ interface ConnectionHooks {
 
 const receiveBytesDefault = 4 * 1024 * 1024;
 const grpcContentType = /^application\/grpc(?:[+;].*)?$/i;
-const deaf: StreamReceiver = { onData() {}, onTrailers() {}, onReset() {}, onDrain() {} };
+const discardingReceiver: StreamReceiver = { onData() {}, onTrailers() {}, onReset() {}, onDrain() {} };
 
 /** The meaning of a request's headers to this server; the same for all requests with equal headers. */
-type Reading =
+type HeaderClassification =
   | { readonly kind: "plain" }
   | { readonly kind: "call"; readonly method: ServerMethod; readonly head: CallHead }
-  | { readonly kind: "refused"; readonly code: StatusCode; readonly answer: readonly HeaderPair[] };
+  | { readonly kind: "refused"; readonly code: StatusCode; readonly trailers: readonly HeaderPair[] };
 
-class ReadHead {
-  readonly reading: Reading;
+class CachedClassification {
+  readonly reading: HeaderClassification;
 
-  constructor(reading: Reading) {
+  constructor(reading: HeaderClassification) {
     this.reading = reading;
   }
 }
@@ -130,18 +130,18 @@ export class GrpcServer implements RequestHandler {
 
   /** RequestHandler */
   onRequest(stream: Http2Stream, head: RequestHead, isLast: boolean): StreamReceiver {
-    if (!(head.reading instanceof ReadHead)) head.reading = new ReadHead(this.#read(head));
-    const { reading } = head.reading as ReadHead;
+    if (!(head.reading instanceof CachedClassification)) head.reading = new CachedClassification(this.#read(head));
+    const { reading } = head.reading as CachedClassification;
     if (reading.kind === "plain") return this.#onPlain(stream, head, isLast);
     if (reading.kind === "refused") {
-      stream.finish(reading.answer);
+      stream.finish(reading.trailers);
       this.#context.hooks.onCallRejected?.({
         path: head.path,
         metadata: new Metadata(head.fields),
         peer: stream.peer,
         code: reading.code,
       });
-      return deaf;
+      return discardingReceiver;
     }
     const call = reading.method.begin(stream, reading.head, this.#context);
     if (isLast) call.onEnd();
@@ -153,21 +153,21 @@ export class GrpcServer implements RequestHandler {
       return this.#options.onPlainRequest(stream, head, isLast);
     }
     stream.finish([[":status", "415"]]);
-    return deaf;
+    return discardingReceiver;
   }
 
-  #read(head: RequestHead): Reading {
+  #read(head: RequestHead): HeaderClassification {
     if (!grpcContentType.test(head.contentType)) return { kind: "plain" };
     try {
       return this.#readCall(head);
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
-      return { kind: "refused", code: error.code, answer: errorTrailers(error, [], true) };
+      return { kind: "refused", code: error.code, trailers: errorTrailers(error, [], true) };
     }
   }
 
   /** @throws {StatusError} with grpc-go's message. */
-  #readCall(head: RequestHead): Reading {
+  #readCall(head: RequestHead): HeaderClassification {
     if (head.method !== "POST") {
       throw new StatusError(
         StatusCode.internal,

@@ -2,7 +2,7 @@ import { assert } from "../../platform/base/index.ts";
 import type { Http2Stream, StreamReceiver } from "../http2/index.ts";
 import { Call, type CallContext, type CallHead, type ServerCall } from "./call.ts";
 import { decodeFailure } from "./decode-failure.ts";
-import { gzipBytesMax, packed } from "./gzip.ts";
+import { gzipBytesMax, compressMessage } from "./gzip.ts";
 import { MessageAssembler, tooManyUnfinished } from "./message-assembler.ts";
 import {
   type MessageCodec,
@@ -250,10 +250,10 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
   #send(message: Response): boolean {
     const size = this.#response.size(message);
     this.#count(size);
-    if (this.#isPacked(size)) {
+    if (this.#shouldCompress(size)) {
       const bytes = Buffer.allocUnsafe(size);
       this.#response.writeBefore(message, bytes, size);
-      return this.stream.sendPieces(packed(bytes));
+      return this.stream.sendPieces(compressMessage(bytes));
     }
     return this.stream.sendInPlace({ length: prefixBytes + size, writer: this.#writer, value: message });
   }
@@ -262,7 +262,7 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
     let size = 0;
     for (const piece of pieces) size += piece.length;
     this.#count(size);
-    if (this.#isPacked(size)) return this.stream.sendPieces(packed(Buffer.concat(pieces)));
+    if (this.#shouldCompress(size)) return this.stream.sendPieces(compressMessage(Buffer.concat(pieces)));
     if (size <= inPlaceBytesMax) {
       const length = prefixBytes + size;
       return this.stream.sendInPlace({ length, writer: piecesWriter, value: pieces });
@@ -296,7 +296,7 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
     }
   }
 
-  #isPacked(size: number): boolean {
+  #shouldCompress(size: number): boolean {
     return this.head.isGzipped && size <= gzipBytesMax;
   }
 

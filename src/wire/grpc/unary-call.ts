@@ -2,7 +2,7 @@ import { freeBuffer } from "../../platform/base/index.ts";
 import type { Http2Stream, StreamReceiver } from "../http2/index.ts";
 import { Call, type CallContext, type CallHead, type ServerCall } from "./call.ts";
 import { decodeFailure } from "./decode-failure.ts";
-import { gzipBytesMax, packed } from "./gzip.ts";
+import { gzipBytesMax, compressMessage } from "./gzip.ts";
 import { LargeMessage } from "./large-message.ts";
 import { MessageAssembler, tooManyUnfinished } from "./message-assembler.ts";
 import type { MessageCodec, MessageEncoder, MethodShape } from "./message-codec.ts";
@@ -168,7 +168,7 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     try {
       const response = this.#method.handle(request, this);
       if (response instanceof Promise) this.#await(response);
-      else this.#answer(response);
+      else this.#respond(response);
     } catch (error) {
       this.failWith(error);
     }
@@ -180,7 +180,7 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     response.then(
       (value) => {
         try {
-          this.#answer(value);
+          this.#respond(value);
         } catch (error) {
           this.failWith(error);
         }
@@ -189,13 +189,13 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     );
   }
 
-  #answer(response: Response | LargeMessage): void {
+  #respond(response: Response | LargeMessage): void {
     if (this.isOver) {
       if (response instanceof LargeMessage) response.source.close?.();
       return;
     }
     if (response instanceof LargeMessage) {
-      this.#answerLarge(response);
+      this.#respondLarge(response);
       return;
     }
     const size = this.#method.response.size(response);
@@ -205,7 +205,7 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     this.sentBytes = size;
     this.sentMessages = 1;
     if (this.head.isGzipped && size <= gzipBytesMax) {
-      this.#answerPacked(response, size);
+      this.#respondCompressed(response, size);
     } else {
       const body = { length: prefixBytes + size, writer: this.#method.writer, value: response };
       // Both header lists are read before the call is marked as ended, since sending may end the connection.
@@ -221,15 +221,15 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     this.stream.onClosed(() => responses.remove(bytes));
   }
 
-  #answerPacked(response: Response, size: number): void {
+  #respondCompressed(response: Response, size: number): void {
     const message = Buffer.allocUnsafe(size);
     this.#method.response.writeBefore(response, message, size);
     this.stream.sendHeaders(this.responseHead);
-    this.stream.sendPieces(packed(message));
+    this.stream.sendPieces(compressMessage(message));
     this.stream.finish(this.okTrailers);
   }
 
-  #answerLarge(response: LargeMessage): void {
+  #respondLarge(response: LargeMessage): void {
     const size = response.source.length;
     if (!this.#checkSize(size)) {
       response.source.close?.();

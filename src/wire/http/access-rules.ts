@@ -12,14 +12,14 @@ export interface AccessRules {
 export function withAccessRules(rules: AccessRules, handler: HttpHandler): HttpHandler {
   return async (request) => {
     const cors = corsHeaders(rules, request.headers.get("origin"));
-    const isQuestion = request.method === "OPTIONS";
-    const response = hostRejection(rules, request) ?? (isQuestion ? allowedResponse : await handler(request));
+    const isPreflight = request.method === "OPTIONS";
+    const response = hostRejection(rules, request) ?? (isPreflight ? preflightResponse : await handler(request));
     return { ...response, headers: { ...response.headers, ...cors } };
   };
 }
 
 /** The response to a CORS preflight request. Only the headers matter. */
-export const allowedResponse: HttpResponse = { status: 200, headers: {}, body: "" };
+export const preflightResponse: HttpResponse = { status: 200, headers: {}, body: "" };
 
 /** Prevents web pages from talking to the member through a name that resolves to it (DNS rebinding). */
 export function hostRejection(

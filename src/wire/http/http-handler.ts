@@ -40,7 +40,7 @@ export interface HttpEndpoints {
   /**
    * Whether the path accepts websockets. Their messages form the body, and each line of the response becomes a message.
    */
-  takesWebsocket(request: HttpRequest): boolean;
+  acceptsWebsocket(request: HttpRequest): boolean;
 }
 
 export function isWhole(body: HttpResponse["body"]): body is string | Buffer {
@@ -48,7 +48,7 @@ export function isWhole(body: HttpResponse["body"]): body is string | Buffer {
 }
 
 /** The client has disconnected before the end of its request, so reading the body fails. */
-export function isCutOff(body: Readable): boolean {
+export function isAborted(body: Readable): boolean {
   return body.destroyed && !body.readableEnded;
 }
 

@@ -40,7 +40,7 @@ export class Http2Body extends Readable {
 }
 
 /** The response to an HTTP/2 request. */
-export class Http2Outlet {
+export class Http2ResponseWriter {
   readonly #stream: Http2Stream;
   readonly #goneListeners: (() => void)[] = [];
   #drained: PromiseWithResolvers<void> | undefined;

@@ -1,6 +1,6 @@
 export {
   type AccessRules,
-  allowedResponse,
+  preflightResponse,
   corsHeaders,
   hostRejection,
   withAccessRules,
@@ -18,10 +18,10 @@ export {
   notFound,
   textResponse,
 } from "./http-handler.ts";
-export { Http2Body, Http2Outlet } from "./http2-body.ts";
-export { oneAtATime } from "./pipelining.ts";
+export { Http2Body, Http2ResponseWriter } from "./http2-body.ts";
+export { serializePipelined } from "./pipelining.ts";
 export { profileEndpoints } from "./profile-endpoints.ts";
 export { parseTarget, type RequestTarget } from "./request-target.ts";
 export { http1Server, http2Handler, onClientGone } from "./serve.ts";
-export { textInTurns } from "./text-in-turns.ts";
+export { streamText } from "./stream-text.ts";
 export { isWebsocket } from "./websocket.ts";

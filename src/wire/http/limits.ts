@@ -20,7 +20,7 @@ export const decodingWaitingMax = 10_000;
 /** Responses up to this size are sent whole, larger ones in pieces of it. */
 export const pieceBytes = 64 * 1024;
 /** Time spent on JSON per event loop tick. */
-export const turnMs = 2;
+export const sliceMs = 2;
 /**
  * HTTP/1.1 requests that may be queued after the one being served on a connection. Beyond it the connection is
  * closed.

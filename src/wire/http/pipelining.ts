@@ -8,7 +8,7 @@ type Listener = (incoming: IncomingMessage, outgoing: ServerResponse) => void;
  * Serves the pipelined requests of a connection one at a time, as Go does. Node would start them all at once and buffer
  * their responses, so a few kilobytes of requests could use gigabytes.
  */
-export function oneAtATime(serve: Listener): Listener {
+export function serializePipelined(serve: Listener): Listener {
   const waiting = new WeakMap<Socket, number>();
   return (incoming, outgoing) => {
     if (outgoing.socket !== null) {

@@ -14,12 +14,12 @@ import {
   type HttpHandler,
   type HttpRequest,
   type HttpResponse,
-  isCutOff,
+  isAborted,
   isWhole,
 } from "./http-handler.ts";
-import { Http2Body, Http2Outlet } from "./http2-body.ts";
+import { Http2Body, Http2ResponseWriter } from "./http2-body.ts";
 import { sendStallMs } from "./limits.ts";
-import { oneAtATime } from "./pipelining.ts";
+import { serializePipelined } from "./pipelining.ts";
 import { parseTarget } from "./request-target.ts";
 import { isWebsocket, Websockets } from "./websocket.ts";
 
@@ -45,7 +45,7 @@ class EndpointServer extends Server {
 
   override closeAllConnections(): void {
     super.closeAllConnections();
-    this.#websockets.cutAll();
+    this.#websockets.terminateAll();
   }
 }
 
@@ -65,7 +65,7 @@ export function http1Server(
   logger: Logger,
   { onInternalError = logInternalErrors(logger), headTimeout = defaultHeadTimeout }: Http1Options = {},
 ): Server {
-  const respond = (request: HttpRequest) => responseOf(endpoints.answer, { request, onInternalError });
+  const respond = (request: HttpRequest) => callHandler(endpoints.answer, { request, onInternalError });
   const websockets = new Websockets(respond, onInternalError);
   const options: ServerOptions = {
     headersTimeout: headTimeout.timeoutMs,
@@ -75,7 +75,7 @@ export function http1Server(
     requestTimeout: 0,
     shouldUpgradeCallback(incoming) {
       try {
-        return isWebsocket(incoming) && endpoints.takesWebsocket(fromHttp1(incoming, neverGone));
+        return isWebsocket(incoming) && endpoints.acceptsWebsocket(fromHttp1(incoming, neverGone));
       } catch (error) {
         onInternalError(error);
         return false;
@@ -85,7 +85,7 @@ export function http1Server(
   const server = new EndpointServer(options, websockets);
   server.on(
     "request",
-    oneAtATime((incoming, outgoing) => {
+    serializePipelined((incoming, outgoing) => {
       const serve = async (): Promise<void> => {
         const response = await respond(fromHttp1(incoming, onClientGone(incoming, outgoing)));
         try {
@@ -138,10 +138,10 @@ export function http2Handler(
 ): (stream: Http2Stream, head: RequestHead, isLast: boolean) => StreamReceiver {
   return (stream, head, isLast) => {
     const body = new Http2Body(stream, isLast);
-    const outlet = new Http2Outlet(stream);
+    const outlet = new Http2ResponseWriter(stream);
     const request = fromHttp2(head, { stream, body, outlet });
     const serve = async (): Promise<void> => {
-      const response = await responseOf(handler, { request, onInternalError });
+      const response = await callHandler(handler, { request, onInternalError });
       try {
         body.resume();
         await sendHttp2(outlet, response, { isHead: head.method === "HEAD" });
@@ -166,14 +166,14 @@ export function http2Handler(
   };
 }
 
-async function responseOf(
+async function callHandler(
   handler: HttpHandler,
   { request, onInternalError }: { readonly request: HttpRequest } & Required<ServeOptions>,
 ): Promise<HttpResponse> {
   try {
     return await handler(request);
   } catch (error) {
-    if (!isCutOff(request.body)) onInternalError(error, request.path);
+    if (!isAborted(request.body)) onInternalError(error, request.path);
     return { status: 500, headers: {}, body: "Internal Server Error\n" };
   }
 }
@@ -214,9 +214,9 @@ async function sendHttp1(outgoing: ServerResponse, { status, headers, body }: Ht
 function drained(outgoing: ServerResponse): Promise<void> {
   return new Promise((resolve) => {
     if (outgoing.destroyed) return resolve();
-    const impatience = setTimeout(() => outgoing.destroy(), sendStallMs).unref();
+    const stallTimer = setTimeout(() => outgoing.destroy(), sendStallMs).unref();
     const go = (): void => {
-      clearTimeout(impatience);
+      clearTimeout(stallTimer);
       outgoing.off("drain", go).off("close", go);
       resolve();
     };
@@ -226,7 +226,7 @@ function drained(outgoing: ServerResponse): Promise<void> {
 
 function fromHttp2(
   head: RequestHead,
-  { stream, body, outlet }: { readonly stream: Http2Stream; readonly body: Http2Body; readonly outlet: Http2Outlet },
+  { stream, body, outlet }: { readonly stream: Http2Stream; readonly body: Http2Body; readonly outlet: Http2ResponseWriter },
 ): HttpRequest {
   return {
     method: head.method,
@@ -241,7 +241,7 @@ function fromHttp2(
 }
 
 async function sendHttp2(
-  outlet: Http2Outlet,
+  outlet: Http2ResponseWriter,
   { status, headers, body }: HttpResponse,
   { isHead }: { readonly isHead: boolean },
 ): Promise<void> {

@@ -20,7 +20,7 @@ export function isWebsocket({ headers }: Pick<IncomingMessage, "headers">): bool
 }
 
 export class Websockets {
-  readonly #answer: (request: HttpRequest) => Promise<HttpResponse>;
+  readonly #handler: (request: HttpRequest) => Promise<HttpResponse>;
   readonly #onInternalError: OnInternalError;
   readonly #server = new WebSocketServer({
     noServer: true,
@@ -29,21 +29,21 @@ export class Websockets {
   });
 
   /** @param handler - handles the request that a websocket represents */
-  constructor(answer: (request: HttpRequest) => Promise<HttpResponse>, onInternalError: OnInternalError) {
-    this.#answer = answer;
+  constructor(handler: (request: HttpRequest) => Promise<HttpResponse>, onInternalError: OnInternalError) {
+    this.#handler = handler;
     this.#onInternalError = onInternalError;
   }
 
   begin(request: HttpRequest, { incoming, socket, head }: Upgrade): void {
     this.#server.handleUpgrade(incoming, socket, head, (websocket) => {
-      const body = bodyOf(websocket);
+      const body = createBody(websocket);
       const headers = forwardedHeaders(request.headers);
       const onGone = (listener: () => void): void => {
         if (websocket.readyState === websocket.OPEN) websocket.once("close", listener);
         else listener();
       };
-      const asked = { ...request, method: "POST", isWebsocket: true, headers, body, onGone };
-      this.#answer(asked)
+      const upgraded = { ...request, method: "POST", isWebsocket: true, headers, body, onGone };
+      this.#handler(upgraded)
         .then((response) => send(websocket, response).finally(response.release))
         .catch((error: unknown) => {
           this.#onInternalError(error, request.path);
@@ -52,12 +52,12 @@ export class Websockets {
     });
   }
 
-  cutAll(): void {
+  terminateAll(): void {
     for (const websocket of this.#server.clients) websocket.terminate();
   }
 }
 
-function bodyOf(websocket: WebSocket): PassThrough {
+function createBody(websocket: WebSocket): PassThrough {
   const body = new PassThrough();
   websocket.on("message", (data: Buffer) => {
     if (!body.write(data)) websocket.pause();

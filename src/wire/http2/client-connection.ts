@@ -1,7 +1,7 @@
 // The client side of an HTTP/2 connection, for the reverse proxy and for `client/light`.
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { assert, BriefMap } from "../../platform/base/index.ts";
+import { assert, TransientMap } from "../../platform/base/index.ts";
 import { Exchange, type ResponseReceiver } from "./client-exchange.ts";
 import type { ClientConnectionOptions } from "./client-options.ts";
 import {
@@ -52,7 +52,7 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
   readonly #decoder: HpackDecoder;
   readonly #heads: HeadCache<ResponseHead>;
   readonly #window: ReceiveWindow;
-  readonly #streams = new BriefMap<number, Exchange>();
+  readonly #streams = new TransientMap<number, Exchange>();
   readonly #blocks: HeaderBlocks;
   readonly #resets: ResetPacer;
   /**

@@ -16,9 +16,9 @@ import type { RequestHead } from "./request-head.ts";
 import { type RequestHandler, Requests } from "./requests.ts";
 import { Sender, type SenderHost } from "./sender.ts";
 import { decodeSettings, encodeSettings } from "./settings.ts";
-import type { SharedTurns } from "./shared-turns.ts";
+import type { TickLimiter } from "./tick-limiter.ts";
 import type { Http2Stream } from "./stream.ts";
-import { Patience } from "./timeouts.ts";
+import { ConnectionTimeouts } from "./timeouts.ts";
 
 /** A frame counts as one more frame per this many bytes: it may hold a transaction of a hundred puts. */
 const countedFrameBytes = 512;
@@ -30,7 +30,7 @@ export interface ConnectionOptions {
   readonly slab: Slab;
   readonly output: QueuedOutput;
   /** Shared by all connections of the server. */
-  readonly turns: SharedTurns;
+  readonly turns: TickLimiter;
   readonly handler: RequestHandler;
   readonly onInternalError: OnInternalError;
   readonly firstHeads: FirstHeads<RequestHead>;
@@ -68,7 +68,7 @@ export class Http2Connection implements FrameSink, SenderHost {
   readonly #requests: Requests;
   readonly #pingPolicy: PingPolicy;
   readonly #floods: FloodGuard;
-  readonly #patience: Patience;
+  readonly #timeouts: ConnectionTimeouts;
   #state: ConnectionState = "open";
   #error: ConnectionError | undefined;
   #hasSettings = false;
@@ -76,7 +76,7 @@ export class Http2Connection implements FrameSink, SenderHost {
   /** Frames that may be read before yielding to the event loop. */
   #framesLeft: number;
   #isCountDue = false;
-  #isResting = false;
+  #isPaused = false;
   /** Chunks that arrived while reading was paused. */
   readonly #unread: Buffer[] = [];
   #isFlushDue = false;
@@ -93,7 +93,7 @@ export class Http2Connection implements FrameSink, SenderHost {
     this.#reader = new FrameReader(this, limits.frameBytes);
     this.#sender = new Sender(this, { socket, slab: options.slab, output: options.output, limits });
     this.#floods = new FloodGuard(limits);
-    this.#patience = new Patience(limits, options.keepalive);
+    this.#timeouts = new ConnectionTimeouts(limits, options.keepalive);
     this.#requests = new Requests({
       ...options,
       peer: this.peer,
@@ -282,15 +282,15 @@ export class Http2Connection implements FrameSink, SenderHost {
 
   readonly #onChunk = (chunk: Buffer): void => {
     if (this.#isOver()) return;
-    this.#patience.heard();
-    if (this.#isResting) {
+    this.#timeouts.heard();
+    if (this.#isPaused) {
       this.#unread.push(chunk);
     } else if (this.#options.turns.admits()) {
       this.#read(chunk);
     } else {
-      this.#isResting = true;
+      this.#isPaused = true;
       this.#unread.push(chunk);
-      this.#options.turns.wait(() => this.#readOn());
+      this.#options.turns.wait(() => this.#resumeReading());
     }
   };
 
@@ -306,20 +306,20 @@ export class Http2Connection implements FrameSink, SenderHost {
     }
     this.#flush();
     if (this.#isOver()) return;
-    if (this.#framesLeft <= 0) this.#rest();
-    else if (this.#framesLeft < this.#limits.turnFrames / 2) this.#countAnew();
+    if (this.#framesLeft <= 0) this.#pauseReading();
+    else if (this.#framesLeft < this.#limits.turnFrames / 2) this.#resetFrameBudget();
   }
 
   /**
    * Resets the frame budget in the next tick. Not called after only a few frames, as that would cost more than reading
    * them.
    */
-  #countAnew(): void {
+  #resetFrameBudget(): void {
     if (this.#isCountDue) return;
     this.#isCountDue = true;
     void this.#options.clock.yield().then(() => {
       this.#isCountDue = false;
-      if (!this.#isResting) this.#framesLeft = this.#limits.turnFrames;
+      if (!this.#isPaused) this.#framesLeft = this.#limits.turnFrames;
     });
   }
 
@@ -328,20 +328,20 @@ export class Http2Connection implements FrameSink, SenderHost {
   }
 
   /** Pauses reading until other connections have been served. */
-  #rest(): void {
-    this.#isResting = true;
+  #pauseReading(): void {
+    this.#isPaused = true;
     this.#socket.pause();
-    void this.#options.clock.yield().then(() => this.#readOn());
+    void this.#options.clock.yield().then(() => this.#resumeReading());
   }
 
-  #readOn(): void {
+  #resumeReading(): void {
     if (this.#isOver()) return;
-    this.#isResting = false;
+    this.#isPaused = false;
     this.#framesLeft = this.#limits.turnFrames;
-    while (!this.#isResting && !this.#isOver() && this.#unread.length > 0) {
+    while (!this.#isPaused && !this.#isOver() && this.#unread.length > 0) {
       this.#read(this.#unread.shift()!);
     }
-    if (!this.#isResting && !this.#sender.isCongested) this.#socket.resume();
+    if (!this.#isPaused && !this.#sender.isCongested) this.#socket.resume();
   }
 
   /** The client sends nothing more. */
@@ -372,7 +372,7 @@ export class Http2Connection implements FrameSink, SenderHost {
   readonly #onDrain = (): void => {
     const wasCongested = this.#sender.isCongested;
     this.#sender.flush();
-    const canRead = !this.#sender.isCongested && !this.#isResting;
+    const canRead = !this.#sender.isCongested && !this.#isPaused;
     if (wasCongested && canRead) this.#socket.resume();
     this.#sender.pump();
   };
@@ -402,7 +402,7 @@ export class Http2Connection implements FrameSink, SenderHost {
 
   #enter(state: ConnectionState): void {
     this.#state = state;
-    this.#patience.enter();
+    this.#timeouts.enter();
   }
 
   #goAway(lastStreamId: number, code: ErrorCode, debug: string): void {
@@ -445,12 +445,12 @@ export class Http2Connection implements FrameSink, SenderHost {
   sweep(): void {
     if (this.#state === "closed") return;
     this.#floods.leak();
-    this.#patience.sweep();
+    this.#timeouts.sweep();
     if (this.#state === "closing") {
-      if (this.#patience.hasLingered) this.destroy();
+      if (this.#timeouts.hasLingered) this.destroy();
       return;
     }
-    if (this.#state === "leaving" && this.#patience.hasLingered) this.#drain();
+    if (this.#state === "leaving" && this.#timeouts.hasLingered) this.#drain();
     try {
       this.#sweepInput();
       this.#sweepOutput();
@@ -462,17 +462,17 @@ export class Http2Connection implements FrameSink, SenderHost {
   /** Half a frame, no SETTINGS, or silence. */
   #sweepInput(): void {
     const unfinished = this.#requests.unfinishedBlock ?? this.#reader.unfinishedFrame;
-    const silence = this.#patience.checkInput({ hasSettings: this.#hasSettings, unfinished });
+    const silence = this.#timeouts.checkInput({ hasSettings: this.#hasSettings, unfinished });
     if (silence === "dead") this.destroy();
     else if (silence === "ping") this.#sender.control(FrameType.ping, 0, keepalivePing);
   }
 
   /** Output that the peer does not accept: a socket that does not drain, and streams without a window. */
   #sweepOutput(): void {
-    this.#patience.checkOutput(this.#sender);
+    this.#timeouts.checkOutput(this.#sender);
     for (const stream of [...this.#sender.waitingStreams()]) {
       stream.stalledSweeps++;
-      if (this.#patience.isStalled(stream.stalledSweeps)) this.#requests.failStalled(stream);
+      if (this.#timeouts.isStalled(stream.stalledSweeps)) this.#requests.failStalled(stream);
     }
   }
 }

@@ -13,7 +13,7 @@ const cachedHeads = 16;
 const cachedBlockBytes = 256;
 
 /** FNV-1a over the block, reduced to the number of slots. */
-function placeOf(bytes: Buffer, start: number, end: number): number {
+function hashToSlot(bytes: Buffer, start: number, end: number): number {
   let hash = 0x811c9dc5;
   for (let at = start; at < end; at++) hash = Math.imul(hash ^ bytes[at]!, 0x01000193);
   return (hash ^ (hash >>> 16)) & (cachedHeads - 1);
@@ -38,7 +38,7 @@ export class HeadCache<Head> {
   readonly #headOf: (list: HeaderList) => Head;
   readonly #firstHeads: FirstHeads<Head> | undefined;
   /** Allocated on first use: many connections never repeat a head. */
-  #places: (CachedHead<Head> | undefined)[] | undefined;
+  #slots: (CachedHead<Head> | undefined)[] | undefined;
 
   /** `headOf` checks and interprets a list; it may throw a StreamError. */
   constructor(decoder: HpackDecoder, headOf: (list: HeaderList) => Head, firstHeads?: FirstHeads<Head>) {
@@ -49,8 +49,8 @@ export class HeadCache<Head> {
 
   /** The cached head of this block, or undefined. */
   find(bytes: Buffer, start: number, end: number): Head | undefined {
-    if (this.#places === undefined || end - start > cachedBlockBytes) return undefined;
-    const cached = this.#places[placeOf(bytes, start, end)];
+    if (this.#slots === undefined || end - start > cachedBlockBytes) return undefined;
+    const cached = this.#slots[hashToSlot(bytes, start, end)];
     if (cached === undefined || cached.tableGeneration !== this.#decoder.tableGeneration) {
       return undefined;
     }
@@ -80,8 +80,8 @@ export class HeadCache<Head> {
     }
     if (isRepeatable && isShort) {
       const block = Buffer.from(bytes.subarray(start, end));
-      this.#places ??= new Array(cachedHeads);
-      this.#places[placeOf(bytes, start, end)] = { block, tableGeneration, head };
+      this.#slots ??= new Array(cachedHeads);
+      this.#slots[hashToSlot(bytes, start, end)] = { block, tableGeneration, head };
     }
     return head;
   }

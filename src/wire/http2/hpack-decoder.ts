@@ -91,7 +91,7 @@ const badName = /[^!#$%&'*+\-.^_`|~0-9a-z]/;
 // biome's control-character rule does not apply to \0, \r and \n in this form.
 const badValue = /[\0\r\n]|^[ \t]|[ \t]$/;
 
-function flawOf(name: string, value: string): string | undefined {
+function validateField(name: string, value: string): string | undefined {
   const bareName = name.startsWith(":") ? name.slice(1) : name;
   if (bareName === "" || badName.test(bareName)) return "field name is not a lower-case token";
   if (badValue.test(value)) return "field value has forbidden characters";
@@ -186,7 +186,7 @@ export class HpackDecoder {
     const index = this.#readInteger(prefixBits);
     const name = index === 0 ? this.#readString() : this.#fieldAt(index).name;
     const value = this.#readString();
-    return { name, value, flaw: flawOf(name, value) };
+    return { name, value, flaw: validateField(name, value) };
   }
 
   /** RFC 7541 section 5.1; rejects values that no valid block needs. */

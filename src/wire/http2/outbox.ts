@@ -83,7 +83,7 @@ export class Outbox {
 
   /** Passes everything to the socket in one write (one `writev` if there are several pieces). */
   flush(socket: Duplex): void {
-    if (this.#written.length > 0) this.#flushToHear(socket);
+    if (this.#written.length > 0) this.#flushWithCallbacks(socket);
     if (this.#pendingBytes === 0) return;
     const pendingBytes = this.#pendingBytes;
     this.#pendingBytes = 0;
@@ -109,7 +109,7 @@ export class Outbox {
   }
 
   /** Like the other flush, with an empty write at the end, which completes when everything before it is written. */
-  #flushToHear(socket: Duplex): void {
+  #flushWithCallbacks(socket: Duplex): void {
     const heard = this.#written;
     this.#written = [];
     this.#seal();

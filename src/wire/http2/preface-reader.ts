@@ -48,19 +48,19 @@ export class PrefaceReader {
     }
     this.#matched += wanted;
     if (this.#matched < clientPreface.length) return;
-    this.#letGo();
+    this.#detach();
     this.#options.onHttp2(chunk.subarray(wanted));
   };
 
   #handOver(chunk: Buffer): void {
-    this.#letGo();
+    this.#detach();
     this.#socket.pause();
     this.#socket.unshift(Buffer.concat([clientPreface.subarray(0, this.#matched), chunk]));
     this.#options.onOther();
     this.#socket.resume();
   }
 
-  #letGo(): void {
+  #detach(): void {
     this.#socket.off("data", this.#onChunk);
     this.#socket.off("close", this.#onGone);
     this.#socket.off("error", this.#onError);

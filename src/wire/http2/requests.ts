@@ -1,4 +1,4 @@
-import { assert, BriefMap } from "../../platform/base/index.ts";
+import { assert, TransientMap } from "../../platform/base/index.ts";
 import { ConnectionError, ErrorCode, StreamError } from "./error-code.ts";
 import type { FirstHeads } from "./first-heads.ts";
 import type { FloodGuard } from "./flood-guard.ts";
@@ -62,7 +62,7 @@ export class Requests implements StreamHost {
   readonly #onInternalError: OnInternalError;
   readonly #decoder: HpackDecoder;
   readonly #heads: HeadCache<RequestHead>;
-  readonly #streams = new BriefMap<number, Http2Stream>();
+  readonly #streams = new TransientMap<number, Http2Stream>();
   readonly #streamsMax: number;
   /** Streams ended by the server while the client may still be sending on them, oldest first. */
   readonly #recentResets = new LazySet<number>();

@@ -330,7 +330,7 @@ export class Sender {
     assert(!("written" in front), "a write callback is never at the front of the queue");
     const isSent = Buffer.isBuffer(front) ? this.#sendQueued(stream, room) : this.#sendPulled(stream, front, room);
     if (!isSent || stream.isClosed) return false;
-    this.#passNotices(stream);
+    this.#passCallbacks(stream);
     stream.stalledSweeps = 0;
     if (stream.isDrainWanted && stream.queuedBytes <= this.#streamBytesMax / 2) {
       stream.isDrainWanted = false;
@@ -365,7 +365,7 @@ export class Sender {
     return true;
   }
 
-  #passNotices({ queue }: Http2Stream): void {
+  #passCallbacks({ queue }: Http2Stream): void {
     for (;;) {
       const front = queue[0];
       if (front === undefined || !("written" in front)) return;

@@ -12,7 +12,7 @@ import { defaultKeepalive, type KeepaliveOptions } from "./ping-policy.ts";
 import { PrefaceReader } from "./preface-reader.ts";
 import { QueuedOutput } from "./queued-output.ts";
 import type { RequestHandler } from "./requests.ts";
-import { SharedTurns } from "./shared-turns.ts";
+import { TickLimiter } from "./tick-limiter.ts";
 
 export interface Http2ServerOptions {
   readonly clock: Clock;
@@ -51,7 +51,7 @@ export class Http2Server {
       limits: this.#limits,
       slab: new Slab(),
       output: new QueuedOutput(this.#limits, { clock, onInternalError }),
-      turns: new SharedTurns(clock, this.#limits.turnConnections),
+      turns: new TickLimiter(clock, this.#limits.turnConnections),
       handler: options.handler,
       onInternalError,
       firstHeads: new FirstHeads(),

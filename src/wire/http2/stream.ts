@@ -51,7 +51,7 @@ interface QueuedSource {
 }
 
 /** A callback for when everything queued before it is written; never at the front of the queue. */
-interface QueuedNotice {
+interface QueuedCallback {
   readonly written: () => void;
 }
 
@@ -98,7 +98,7 @@ export class Http2Stream {
   /** Request bytes held: the header list, and what was reported to `hold`. */
   headBytes = 0;
   heldBytes = 0;
-  queue: (Buffer | QueuedSource | QueuedNotice)[] = [];
+  queue: (Buffer | QueuedSource | QueuedCallback)[] = [];
   /** Size of the Buffers in `queue`; sources do not count. */
   queuedBytes = 0;
   trailers: OutgoingHeaders | undefined = undefined;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withLimits } from "./limits.ts";
 import { defaultKeepalive } from "./ping-policy.ts";
-import { Patience } from "./timeouts.ts";
+import { ConnectionTimeouts } from "./timeouts.ts";
 
 const limits = withLimits({
   sweepMs: 1_000,
@@ -15,24 +15,24 @@ const keepalive = { ...defaultKeepalive, intervalMs: 3_000, timeoutMs: 2_000 };
 const fine = { hasSettings: true, unfinished: undefined };
 
 test("a silent peer is pinged once, and considered dead if it does not respond", () => {
-  const patience = new Patience(limits, keepalive);
-  const heard = Array.from({ length: 7 }, () => patience.checkInput(fine));
-  const bearable = ["ok", "ok", "ok"];
+  const timeouts = new ConnectionTimeouts(limits, keepalive);
+  const heard = Array.from({ length: 7 }, () => timeouts.checkInput(fine));
+  const quiet = ["ok", "ok", "ok"];
   // The first sweep sees the bytes that the connection began with.
-  assert.deepEqual(heard, [...bearable, "ping", "ok", "dead", "dead"]);
+  assert.deepEqual(heard, [...quiet, "ping", "ok", "dead", "dead"]);
 });
 
 test("a peer that sends data is not pinged", () => {
-  const patience = new Patience(limits, keepalive);
+  const timeouts = new ConnectionTimeouts(limits, keepalive);
   for (let sweep = 0; sweep < 20; sweep++) {
-    patience.heard();
-    assert.equal(patience.checkInput(fine), "ok");
+    timeouts.heard();
+    assert.equal(timeouts.checkInput(fine), "ok");
   }
 });
 
 test("an interval of 0 disables pings, and a timeout of 0 considers no peer dead", () => {
-  const never = new Patience(limits, { ...keepalive, intervalMs: 0 });
-  const asked = new Patience(limits, { ...keepalive, timeoutMs: 0 });
+  const never = new ConnectionTimeouts(limits, { ...keepalive, intervalMs: 0 });
+  const asked = new ConnectionTimeouts(limits, { ...keepalive, timeoutMs: 0 });
   for (let sweep = 0; sweep < 20; sweep++) {
     assert.equal(never.checkInput(fine), "ok");
     assert.equal(asked.checkInput(fine), sweep === 3 ? "ping" : "ok");
@@ -40,11 +40,11 @@ test("an interval of 0 disables pings, and a timeout of 0 considers no peer dead
 });
 
 test("the timeout for SETTINGS starts with the connection", () => {
-  const patience = new Patience(limits, keepalive);
+  const timeouts = new ConnectionTimeouts(limits, keepalive);
   const check = () => {
-    patience.sweep();
-    patience.heard();
-    patience.checkInput({ hasSettings: false, unfinished: undefined });
+    timeouts.sweep();
+    timeouts.heard();
+    timeouts.checkInput({ hasSettings: false, unfinished: undefined });
   };
   check();
   check();
@@ -52,36 +52,36 @@ test("the timeout for SETTINGS starts with the connection", () => {
 });
 
 test("the timeout for a frame restarts with each completed one", () => {
-  const patience = new Patience(limits, keepalive);
+  const timeouts = new ConnectionTimeouts(limits, keepalive);
   const partial = { hasSettings: true, unfinished: 1 };
-  patience.checkInput(partial);
-  patience.checkInput(fine);
+  timeouts.checkInput(partial);
+  timeouts.checkInput(fine);
   // On a slow line each check sees another frame.
   for (let frame = 2; frame < 20; frame++) {
-    patience.heard();
-    patience.checkInput({ hasSettings: true, unfinished: frame });
+    timeouts.heard();
+    timeouts.checkInput({ hasSettings: true, unfinished: frame });
   }
-  patience.checkInput(partial);
-  assert.throws(() => patience.checkInput(partial), /^ConnectionError: timed out reading a frame$/);
+  timeouts.checkInput(partial);
+  assert.throws(() => timeouts.checkInput(partial), /^ConnectionError: timed out reading a frame$/);
 });
 
 test("the timeout for output restarts whenever some of it is accepted", () => {
-  const patience = new Patience(limits, keepalive);
+  const timeouts = new ConnectionTimeouts(limits, keepalive);
   for (let sentFrames = 1; sentFrames < 10; sentFrames++) {
-    patience.checkOutput({ isCongested: true, sentFrames });
+    timeouts.checkOutput({ isCongested: true, sentFrames });
   }
-  patience.checkOutput({ isCongested: true, sentFrames: 9 });
-  const stuck = () => patience.checkOutput({ isCongested: true, sentFrames: 9 });
+  timeouts.checkOutput({ isCongested: true, sentFrames: 9 });
+  const stuck = () => timeouts.checkOutput({ isCongested: true, sentFrames: 9 });
   assert.throws(stuck, /^ConnectionError: timed out writing output$/);
-  assert.doesNotThrow(() => patience.checkOutput({ isCongested: false, sentFrames: 9 }));
+  assert.doesNotThrow(() => timeouts.checkOutput({ isCongested: false, sentFrames: 9 }));
 });
 
 test("the timeout for a state starts when it is entered", () => {
-  const patience = new Patience(limits, keepalive);
-  patience.sweep();
-  patience.enter();
-  patience.sweep();
-  assert.equal(patience.hasLingered, false);
-  patience.sweep();
-  assert.equal(patience.hasLingered, true);
+  const timeouts = new ConnectionTimeouts(limits, keepalive);
+  timeouts.sweep();
+  timeouts.enter();
+  timeouts.sweep();
+  assert.equal(timeouts.hasLingered, false);
+  timeouts.sweep();
+  assert.equal(timeouts.hasLingered, true);
 });

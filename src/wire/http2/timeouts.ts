@@ -6,10 +6,10 @@ import type { KeepaliveOptions } from "./ping-policy.ts";
 type Silence = "ok" | "ping" | "dead";
 
 /** The timeouts of a connection. Time is counted in sweeps, so that no frame needs to read the clock. */
-export class Patience {
+export class ConnectionTimeouts {
   readonly #limits: Http2Limits;
   readonly #keepalive: KeepaliveOptions;
-  #hasHeard = true;
+  #hasReceived = true;
   #silentSweeps = 0;
   #unfinished: unknown;
   #unfinishedSweeps = 0;
@@ -24,7 +24,7 @@ export class Patience {
 
   /** Call this when bytes arrive. */
   heard(): void {
-    this.#hasHeard = true;
+    this.#hasReceived = true;
   }
 
   /** Call this when the connection enters another state. */
@@ -62,13 +62,13 @@ export class Patience {
 
   #checkSilence(): Silence {
     const { intervalMs, timeoutMs } = this.#keepalive;
-    this.#silentSweeps = this.#hasHeard ? 0 : this.#silentSweeps + 1;
-    this.#hasHeard = false;
+    this.#silentSweeps = this.#hasReceived ? 0 : this.#silentSweeps + 1;
+    this.#hasReceived = false;
     if (intervalMs <= 0) return "ok";
     const silentMs = this.#silentSweeps * this.#limits.sweepMs;
     if (timeoutMs > 0 && silentMs >= intervalMs + timeoutMs) return "dead";
-    const isTimeToAsk = silentMs >= intervalMs && silentMs - this.#limits.sweepMs < intervalMs;
-    return isTimeToAsk ? "ping" : "ok";
+    const isPingDue = silentMs >= intervalMs && silentMs - this.#limits.sweepMs < intervalMs;
+    return isPingDue ? "ping" : "ok";
   }
 
   /**

@@ -10,10 +10,10 @@ import {
 } from "../protobuf/index.ts";
 import { fieldsByName, jsonName } from "./field-names.ts";
 import { JsonError } from "./json-error.ts";
-import { stringOf, type Token, TokenReader } from "./token-reader.ts";
+import { parseString, type Token, TokenReader } from "./token-reader.ts";
 
 /** Fields and list items read between two yields, in less than a millisecond. */
-const readAtATime = 200;
+const itemsPerYield = 200;
 
 /**
  * Yields regularly, so that the caller can pause.
@@ -54,14 +54,14 @@ class MessageReader {
     let seen = 0;
     let set = 0;
     for (let token = this.#tokens.next(); token.kind !== "}"; token = this.#tokens.next()) {
-      if (++this.#count % readAtATime === 0) yield;
-      const known = names.get(stringOf(token.raw));
+      if (++this.#count % itemsPerYield === 0) yield;
+      const known = names.get(parseString(token.raw));
       if (known === undefined) {
         yield* this.#skipValue();
         continue;
       }
       const { field, bit, oneofBits } = known;
-      if (seen & bit) throw this.#tokens.mistake(token.at, `duplicate field ${token.raw}`);
+      if (seen & bit) throw this.#tokens.errorAt(token.at, `duplicate field ${token.raw}`);
       seen |= bit;
       if (this.#tokens.isNext("n")) {
         this.#tokens.next();
@@ -69,7 +69,7 @@ class MessageReader {
       }
       if (set & oneofBits) {
         const text = `error parsing ${token.raw}, oneof ${codec.name}.${field.oneof} is already set`;
-        throw this.#tokens.mistake(token.at, text);
+        throw this.#tokens.errorAt(token.at, text);
       }
       set |= bit;
       const value = field.repeated ? yield* this.#list(field) : yield* this.#single(field);
@@ -87,7 +87,7 @@ class MessageReader {
   *#skipValue(): Generator<void, void> {
     let open = 0;
     do {
-      if (++this.#count % readAtATime === 0) yield;
+      if (++this.#count % itemsPerYield === 0) yield;
       const { kind } = this.#tokens.next();
       if (kind === "{" || kind === "[") open++;
       else if (kind === "}" || kind === "]") open--;
@@ -98,7 +98,7 @@ class MessageReader {
     this.#expect("[");
     const values: Value[] = [];
     while (!this.#tokens.isNext("]")) {
-      if (++this.#count % readAtATime === 0) yield;
+      if (++this.#count % itemsPerYield === 0) yield;
       if (++this.#items > this.#itemsMax) {
         throw new JsonError(`etcdserver: request is too large: its lists have more than ${this.#itemsMax} items`);
       }
@@ -119,10 +119,10 @@ class MessageReader {
 
   #scalar(field: ScalarField): Value {
     const token = this.#tokens.next();
-    const scalar = scalarOf(field, token);
+    const scalar = parseScalar(field, token);
     if (scalar === undefined) {
       const text = `invalid value for ${field.type} field ${jsonName(field)}: ${token.raw}`;
-      throw this.#tokens.mistake(token.at, text);
+      throw this.#tokens.errorAt(token.at, text);
     }
     return scalar.value;
   }
@@ -131,41 +131,41 @@ class MessageReader {
 type ScalarField = Exclude<FieldDescriptor, { readonly type: "message" }>;
 
 /** @returns undefined if the token is not valid for the field */
-function scalarOf(field: ScalarField, token: Token): { readonly value: Value } | undefined {
+function parseScalar(field: ScalarField, token: Token): { readonly value: Value } | undefined {
   switch (field.type) {
     case "bool":
       return token.kind === "true" || token.kind === "false" ? { value: token.kind === "true" } : undefined;
     case "string":
-      return token.kind === "string" ? { value: stringOf(token.raw) } : undefined;
+      return token.kind === "string" ? { value: parseString(token.raw) } : undefined;
     case "bytes": {
-      const bytes = token.kind === "string" ? readBase64(stringOf(token.raw)) : undefined;
+      const bytes = token.kind === "string" ? readBase64(parseString(token.raw)) : undefined;
       return bytes === undefined ? undefined : { value: bytes };
     }
     case "enum":
-      return enumOf(field, token);
+      return parseEnum(field, token);
     default:
-      return integerOf(field, token);
+      return parseInteger(field, token);
   }
 }
 
-function enumOf(
+function parseEnum(
   { values }: Extract<FieldDescriptor, { readonly type: "enum" }>,
   token: Token,
 ): { readonly value: Value } | undefined {
   if (token.kind === "string") {
-    const name = stringOf(token.raw);
+    const name = parseString(token.raw);
     return { value: Object.hasOwn(values, name) ? values[name] : undefined };
   }
-  const number = token.kind === "number" ? readWholeNumber(token.raw) : undefined;
+  const number = token.kind === "number" ? readInteger(token.raw) : undefined;
   return number === undefined || BigInt.asIntN(32, number) !== number ? undefined : { value: Number(number) };
 }
 
-function integerOf(
+function parseInteger(
   field: Exclude<ScalarField, { readonly type: "enum" }>,
   token: Token,
 ): { readonly value: Value } | undefined {
   if (token.kind !== "number" && token.kind !== "string") return undefined;
-  const number = readWholeNumber(token.kind === "string" ? stringOf(token.raw) : token.raw);
+  const number = readInteger(token.kind === "string" ? parseString(token.raw) : token.raw);
   if (number === undefined) return undefined;
   const fitting =
     field.type === "int64" ? BigInt.asIntN(64, number) : BigInt.asUintN(field.type === "uint64" ? 64 : 32, number);
@@ -206,7 +206,7 @@ const digitsMax = 20;
  * Reads a JSON number with an integer value, such as `100`, `1e2` or `100.0`.
  * @returns undefined if it is not an integer or has more digits than a uint64
  */
-function readWholeNumber(text: string): bigint | undefined {
+function readInteger(text: string): bigint | undefined {
   if (plainPattern.test(text)) return BigInt(text);
   const parts = numberPattern.exec(text);
   if (parts === null) return undefined;

@@ -48,7 +48,7 @@ export class TokenReader {
   }
 
   /** An error with the line and column of `at`. */
-  mistake(at: number, text: string, kind = ""): JsonError {
+  errorAt(at: number, text: string, kind = ""): JsonError {
     const before = this.#text.slice(0, at);
     const line = before.split("\n").length;
     const column = [...before.slice(before.lastIndexOf("\n") + 1)].length + 1;
@@ -56,7 +56,7 @@ export class TokenReader {
   }
 
   unexpected({ at, raw }: Token): JsonError {
-    return this.mistake(at, `unexpected token ${raw}`, "syntax error ");
+    return this.errorAt(at, `unexpected token ${raw}`, "syntax error ");
   }
 
   /** Skips whitespace, commas and colons, whose positions have already been validated. */
@@ -84,14 +84,14 @@ export class TokenReader {
     this.#at = end + 1;
     const raw = text.slice(at, end + 1);
     if (!this.#isUtf8 && raw.includes("\ufffd")) {
-      throw this.mistake(at, "invalid UTF-8 in string", "syntax error ");
+      throw this.errorAt(at, "invalid UTF-8 in string", "syntax error ");
     }
-    if (raw.includes("\\u") && !stringOf(raw).isWellFormed()) throw this.#halfPair(at, raw);
+    if (raw.includes("\\u") && !parseString(raw).isWellFormed()) throw this.#unpairedSurrogateError(at, raw);
     return { kind: "string", at, raw };
   }
 
   /** Go quotes the text after the first surrogate, where it expects the second one. */
-  #halfPair(at: number, raw: string): JsonError {
+  #unpairedSurrogateError(at: number, raw: string): JsonError {
     const escapes = /\\(?:u([0-9a-fA-F]{4})|.)/g;
     for (let found = escapes.exec(raw); found !== null; found = escapes.exec(raw)) {
       const unit = Number.parseInt(found[1] ?? "0", 16);
@@ -105,7 +105,7 @@ export class TokenReader {
       const rest = Buffer.from(this.#text.slice(at + escapes.lastIndex)).subarray(0, 6);
       if (rest.length < 6) break;
       const text = `invalid escape code ${goQuote(rest)} in string`;
-      return this.mistake(at, text, "syntax error ");
+      return this.errorAt(at, text, "syntax error ");
     }
     return new JsonError("proto: unexpected EOF");
   }
@@ -118,6 +118,6 @@ function isEscaped(text: string, at: number): boolean {
 }
 
 /** The value of a string token. */
-export function stringOf(raw: string): string {
+export function parseString(raw: string): string {
   return raw.includes("\\") ? (JSON.parse(raw) as string) : raw.slice(1, -1);
 }

@@ -5,7 +5,7 @@ import { type AnyCodec, enumName, type FieldDescriptor, Reader } from "../protob
 /** Larger messages are converted in parts. This size takes less than a millisecond. */
 const wholeBytesMax = 64 * 1024;
 /** Fields of a large message that are indexed between two pauses. */
-const fieldsAtATime = 2_000;
+const fieldsPerYield = 2_000;
 
 /**
  * Yields the JSON in pieces, each after at most a millisecond of work. Pieces may be empty.
@@ -30,7 +30,7 @@ export function* writeMessage(
       if (known === undefined) places.set(field, [place]);
       else known.push(place);
     }
-    if (count % fieldsAtATime === 0) yield "";
+    if (count % fieldsPerYield === 0) yield "";
   }
   let before = "{";
   for (const field of codec.fields) {
@@ -63,7 +63,7 @@ function* writeValue(
 }
 
 /** @returns undefined if this version does not know the field */
-function fieldOf(codec: AnyCodec, tag: number): FieldDescriptor | undefined {
+function findField(codec: AnyCodec, tag: number): FieldDescriptor | undefined {
   const number = tag >>> 3;
   for (const field of codec.fields) if (field.number === number) return field;
   return undefined;
@@ -76,7 +76,7 @@ function isDelimited(tag: number): boolean {
 /** Skips a field. @returns its descriptor, undefined if it is unknown */
 function skipField(reader: Reader, codec: AnyCodec): FieldDescriptor | undefined {
   const tag = reader.tag(codec.name);
-  const field = fieldOf(codec, tag);
+  const field = findField(codec, tag);
   if (field === undefined) reader.skip(tag, undefined, codec);
   else if (isDelimited(tag)) {
     const outer = reader.enter(field.protoName);

@@ -16,7 +16,7 @@ export interface SampledCall {
   readonly children: readonly SampledCall[];
 }
 
-interface ProfileFacts {
+interface ProfileMetadata {
   /** Name and unit of each value. */
   readonly valueTypes: readonly (readonly [name: string, unit: string])[];
   /** The sampling period: name, unit and amount. */
@@ -28,7 +28,7 @@ interface ProfileFacts {
 
 const nanosecondsPerMs = 1e6;
 
-export function toPprof(root: SampledCall, facts: ProfileFacts): Buffer {
+export function toPprof(root: SampledCall, metadata: ProfileMetadata): Buffer {
   const tables = new Tables();
   const valueType = (name: string, unit: string) =>
     pprof.ValueType.create({ type: tables.text(name), unit: tables.text(unit) });
@@ -43,15 +43,15 @@ export function toPprof(root: SampledCall, facts: ProfileFacts): Buffer {
     for (const child of children) visit(child, stack);
   };
   visit(root, []);
-  const [periodName, periodUnit, period] = facts.period;
+  const [periodName, periodUnit, period] = metadata.period;
   return pprof.Profile.encode(
     pprof.Profile.create({
-      sampleType: facts.valueTypes.map(([name, unit]) => valueType(name, unit)),
+      sampleType: metadata.valueTypes.map(([name, unit]) => valueType(name, unit)),
       sample: samples,
       mapping: [
         pprof.Mapping.create({
           id: mappingId,
-          filename: tables.text(facts.program),
+          filename: tables.text(metadata.program),
           hasFunctions: true,
           hasFilenames: true,
           hasLineNumbers: true,
@@ -61,8 +61,8 @@ export function toPprof(root: SampledCall, facts: ProfileFacts): Buffer {
       functions: tables.functions,
       periodType: valueType(periodName, periodUnit),
       period,
-      timeNanos: BigInt(Math.round(facts.startMs)) * BigInt(nanosecondsPerMs),
-      durationNanos: Math.round(facts.durationMs * nanosecondsPerMs),
+      timeNanos: BigInt(Math.round(metadata.startMs)) * BigInt(nanosecondsPerMs),
+      durationNanos: Math.round(metadata.durationMs * nanosecondsPerMs),
       stringTable: tables.texts,
     }),
   );

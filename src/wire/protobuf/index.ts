@@ -3,12 +3,12 @@ export { fieldValue } from "./codec.ts";
 export { emptyBytes, emptyList } from "./empty.ts";
 export { enumName } from "./enum-name.ts";
 export * from "./generated/index.ts";
-export { goWords } from "./go-words.ts";
+export { formatGoError } from "./go-errors.ts";
 export { nestingDepthMax } from "./limits.ts";
 export { decodeEntry, type EntryContent, encodeEntry } from "./log-entry.ts";
 export { decodeInParts, encodeInParts } from "./message-parts.ts";
 export { PlainPuts, readPlainPuts } from "./plain-puts.ts";
-export { ProtobufError, type ProtobufFault } from "./protobuf-error.ts";
+export { ProtobufError, type ProtobufErrorReason } from "./protobuf-error.ts";
 export { Reader } from "./reader.ts";
 export {
   sizeDelimited,

@@ -18,7 +18,7 @@ export class KeySet {
   #mask = slotsMin - 1;
   #searched = 0;
   #isOverrun = false;
-  #hasTwice = false;
+  #hasDuplicates = false;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
@@ -34,9 +34,9 @@ export class KeySet {
     return this.#searched;
   }
 
-  get hasTwice(): boolean {
+  get hasDuplicates(): boolean {
     if (this.#isOverrun) return new Set(this.keys).size < this.keys.length;
-    return this.#hasTwice;
+    return this.#hasDuplicates;
   }
 
   add(start: number, end: number): void {
@@ -67,7 +67,7 @@ export class KeySet {
       this.#isOverrun ||= this.#searched > searchMax * this.keys.length + slotsMin;
       const other = slots[at]! - 1;
       if (this.#hashes[other] !== hash || this.keys[other] !== this.keys[number - 1]) continue;
-      this.#hasTwice = true;
+      this.#hasDuplicates = true;
       return;
     }
     slots[at] = number;

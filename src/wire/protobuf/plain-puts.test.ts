@@ -44,7 +44,7 @@ test("plain puts are read as the codec reads them", () => {
         sent.map((_, n) => puts.value(n)),
         sent.map(({ value }) => value),
       );
-      assert.equal(puts.givesKeyTwice, new Set(keys).size < keys.length);
+      assert.equal(puts.hasDuplicateKey, new Set(keys).size < keys.length);
       const pairBytes = sent.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
       assert.equal(puts.pairBytes, pairBytes);
       assert.deepEqual(puts.success, TxnRequest.decode(message).success);
@@ -113,9 +113,9 @@ test("a duplicate key is found among keys chosen to collide", () => {
     key.writeInt32LE(hash, 4);
     keys.push(key);
   }
-  assert.equal(read(encoded(keys.map((key) => put({ key }))))?.givesKeyTwice, false);
+  assert.equal(read(encoded(keys.map((key) => put({ key }))))?.hasDuplicateKey, false);
   const twice = [...keys, keys[9_000]!];
-  assert.equal(read(encoded(twice.map((key) => put({ key }))))?.givesKeyTwice, true);
+  assert.equal(read(encoded(twice.map((key) => put({ key }))))?.hasDuplicateKey, true);
   const set = new KeySet(Buffer.concat(keys));
   for (let n = 0; n < keys.length; n++) set.add(8 * n, 8 * n + 8);
   // Comparing all keys pairwise would take 200 million probes.

@@ -27,7 +27,7 @@ interface Pairs {
   readonly keys: readonly string[];
   /** Start (2n) and end (2n + 1) of the n-th value, from the start of the transaction. */
   readonly values: readonly number[];
-  readonly givesKeyTwice: boolean;
+  readonly hasDuplicateKey: boolean;
   /** Total size of all keys and values. */
   readonly pairBytes: number;
 }
@@ -38,17 +38,17 @@ export class PlainPuts implements etcdserverpb.TxnRequest {
   readonly failure: readonly never[] = emptyList;
   readonly unknown: undefined;
   readonly keys: readonly string[];
-  readonly givesKeyTwice: boolean;
+  readonly hasDuplicateKey: boolean;
   readonly pairBytes: number;
   readonly #values: readonly number[];
   #place: Place;
   #success: readonly etcdserverpb.RequestOp[] | undefined;
 
-  constructor(place: Place, { keys, values, givesKeyTwice, pairBytes }: Pairs) {
+  constructor(place: Place, { keys, values, hasDuplicateKey, pairBytes }: Pairs) {
     this.#place = place;
     this.keys = keys;
     this.#values = values;
-    this.givesKeyTwice = givesKeyTwice;
+    this.hasDuplicateKey = hasDuplicateKey;
     this.pairBytes = pairBytes;
   }
 
@@ -130,5 +130,5 @@ export function readPlainPuts(
     at = operationEnd;
   }
   if (keys.count === 0) return undefined;
-  return new PlainPuts({ bytes, start, end }, { keys: keys.keys, values, givesKeyTwice: keys.hasTwice, pairBytes });
+  return new PlainPuts({ bytes, start, end }, { keys: keys.keys, values, hasDuplicateKey: keys.hasDuplicates, pairBytes });
 }

@@ -1,5 +1,5 @@
 /** The reason why a message cannot be decoded. */
-export type ProtobufFault =
+export type ProtobufErrorReason =
   | "truncated"
   | "negative length"
   | "varint over 10 bytes"
@@ -19,7 +19,7 @@ interface ProtobufErrorPlace {
 /** The bytes are not a valid message of the expected type. The only error that decoding throws, for any input. */
 export class ProtobufError extends Error {
   override readonly name = "ProtobufError";
-  readonly fault: ProtobufFault;
+  readonly fault: ProtobufErrorReason;
   /** Full name of the message and, if known, the field: `etcdserverpb.PutRequest.key`. */
   readonly where: string;
   /** Offset in the buffer that was being decoded, in bytes. */
@@ -27,7 +27,7 @@ export class ProtobufError extends Error {
   /** Wire type of the rejected tag; 0 if the error does not concern a tag. */
   readonly wireType: number;
 
-  constructor(fault: ProtobufFault, { where, position, wireType = 0 }: ProtobufErrorPlace) {
+  constructor(fault: ProtobufErrorReason, { where, position, wireType = 0 }: ProtobufErrorPlace) {
     super(`Cannot decode ${where} at byte ${position}: ${fault}`);
     this.fault = fault;
     this.where = where;

@@ -53,21 +53,21 @@ function singleToOurs(field: FieldDescriptor, value: unknown): unknown {
 }
 
 function toOurs(codec: AnyCodec, theirs: Readonly<Record<string, unknown>>): AnyMessage {
-  const ours: Record<string, unknown> = {};
+  const appliance: Record<string, unknown> = {};
   for (const field of codec.fields) {
     if (!Object.hasOwn(theirs, field.protoName)) continue;
     const value = theirs[field.protoName];
     if (field.type === "message" && field.mapEntries) {
       const entries = Object.entries(Object(value)).map(([key, item]) => ({ key, value: item }));
       const sorted = entries.sort((a, b) => (a.key < b.key ? -1 : 1));
-      ours[field.name] = sorted.map((entry) => singleToOurs(field, entry));
+      appliance[field.name] = sorted.map((entry) => singleToOurs(field, entry));
     } else if (Array.isArray(value)) {
-      ours[field.name] = value.map((item) => singleToOurs(field, item));
+      appliance[field.name] = value.map((item) => singleToOurs(field, item));
     } else {
-      ours[field.name] = singleToOurs(field, value);
+      appliance[field.name] = singleToOurs(field, value);
     }
   }
-  return codec.create(ours);
+  return codec.create(appliance);
 }
 
 /** protobufjs has maps, but no messages for their entries. */

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type AnyCodec, etcdserverpb, mvccpb, ProtobufError, type ProtobufFault, Reader, raftpb } from "./index.ts";
+import { type AnyCodec, etcdserverpb, mvccpb, ProtobufError, type ProtobufErrorReason, Reader, raftpb } from "./index.ts";
 
 function assertRejected(
   codec: AnyCodec,
   hex: string,
-  expected: { readonly fault: ProtobufFault; readonly where: string; readonly position: number },
+  expected: { readonly fault: ProtobufErrorReason; readonly where: string; readonly position: number },
 ): void {
   assert.throws(
     () => codec.decode(Buffer.from(hex, "hex")),

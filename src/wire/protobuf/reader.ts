@@ -1,7 +1,7 @@
 import { assert } from "../../platform/base/index.ts";
 import { emptyBytes } from "./empty.ts";
 import { nestingDepthMax } from "./limits.ts";
-import { ProtobufError, type ProtobufFault } from "./protobuf-error.ts";
+import { ProtobufError, type ProtobufErrorReason } from "./protobuf-error.ts";
 import { highWord, lowWord, signed, unsigned, words } from "./words.ts";
 
 const twoTo31 = 0x8000_0000;
@@ -93,7 +93,7 @@ export class Reader {
     return this.#mode === "committed" && this.#depth > 0;
   }
 
-  #fail(fault: ProtobufFault, where: string, wireType = 0): never {
+  #fail(fault: ProtobufErrorReason, where: string, wireType = 0): never {
     throw new ProtobufError(fault, { where, position: this.at, wireType });
   }
 

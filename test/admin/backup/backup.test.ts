@@ -9,11 +9,11 @@ import { status } from "@grpc/grpc-js";
 import { openBackupDirectory } from "../../../src/admin/backup/backup-directory.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
-import { answering, FakeServer, Rejection, streaming } from "../../../src/client/core/testing/fake-server.ts";
+import { unaryHandler, FakeServer, Rejection, streaming } from "../../../src/client/core/testing/fake-server.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { saidBy, sameMember, startOn, upstreamTool } from "../../bin/etcdutl/etcdutl.ts";
+import { etcdutlOutput, sameMember, startOn, upstreamTool } from "../../bin/etcdutl/etcdutl.ts";
 import { mayMount, SmallDisk } from "../../store/durability/small-disk.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
@@ -29,7 +29,7 @@ const { Snapshot } = services["etcdserverpb.Maintenance"];
 /** A server that returns these bytes as a snapshot. */
 function serverOf(t: TestContext, bytes: Buffer, read = () => RangeResponse.create({})): Promise<FakeServer> {
   return FakeServer.start(t, [
-    answering(Range, read),
+    unaryHandler(Range, read),
     streaming(Snapshot, (call) => {
       call.write(SnapshotResponse.create({ blob: bytes, remainingBytes: 0 }));
       call.end();
@@ -41,7 +41,7 @@ function withSum(store: Buffer): Buffer {
   return Buffer.concat([store, createHash("sha256").update(store).digest()]);
 }
 
-for (const kind of ["ours", "upstream"] as const) {
+for (const kind of ["appliance", "upstream"] as const) {
   test(`either program starts from a backup of ${kind}`, async (t) => {
     if (requireUpstream(t, "etcd") === undefined || requireUpstream(t, "etcdctl") === undefined) return;
     const [dir, place] = [await temporaryDirectory(t), await BackupPlace.make(t)];
@@ -58,11 +58,11 @@ for (const kind of ["ours", "upstream"] as const) {
     assert.equal(metrics.last_success_size_bytes, (await stat(path)).size);
     assert.deepEqual([metrics.last_run_success, metrics.kept], [1, 1]);
     await server.stop();
-    const [ours, theirs] = [join(dir, "ours"), join(dir, "theirs")];
-    await saidBy("snapshot", "restore", path, "--data-dir", ours, ...sameMember);
+    const [appliance, theirs] = [join(dir, "appliance"), join(dir, "theirs")];
+    await etcdutlOutput("snapshot", "restore", path, "--data-dir", appliance, ...sameMember);
     await upstreamTool("restore", path, "--data-dir", theirs, ...sameMember);
     for (const [restored, by] of [
-      [ours, "ours"],
+      [appliance, "appliance"],
       [theirs, "upstream"],
     ] as const) {
       const { client: again } = await startOn(t, by, restored);
@@ -73,7 +73,7 @@ for (const kind of ["ours", "upstream"] as const) {
 
 test("old backups are removed if there are too many, and nothing else is", async (t) => {
   const place = await BackupPlace.make(t);
-  const { client, server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { client, server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   await client.fill(new SeededRandom(12), { keys: 100, leases: [] });
   await mkdir(join(place.path, "etcd-2020-01-01T000000Z-r1.db"), { recursive: true });
   const others = [
@@ -105,7 +105,7 @@ test("old backups are removed if there are too many, and nothing else is", async
 
 test("a cluster that is older than its backups does not remove them", async (t) => {
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   await mkdir(place.path);
   const old = [
     await place.putOld("etcd-2020-01-02T000000Z-r1.db"),
@@ -121,7 +121,7 @@ test("a cluster that is older than its backups does not remove them", async (t) 
 
 test("a failure is reported with its reason, and leaves old backups and the last success unchanged", async (t) => {
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   const good = await place.made(server.endpoint);
   const bytes = await readFile(good);
   const before = await place.metrics();
@@ -161,7 +161,7 @@ test("a backup that is interrupted leaves nothing", async (t) => {
   const place = await BackupPlace.make(t);
   const { promise: begun, resolve: begin } = Promise.withResolvers<void>();
   const server = await FakeServer.start(t, [
-    answering(Range, () => RangeResponse.create({})),
+    unaryHandler(Range, () => RangeResponse.create({})),
     streaming(Snapshot, (call) => {
       call.write(SnapshotResponse.create({ blob: Buffer.alloc(4096), remainingBytes: 4096 }));
       begin();
@@ -175,7 +175,7 @@ test("a backup that is interrupted leaves nothing", async (t) => {
 
 test("a member without a quorum is backed up, with a warning", async (t) => {
   const [place, other] = [await BackupPlace.make(t), await BackupPlace.make(t)];
-  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   const bytes = await readFile(await other.made(server.endpoint));
   const alone = await serverOf(t, bytes, () => {
     throw new Rejection(status.UNAVAILABLE, "etcdserver: no leader");
@@ -188,7 +188,7 @@ test("a member without a quorum is backed up, with a warning", async (t) => {
 
 test("in the journal, lines have their priority", async (t) => {
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   await mkdir(place.path);
   await place.putOld("etcd-2020-01-03T000000Z-r5000.db");
   const { dev, ino } = fstatSync(2);
@@ -203,7 +203,7 @@ test("in the journal, lines have their priority", async (t) => {
 test("files that root creates belong to the owner of the directory", async (t) => {
   if (process.getuid?.() !== 0) return skipOutsideCi(t, "only root can give files away");
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   await mkdir(place.path);
   await chown(place.path, 12_345, 12_346);
   const path = await place.made(server.endpoint);
@@ -240,7 +240,7 @@ test("a disk without space is reported before anything is written", async (t) =>
   const disk = new SmallDisk(join(directory, "small"), 32 << 20);
   try {
     const place = (await BackupPlace.make(t)).at(join(disk.path, "backups"));
-    const { server } = await startOn(t, "ours", join(directory, "member"));
+    const { server } = await startOn(t, "appliance", join(directory, "member"));
     const metrics = { ETCD_BACKUP_METRICS_FILE: join(directory, "x.prom") };
     const { exit, stderr } = await place.run(server.endpoint, [], metrics);
     assert.equal(exit, 1);
@@ -256,7 +256,7 @@ test("a disk without space is reported before anything is written", async (t) =>
 
 test("only one backup runs at a time, and the files of a killed one are removed", async (t) => {
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   const first = await openBackupDirectory(place.path);
   const second = await place.run(server.endpoint);
   assert.equal(second.exit, 1);
@@ -272,7 +272,7 @@ test("only one backup runs at a time, and the files of a killed one are removed"
 
 test("a machine with a member needs no endpoint; invalid settings are reported", async (t) => {
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   const metrics = { ETCD_BACKUP_METRICS_FILE: place.metricsFile };
   const env = { ETCD_ADVERTISE_CLIENT_URLS: `http://${server.endpoint}`, ...metrics };
   const io = fakeIo({ env: { ...env, ETCD_BACKUP_DIRECTORY: place.path } });

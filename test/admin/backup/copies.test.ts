@@ -48,7 +48,7 @@ test("requests are signed as in AWS's example", () => {
 test("a backup is copied to a bucket, and fetched on a machine without backups", async (t) => {
   const s3 = await S3Server.start(t, { pageSize: 1 });
   const place = await BackupPlace.make(t);
-  const { server, client } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { server, client } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   await client.fill(new SeededRandom(31), { keys: 100, leases: [] });
   const env = {
     ETCD_BACKUP_COPY_TO: `http://${s3.host}/bucket/cluster 1`,
@@ -138,7 +138,7 @@ test("a command can store the copies", async (t) => {
   );
   await chmod(program, 0o755);
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "ours", join(directory, "member"));
+  const { server } = await startOn(t, "appliance", join(directory, "member"));
   const path = await place.made(server.endpoint, ["--copy-to", program]);
   const [name] = (await place.names()) as [string];
   assert.deepEqual(await readdir(kept), [name]);
@@ -151,7 +151,7 @@ test("a command can store the copies", async (t) => {
 
 test("a backup that cannot be copied is kept, and the command fails", async (t) => {
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   const { exit, stderr } = await place.run(server.endpoint, ["--copy-to", "/nowhere/keep"]);
   assert.equal(exit, 1);
   assert.match(stderr, /-r1.db is saved, but not copied: .*ENOENT/);

@@ -25,7 +25,7 @@ function commandsFor(endpoint: string, flags: readonly string[] = []) {
 
 test("a recorder that was stopped resumes where it left off", async (t) => {
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   const run = commandsFor(server.endpoint);
   // It makes the first backup by itself.
   const where = { directory: place.path, endpoint: server.endpoint };
@@ -50,7 +50,7 @@ test("a recorder that was stopped resumes where it left off", async (t) => {
 
 test("changes continue with the next backup, and are removed with the old one", async (t) => {
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   const run = commandsFor(server.endpoint);
   await run("put", "a", "1");
   const recording = startRecording(t, { directory: place.path, endpoint: server.endpoint });
@@ -74,7 +74,7 @@ test("changes continue with the next backup, and are removed with the old one", 
 
 test("a compaction that was faster than the recorder is reported, and followed by a backup", async (t) => {
   const place = await BackupPlace.make(t);
-  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   const run = commandsFor(server.endpoint);
   await run("put", "a", "1");
   await place.made(server.endpoint);
@@ -96,7 +96,7 @@ test("with TLS and users", async (t) => {
   await ca.writeCa();
   const names = { dns: ["localhost"], ip: ["127.0.0.1"] };
   const [server, client] = [await ca.issue("server", names), await ca.issue("client", {})];
-  const { endpoint, stop } = await startTlsServer("ours", { ca, server, client, directory: folder });
+  const { endpoint, stop } = await startTlsServer("appliance", { ca, server, client, directory: folder });
   t.after(stop);
   const tls = ["--cacert", ca.caFile, "--cert", client.cert, "--key", client.key];
   const url = `https://${endpoint}`;

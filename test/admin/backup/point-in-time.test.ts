@@ -69,7 +69,7 @@ class Writer {
   }
 }
 
-for (const kind of ["ours", "upstream"] as const) {
+for (const kind of ["appliance", "upstream"] as const) {
   test(`each revision of ${kind} can be restored, with the same hash`, async (t) => {
     const dir = await temporaryDirectory(t);
     const place = await BackupPlace.make(t);
@@ -99,7 +99,7 @@ for (const kind of ["ours", "upstream"] as const) {
     for (const [at, hash] of hashes) {
       const dataDir = join(dir, `at-${at}`);
       await restoredTo(place.path, { kind: "revision", revision: at }, dataDir);
-      const { client: restored, server: again } = await startOn(t, "ours", dataDir);
+      const { client: restored, server: again } = await startOn(t, "appliance", dataDir);
       assert.deepEqual(await restored.hash(), { hash, revision: at, compactRevision: -1 });
       assert.deepEqual(await restored.leases(), ["7", "8"]);
       await again.stop();

@@ -11,7 +11,7 @@ import { BackupPlace } from "./etcdctl-backup.ts";
 import { startRecording } from "./recording.ts";
 
 async function startServer(t: TestContext) {
-  const { server } = await startOn(t, "ours", join(await temporaryDirectory(t), "member"));
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
   const run = async (args: readonly string[], options: Parameters<typeof fakeIo>[0] = {}) => {
     const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: server.endpoint }, ...options });
     const exit = await runEtcdctl(args, io);

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { backupVariable } from "../../../src/admin/backup/settings.ts";
 import { backupFlags } from "../../../src/bin/etcdctl/backup-flags.ts";
 import { globalFlags } from "../../../src/bin/etcdctl/global-flags.ts";
-import { shownInitial } from "../../../src/platform/cli/flag.ts";
+import { formatDefault } from "../../../src/platform/cli/flag.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -101,7 +101,7 @@ test("the installed settings list every one, in a comment and with its default",
   for (const flag of backupFlags) {
     const variable = backupVariable(flag.name);
     const at = byService.indexOf(variable);
-    const value = at === -1 ? shownInitial(flag) : byService[at + 1];
+    const value = at === -1 ? formatDefault(flag) : byService[at + 1];
     // For ages and for what has no default there is an example instead.
     const isExample = flag.name === "keep-for" || value === "";
     if (!isExample) assert.equal(settings.get(variable), value, variable);

@@ -2,7 +2,7 @@
 // is a file that lists the changes at which earlier runs were killed.
 import { appendFileSync, readFileSync } from "node:fs";
 import { flushCompileCache } from "node:module";
-import { onLastingChange } from "../../../src/admin/durable-changes.ts";
+import { onDurableChange } from "../../../src/admin/durable-changes.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { processIo, runToEnd } from "../../../src/platform/cli/index.ts";
 import { ownScript } from "../../support/own-command.ts";
@@ -12,7 +12,7 @@ const [file, ...argv] = process.argv.slice(2) as [string, ...string[]];
 process.argv[1] = ownScript("etcdctl");
 const known = new Set(readFileSync(file, "utf8").split("\n"));
 
-onLastingChange((change) => {
+onDurableChange((change) => {
   if (known.has(change)) return;
   appendFileSync(file, `${change}\n`);
   // The next run starts faster with it.

@@ -68,7 +68,7 @@ export class Machines {
     const place = { client: `${host}:${client}`, peer: `${host}:${peer}`, launcher: [] };
     // Upstream etcd uses another configuration file format.
     const file = spec.kind === "upstream" ? {} : { settingsFile: this.fileOf(name) };
-    const member = await ClusterMember.create({ kind: "ours", name, place, ...file, ...spec });
+    const member = await ClusterMember.create({ kind: "appliance", name, place, ...file, ...spec });
     this.members.push(member);
     return member;
   }
@@ -90,7 +90,7 @@ export class Machines {
       return `${host}:${new URL(url).port}`;
     }) as [string, string];
     return this.add(name, {
-      kind: isUpstream ? "upstream" : "ours",
+      kind: isUpstream ? "upstream" : "appliance",
       place: { client, peer, launcher: [] },
       args: ["--data-dir", dataDir],
       ...(tls === undefined ? {} : { tls }),

@@ -11,7 +11,7 @@ import { restartCommand } from "./restart-command.ts";
 const pids = ({ members }: Cluster) => members.map(({ pid }) => pid);
 
 test("members restart one by one under load, also after an interruption at each step", async (t) => {
-  const members = Array.from({ length: 3 }, () => ({ kind: "ours" }) as const);
+  const members = Array.from({ length: 3 }, () => ({ kind: "appliance" }) as const);
   await Cluster.with({ members }, async (cluster) => {
     const load = await Load.start(cluster);
     await load.goesOn();
@@ -48,7 +48,7 @@ test("members restart one by one under load, also after an interruption at each 
 
 test("without a command it waits for the operator, and fails while a member is down", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const members = [{ kind: "ours" }, { kind: "upstream" }, { kind: "upstream" }] as const;
+  const members = [{ kind: "appliance" }, { kind: "upstream" }, { kind: "upstream" }] as const;
   await Cluster.with({ members }, async (cluster) => {
     const load = await Load.start(cluster);
     const operator = new Operator(t, { ETCDCTL_ENDPOINTS: cluster.endpoints.join() });

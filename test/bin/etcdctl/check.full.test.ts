@@ -27,7 +27,7 @@ test("etcdctl: check perf runs to completion", async (t) => {
   // All four at the same time, as each takes a minute.
   const [byUpstream, byOurs] = await Promise.all([
     onBoth(pair, (server) => checkedBy("upstream", server, ["perf", "--load=s"])),
-    onBoth(pair, (server) => checkedBy("ours", server, ["perf", "--load=s", "--prefix=/ours/"])),
+    onBoth(pair, (server) => checkedBy("appliance", server, ["perf", "--load=s", "--prefix=/ours/"])),
   ]);
   t.diagnostic(byUpstream.subject.stdout.slice(-200));
   t.diagnostic(byOurs.subject.stdout);
@@ -61,7 +61,7 @@ test("etcdctl: check datascale runs to completion, and leaves nothing behind", a
   const pair = await startPair();
   t.after(() => stopPair(pair));
   const args = ["datascale", "--load=s", "--auto-compact", "--auto-defrag"];
-  for (const tool of ["upstream", "ours"] as const) {
+  for (const tool of ["upstream", "appliance"] as const) {
     const results = await onBoth(pair, (server) => checkedBy(tool, server, args));
     for (const [kind, { stdout, stderr, exit }] of Object.entries(results)) {
       t.diagnostic(`${tool} on ${kind}: ${stdout.trimEnd().split("\n").at(-1)}`);
@@ -69,7 +69,7 @@ test("etcdctl: check datascale runs to completion, and leaves nothing behind", a
       assert.deepEqual({ said: datascaleOutput(stdout), stderr, exit }, wanted, `${tool} on ${kind}`);
     }
     const left = await onBoth(pair, ({ endpoint }) =>
-      etcdctlOf.ours(["get", "", "--prefix", "--keys-only", `--endpoints=${endpoint}`], {}),
+      etcdctlOf.appliance(["get", "", "--prefix", "--keys-only", `--endpoints=${endpoint}`], {}),
     );
     assert.equal(left.subject.stdout + left.upstream.stdout, "");
   }

@@ -11,11 +11,11 @@ import { etcdctlOf } from "./session.ts";
 /** The JSON response to a range of all keys. */
 async function getAll({ endpoint }: TestServer) {
   const args = ["get", "", "--prefix", "-w", "json", `--endpoints=${endpoint}`];
-  return JSON.parse((await etcdctlOf.ours(args, {})).stdout);
+  return JSON.parse((await etcdctlOf.appliance(args, {})).stdout);
 }
 
 test("check perf writes for a minute of its clock, prints its result, and deletes its keys", async (t) => {
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   const io = fakeIo();
   // Every reading advances the clock, so the minute is over after some hundred writes.

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
-import { allSay, ourMinor } from "../../support/cluster/versions.ts";
+import { waitForClusterVersion, applianceMinor } from "../../support/cluster/versions.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { etcdctlOf } from "./session.ts";
@@ -77,7 +77,7 @@ async function handOver(cluster: Cluster, tool: ServerKind): Promise<string> {
 test("both etcdctl move the leader of both kinds of clusters", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   if (requireUpstream(t, "etcdctl") === undefined) return;
-  const tools = ["upstream", "ours"] as const;
+  const tools = ["upstream", "appliance"] as const;
   const said = async (kind: ServerKind) =>
     Cluster.with(threeOf(kind), async (cluster) => {
       const transcripts: string[] = [];
@@ -87,8 +87,8 @@ test("both etcdctl move the leader of both kinds of clusters", async (t) => {
   const [byUpstream, byOurs] = await said("upstream");
   assert.match(byUpstream!, /\nLeadership transferred from <m1> to <m2>\nexit 0\n/);
   assert.equal(byOurs, byUpstream, "the appliance's etcdctl on upstream members");
-  const ours = await said("ours");
-  assert.deepEqual(ours, [byUpstream, byUpstream], "both etcdctl on members of the appliance");
+  const appliance = await said("appliance");
+  assert.deepEqual(appliance, [byUpstream, byUpstream], "both etcdctl on members of the appliance");
 });
 
 interface Downgraded {
@@ -102,8 +102,8 @@ async function makeRoom(cluster: Cluster, { tool, minor }: Downgraded): Promise<
   const talk = new Talk(cluster, tool);
   const { members } = cluster;
   const older = `3.${minor - 1}`;
-  const lowered = () => allSay(cluster, `${older}.0`);
-  await allSay(cluster, `3.${minor}.0`);
+  const lowered = () => waitForClusterVersion(cluster, `${older}.0`);
+  await waitForClusterVersion(cluster, `3.${minor}.0`);
   for (const version of ["x", "3.1", `3.${minor + 1}`, `3.${minor}`]) {
     await talk.run(`downgrade validate ${version}`, members);
     await talk.run(`downgrade enable ${version}`, members);
@@ -117,7 +117,7 @@ async function makeRoom(cluster: Cluster, { tool, minor }: Downgraded): Promise<
   await talk.run(`downgrade enable ${older}`, members);
   await lowered();
   await talk.run("downgrade cancel", members);
-  await allSay(cluster, `3.${minor}.0`);
+  await waitForClusterVersion(cluster, `3.${minor}.0`);
   await talk.run(`downgrade enable ${older} -w json`, members);
   await lowered();
   await talk.run("downgrade cancel -w json", members);
@@ -127,7 +127,7 @@ async function makeRoom(cluster: Cluster, { tool, minor }: Downgraded): Promise<
 const rejections = [
   ["x", "wrong downgrade target version format"],
   ["3.1", "invalid downgrade target version"],
-  [`3.${ourMinor + 1}`, "invalid downgrade target version"],
+  [`3.${applianceMinor + 1}`, "invalid downgrade target version"],
   ["<version>", "invalid downgrade target version"],
 ].flatMap(([version, rejection]) =>
   ["validate", "enable"].map(
@@ -174,7 +174,7 @@ exit 0
 `;
 
 test("the appliance's etcdctl enables and cancels a downgrade", async () => {
-  const said = await Cluster.with(threeOf("ours"), (cluster) => makeRoom(cluster, { tool: "ours", minor: ourMinor }));
+  const said = await Cluster.with(threeOf("appliance"), (cluster) => makeRoom(cluster, { tool: "appliance", minor: applianceMinor }));
   assert.equal(said, madeRoom);
 });
 
@@ -184,6 +184,6 @@ if (upstreamMinor() > 5) {
     const minor = upstreamMinor();
     const said = (tool: ServerKind) =>
       Cluster.with(threeOf("upstream"), (cluster) => makeRoom(cluster, { tool, minor }));
-    assert.equal(await said("ours"), await said("upstream"));
+    assert.equal(await said("appliance"), await said("upstream"));
   });
 }

@@ -9,7 +9,7 @@ import { EtcdctlSession, etcdctlOf, etcdctlProgramOf } from "./session.ts";
 import { asNewer } from "./versions.ts";
 
 /** A session that can also have running commands. */
-export class Talk {
+export class InteractiveSession {
   readonly #session: EtcdctlSession;
   readonly #tool: ServerKind;
   readonly #started: Conversation[] = [];
@@ -75,11 +75,11 @@ function withRenewalsOnce(transcript: string): string {
 }
 
 async function onNewServer(
-  talk: (talk: Talk) => Promise<void>,
+  talk: (talk: InteractiveSession) => Promise<void>,
   { tool, server: kind }: { readonly tool: ServerKind; readonly server: ServerKind },
 ): Promise<string> {
   const server = await TestServer.start(kind);
-  const side = new Talk(server, tool);
+  const side = new InteractiveSession(server, tool);
   try {
     await talk(side);
     return withRenewalsOnce(withoutOwnCancellation(withoutLeaseIds(side.transcript)));
@@ -90,16 +90,16 @@ async function onNewServer(
 }
 
 /** Where the appliance's etcdctl runs. */
-const servers = byTier<readonly ServerKind[]>({ gate: ["ours"], full: ["ours", "upstream"] });
+const servers = byTier<readonly ServerKind[]>({ gate: ["appliance"], full: ["appliance", "upstream"] });
 
-export function conversation(name: string, talk: (talk: Talk) => Promise<void>): void {
+export function conversation(name: string, talk: (talk: InteractiveSession) => Promise<void>): void {
   test(`etcdctl: ${name}`, async (t) => {
     if (requireUpstream(t, "etcd") === undefined) return;
     if (requireUpstream(t, "etcdctl") === undefined) return;
     const [expected, upstreamOnAppliance, ...others] = await Promise.all([
       onNewServer(talk, { tool: "upstream", server: "upstream" }),
-      onNewServer(talk, { tool: "upstream", server: "ours" }),
-      ...servers.map((server) => onNewServer(talk, { tool: "ours", server })),
+      onNewServer(talk, { tool: "upstream", server: "appliance" }),
+      ...servers.map((server) => onNewServer(talk, { tool: "appliance", server })),
     ]);
     assert.equal(upstreamOnAppliance, expected);
     for (const other of others) assert.equal(asNewer(other), asNewer(expected));

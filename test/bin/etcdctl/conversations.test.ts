@@ -1,6 +1,6 @@
 // Commands that run until they are stopped: watch, lock and elect, by both etcdctl on both servers. Each test waits for
 // output, never for time to pass.
-import { conversation, type Talk } from "./conversation.ts";
+import { conversation, type InteractiveSession } from "./conversation.ts";
 
 conversation("watch shows events while it runs", async (talk) => {
   const commands = ["watch k", "watch k --prev-kv", "watch '' --prefix -w json"];
@@ -49,7 +49,7 @@ conversation("lock is held by one client at a time", async (talk) => {
 });
 
 /** Resolves when there are two keys with the lock's name. */
-async function twoKeys(talk: Talk): Promise<void> {
+async function twoKeys(talk: InteractiveSession): Promise<void> {
   const watch = talk.start("watch mutex --prefix --rev=1");
   await watch.until(/PUT[\s\S]*PUT/);
   watch.kill("SIGINT");

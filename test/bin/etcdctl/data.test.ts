@@ -13,8 +13,8 @@ import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream, upstreamEtcdctl } from "../../support/upstream.ts";
 import { etcdctlOf } from "./session.ts";
 
-const kinds: readonly ServerKind[] = ["upstream", "ours"];
-const servers = byTier<readonly ServerKind[]>({ gate: ["ours"], full: kinds });
+const kinds: readonly ServerKind[] = ["upstream", "appliance"];
+const servers = byTier<readonly ServerKind[]>({ gate: ["appliance"], full: kinds });
 const [program, ...own] = ownCommand("etcdctl");
 
 async function startServer(t: TestContext, kind: ServerKind): Promise<TestServer> {
@@ -28,7 +28,7 @@ function run(tool: ServerKind, endpoint: string, words: readonly string[]): Prom
 }
 
 async function say(endpoint: string, words: readonly string[]): Promise<string> {
-  const { stdout, stderr, exit } = await run("ours", endpoint, words);
+  const { stdout, stderr, exit } = await run("appliance", endpoint, words);
   assert.equal(exit, 0, stderr);
   return stdout;
 }
@@ -81,7 +81,7 @@ test("snapshot save logs its steps, and rejects what upstream etcdctl rejects", 
   const directory = await temporaryDirectory(t);
   const { endpoint } = await startServer(t, "upstream");
   const path = join(directory, "x.db");
-  const { stderr } = await run("ours", endpoint, ["snapshot", "save", path]);
+  const { stderr } = await run("appliance", endpoint, ["snapshot", "save", path]);
   assert.deepEqual(messagesOf(stderr), [
     "created temporary db file",
     "opened snapshot stream; downloading",
@@ -97,16 +97,16 @@ test("snapshot save logs its steps, and rejects what upstream etcdctl rejects", 
     ["snapshot", "status"],
   ];
   for (const words of refused) {
-    const [upstream, ours] = await Promise.all(kinds.map((tool) => run(tool, endpoint, words)));
-    assert.equal(ours!.exit, upstream!.exit, words.join(" "));
+    const [upstream, appliance] = await Promise.all(kinds.map((tool) => run(tool, endpoint, words)));
+    assert.equal(appliance!.exit, upstream!.exit, words.join(" "));
     const errorOf = ({ stderr: text }: CommandResult) => /^Error: .*/m.exec(text)?.[0];
-    assert.equal(errorOf(ours!), errorOf(upstream!));
+    assert.equal(errorOf(appliance!), errorOf(upstream!));
   }
 });
 
 test("a broken connection leaves no snapshot file", async (t) => {
   const directory = await temporaryDirectory(t);
-  const { endpoint } = await startServer(t, "ours");
+  const { endpoint } = await startServer(t, "appliance");
   // More than the connection holds in transit.
   for (let n = 0; n < 24; n += 1) await say(endpoint, ["put", `k${n}`, "x".repeat(1_000_000)]);
   const proxy = await CuttingProxy.start(t, endpoint);
@@ -134,7 +134,7 @@ for (const kind of servers) {
     if (requireUpstream(t, "etcd") === undefined) return;
     const [source, destination] = await Promise.all([
       startServer(t, kind),
-      startServer(t, kind === "ours" ? "upstream" : "ours"),
+      startServer(t, kind === "appliance" ? "upstream" : "appliance"),
     ]);
     await putAll(source.endpoint, { "a/1": "one", "a/2": "two", "b/1": "other" });
     const words = ["make-mirror", "--prefix=a/", "--dest-prefix=m/"];
@@ -201,16 +201,16 @@ for (const kind of servers) {
     const text = JSON.parse(utf8(await say(endpoint, ["get", "/g/h", "--text-json"])));
     assert.equal(text.kvs[0].key, "/g/h");
     assert.equal(text.kvs[0].value, "<é>");
-    const refused = await run("ours", endpoint, ["ls", "a", "b"]);
+    const refused = await run("appliance", endpoint, ["ls", "a", "b"]);
     assert.equal(refused.exit, 128);
-    const unsupported = await run("ours", endpoint, ["ls", "-w=fields"]);
+    const unsupported = await run("appliance", endpoint, ["ls", "-w=fields"]);
     assert.equal(unsupported.exit, 4);
   });
 
   test(`doctor checks ${kind} etcd`, async (t) => {
     if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return;
     const { endpoint } = await startServer(t, kind);
-    const { stdout, exit } = await run("ours", endpoint, ["doctor", "-w=json"]);
+    const { stdout, exit } = await run("appliance", endpoint, ["doctor", "-w=json"]);
     const findings: { severity: string; text: string }[] = JSON.parse(stdout);
     assert.equal(exit, 0);
     const texts = findings.map(({ text }) => text);
@@ -220,7 +220,7 @@ for (const kind of servers) {
       texts.some((text) => text.startsWith("only one member:")),
       stdout,
     );
-    const dead = await run("ours", "127.0.0.1:1", ["doctor", "--command-timeout=200ms"]);
+    const dead = await run("appliance", "127.0.0.1:1", ["doctor", "--command-timeout=200ms"]);
     assert.equal(dead.exit, 1);
     assert.match(dead.stdout, /^problem {2}127\.0\.0\.1:1: does not answer/m);
   });

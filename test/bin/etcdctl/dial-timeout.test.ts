@@ -13,7 +13,7 @@ import { temporaryDirectory } from "../../support/temporary-directory.ts";
 const [program, ...own] = ownCommand("etcdctl");
 
 test("without a timeout for connecting, streaming commands work", async (t) => {
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   const etcdctl = async (...args: readonly string[]): Promise<string> => {
     const flags = ["--endpoints", `${server.endpoint},,`, "--dial-timeout=0s"];

@@ -5,7 +5,7 @@ import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { requireNamespaces } from "../../support/cluster/network/ip.ts";
 import { runCommand } from "../../support/command.ts";
-import { withNamesOf, type Zone } from "../../support/dns-server.ts";
+import { withDnsZone, type Zone } from "../../support/dns-server.ts";
 import { maskOutput } from "../../support/masks.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
@@ -63,7 +63,7 @@ async function startPlace(t: TestContext, kind: ServerKind): Promise<Place> {
     startTlsServer(kind, { ca, server, client, directory: tls }),
   ]);
   t.after(() => Promise.all([plain.stop(), secure.stop()]));
-  const launcher = await withNamesOf(t, zoneOf(portOf(plain), portOf(secure)));
+  const launcher = await withDnsZone(t, zoneOf(portOf(plain), portOf(secure)));
   return { plain, secure, tls, launcher };
 }
 
@@ -124,14 +124,14 @@ test("both etcdctl find servers in the DNS", async (t) => {
   if (requireUpstream(t, "etcd") === undefined || !requireNamespaces(t)) return;
   if (requireUpstream(t, "etcdctl") === undefined) return;
   const place = await startPlace(t, "upstream");
-  const [upstream, ours] = await Promise.all([transcript("upstream", place), transcript("ours", place)]);
-  assert.equal(ours, upstream);
+  const [upstream, appliance] = await Promise.all([transcript("upstream", place), transcript("appliance", place)]);
+  assert.equal(appliance, upstream);
 });
 
 test("endpoint commands use the servers in the DNS, where upstream etcdctl uses its default", async (t) => {
   if (!requireNamespaces(t)) return;
-  const { launcher, plain } = await startPlace(t, "ours");
-  const [first, ...rest] = [...launcher, ...etcdctlProgramOf.ours];
+  const { launcher, plain } = await startPlace(t, "appliance");
+  const [first, ...rest] = [...launcher, ...etcdctlProgramOf.appliance];
   const args = [...rest, "endpoint", "health", "--discovery-srv=two.test"];
   const { stdout, stderr, exit } = await runCommand(first!, args);
   assert.match(stdout, new RegExp(`^http://m1.plain.test.:${portOf(plain)} is healthy: `));

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { type CertificateFiles, TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { etcdVersion } from "../../../src/platform/base/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
-import { allSay, ourMinor } from "../../support/cluster/versions.ts";
+import { waitForClusterVersion, applianceMinor } from "../../support/cluster/versions.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
 import { requireUpstream, upstreamMinor, upstreamVersion } from "../../support/upstream.ts";
@@ -26,7 +26,7 @@ interface Diagnosis {
 
 async function diagnose(endpoints: readonly string[], flags: readonly string[]): Promise<Diagnosis> {
   const args = ["doctor", `--endpoints=${endpoints.join(",")}`, "-w", "json", ...flags];
-  const { stdout, stderr, exit } = await etcdctlOf.ours(args, {});
+  const { stdout, stderr, exit } = await etcdctlOf.appliance(args, {});
   assert.equal(stderr, "");
   const findings: readonly Finding[] = JSON.parse(stdout);
   for (const { severity, text, remedy } of findings) {
@@ -47,11 +47,11 @@ function faults({ findings }: Diagnosis): string[] {
 const noBackup = "note backups: their age is unknown";
 const hourMs = 3_600 * 1_000;
 const daySeconds = 24 * 3_600;
-const ours = { kind: "ours" } as const;
+const appliance = { kind: "appliance" } as const;
 
 test("the doctor finds a healthy cluster, and reports on its backups", async (t) => {
   const directory = await temporaryDirectory(t);
-  await Cluster.with({ members: [ours, ours, ours] }, async (cluster) => {
+  await Cluster.with({ members: [appliance, appliance, appliance] }, async (cluster) => {
     const unknown = await diagnose(cluster.endpoints, []);
     assert.deepEqual(faults(unknown), [noBackup]);
     assert.equal(unknown.exit, 0);
@@ -81,7 +81,7 @@ test("the doctor finds a healthy cluster, and reports on its backups", async (t)
 });
 
 test("the doctor finds missing members and a lost quorum", async () => {
-  await Cluster.with({ members: [ours, ours, ours] }, async (cluster) => {
+  await Cluster.with({ members: [appliance, appliance, appliance] }, async (cluster) => {
     const { endpoints } = cluster;
     const [first, second, third] = cluster.members;
     const quick = ["--command-timeout=1s"];
@@ -115,9 +115,9 @@ test("the doctor finds missing members and a lost quorum", async () => {
 
 test("the doctor finds members of another version", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const members = [ours, ours, { kind: "upstream" }] as const;
+  const members = [appliance, appliance, { kind: "upstream" }] as const;
   await Cluster.with({ members }, async (cluster) => {
-    await allSay(cluster, `3.${Math.min(upstreamMinor(), ourMinor)}.0`);
+    await waitForClusterVersion(cluster, `3.${Math.min(upstreamMinor(), applianceMinor)}.0`);
     const { exit, findings } = await diagnose(cluster.endpoints, []);
     const skew = findings.find(({ text }) => text.startsWith("members are of versions"));
     const versions = [upstreamVersion(), etcdVersion].sort().join(", ");
@@ -138,7 +138,7 @@ test("the doctor finds certificates that expire soon, the servers' and its own",
   const server = await ca.issue("server", { ...names, validity: soon });
   const client = await ca.issue("client", { validity: late });
   const ending = await ca.issue("ending", { validity: soon });
-  const place = await startTlsServer("ours", { ca, server, client, directory });
+  const place = await startTlsServer("appliance", { ca, server, client, directory });
   t.after(() => place.stop());
   const endpoint = `https://${place.endpoint}`;
   const day = new Date(Date.now() + soon.toSeconds * 1_000).toISOString().slice(0, 10);

@@ -34,7 +34,7 @@ for (const scenario of scenarios) {
     if (requireUpstream(t, "etcdctl") === undefined) return;
     const expected = await upstreamTranscript(scenario);
     assert.doesNotMatch(expected, /\(unexpected\)/, "upstream etcd does what the scenario expects");
-    const actual = await runScenario(scenario, { tool: "upstream", server: "ours" });
+    const actual = await runScenario(scenario, { tool: "upstream", server: "appliance" });
     assert.equal(withoutServerChanges(actual), withoutServerChanges(expected));
   });
 }

@@ -18,7 +18,7 @@ test("a watch leaves a silent connection after the keepalive time and timeout", 
   t.after(() => server.stop());
   const put = async (value: string): Promise<void> => {
     const words = ["--endpoints", server.endpoint, "put", "k", value];
-    const { exit, stderr } = await etcdctlOf.ours(words, { env });
+    const { exit, stderr } = await etcdctlOf.appliance(words, { env });
     assert.equal(exit, 0, stderr);
   };
   const start = async (tool: ServerKind, flags: readonly string[]) => {
@@ -33,17 +33,17 @@ test("a watch leaves a silent connection after the keepalive time and timeout", 
   await put("first");
   const brief = ["--keepalive-time=1s", "--keepalive-timeout=1s"];
   const patient = ["--keepalive-time=1h", "--keepalive-timeout=1s"];
-  const [ours, upstream, waiting] = await Promise.all([
-    start("ours", brief),
+  const [appliance, upstream, waiting] = await Promise.all([
+    start("appliance", brief),
     start("upstream", brief),
-    start("ours", patient),
+    start("appliance", patient),
   ]);
-  for (const { proxy } of [ours, upstream, waiting]) proxy.stall();
+  for (const { proxy } of [appliance, upstream, waiting]) proxy.stall();
   await put("second");
-  await Promise.all([ours, upstream].map(({ watch }) => watch.until(/second\n$/)));
-  assert.equal(ours.watch.stdout, upstream.watch.stdout);
+  await Promise.all([appliance, upstream].map(({ watch }) => watch.until(/second\n$/)));
+  assert.equal(appliance.watch.stdout, upstream.watch.stdout);
   assert.deepEqual(
-    [ours, upstream, waiting].map(({ proxy }) => proxy.accepted),
+    [appliance, upstream, waiting].map(({ proxy }) => proxy.accepted),
     [2, 2, 1],
   );
   assert.equal(waiting.watch.stdout, "PUT\nk\nfirst\n");
@@ -53,8 +53,8 @@ test("a watch leaves a silent connection after the keepalive time and timeout", 
 test("for a lease that they cannot renew, both etcdctl only report that it is gone", async (t) => {
   if (requireUpstream(t, "etcdctl") === undefined) return;
   const words = ["lease", "keep-alive", "1", `--endpoints=${await freeAddress()}`];
-  const [upstream, ours] = await Promise.all([etcdctlOf.upstream(words, { env }), etcdctlOf.ours(words, { env })]);
+  const [upstream, appliance] = await Promise.all([etcdctlOf.upstream(words, { env }), etcdctlOf.appliance(words, { env })]);
   const stdout = "lease 0000000000000001 expired or revoked.\n";
   assert.deepEqual(upstream, { stdout, stderr: "", exit: 0 });
-  assert.deepEqual(ours, upstream);
+  assert.deepEqual(appliance, upstream);
 });

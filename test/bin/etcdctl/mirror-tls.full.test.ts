@@ -12,7 +12,7 @@ import { startTlsServer, type TlsIdentity } from "../../support/tls-server.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { etcdctlOf, etcdctlProgramOf } from "./session.ts";
 
-const kinds: readonly ServerKind[] = ["upstream", "ours"];
+const kinds: readonly ServerKind[] = ["upstream", "appliance"];
 const env = { ETCDCTL_API: "3" };
 
 interface Certificates extends TlsIdentity {
@@ -34,10 +34,10 @@ after(() => rm(identity.directory, { recursive: true, force: true }));
 
 /** A source with one key. */
 async function startSource(t: TestContext): Promise<string> {
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   const { endpoint } = server;
-  const put = await etcdctlOf.ours(["--endpoints", endpoint, "put", "k", "v"], { env });
+  const put = await etcdctlOf.appliance(["--endpoints", endpoint, "put", "k", "v"], { env });
   assert.equal(put.exit, 0, put.stderr);
   return endpoint;
 }
@@ -69,7 +69,7 @@ const destinationFiles = ({ ca, client }: TlsIdentity): string[] => [
 async function arrived(endpoint: string): Promise<void> {
   const { ca, client } = identity;
   const files = ["--cacert", ca.caFile, "--cert", client.cert, "--key", client.key];
-  const [program, ...own] = etcdctlProgramOf.ours;
+  const [program, ...own] = etcdctlProgramOf.appliance;
   const words = [...own, "--endpoints", endpoint, ...files, "watch", "k", "--rev=1"];
   const watch = new Conversation(program, words, { env });
   await watch.until(/^PUT\nk\nv\n$/);
@@ -83,7 +83,7 @@ const ways: readonly { readonly name: string; readonly more: string[]; readonly 
   { name: "an https endpoint", more: [], scheme: "https://" },
 ];
 
-for (const kind of byTier<readonly ServerKind[]>({ gate: ["ours"], full: kinds })) {
+for (const kind of byTier<readonly ServerKind[]>({ gate: ["appliance"], full: kinds })) {
   for (const { name, more, scheme } of byTier({ gate: ways.slice(0, 1), full: ways })) {
     test(`both etcdctl mirror to ${kind} etcd with TLS, by ${name}`, async (t) => {
       if (requireUpstream(t, "etcd") === undefined) return;
@@ -97,7 +97,7 @@ for (const kind of byTier<readonly ServerKind[]>({ gate: ["ours"], full: kinds }
         await arrived(destination);
         mirror.kill("SIGINT");
         const { exit } = await mirror.end();
-        assert.equal(exit, tool === "ours" ? 5 : "SIGINT");
+        assert.equal(exit, tool === "appliance" ? 5 : "SIGINT");
       }
     });
   }
@@ -111,9 +111,9 @@ test("unusable files for the destination are rejected by both etcdctl alike", as
     ["--dest-cacert", join(directory, "none.pem")],
   ]) {
     const words = ["make-mirror", ...flags, "127.0.0.1:1"];
-    const [upstream, ours] = await Promise.all(kinds.map((tool) => startMirror(t, tool, words).end()));
-    assert.equal(ours!.exit, 128);
-    assert.deepEqual(ours, upstream);
+    const [upstream, appliance] = await Promise.all(kinds.map((tool) => startMirror(t, tool, words).end()));
+    assert.equal(appliance!.exit, 128);
+    assert.deepEqual(appliance, upstream);
   }
 });
 
@@ -126,7 +126,7 @@ test("while TLS with the destination fails, the reason is printed and the connec
   const ways = [["--dest-insecure-transport=false"], ["--dest-cacert", otherCa, ...certificate]];
   for (const flags of ways) {
     const words = ["--endpoints", source, "--command-timeout=3s", "make-mirror", ...flags];
-    const mirror = startMirror(t, "ours", [...words, destination]);
+    const mirror = startMirror(t, "appliance", [...words, destination]);
     await mirror.until(/x509: certificate signed by unknown authority[\s\S]*; retrying\n/);
     mirror.kill("SIGINT");
     assert.equal((await mirror.end()).exit, 5);
@@ -140,13 +140,13 @@ test("the source's certificate is not presented to the destination", async (t) =
   t.after(stop);
   const files = ["--cacert", ca.caFile, "--cert", client.cert, "--key", client.key];
   const at = ["--endpoints", source, ...files];
-  const put = await etcdctlOf.ours([...at, "put", "k", "v"], { env });
+  const put = await etcdctlOf.appliance([...at, "put", "k", "v"], { env });
   assert.equal(put.exit, 0, put.stderr);
   // Without TLS: a server that was dialled with TLS would not respond.
-  const destination = await TestServer.start("ours");
+  const destination = await TestServer.start("appliance");
   t.after(() => destination.stop());
-  const mirror = startMirror(t, "ours", [...at, "make-mirror", destination.endpoint]);
-  const [program, ...own] = etcdctlProgramOf.ours;
+  const mirror = startMirror(t, "appliance", [...at, "make-mirror", destination.endpoint]);
+  const [program, ...own] = etcdctlProgramOf.appliance;
   const words = [...own, "--endpoints", destination.endpoint, "watch", "k", "--rev=1"];
   const watch = new Conversation(program, words, { env });
   t.after(() => watch.kill("SIGKILL"));

@@ -15,7 +15,7 @@ import { etcdctlProgramOf } from "./session.ts";
 
 const { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const { Compact, DeleteRange, Put, Range, Txn } = services["etcdserverpb.KV"];
-const kinds: readonly ServerKind[] = ["upstream", "ours"];
+const kinds: readonly ServerKind[] = ["upstream", "appliance"];
 const env = { ETCDCTL_API: "3" };
 /** MIRRORED_KEYS=100000 mirrors more keys. */
 const manyKeys = Number(process.env.MIRRORED_KEYS ?? byTier({ gate: 1_000, full: 20_000 }));
@@ -132,7 +132,7 @@ test("a destination with authentication gets the user, and an unknown user ends 
   await ctl("auth", "enable");
   const words = ["--endpoints", source.endpoint, "make-mirror"];
   // Upstream etcdctl supports this since 3.5.
-  const tools = upstreamMinor() < 5 ? (["ours"] as const) : kinds;
+  const tools = upstreamMinor() < 5 ? (["appliance"] as const) : kinds;
   for (const tool of tools) {
     const ways = [["--dest-user=root:secret"], ["--dest-user=root", "--dest-password=secret"]];
     for (const [n, way] of ways.entries()) {
@@ -172,7 +172,7 @@ test("many keys arrive, also those written meanwhile", async (t) => {
     await source.client.ask(Txn, TxnRequest.create({ success }));
   }
   const words = ["--endpoints", source.endpoint, "make-mirror", destination.endpoint];
-  const mirror = startMirror(t, "ours", words);
+  const mirror = startMirror(t, "appliance", words);
   await seen(destination.client, "bulk/0000000");
   for (let n = 0; n < 500; n++) {
     const key = `bulk/${String(random.below(manyKeys)).padStart(7, "0")}`;
@@ -190,7 +190,7 @@ test("a mirror continues with --rev, and reports if that revision is compacted",
   const [source, destination] = [await start(t, "upstream"), await start(t, "upstream")];
   const words = ["--endpoints", source.endpoint, "make-mirror"];
   await put(source.client, "a", "1");
-  const first = startMirror(t, "ours", [...words, destination.endpoint]);
+  const first = startMirror(t, "appliance", [...words, destination.endpoint]);
   await seen(destination.client, "a");
   const ended = await interrupt(first);
   const next = Number(/resume with --rev (\d+)/.exec(ended.stderr)?.[1]);
@@ -199,14 +199,14 @@ test("a mirror continues with --rev, and reports if that revision is compacted",
   await remove(source.client, "a");
   // The compacted history is not needed: the deletion is at the revision itself.
   await source.client.ask(Compact, CompactionRequest.create({ revision: 3n }));
-  const second = startMirror(t, "ours", [...words, `--rev=${next}`, destination.endpoint]);
+  const second = startMirror(t, "appliance", [...words, `--rev=${next}`, destination.endpoint]);
   await put(source.client, "c", "3");
   await seen(destination.client, "c");
   await interrupt(second);
   assert.deepEqual(await pairsOf(destination.client), { b: "2", c: "3" });
 
   await source.client.ask(Compact, CompactionRequest.create({ revision: 5n }));
-  const tools = upstreamMinor() < 6 ? (["ours"] as const) : kinds;
+  const tools = upstreamMinor() < 6 ? (["appliance"] as const) : kinds;
   const results: string[] = [];
   for (const tool of tools) {
     const args = [...words, `--rev=${next}`, destination.endpoint];
@@ -216,7 +216,7 @@ test("a mirror continues with --rev, and reports if that revision is compacted",
   }
   assert.equal(new Set(results).size, 1, results.join("\n"));
   // Existing keys come first, without a revision.
-  const third = startMirror(t, "ours", [...words, destination.endpoint]);
+  const third = startMirror(t, "appliance", [...words, destination.endpoint]);
   await put(source.client, "d", "4");
   await seen(destination.client, "d");
   await interrupt(third);
@@ -228,7 +228,7 @@ test("after a broken connection, the source is watched from where it was", async
   const [source, destination] = [await start(t, "upstream"), await start(t, "upstream")];
   const proxy = await CuttingProxy.start(t, source.endpoint);
   const words = ["--endpoints", proxy.endpoint, "make-mirror", destination.endpoint];
-  const mirror = startMirror(t, "ours", words);
+  const mirror = startMirror(t, "appliance", words);
   await put(source.client, "a", "1");
   await seen(destination.client, "a");
   for (let n = 0; n < 5; n++) {
@@ -254,7 +254,7 @@ test("a destination that is killed and returns gets what was written meanwhile",
   const before = await start(t, "upstream", "--data-dir", dir);
   const proxy = await CuttingProxy.start(t, before.endpoint);
   const words = ["--endpoints", source.endpoint, "make-mirror", proxy.endpoint];
-  const mirror = startMirror(t, "ours", words);
+  const mirror = startMirror(t, "appliance", words);
   await put(source.client, "a", "1");
   await seen(before.client, "a");
   await before.server.kill();

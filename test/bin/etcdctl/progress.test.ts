@@ -8,8 +8,8 @@ import { type ServerKind, TestServer } from "../../support/server.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { etcdctlOf, etcdctlProgramOf } from "./session.ts";
 
-const kinds: readonly ServerKind[] = ["upstream", "ours"];
-const servers = byTier<readonly ServerKind[]>({ gate: ["ours"], full: kinds });
+const kinds: readonly ServerKind[] = ["upstream", "appliance"];
+const servers = byTier<readonly ServerKind[]>({ gate: ["appliance"], full: kinds });
 const brief = ["--experimental-watch-progress-notify-interval=200ms"];
 
 /** The output for repetitions of the same notification. */
@@ -34,12 +34,12 @@ for (const kind of servers) {
     t.after(() => server.stop());
     const at = ["--endpoints", server.endpoint];
     const put = async (value: string): Promise<void> => {
-      const { exit, stderr } = await etcdctlOf.ours([...at, "put", "k", value], { env: {} });
+      const { exit, stderr } = await etcdctlOf.appliance([...at, "put", "k", value], { env: {} });
       assert.equal(exit, 0, stderr);
     };
     await put("first");
-    const tools = upstreamMinor() < 5 ? (["ours"] as const) : kinds;
-    const silent = startWatch(t, "ours", [...at, "k", "--rev=2"]);
+    const tools = upstreamMinor() < 5 ? (["appliance"] as const) : kinds;
+    const silent = startWatch(t, "appliance", [...at, "k", "--rev=2"]);
     await silent.until(/first\n/);
     for (const tool of tools) {
       for (const [form, pattern] of Object.entries(forms)) {

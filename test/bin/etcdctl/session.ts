@@ -49,13 +49,13 @@ export type Etcdctl = (
 /** The program to start if a separate process is needed. */
 export const etcdctlProgramOf: Readonly<Record<ServerKind, readonly [string, ...string[]]>> = {
   upstream: [upstreamEtcdctl],
-  ours: ownCommand("etcdctl"),
+  appliance: ownCommand("etcdctl"),
 };
 
 export const etcdctlOf: Readonly<Record<ServerKind, Etcdctl>> = {
   upstream: (words, options) => runCommand(upstreamEtcdctl, words, options),
   /** In this process, as starting one for each command would take most of the time. */
-  async ours(words, options) {
+  async appliance(words, options) {
     const io = fakeIo(options);
     const exit = await runEtcdctl(words, io);
     return { stdout: io.stdoutText, stderr: io.stderrText, exit };

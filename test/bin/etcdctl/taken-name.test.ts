@@ -7,7 +7,7 @@ import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { TestServer } from "../../support/server.ts";
 
 test("a member cannot be added under the name of another one", async (t) => {
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   const etcdctl = async (...args: readonly string[]) => {
     const io = fakeIo();

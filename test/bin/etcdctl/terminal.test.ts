@@ -164,10 +164,10 @@ for (const scene of selected) {
     for (const name of ["python3", "etcd", "etcdctl"] as const) {
       if (requireUpstream(t, name) === undefined) return;
     }
-    const [upstream, ours] = await Promise.all([onOwnServer(t, "upstream", scene), onOwnServer(t, "ours", scene)]);
-    assert.deepEqual(ours, upstream);
-    assert.ok(ours.isShowing, "the terminal shows again what is typed");
-    assert.doesNotMatch(ours.screen, /secret|secrex|wrong|new\n|other/);
+    const [upstream, appliance] = await Promise.all([onOwnServer(t, "upstream", scene), onOwnServer(t, "appliance", scene)]);
+    assert.deepEqual(appliance, upstream);
+    assert.ok(appliance.isShowing, "the terminal shows again what is typed");
+    assert.doesNotMatch(appliance.screen, /secret|secrex|wrong|new\n|other/);
   });
 }
 
@@ -177,7 +177,7 @@ test("a password that is typed right after the prompt is not shown", async (t) =
   }
   const move = { shown: /Password: /, keys: "secret\n" };
   const scene = { name: "", before: withRoot, command: "get a --user root", moves: [move] };
-  const { screen, exit } = await onOwnServer(t, "ours", scene);
+  const { screen, exit } = await onOwnServer(t, "appliance", scene);
   assert.deepEqual({ screen, exit }, { screen: "Password: \na\n1\n", exit: 0 });
 });
 
@@ -186,7 +186,7 @@ test("a password prompt can be interrupted, with the usual exit code", async (t)
     if (requireUpstream(t, name) === undefined) return;
   }
   const moves = [asked(/Password: /, interrupt)];
-  const end = await onOwnServer(t, "ours", { name: "", command: "get a --user root", moves });
+  const end = await onOwnServer(t, "appliance", { name: "", command: "get a --user root", moves });
   assert.deepEqual(end, { screen: "Password: \n", isShowing: true, exit: 130 });
 });
 
@@ -195,16 +195,16 @@ const redrawn = "\r\u001b[K";
 
 test("a snapshot shows its progress only on a terminal", async (t) => {
   if (requireUpstream(t, "python3") === undefined) return;
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   const directory = await temporaryDirectory(t);
   const args = ["snapshot", "save"];
-  const { screen, exit } = await etcdctlAt("ours", server, [...args, join(directory, "one")]).end();
+  const { screen, exit } = await etcdctlAt("appliance", server, [...args, join(directory, "one")]).end();
   assert.equal(exit, 0, screen);
   const [, progress, rest] = screen.split(redrawn);
   assert.match(progress!, /^[\d.]+ [kM]?B of [\d.]+ [kM]?B, [\d.]+ [kMG]?B\/s$/);
   assert.ok(rest!.endsWith(`Snapshot saved at ${join(directory, "one")}\n`), screen);
-  const [program, ...own] = etcdctlProgramOf.ours;
+  const [program, ...own] = etcdctlProgramOf.appliance;
   const env = { ETCDCTL_ENDPOINTS: server.endpoint };
   const piped = await runCommand(program, [...own, ...args, join(directory, "two")], { env });
   assert.equal(piped.stdout, `Snapshot saved at ${join(directory, "two")}\n`);
@@ -213,9 +213,9 @@ test("a snapshot shows its progress only on a terminal", async (t) => {
 
 test("a load check shows its progress on a terminal, and cleans up if it is interrupted", async (t) => {
   if (requireUpstream(t, "python3") === undefined) return;
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
-  const terminal = etcdctlAt("ours", server, ["check", "perf", "--load=s"]);
+  const terminal = etcdctlAt("appliance", server, ["check", "perf", "--load=s"]);
   await terminal.until(/\d+ of 60 seconds, \d+ writes/);
   terminal.type(interrupt);
   const { screen } = await terminal.end();
@@ -223,6 +223,6 @@ test("a load check shows its progress on a terminal, and cleans up if it is inte
   assert.equal(before, "");
   assert.match(progress!, /^\d+ of 60 seconds, \d+ writes/);
   assert.match(screen.split(redrawn).at(-1)!, /^(PASS|FAIL|Slowest|Stddev)[\s\S]*\n(PASS|FAIL)\n$/);
-  const session = new EtcdctlSession(server, etcdctlOf.ours);
+  const session = new EtcdctlSession(server, etcdctlOf.appliance);
   assert.equal(await session.run("get '' --prefix --keys-only"), "$ etcdctl get '' --prefix --keys-only\nexit 0\n");
 });

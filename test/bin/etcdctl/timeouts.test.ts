@@ -78,7 +78,7 @@ const endless = { txn: 1, "lease timetolive 1": 2, "lease list": 2, "user list":
 
 const scenario: Scenario = { name: "nobody answers", steps };
 
-async function saidBy(tool: "upstream" | "ours", endpoint: string, out: string): Promise<string> {
+async function saidBy(tool: "upstream" | "appliance", endpoint: string, out: string): Promise<string> {
   const server = { endpoint, places: { $out: out } };
   return asNewer(await transcriptOf(server, scenario, etcdctlOf[tool]));
 }
@@ -94,12 +94,12 @@ for (const [where, open] of Object.entries(places)) {
   test(`both etcdctl respect their timeout, ${where}`, async (t) => {
     if (requireUpstream(t, "etcdctl") === undefined) return;
     const [endpoint, out] = await Promise.all([open(t), temporaryDirectory(t)]);
-    const [upstream, ours] = await Promise.all([
+    const [upstream, appliance] = await Promise.all([
       saidBy("upstream", endpoint, out),
-      saidBy("ours", endpoint, await temporaryDirectory(t)),
+      saidBy("appliance", endpoint, await temporaryDirectory(t)),
     ]);
     assert.doesNotMatch(upstream, /\(unexpected\)/);
-    assert.equal(ours, upstream);
+    assert.equal(appliance, upstream);
   });
 }
 
@@ -108,7 +108,7 @@ test("the appliance's etcdctl respects its timeout even where upstream etcdctl w
   const env = { ETCDCTL_ENDPOINTS: endpoint, ETCDCTL_COMMAND_TIMEOUT: "250ms" };
   for (const [command, wanted] of Object.entries(endless)) {
     const stdin = "\n\n\n";
-    const { stdout, stderr, exit } = await etcdctlOf.ours(command.split(" "), { env, stdin });
+    const { stdout, stderr, exit } = await etcdctlOf.appliance(command.split(" "), { env, stdin });
     assert.deepEqual({ stdout, exit }, { stdout: "", exit: wanted }, command);
     assert.match(stderr, /^Error: .*context deadline exceeded/m, command);
   }

@@ -66,7 +66,7 @@ async function transcript(tool: ServerKind, kind: ServerKind, scenario: Scenario
 }
 
 /** Where the appliance's etcdctl runs. */
-const servers = byTier<readonly ServerKind[]>({ gate: ["ours"], full: ["ours", "upstream"] });
+const servers = byTier<readonly ServerKind[]>({ gate: ["appliance"], full: ["appliance", "upstream"] });
 
 const scenarios = scenariosByTier(tlsScenarios, [
   "a client with a certificate is served, whatever the command",
@@ -80,7 +80,7 @@ for (const scenario of scenarios) {
     if (requireUpstream(t, "etcdctl") === undefined) return;
     const [upstream, ...others] = await Promise.all([
       transcript("upstream", "upstream", scenario),
-      ...servers.map((server) => transcript("ours", server, scenario)),
+      ...servers.map((server) => transcript("appliance", server, scenario)),
     ]);
     assert.doesNotMatch(upstream, /\(unexpected\)/);
     for (const other of others) assert.equal(other, upstream);
@@ -95,7 +95,7 @@ test("both etcdctl, with TLS: without --cacert the system's CAs are used", async
   const { cert, key } = identity.client;
   const args = ["put", "a", "1", `--endpoints=https://${server.endpoint}`, `--cert=${cert}`, `--key=${key}`];
   const env = { ETCDCTL_API: "3", SSL_CERT_FILE: identity.ca.caFile };
-  for (const kind of ["upstream", "ours"] as const) {
+  for (const kind of ["upstream", "appliance"] as const) {
     const [program, ...own] = etcdctlProgramOf[kind];
     const { stdout, exit } = await runCommand(program, [...own, ...args], { env });
     assert.deepEqual({ stdout, exit }, { stdout: "OK\n", exit: 0 }, kind);

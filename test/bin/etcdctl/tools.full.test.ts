@@ -15,12 +15,12 @@ for (const scenario of recordedScenarios) {
   test(`the appliance's etcdctl on upstream etcd: ${scenario.name}`, async (t) => {
     if (requireUpstream(t, "etcd") === undefined) return;
     if (requireUpstream(t, "etcdctl") === undefined) return;
-    const actual = await runScenario(scenario, { tool: "ours", server: "upstream" });
+    const actual = await runScenario(scenario, { tool: "appliance", server: "upstream" });
     assert.equal(asNewer(actual), asNewer(await upstreamTranscript(scenario)));
   });
 
   test(`upstream etcdctl 3.7.4 on the appliance: ${scenario.name}`, async () => {
-    const actual = await runScenario(scenario, { tool: etcdctl37, server: "ours" });
+    const actual = await runScenario(scenario, { tool: etcdctl37, server: "appliance" });
     const expected = recordedTranscript("3.7.4", scenario);
     assert.equal(withoutServerChanges(actual, 7), withoutServerChanges(expected, 7));
   });

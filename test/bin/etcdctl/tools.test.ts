@@ -9,7 +9,7 @@ import { asNewer } from "./versions.ts";
 
 for (const scenario of recordedScenarios) {
   test(`the appliance's etcdctl: ${scenario.name}`, async (t) => {
-    const actual = await runScenario(scenario, { tool: "ours", server: "ours" });
+    const actual = await runScenario(scenario, { tool: "appliance", server: "appliance" });
     await t.test("as 3.7.4", () => {
       const expected = recordedTranscript("3.7.4", scenario);
       assert.equal(withoutChangesOf37(actual), withoutChangesOf37(expected));

@@ -7,22 +7,22 @@ import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { runEtcdutl } from "../../../src/bin/etcdutl/index.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
-import { memberTools, takeDataDir } from "../../../src/store/datadir/data-dir.ts";
+import { memberTools, acquireDataDir } from "../../../src/store/datadir/data-dir.ts";
 import { firstMembers, restoreMember } from "../../../src/store/datadir/restore-member.ts";
 import { openStoreFile } from "../../../src/store/datadir/store-file.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { emptySnapshot } from "./empty-snapshot.ts";
-import { etcdutl, saidBy } from "./etcdutl.ts";
+import { etcdutl, etcdutlOutput } from "./etcdutl.ts";
 
 test("an empty store has a status, a hash, and is restored and defragmented", async (t) => {
   const path = await emptySnapshot(t);
-  const status = JSON.parse(await saidBy("snapshot", "status", path, "--write-out=json"));
+  const status = JSON.parse(await etcdutlOutput("snapshot", "status", path, "--write-out=json"));
   assert.deepEqual([status.revision, status.totalKey], [0, 0]);
-  assert.match(await saidBy("hashkv", path), /^\d+, 1, -1\n$/);
+  assert.match(await etcdutlOutput("hashkv", path), /^\d+, 1, -1\n$/);
   const target = `${path}.etcd`;
-  await saidBy("snapshot", "restore", path, "--data-dir", target);
+  await etcdutlOutput("snapshot", "restore", path, "--data-dir", target);
   assert.deepEqual((await readdir(join(target, "member"))).sort(), ["snap", "store", "wal"]);
-  assert.equal(await saidBy("defrag", "--data-dir", target), "");
+  assert.equal(await etcdutlOutput("defrag", "--data-dir", target), "");
   const missing = await etcdutl("defrag", "--data-dir", `${path}.none`);
   assert.equal(missing.exit, 1);
   assert.match(missing.stderr, /^Error: Failed to defragment etcd data\[.*none\] \(no member of this etcd found/);
@@ -34,7 +34,7 @@ test("a WAL may be restored beside the data directory, and anywhere inside it", 
     const dir = join(path, "..", walDir.replace(/\W/g, "-"));
     await mkdir(join(dir, "beside"), { recursive: true });
     const flags = ["--data-dir", join(dir, "data"), "--wal-dir", join(dir, walDir)];
-    await saidBy("snapshot", "restore", path, ...flags);
+    await etcdutlOutput("snapshot", "restore", path, ...flags);
     const [segment] = await readdir(join(dir, walDir));
     assert.equal(segment, "0000000000000000-0000000000000000.wal");
     assert.deepEqual((await readdir(dir)).sort(), ["beside", "data"]);
@@ -76,7 +76,7 @@ test("etcdctl's old commands do what etcdutl's do, and say that they have moved"
     return { exit, stdout: io.stdoutText, stderr: io.stderrText };
   };
   const status = await etcdctl("status", path);
-  assert.deepEqual([status.exit, status.stdout], [0, await saidBy("snapshot", "status", path)]);
+  assert.deepEqual([status.exit, status.stdout], [0, await etcdutlOutput("snapshot", "status", path)]);
   assert.match(status.stderr, /^Deprecated: Use `etcdutl snapshot status` instead\.\n\n$/);
   const target = `${path}.etcd`;
   const restored = await etcdctl("restore", path, "--data-dir", target);
@@ -90,8 +90,8 @@ test("the restore of a cluster prints a command for every member, with a new tok
   const scripts = join(path, "..", "scripts");
   const cluster = "m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380";
   const args = ["cluster", "restore", path, "--initial-cluster", cluster];
-  const said = await saidBy(...args, "--data-dir", "/srv/it's etcd", "--script-dir", scripts);
-  const { hash } = JSON.parse(await saidBy("snapshot", "status", path, "-w", "json"));
+  const said = await etcdutlOutput(...args, "--data-dir", "/srv/it's etcd", "--script-dir", scripts);
+  const { hash } = JSON.parse(await etcdutlOutput("snapshot", "status", path, "-w", "json"));
   for (const n of [1, 2]) {
     const words =
       `--name m${n} --initial-cluster ${cluster} --initial-cluster-token restored-${hash.toString(16)} ` +
@@ -154,7 +154,7 @@ test("there are completions for four shells, a version and help", async () => {
     powershell: /^# powershell completion for etcdutl\n/,
   };
   for (const [shell, begin] of Object.entries(begins)) {
-    const script = await saidBy("completion", shell);
+    const script = await etcdutlOutput("completion", shell);
     assert.match(script, begin);
     assert.match(script, /target-version/);
   }
@@ -164,15 +164,15 @@ test("there are completions for four shells, a version and help", async () => {
     assert.deepEqual([exit, stderr.startsWith(`Error: ${said}`)], [1, true], stderr);
   }
   const version = /^etcdutl version: 3\.\d+\.\d+\nAPI version: 3\.\d+\n$/;
-  for (const form of ["simple", "json"]) assert.match(await saidBy("version", "-w", form), version);
-  assert.match(await saidBy("help", "import"), /etcdutl import <directory>/);
+  for (const form of ["simple", "json"]) assert.match(await etcdutlOutput("version", "-w", form), version);
+  assert.match(await etcdutlOutput("help", "import"), /etcdutl import <directory>/);
 });
 
 test("the size of the memory map is accepted and ignored", async (t) => {
   const path = await emptySnapshot(t);
   for (const size of ["0", "1000", "18446744073709551615"]) {
     const flags = ["--data-dir", `${path}.${size}`, `--initial-memory-map-size=${size}`];
-    await saidBy("snapshot", "restore", path, ...flags);
+    await etcdutlOutput("snapshot", "restore", path, ...flags);
   }
   const bad = await etcdutl("snapshot", "restore", path, "--initial-memory-map-size=x");
   const text = 'invalid argument "x" for "--initial-memory-map-size" flag: strconv.ParseUint';
@@ -185,11 +185,11 @@ test("every output format has its own text, and missing things are reported", as
     json: '{"hash":HASH,"hashRevision":1,"compactRevision":-1}\n',
     fields: '"Hash" : HASH\n"Hash revision" : 1\n"Compact revision" : -1\n',
   };
-  const hash = (await saidBy("hashkv", path)).split(",")[0]!;
+  const hash = (await etcdutlOutput("hashkv", path)).split(",")[0]!;
   for (const [form, text] of Object.entries(forms)) {
-    assert.equal(await saidBy("hashkv", path, "-w", form), text.replace("HASH", hash));
+    assert.equal(await etcdutlOutput("hashkv", path, "-w", form), text.replace("HASH", hash));
   }
-  assert.match(await saidBy("hashkv", path, "-w", "table"), /\| HASH REVISION \| COMPACT REVISION \|\n/);
+  assert.match(await etcdutlOutput("hashkv", path, "-w", "table"), /\| HASH REVISION \| COMPACT REVISION \|\n/);
   for (const words of [["hashkv"], ["snapshot", "status"]]) {
     for (const form of ["protobuf", "nonsense"]) {
       const { exit, stderr } = await etcdutl(...words, path, "-w", form);
@@ -208,9 +208,9 @@ test("every output format has its own text, and missing things are reported", as
 test("defrag waits for a data directory that is in use, and reports that", async (t) => {
   const path = await emptySnapshot(t);
   const target = `${path}.etcd`;
-  await saidBy("snapshot", "restore", path, "--data-dir", target);
+  await etcdutlOutput("snapshot", "restore", path, "--data-dir", target);
   const tools = memberTools(fakeIo());
-  const lock = await takeDataDir(target, tools);
+  const lock = await acquireDataDir(target, tools);
   const noted = Promise.withResolvers<void>();
   const io = fakeIo();
   const stderr = { ...io.stderr, write: (text: string | Buffer) => noted.resolve(io.stderr.write(text)) };

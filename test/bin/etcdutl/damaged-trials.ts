@@ -12,7 +12,7 @@ import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { damaged } from "./damaged-file.ts";
-import { etcdutl, type Said } from "./etcdutl.ts";
+import { etcdutl, type EtcdutlResult } from "./etcdutl.ts";
 
 const { DeleteRangeRequest, LeaseGrantRequest, PutRequest } = etcdserverpb;
 const { DeleteRange, Put } = services["etcdserverpb.KV"];
@@ -21,7 +21,7 @@ const { LeaseGrant } = services["etcdserverpb.Lease"];
 /** Largest allocation at once. */
 const allocatedBytesMax = 16 << 20;
 /** Errors that show a bug of the tools. */
-const mistake = /TypeError|undefined|is not a function|AssertionError|at .*\.ts:\d+|out of memory/;
+const internalError = /TypeError|undefined|is not a function|AssertionError|at .*\.ts:\d+|out of memory/;
 
 /** A small store with all kinds of data, and the directory of the stopped upstream member with it. */
 async function upstreamStore(t: TestContext) {
@@ -61,7 +61,7 @@ interface Trial {
   readonly count: number;
   readonly bytes: Buffer;
   readonly path: string;
-  run(): Promise<Said>;
+  run(): Promise<EtcdutlResult>;
   /** Called after a rejection. */
   check(): Promise<void>;
   /** Called after it was read. */
@@ -91,7 +91,7 @@ async function tryDamaged(
       refused++;
       assert.equal(exit, 1, what);
       assert.match(stderr, /^Error: \S.*$/m, what);
-      assert.doesNotMatch(stderr, mistake, what);
+      assert.doesNotMatch(stderr, internalError, what);
       await trial.check();
     }
   });

@@ -12,21 +12,21 @@ import { Filler } from "./filling.ts";
 
 const run = promisify(execFile);
 
-export interface Said {
+export interface EtcdutlResult {
   readonly exit: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
 /** The appliance's etcdutl, in this process. */
-export async function etcdutl(...argv: readonly string[]): Promise<Said> {
+export async function etcdutl(...argv: readonly string[]): Promise<EtcdutlResult> {
   const io = fakeIo();
   const exit = await runEtcdutl(argv, io);
   return { exit, stdout: io.stdoutText, stderr: io.stderrText };
 }
 
 /** Its output; it must succeed. */
-export async function saidBy(...argv: readonly string[]): Promise<string> {
+export async function etcdutlOutput(...argv: readonly string[]): Promise<string> {
   const { exit, stdout, stderr } = await etcdutl(...argv);
   assert.equal(exit, 0, stderr);
   return stdout;

@@ -10,7 +10,7 @@ import { silentLogger } from "../../../src/store/apply/testing/key-space.ts";
 import { openWal } from "../../../src/store/wal/index.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { etcdutl, saidBy, sameMember, startOn } from "./etcdutl.ts";
+import { etcdutl, etcdutlOutput, sameMember, startOn } from "./etcdutl.ts";
 
 /** Appends and commits a put whose key is cut off. @returns its index */
 async function appendUndecodable(dataDir: string): Promise<number> {
@@ -33,7 +33,7 @@ test("the state before an entry that stops the member is exported and restored, 
   const [data, restored, file] = [join(dir, "data"), join(dir, "restored"), join(dir, "before.db")];
   // The writes are only in the WAL.
   const seldom = ["--backend-batch-interval", "1h", "--backend-batch-limit", "1000000"];
-  const { server, client } = await startOn(t, "ours", data, seldom);
+  const { server, client } = await startOn(t, "appliance", data, seldom);
   await client.fill(new SeededRandom(1), { keys: 200, leases: [1n, 2n] });
   const acknowledged = [await client.hash(), await client.leases()];
   const exportBefore = (index: number) => etcdutl("snapshot", "export", data, file, "--before-index", `${index}`);
@@ -41,7 +41,7 @@ test("the state before an entry that stops the member is exported and restored, 
   const index = await appendUndecodable(data);
 
   const failure = new RegExp(`Cannot apply log entry ${index} \\(term \\d+, type unknown\\)`);
-  await assert.rejects(TestServer.start("ours", ["--data-dir", data, ...seldom]), failure);
+  await assert.rejects(TestServer.start("appliance", ["--data-dir", data, ...seldom]), failure);
 
   assert.match((await exportBefore(index + 1)).stderr, failure);
   assert.match((await exportBefore(index + 100)).stderr, /allows --before-index from \d+ to \d+/);
@@ -50,7 +50,7 @@ test("the state before an entry that stops the member is exported and restored, 
   assert.equal(exported.exit, 0, exported.stderr);
   assert.match((await exportBefore(index)).stderr, /already exists/);
 
-  await saidBy("snapshot", "restore", file, "--data-dir", restored, ...sameMember);
-  const after = (await startOn(t, "ours", restored)).client;
+  await etcdutlOutput("snapshot", "restore", file, "--data-dir", restored, ...sameMember);
+  const after = (await startOn(t, "appliance", restored)).client;
   assert.deepEqual([await after.hash(), await after.leases()], acknowledged);
 });

@@ -13,7 +13,7 @@ import { ClusterMember } from "../../support/cluster/member.ts";
 import { agreedLeader } from "../../support/cluster/observe.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { lease, Writers } from "./acknowledged-writes.ts";
-import { saidBy } from "./etcdutl.ts";
+import { etcdutlOutput } from "./etcdutl.ts";
 
 const { HashKVRequest, LeaseGrantRequest, RangeRequest } = etcdserverpb;
 const { LeaseGrant } = services["etcdserverpb.Lease"];
@@ -24,10 +24,10 @@ const { Range } = services["etcdserverpb.KV"];
 async function takePlaceOf(t: TestContext, upstream: ClusterMember): Promise<ClusterMember> {
   const peer = upstream.peerUrl.replace("http://", "");
   const place = { client: upstream.endpoint, peer, launcher: [] };
-  const member = await ClusterMember.create({ kind: "ours", name: upstream.name, place });
+  const member = await ClusterMember.create({ kind: "appliance", name: upstream.name, place });
   t.after(() => member.dispose());
   await rm(member.dataDir, { recursive: true });
-  t.diagnostic(await saidBy("import", upstream.dataDir, "--data-dir", member.dataDir));
+  t.diagnostic(await etcdutlOutput("import", upstream.dataDir, "--data-dir", member.dataDir));
   member.start([]);
   return member;
 }
@@ -43,21 +43,21 @@ test("a cluster whose members were all killed at once is imported with everythin
     const { ended } = await writers.begin();
     await Promise.all(cluster.members.map((member) => member.kill()));
     await ended;
-    const ours = await Promise.all(cluster.members.map((member) => takePlaceOf(t, member)));
-    await Promise.all(ours.map((member) => member.ready()));
-    await eventually("the members name one leader", () => agreedLeader(ours));
-    for (const { endpoint } of ours) await writers.check(endpoint);
+    const appliance = await Promise.all(cluster.members.map((member) => takePlaceOf(t, member)));
+    await Promise.all(appliance.map((member) => member.ready()));
+    await eventually("the members name one leader", () => agreedLeader(appliance));
+    for (const { endpoint } of appliance) await writers.check(endpoint);
     const all = RangeRequest.create({ key: Buffer.of(0), rangeEnd: Buffer.of(0), limit: 1n });
-    const { header } = await ours[0]!.client.ask(Range, all);
+    const { header } = await appliance[0]!.client.ask(Range, all);
     const revision = BigInt(header!.revision);
     const hashes: number[] = [];
-    for (const { client } of ours) {
+    for (const { client } of appliance) {
       // A linearizable read: the member has then applied what the others have.
       await client.ask(Range, all);
       hashes.push((await client.ask(HashKV, HashKVRequest.create({ revision }))).hash);
     }
     assert.equal(new Set(hashes).size, 1, `${hashes}`);
     writers.close();
-    await Promise.all(ours.map((member) => member.stop()));
+    await Promise.all(appliance.map((member) => member.stop()));
   });
 });

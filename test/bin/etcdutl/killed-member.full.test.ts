@@ -13,7 +13,7 @@ import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { lease, Writers, writesBeforeKill } from "./acknowledged-writes.ts";
-import { saidBy, startOn } from "./etcdutl.ts";
+import { etcdutlOutput, startOn } from "./etcdutl.ts";
 
 const {
   AlarmAction,
@@ -34,7 +34,7 @@ const { MemberAdd, MemberRemove } = services["etcdserverpb.Cluster"];
 const { Alarm } = services["etcdserverpb.Maintenance"];
 
 /** Everything that an etcd stores, as it returns it. */
-async function factsOf(t: TestContext, kind: "upstream" | "ours", dir: string) {
+async function factsOf(t: TestContext, kind: "upstream" | "appliance", dir: string) {
   const { server, client } = await startOn(t, kind, dir);
   const plain = new EtcdClient(server.endpoint);
   const list = AlarmRequest.create({ action: AlarmAction.GET });
@@ -81,17 +81,17 @@ for (const { what, flags } of ways) {
     await server.kill();
     await ended;
     await cp(theirs!, reference!, { recursive: true });
-    const said = await saidBy("import", theirs!, "--data-dir", imported!);
+    const said = await etcdutlOutput("import", theirs!, "--data-dir", imported!);
     const [storeIndex, logIndex] = [...said.matchAll(/up to index (\d+)/g)].map((m) => Number(m[1]));
     t.diagnostic(`the store ended at index ${storeIndex}, the log at ${logIndex}`);
     if (flags.length > 0) assert.ok(storeIndex! + writesBeforeKill < logIndex!, said);
     const upstream = await factsOf(t, "upstream", reference!);
     await upstream.server.stop();
-    const ours = await factsOf(t, "ours", imported!);
-    assert.deepEqual(ours.facts, upstream.facts);
-    assert.equal(ours.facts.members.length, 2);
-    assert.equal(ours.facts.alarms.length, 1);
-    await writers.check(ours.server.endpoint);
+    const appliance = await factsOf(t, "appliance", imported!);
+    assert.deepEqual(appliance.facts, upstream.facts);
+    assert.equal(appliance.facts.members.length, 2);
+    assert.equal(appliance.facts.alarms.length, 1);
+    await writers.check(appliance.server.endpoint);
   });
 }
 
@@ -118,8 +118,8 @@ async function configurationMovesOnce(t: TestContext, flags: readonly string[]):
   const members = await first.client.members();
   // Everything is synced, but 3.4 records the last write of a key as the end of the store.
   await first.server.stop();
-  await saidBy("import", theirs!, "--data-dir", imported!);
-  const { server, client } = await startOn(t, "ours", imported!);
+  await etcdutlOutput("import", theirs!, "--data-dir", imported!);
+  const { server, client } = await startOn(t, "appliance", imported!);
   assert.deepEqual(await client.members(), members);
   const configurations = [...server.logTail.matchAll(/"switched configuration".*"learners":"(.*?)"/g)];
   // After 3.6 the log starts after the store, with the configuration, so no switch is logged.
@@ -131,7 +131,7 @@ test("after a member of the appliance is killed and exported, upstream etcd has 
   t.diagnostic(`TEST_SEED=${seed}`);
   const dir = await temporaryDirectory(t);
   const [own, exported] = ["own", "exported"].map((name) => join(dir, name));
-  const server = await TestServer.start("ours", ["--data-dir", own!]);
+  const server = await TestServer.start("appliance", ["--data-dir", own!]);
   t.after(() => server.stop());
   await ask(server.endpoint, (client) => client.ask(LeaseGrant, LeaseGrantRequest.create({ id: lease, ttl: 6_000n })));
   const writers = new Writers([server.endpoint], new SeededRandom(seed));
@@ -140,11 +140,11 @@ test("after a member of the appliance is killed and exported, upstream etcd has 
   await server.kill();
   await ended;
   const target = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
-  const said = await saidBy("export", own!, "--data-dir", exported!, ...target);
+  const said = await etcdutlOutput("export", own!, "--data-dir", exported!, ...target);
   t.diagnostic(said);
   const upstream = await factsOf(t, "upstream", exported!);
-  const ours = await factsOf(t, "ours", own!);
-  assert.deepEqual(upstream.facts.hash, ours.facts.hash);
+  const appliance = await factsOf(t, "appliance", own!);
+  assert.deepEqual(upstream.facts.hash, appliance.facts.hash);
   assert.deepEqual(upstream.facts.leases, [`${lease}`]);
   await writers.check(upstream.server.endpoint);
 });
@@ -152,7 +152,7 @@ test("after a member of the appliance is killed and exported, upstream etcd has 
 test("a change of users that is only in the log is applied by either program", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const dir = await temporaryDirectory(t);
-  const [theirs, ours] = [join(dir, "theirs"), join(dir, "ours")];
+  const [theirs, appliance] = [join(dir, "theirs"), join(dir, "appliance")];
   const server = await TestServer.start("upstream", ["--data-dir", theirs, ...seldom]);
   t.after(() => server.stop());
   const { AuthEnable, Authenticate, UserAdd, UserGrantRole } = services["etcdserverpb.Auth"];
@@ -162,8 +162,8 @@ test("a change of users that is only in the log is applied by either program", a
     await client.ask(AuthEnable, AuthEnableRequest.create());
   });
   await server.kill();
-  await saidBy("import", theirs, "--data-dir", ours);
-  const { endpoint } = (await startOn(t, "ours", ours)).server;
+  await etcdutlOutput("import", theirs, "--data-dir", appliance);
+  const { endpoint } = (await startOn(t, "appliance", appliance)).server;
   const request = AuthenticateRequest.create({ name: "root", password: "secret" });
   await ask(endpoint, (client) => client.ask(Authenticate, request));
 });

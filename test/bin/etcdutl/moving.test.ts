@@ -10,7 +10,7 @@ import { runCommand } from "../../support/command.ts";
 import { filesOf } from "../../support/files-of.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/upstream.ts";
-import { etcdutl, saidBy, startOn } from "./etcdutl.ts";
+import { etcdutl, etcdutlOutput, startOn } from "./etcdutl.ts";
 
 /** MOVED_KEYS=200000 moves more of them, besides three more megabytes. TEST_SEED repeats the data. */
 const keys = Number(process.env.MOVED_KEYS ?? byTier({ gate: 4_000, full: 20_000 }));
@@ -46,7 +46,7 @@ const target = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`
 test("a member moves to the appliance and back, with history, leases, users, members and identity", async (t) => {
   if (requireUpstream(t, "etcd") === undefined || requireUpstream(t, "etcdctl") === undefined) return;
   const dir = await temporaryDirectory(t);
-  const [theirs, ours, again] = ["upstream", "ours", "again"].map((name) => join(dir, name));
+  const [theirs, appliance, again] = ["upstream", "appliance", "again"].map((name) => join(dir, name));
   t.diagnostic(`TEST_SEED=${seed} MOVED_KEYS=${keys}`);
   const random = new SeededRandom(seed);
 
@@ -56,30 +56,30 @@ test("a member moves to the appliance and back, with history, leases, users, mem
   await first.client.fill(random, { keys, leases });
   const hash = await first.client.hash();
   const members = await first.client.members();
-  const inUse = await etcdutl("import", theirs!, "--data-dir", ours!);
+  const inUse = await etcdutl("import", theirs!, "--data-dir", appliance!);
   assert.deepEqual([inUse.exit, /is in use by another process/.test(inUse.stderr)], [1, true]);
   await first.server.stop();
 
   const before = await filesOf(theirs!);
-  const imported = await saidBy("import", theirs!, "--data-dir", ours!);
+  const imported = await etcdutlOutput("import", theirs!, "--data-dir", appliance!);
   assert.match(imported, /member 8e9e05c52164694d of cluster cdf818194e3a8c32 \(default\)/);
   assert.match(imported, new RegExp(`revision ${hash.revision}, .* hash ${hash.hash}, `));
   assert.equal(await filesOf(theirs!), before, "the source is as it was");
 
-  const second = await startOn(t, "ours", ours!);
+  const second = await startOn(t, "appliance", appliance!);
   assert.deepEqual(await second.client.hash(), hash);
   assert.deepEqual(await second.client.leases(), leases.map(String).sort());
   assert.deepEqual(await second.client.members(), members);
   await second.client.fill(random, { keys: 500, leases: [12n] });
   const later = await second.client.hash();
-  const busy = await etcdutl("export", ours!, "--data-dir", again!);
+  const busy = await etcdutl("export", appliance!, "--data-dir", again!);
   assert.deepEqual([busy.exit, /is in use by another process/.test(busy.stderr)], [1, true]);
   await second.server.stop();
 
-  const source = await filesOf(ours!);
-  const exported = await saidBy("export", ours!, "--data-dir", again!, ...target);
+  const source = await filesOf(appliance!);
+  const exported = await etcdutlOutput("export", appliance!, "--data-dir", again!, ...target);
   assert.match(exported, new RegExp(`revision ${later.revision}, .* hash ${later.hash}, `));
-  assert.equal(await filesOf(ours!), source, "the source is as it was");
+  assert.equal(await filesOf(appliance!), source, "the source is as it was");
   const third = await startOn(t, "upstream", again!);
   assert.deepEqual(await third.client.hash(), later);
   assert.deepEqual(await third.client.leases(), [...leases, 12n].map(String).sort());
@@ -90,16 +90,16 @@ test("a member moves to the appliance and back, with history, leases, users, mem
 test("a member of the appliance moves to upstream etcd and back", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const dir = await temporaryDirectory(t);
-  const [ours, theirs, again] = ["ours", "upstream", "again"].map((name) => join(dir, name));
+  const [appliance, theirs, again] = ["appliance", "upstream", "again"].map((name) => join(dir, name));
   t.diagnostic(`TEST_SEED=${seed} MOVED_KEYS=${keys}`);
   const random = new SeededRandom(seed);
 
-  const first = await startOn(t, "ours", ours!);
+  const first = await startOn(t, "appliance", appliance!);
   await first.client.fill(random, { keys, leases });
   const hash = await first.client.hash();
   const members = await first.client.members();
   await first.server.stop();
-  const exported = await saidBy("export", ours!, "--data-dir", theirs!, ...target);
+  const exported = await etcdutlOutput("export", appliance!, "--data-dir", theirs!, ...target);
   assert.match(exported, new RegExp(`revision ${hash.revision}, .* hash ${hash.hash}, `));
 
   const second = await startOn(t, "upstream", theirs!);
@@ -109,10 +109,10 @@ test("a member of the appliance moves to upstream etcd and back", async (t) => {
   await second.client.fill(random, { keys: 500, leases: [12n] });
   const later = await second.client.hash();
   await second.server.stop();
-  const imported = await saidBy("import", theirs!, "--data-dir", again!);
+  const imported = await etcdutlOutput("import", theirs!, "--data-dir", again!);
   assert.match(imported, new RegExp(`revision ${later.revision}, .* hash ${later.hash}, `));
 
-  const third = await startOn(t, "ours", again!);
+  const third = await startOn(t, "appliance", again!);
   assert.deepEqual(await third.client.hash(), later);
   assert.deepEqual(await third.client.leases(), [...leases, 12n].map(String).sort());
   assert.deepEqual(await third.client.members(), members);

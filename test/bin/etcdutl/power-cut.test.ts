@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { PowerCut } from "../../../src/platform/host/testing/power-cut.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { emptySnapshot } from "./empty-snapshot.ts";
-import { saidBy } from "./etcdutl.ts";
+import { etcdutlOutput } from "./etcdutl.ts";
 
 /** Sizes by path: files that were not synced have none. */
 async function sizesIn(directory: string): Promise<Readonly<Record<string, number>>> {
@@ -30,7 +30,7 @@ test("after a power failure at any time, a restored member is there with its WAL
     assert.ok(!paths.some(isMember) || paths.some(isLog), paths.join(" "));
   });
   const flags = ["--data-dir", join(directory, "new/data/"), "--wal-dir", join(directory, "other/wal")];
-  await saidBy("snapshot", "restore", snapshot, ...flags);
+  await etcdutlOutput("snapshot", "restore", snapshot, ...flags);
   const left = Object.entries(power.left()).filter(([path]) => !path.endsWith("/"));
   const sizes = Object.fromEntries(left.map(([path, text]) => [path, text.length]));
   assert.deepEqual(sizes, await sizesIn(directory));
@@ -44,6 +44,6 @@ test("scripts for the restore of a cluster survive a power failure", async (t) =
   const power = await PowerCut.watch(t, directory);
   const scripts = join(directory, "there", "scripts");
   const members = ["--initial-cluster", "m1=http://10.0.0.1:2380"];
-  await saidBy("cluster", "restore", snapshot, ...members, "--script-dir", scripts);
+  await etcdutlOutput("cluster", "restore", snapshot, ...members, "--script-dir", scripts);
   assert.match(power.left()["there/scripts/restore-m1.sh"]!, /^etcdutl snapshot restore /m);
 });

@@ -7,24 +7,24 @@ import { test } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream } from "../../support/upstream.ts";
-import { etcdutl, saidBy, startOn } from "./etcdutl.ts";
+import { etcdutl, etcdutlOutput, startOn } from "./etcdutl.ts";
 
 test("the store that came with a snapshot is imported if the member's own ends before it", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const dir = await temporaryDirectory(t);
-  const [old, ours, crashed, reference, imported] = ["old", "ours", "crashed", "reference", "imported"].map((name) =>
+  const [old, appliance, crashed, reference, imported] = ["old", "appliance", "crashed", "reference", "imported"].map((name) =>
     join(dir, name),
   );
   const before = await startOn(t, "upstream", old!);
   await before.client.fill(new SeededRandom(3), { keys: 10, leases: [7n] });
   await before.server.stop();
-  await saidBy("import", old!, "--data-dir", ours!);
-  const after = await startOn(t, "ours", ours!);
+  await etcdutlOutput("import", old!, "--data-dir", appliance!);
+  const after = await startOn(t, "appliance", appliance!);
   await after.client.fill(new SeededRandom(4), { keys: 10, leases: [8n] });
   const hash = await after.client.hash();
   await after.server.stop();
   // Its log starts with a snapshot at the very end of the store.
-  await saidBy("export", ours!, "--data-dir", crashed!, "--target-version", "3.4");
+  await etcdutlOutput("export", appliance!, "--data-dir", crashed!, "--target-version", "3.4");
   const snap = join(crashed!, "member", "snap");
   const snapshots = (await readdir(snap)).filter((name) => name.endsWith(".snap")).sort();
   const index = snapshots.at(-1)!.slice(17, 33);
@@ -32,9 +32,9 @@ test("the store that came with a snapshot is imported if the member's own ends b
   await cp(join(old!, "member", "snap", "db"), join(snap, "db"));
   await cp(crashed!, reference!, { recursive: true });
 
-  const said = await saidBy("import", crashed!, "--data-dir", imported!);
+  const said = await etcdutlOutput("import", crashed!, "--data-dir", imported!);
   assert.match(said, new RegExp(`hash ${hash.hash}, .* up to index ${Number(`0x${index}`)}$`, "m"));
-  const { client } = await startOn(t, "ours", imported!);
+  const { client } = await startOn(t, "appliance", imported!);
   assert.deepEqual(await client.hash(), hash);
   assert.deepEqual(await client.leases(), ["7", "8"]);
   const { client: upstream } = await startOn(t, "upstream", reference!);

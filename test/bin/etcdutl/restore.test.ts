@@ -12,7 +12,7 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { ownCommand } from "../../support/own-command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
-import { etcdutl, saidBy, sameMember, startOn, storeOf, upstreamTool } from "./etcdutl.ts";
+import { etcdutl, etcdutlOutput, sameMember, startOn, storeOf, upstreamTool } from "./etcdutl.ts";
 import type { FoundHash } from "./filling.ts";
 
 const [program, ...own] = ownCommand("etcdutl");
@@ -40,7 +40,7 @@ async function upstreamStore(t: TestContext): Promise<Fixture | undefined> {
 /** Output of upstream etcd 3.5. Since 3.6 it counts keys differently, and adds a version. */
 async function assertSameStatus(path: string): Promise<void> {
   for (const form of forms) {
-    const said = await saidBy("snapshot", "status", path, "-w", form);
+    const said = await etcdutlOutput("snapshot", "status", path, "-w", form);
     const upstream = await upstreamTool("status", path, "-w", form);
     if (upstreamMinor() < 6) assert.equal(said, upstream);
     else assert.equal(said.split(/[,:|]/)[1], upstream.split(/[,:|]/)[1]);
@@ -53,10 +53,10 @@ test("status and hash of a file are the same as from upstream etcd", async (t) =
   const { path, hash } = found;
   await assertSameStatus(path);
   const { revision: hashRevision, compactRevision } = hash;
-  const json = JSON.parse(await saidBy("hashkv", path, "-w", "json"));
+  const json = JSON.parse(await etcdutlOutput("hashkv", path, "-w", "json"));
   assert.deepEqual(json, { hash: hash.hash, hashRevision, compactRevision });
   assert.equal(
-    await saidBy("hashkv", path, "-w", "fields"),
+    await etcdutlOutput("hashkv", path, "-w", "fields"),
     `"Hash" : ${hash.hash}\n"Hash revision" : ${hashRevision}\n"Compact revision" : ${compactRevision}\n`,
   );
   const compacted = await etcdutl("hashkv", path, "--rev", `${compactRevision - 1}`);
@@ -70,11 +70,11 @@ test("a member restored from an upstream file serves its data, and its own file 
   const found = await upstreamStore(t);
   if (found === undefined) return;
   const { dir, path, hash } = found;
-  const [ours, exported, theirs] = ["ours", "exported", "theirs"].map((name) => join(dir, name));
-  const restored = await etcdutl("snapshot", "restore", path, "--data-dir", ours!, "--skip-hash-check", ...sameMember);
+  const [appliance, exported, theirs] = ["appliance", "exported", "theirs"].map((name) => join(dir, name));
+  const restored = await etcdutl("snapshot", "restore", path, "--data-dir", appliance!, "--skip-hash-check", ...sameMember);
   assert.equal(restored.exit, 0, restored.stderr);
   assert.match(restored.stderr, new RegExp(`^restoring official.db: revision ${hash.revision}, `));
-  const { server, client } = await startOn(t, "ours", ours!);
+  const { server, client } = await startOn(t, "appliance", appliance!);
   assert.deepEqual(await client.hash(), hash);
   assert.deepEqual(await client.leases(), ["7"]);
   const [member] = await client.members();
@@ -83,7 +83,7 @@ test("a member restored from an upstream file serves its data, and its own file 
   const later = await client.hash();
   await server.stop();
 
-  await saidBy("export", ours!, "--data-dir", exported!);
+  await etcdutlOutput("export", appliance!, "--data-dir", exported!);
   const file = await storeOf(exported!, join(dir, "ours.db"));
   await assertSameStatus(file);
   await upstreamTool("restore", file, "--data-dir", theirs!, "--skip-hash-check", ...sameMember);
@@ -101,9 +101,9 @@ test("revisions increase by the requested number, and earlier ones are compacted
   const alone = await etcdutl("snapshot", "restore", path, ...flags, "--bump-revision", "100000");
   assert.deepEqual([alone.exit, alone.stderr], [128, "Error: --mark-compacted required if --revision-bump > 0\n"]);
   const bump = ["--bump-revision", "100000", "--mark-compacted"];
-  await saidBy("snapshot", "restore", path, ...flags, ...bump);
-  const ours = await startOn(t, "ours", target);
-  const bumped = await ours.client.hash();
+  await etcdutlOutput("snapshot", "restore", path, ...flags, ...bump);
+  const appliance = await startOn(t, "appliance", target);
+  const bumped = await appliance.client.hash();
   const { revision, compactRevision } = bumped;
   assert.deepEqual([revision, compactRevision], Array(2).fill(hash.revision + 100_000));
   // The tool of 3.4 does not support it.
@@ -114,16 +114,16 @@ test("revisions increase by the requested number, and earlier ones are compacted
     const upstream = await startOn(t, "upstream", theirs);
     assert.deepEqual(await upstream.client.hash(), bumped);
     await upstream.client.fill(new SeededRandom(6), { keys: 10, leases: [8n] });
-    await ours.client.fill(new SeededRandom(6), { keys: 10, leases: [8n] });
-    assert.deepEqual(await upstream.client.hash(), await ours.client.hash());
+    await appliance.client.fill(new SeededRandom(6), { keys: 10, leases: [8n] });
+    assert.deepEqual(await upstream.client.hash(), await appliance.client.hash());
     await upstream.server.stop();
-    await saidBy("import", theirs, "--data-dir", join(dir, "imported"));
+    await etcdutlOutput("import", theirs, "--data-dir", join(dir, "imported"));
   }
-  const later = await ours.client.hash();
-  await ours.server.stop();
+  const later = await appliance.client.hash();
+  await appliance.server.stop();
   const exported = join(dir, "exported");
   const version = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
-  await saidBy("export", target, "--data-dir", exported, ...version);
+  await etcdutlOutput("export", target, "--data-dir", exported, ...version);
   const { client } = await startOn(t, "upstream", exported);
   assert.deepEqual(await client.hash(), later);
 });
@@ -184,21 +184,21 @@ test("a compressed snapshot, or another type of file, is rejected as such", asyn
 test("a member that lost its WAL is restored from its store, by the command that its start prints", async (t) => {
   const dir = await temporaryDirectory(t);
   const data = join(dir, "data");
-  const { server, client } = await startOn(t, "ours", data);
+  const { server, client } = await startOn(t, "appliance", data);
   await client.fill(new SeededRandom(7), { keys: 200, leases: [7n] });
   const hash = await client.hash();
   await server.stop();
   await rm(join(data, "member", "wal"), { recursive: true });
-  const failure = await startOn(t, "ours", data).catch((error: Error) => error.message);
+  const failure = await startOn(t, "appliance", data).catch((error: Error) => error.message);
   const [, named] = /etcdutl (snapshot restore \S+) --data-dir/.exec(String(failure)) ?? [];
   assert.ok(named !== undefined, String(failure));
   const before = await readdir(join(data, "member"));
   const exported = await etcdutl("export", data, "--data-dir", join(dir, "exported"));
   assert.match(exported.stderr, /no such file or directory.*etcdutl snapshot restore/);
   const target = join(dir, "restored");
-  await saidBy(...named.split(" "), "--data-dir", target);
+  await etcdutlOutput(...named.split(" "), "--data-dir", target);
   assert.deepEqual(await readdir(join(data, "member")), before);
-  const again = await startOn(t, "ours", target);
+  const again = await startOn(t, "appliance", target);
   assert.deepEqual(await again.client.hash(), hash);
   assert.deepEqual(await again.client.leases(), ["7"]);
 });
@@ -228,6 +228,6 @@ test("a restore that is killed, or fails on a disk error, leaves no incomplete d
     assert.deepEqual((await readdir(join(target, "member"))).sort(), ["snap", "store", "wal"]);
     await rm(target, { recursive: true });
   }
-  await saidBy(...args);
+  await etcdutlOutput(...args);
   assert.deepEqual((await readdir(dir)).sort(), ["member", "official.db", "target"]);
 });

@@ -9,7 +9,7 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/upstream.ts";
-import { saidBy, sameMember, startOn, upstreamTool } from "./etcdutl.ts";
+import { etcdutlOutput, sameMember, startOn, upstreamTool } from "./etcdutl.ts";
 import { Filler, type FoundHash } from "./filling.ts";
 
 const run = promisify(execFile);
@@ -30,21 +30,21 @@ async function upstreamDir(
   return { dir, hash };
 }
 
-const ours = (dir: string, ...flags: readonly string[]): Promise<TestServer> =>
-  TestServer.start("ours", ["--data-dir", dir, ...flags]);
+const appliance = (dir: string, ...flags: readonly string[]): Promise<TestServer> =>
+  TestServer.start("appliance", ["--data-dir", dir, ...flags]);
 
 test("the data is reported and left alone unless an import is requested; then the original is kept", async (t) => {
   const found = await upstreamDir(t);
   if (found === undefined) return;
   const { dir, hash } = found;
   const facts = `cluster version 3\\.\\d\\.0, revision ${hash.revision}, members default`;
-  await assert.rejects(ours(dir), new RegExp(`holds a member of upstream etcd \\(${facts}\\); import`));
+  await assert.rejects(appliance(dir), new RegExp(`holds a member of upstream etcd \\(${facts}\\); import`));
   assert.deepEqual(
     (await readdir(dir)).filter((name) => name.startsWith("member")),
     ["member"],
   );
 
-  const server = await ours(dir, "--import-official-data");
+  const server = await appliance(dir, "--import-official-data");
   const client = new Filler(server.endpoint);
   t.after(async () => {
     client.close();
@@ -73,7 +73,7 @@ test("data that upstream's restore has just created starts as it is, but not aft
     return dir;
   };
   const fresh = await restore("fresh");
-  const { client } = await startOn(t, "ours", fresh);
+  const { client } = await startOn(t, "appliance", fresh);
   assert.deepEqual(await client.hash(), found.hash);
   const names = (await readdir(fresh)).filter((name) => name.startsWith("member.official-"));
   assert.deepEqual(await readdir(join(fresh, names.join())), ["snap", "wal"]);
@@ -81,12 +81,12 @@ test("data that upstream's restore has just created starts as it is, but not aft
   const lived = await restore("lived");
   const { server } = await startOn(t, "upstream", lived);
   await server.stop();
-  await assert.rejects(ours(lived), /holds a member of upstream etcd .*--import-official-data/);
+  await assert.rejects(appliance(lived), /holds a member of upstream etcd .*--import-official-data/);
   assert.deepEqual(await readdir(join(lived, "member")), ["snap", "wal"]);
   const old = join(directory, "old-log");
   await cp(join(lived, "member", "wal"), old, { recursive: true });
   const mixed = ["--import-official-data", "--wal-dir", old];
-  await assert.rejects(ours(await restore("mixed"), ...mixed), /another one next to the backend/);
+  await assert.rejects(appliance(await restore("mixed"), ...mixed), /another one next to the backend/);
 });
 
 test("a separate WAL directory is imported in place, and the original kept beside it", async (t) => {
@@ -94,15 +94,15 @@ test("a separate WAL directory is imported in place, and the original kept besid
   const found = await upstreamDir(t, "--wal-dir", wal);
   if (found === undefined) return;
   const { dir, hash } = found;
-  await assert.rejects(ours(dir, "--import-official-data"), /no such file or directory.*wal/);
+  await assert.rejects(appliance(dir, "--import-official-data"), /no such file or directory.*wal/);
   assert.deepEqual((await readdir(dir)).sort(), [".lock", "member"].sort());
   const flags = ["--wal-dir", wal];
-  const first = await startOn(t, "ours", dir, [...flags, "--import-official-data"]);
+  const first = await startOn(t, "appliance", dir, [...flags, "--import-official-data"]);
   assert.deepEqual(await first.client.hash(), hash);
   await first.client.fill(new SeededRandom(9), { keys: 10, leases: [9n] });
   const later = await first.client.hash();
   await first.server.stop();
-  const again = await startOn(t, "ours", dir, flags);
+  const again = await startOn(t, "appliance", dir, flags);
   assert.deepEqual(await again.client.hash(), later);
   const asides = (await readdir(wal)).filter((name) => !name.endsWith(".wal"));
   assert.match(asides.join(), /^official-\d{4}-\d\d-\d\dT\d{6}Z$/);
@@ -118,9 +118,9 @@ test("after a crash between two renames, the import resumes", async (t) => {
   const found = await upstreamDir(t);
   if (found === undefined) return;
   const { dir, hash } = found;
-  await saidBy("import", dir, "--data-dir", join(dir, "imported"));
+  await etcdutlOutput("import", dir, "--data-dir", join(dir, "imported"));
   await rename(join(dir, "member"), join(dir, "member.official-1"));
-  const { client } = await startOn(t, "ours", dir);
+  const { client } = await startOn(t, "appliance", dir);
   assert.deepEqual(await client.hash(), hash);
 });
 
@@ -139,12 +139,12 @@ test("each server starts as it is on a store with authentication", async (t) => 
     await assert.rejects(ctl(endpoint, "get", "k"), /user name is empty/);
     await ctl(endpoint, "--user", "root:secret", "get", "k");
   };
-  await saidBy("import", theirs!, "--data-dir", imported!);
-  const { server: middle } = await startOn(t, "ours", imported!);
+  await etcdutlOutput("import", theirs!, "--data-dir", imported!);
+  const { server: middle } = await startOn(t, "appliance", imported!);
   await asksFor(middle.endpoint);
   await middle.stop();
   const target = upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [];
-  await saidBy("export", imported!, "--data-dir", back!, ...target);
+  await etcdutlOutput("export", imported!, "--data-dir", back!, ...target);
   const { server: again } = await startOn(t, "upstream", back!);
   await asksFor(again.endpoint);
 });

@@ -18,7 +18,7 @@ async function startClient(t: TestContext, kind: ServerKind): Promise<Client | u
   return client;
 }
 
-async function usePairs(client: Client): Promise<void> {
+async function useKeyValues(client: Client): Promise<void> {
   assert.equal(await client.get("a"), undefined);
   const { revision } = await client.put("a", "1");
   const replaced = await client.put("a", "2", { withPrevious: true });
@@ -109,7 +109,7 @@ async function holdLeases(client: Client): Promise<void> {
   await assert.rejects(client.put("late", "", { lease: revoked }), { code: "LEASE_NOT_FOUND" });
 }
 
-async function takeTurns(client: Client): Promise<void> {
+async function useLocks(client: Client): Promise<void> {
   const lock = await client.lock("turn");
   assert.equal(await client.tryLock("turn"), undefined);
   await assert.rejects(client.lock("turn", { timeoutMs: 50 }), { code: "TIMEOUT", retry: "safe" });
@@ -151,7 +151,7 @@ async function elect(client: Client): Promise<void> {
 }
 
 /** With previous key-values, the second transaction exceeds one response, so the server sends it in fragments. */
-async function seeTransactions(client: Client): Promise<void> {
+async function watchTransactions(client: Client): Promise<void> {
   const keys = ["a", "b", "c", "d"].map((name) => `large/${name}`);
   const watch = client.watch({ prefix: "large/" }, { withPrevious: true });
   await watch.ready();
@@ -195,27 +195,27 @@ async function administer(client: Client): Promise<void> {
   await assert.rejects(client.get("a"), { code: "UNAUTHENTICATED", retry: "useless" });
   const endpoints = member!.clientUrls;
   const ann = new Client({ endpoints, credentials: { user: "ann", password: "pw" } });
-  const liar = new Client({ endpoints, credentials: { user: "ann", password: "no" } });
+  const wrongPassword = new Client({ endpoints, credentials: { user: "ann", password: "no" } });
   try {
     assert.equal(await ann.get("public/a"), undefined);
     await assert.rejects(ann.put("public/a", ""), { code: "PERMISSION_DENIED" });
     await assert.rejects(ann.watch("private").next(), { code: "PERMISSION_DENIED" });
-    await assert.rejects(liar.get("public/a"), { code: "UNAUTHENTICATED" });
+    await assert.rejects(wrongPassword.get("public/a"), { code: "UNAUTHENTICATED" });
   } finally {
-    await Promise.all([ann.close(), liar.close()]);
+    await Promise.all([ann.close(), wrongPassword.close()]);
   }
 }
 
-for (const kind of ["upstream", "ours"] as const) {
+for (const kind of ["upstream", "appliance"] as const) {
   test(`all calls against the server "${kind}"`, async (t) => {
     const client = await startClient(t, kind);
     if (client === undefined) return;
-    await t.test("key-values", () => usePairs(client));
+    await t.test("key-values", () => useKeyValues(client));
     await t.test("ranges are read in pages at one revision", () => readRanges(client));
     await t.test("transactions", () => makeTransactions(client));
-    await t.test("a watch reports where a transaction ends", () => seeTransactions(client));
+    await t.test("a watch reports where a transaction ends", () => watchTransactions(client));
     await t.test("leases", () => holdLeases(client));
-    await t.test("locks", () => takeTurns(client));
+    await t.test("locks", () => useLocks(client));
     await t.test("elections", () => elect(client));
     await t.test("members, maintenance, users and roles", () => administer(client));
   });

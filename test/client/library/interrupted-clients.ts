@@ -6,22 +6,22 @@ import { Client, type Watch, type WatchEvent } from "../../../src/client/library
 import type { ServerKind } from "../../support/server.ts";
 import { RestartingMember } from "./restarting-member.ts";
 
-export const patient = { timeoutMs: 60_000 };
+export const longTimeout = { timeoutMs: 60_000 };
 
-interface Place {
+interface Fixture {
   readonly member: RestartingMember;
   readonly direct: Client;
 }
 
-export async function placeFor(t: TestContext, kind: ServerKind): Promise<Place> {
+export async function startFixture(t: TestContext, kind: ServerKind): Promise<Fixture> {
   const member = await RestartingMember.start(t, kind);
   const direct = connect(t, member.endpoint);
-  await direct.put("ready", "", patient);
+  await direct.put("ready", "", longTimeout);
   return { member, direct };
 }
 
 export function connect(t: TestContext, endpoint: string): Client {
-  const client = new Client({ endpoints: endpoint, ...patient });
+  const client = new Client({ endpoints: endpoint, ...longTimeout });
   t.after(() => client.close());
   return client;
 }
@@ -47,7 +47,7 @@ export async function take(watch: Watch, count: number): Promise<WatchEvent[]> {
   return events;
 }
 
-export function shown(event: WatchEvent): string {
+export function formatEvent(event: WatchEvent): string {
   if (event.type === "put") return `put ${event.key} ${event.value}`;
   return event.type === "delete" ? `delete ${event.key}` : event.type;
 }

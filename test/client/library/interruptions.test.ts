@@ -6,14 +6,14 @@ import { type TestContext, test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
 import { Client } from "../../../src/client/library/index.ts";
 import { requireUpstream } from "../../support/upstream.ts";
-import { connect, patient, placeFor, shown, startSilentServer, take } from "./interrupted-clients.ts";
+import { connect, longTimeout, startFixture, formatEvent, startSilentServer, take } from "./interrupted-clients.ts";
 
-for (const kind of ["upstream", "ours"] as const) {
+for (const kind of ["upstream", "appliance"] as const) {
   const isMissing = (t: TestContext) => kind === "upstream" && requireUpstream(t, "etcd") === undefined;
 
   test(`a watch resumes after its server was killed, against the server "${kind}"`, async (t) => {
     if (isMissing(t)) return;
-    const { member, direct } = await placeFor(t, kind);
+    const { member, direct } = await startFixture(t, kind);
     const watch = direct.watch({ prefix: "k/" });
     await watch.ready();
     for (const round of [1, 2]) {
@@ -23,14 +23,14 @@ for (const kind of ["upstream", "ours"] as const) {
       member.restart();
       // A new client: with the old one it may be unknown whether the connection broke before or after the write.
       await connect(t, member.endpoint).put("k/b", `${round}`);
-      const events = (await take(watch, 3)).map(shown);
+      const events = (await take(watch, 3)).map(formatEvent);
       assert.deepEqual(events, [`put k/a ${round}`, "delete k/a", `put k/b ${round}`]);
     }
   });
 
   test(`a watch reports a compaction that hid events from it, against the server "${kind}"`, async (t) => {
     if (isMissing(t)) return;
-    const { member, direct } = await placeFor(t, kind);
+    const { member, direct } = await startFixture(t, kind);
     const proxy = await CuttingProxy.start(t, member.endpoint);
     const cut = connect(t, proxy.endpoint);
     const changes = cut.watch({ prefix: "k/" });
@@ -38,7 +38,7 @@ for (const kind of ["upstream", "ours"] as const) {
     await changes.ready();
     await direct.put("k/a", "1");
     await take(changes, 1);
-    assert.deepEqual((await take(mirror, 2)).map(shown).sort(), ["put k/a 1", "synced"]);
+    assert.deepEqual((await take(mirror, 2)).map(formatEvent).sort(), ["put k/a 1", "synced"]);
     proxy.target = await startSilentServer(t);
     proxy.cut();
     await direct.put("k/b", "2");
@@ -47,17 +47,17 @@ for (const kind of ["upstream", "ours"] as const) {
     proxy.target = member.endpoint;
     proxy.cut();
     assert.deepEqual(await take(changes, 1), [{ type: "compacted", revision }]);
-    assert.deepEqual((await take(mirror, 3)).map(shown), ["compacted", "put k/b 2", "synced"]);
+    assert.deepEqual((await take(mirror, 3)).map(formatEvent), ["compacted", "put k/b 2", "synced"]);
     await direct.put("k/c", "3");
-    assert.deepEqual((await take(changes, 1)).map(shown), ["put k/c 3"]);
-    assert.deepEqual((await take(mirror, 1)).map(shown), ["put k/c 3"]);
+    assert.deepEqual((await take(changes, 1)).map(formatEvent), ["put k/c 3"]);
+    assert.deepEqual((await take(mirror, 1)).map(formatEvent), ["put k/c 3"]);
   });
 }
 
 test("the leadership can be moved while a member is silent", async (t) => {
-  const { direct, member } = await placeFor(t, "ours");
+  const { direct, member } = await startFixture(t, "appliance");
   const endpoints = [await startSilentServer(t), member.endpoint];
-  const client = new Client({ endpoints, ...patient });
+  const client = new Client({ endpoints, ...longTimeout });
   t.after(() => client.close());
   const [leader] = await direct.members.list();
   await client.maintenance.moveLeader(leader!.id);

@@ -35,7 +35,7 @@ function programOf(page: string): Program {
 
 test("the examples of the manual", async (t) => {
   const own = { client: await freeAddress(), peer: await freeAddress() };
-  const server = await TestServer.start("ours", [], { listen: own, advertised: own });
+  const server = await TestServer.start("appliance", [], { listen: own, advertised: own });
   t.after(() => server.stop());
   const page = await readFile(join(root, "docs/client.md"), "utf8");
   const { printed, text } = programOf(page);

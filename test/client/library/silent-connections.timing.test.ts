@@ -4,12 +4,12 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
 import { requireUpstream } from "../../support/upstream.ts";
-import { connect, cutOff, placeFor, shown, take } from "./interrupted-clients.ts";
+import { connect, cutOff, startFixture, formatEvent, take } from "./interrupted-clients.ts";
 
-for (const kind of ["upstream", "ours"] as const) {
+for (const kind of ["upstream", "appliance"] as const) {
   test(`connections that fall silent, against the server "${kind}"`, { concurrency: true }, async (t) => {
     if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return;
-    const { member, direct } = await placeFor(t, kind);
+    const { member, direct } = await startFixture(t, kind);
     await Promise.all([
       t.test("a watch notices it and resumes", async (t) => {
         const proxy = await CuttingProxy.start(t, member.endpoint);
@@ -17,7 +17,7 @@ for (const kind of ["upstream", "ours"] as const) {
         await watch.ready();
         proxy.stall();
         await direct.put("silent", "1");
-        assert.deepEqual((await take(watch, 1)).map(shown), ["put silent 1"]);
+        assert.deepEqual((await take(watch, 1)).map(formatEvent), ["put silent 1"]);
       }),
       t.test("a lease is kept alive over a new connection, and watches move to it", async (t) => {
         const proxy = await CuttingProxy.start(t, member.endpoint);
@@ -28,7 +28,7 @@ for (const kind of ["upstream", "ours"] as const) {
         await watch.ready();
         proxy.stall();
         await direct.put("other", "1");
-        assert.deepEqual((await take(watch, 1)).map(shown), ["put other 1"]);
+        assert.deepEqual((await take(watch, 1)).map(formatEvent), ["put other 1"]);
         assert.equal((await client.get("kept"))?.lease, lease.id);
         assert.equal(lease.lost.aborted, false);
         await client.close();

@@ -28,7 +28,7 @@ test("both clients read certificates again for the next connection", async (t) =
   const [right, wrong] = [await issue(directory, "right"), await issue(directory, "wrong")];
   const names = { dns: ["localhost"], ip: ["127.0.0.1"] };
   const certificate = await right.ca.issue("server", names);
-  const server = await startTlsServer("ours", { ...right, directory, server: certificate });
+  const server = await startTlsServer("appliance", { ...right, directory, server: certificate });
   t.after(() => server.stop());
   const [caFile, certFile, keyFile] = ["ca", "cert", "key"].map((name) => join(directory, name));
   const place = async ({ ca, client }: Issued) => {

@@ -18,8 +18,8 @@ interface Event {
   readonly result: { readonly events?: readonly { readonly kv: { readonly value: string } }[] };
 }
 
-for (const kind of ["ours", "upstream"] as const) {
-  describe(kind === "ours" ? "the appliance" : "upstream etcd", () => {
+for (const kind of ["appliance", "upstream"] as const) {
+  describe(kind === "appliance" ? "the appliance" : "upstream etcd", () => {
     let server: TestServer;
     let program: ConsoleProgram | undefined;
     let page: ConsoleAddress;
@@ -139,7 +139,7 @@ async function* messagesOf(socket: WebSocket): AsyncGenerator<string, void> {
 }
 
 test("Ctrl-C stops it during a watch, and a port in use is reported", async () => {
-  const [server, program] = await start("ours");
+  const [server, program] = await start("appliance");
   try {
     const { page } = program;
     const stream = await page.open("../v3/watch", { body: { create_request: { key } } });

@@ -27,7 +27,7 @@ before(async () => {
   process.env.ETCD_BACKUP_DIRECTORY = directory;
   const audit = ["--audit-log", join(directory, ".audit")];
   const flags = ["--console", "--cors", "*", ...audit];
-  server = await TestServer.start("ours", flags, { listen, advertised: listen });
+  server = await TestServer.start("appliance", flags, { listen, advertised: listen });
   page = new ConsoleAddress(`http://${server.endpoint}/console/`);
 });
 after(async () => {
@@ -112,7 +112,7 @@ test("findings are for every user, backups and writers for the root role", async
 
 test("without the setting there is no page", async (t) => {
   const listen = { client: await freeAddress(), peer: await freeAddress() };
-  const plain = await TestServer.start("ours", [], { listen, advertised: listen });
+  const plain = await TestServer.start("appliance", [], { listen, advertised: listen });
   t.after(() => plain.stop());
   assert.equal((await getText(`http://${plain.endpoint}/console/`))?.status, 404);
 });

@@ -7,7 +7,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import { ConsoleAddress, startConsole } from "./console-program.ts";
 
 test("every member is shown, and changes go to the one that they are for", async (t) => {
-  const members = Array.from({ length: 3 }, () => ({ kind: "ours" }) as const);
+  const members = Array.from({ length: 3 }, () => ({ kind: "appliance" }) as const);
   await Cluster.with({ members, args: ["--console"] }, async (cluster) => {
     const leader = await cluster.leader();
     const [follower, lost] = (await cluster.followers()) as [typeof leader, typeof leader];

@@ -32,7 +32,7 @@ let readers: ConsoleProgram;
 
 before(async () => {
   const listen = { client: await freeAddress(), peer: await freeAddress() };
-  server = await TestServer.start("ours", [], { listen, advertised: listen });
+  server = await TestServer.start("appliance", [], { listen, advertised: listen });
   const reader = { reader: [{ kind: "READ", key: "read/", end: "read0" }] } as const;
   users = await startUsers(server.endpoint, reader);
   const args = ["--endpoints", server.endpoint];

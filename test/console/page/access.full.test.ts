@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { runCommand } from "../../support/command.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { usePage } from "./page-test.ts";
-import { ask, putAll, toBase64 } from "./served-page.ts";
+import { callApi, putAll, toBase64 } from "./served-page.ts";
 
 const shared = usePage({ prepare: addUsers });
 
@@ -14,8 +14,8 @@ async function addUsers({ endpoint }: { readonly endpoint: string }): Promise<vo
     ["/team/b/c", "2"],
     ["/secret", "3"],
   ]);
-  for (const role of ["root", "team"]) await ask(endpoint, "auth/role/add", { name: role });
-  await ask(endpoint, "auth/role/grant", {
+  for (const role of ["root", "team"]) await callApi(endpoint, "auth/role/add", { name: role });
+  await callApi(endpoint, "auth/role/grant", {
     name: "team",
     perm: { permType: "READ", key: toBase64("/team/"), range_end: toBase64("/team0") },
   });
@@ -23,10 +23,10 @@ async function addUsers({ endpoint }: { readonly endpoint: string }): Promise<vo
     ["root", "root"],
     ["reader", "team"],
   ]) {
-    await ask(endpoint, "auth/user/add", { name, password: "secret" });
-    await ask(endpoint, "auth/user/grant", { user: name, role });
+    await callApi(endpoint, "auth/user/add", { name, password: "secret" });
+    await callApi(endpoint, "auth/user/grant", { user: name, role });
   }
-  await ask(endpoint, "auth/enable", {});
+  await callApi(endpoint, "auth/enable", {});
 }
 
 async function logIn(name: string, password = "secret"): Promise<void> {
@@ -133,14 +133,14 @@ test("by keyboard alone, root creates a role and grants it a permission", async 
 test("root creates a user, who may then do what the role allows", async () => {
   const { page, member } = shared;
   const logInAs = (password: string) =>
-    ask<{ token: string }>(member.endpoint, "auth/authenticate", { name: "ann", password });
+    callApi<{ token: string }>(member.endpoint, "auth/authenticate", { name: "ann", password });
   await shared.button("New user …").click();
   await page.getByRole("dialog").getByLabel("Name").fill("ann");
   await typePassword("first");
   await confirmChange("Create", / --user=root user add ann$/);
   await change("ann", "Grant role …", ["Grant", / user grant-role ann ops$/]);
   const { token } = await logInAs("first");
-  await ask(member.endpoint, "kv/put", { key: toBase64("/ops/a") }, token);
+  await callApi(member.endpoint, "kv/put", { key: toBase64("/ops/a") }, token);
   await rowOf("ann").getByRole("button", { name: "Set password …" }).click();
   await typePassword("second");
   await confirmChange("Set password", / user passwd ann$/);
@@ -163,8 +163,8 @@ test("root cannot be deleted while authentication is enabled, and a revoked role
   await page.keyboard.press("Escape");
   // Revoke the role of a user whose page is open.
   const login = { name: "root", password: "secret" };
-  const { token } = await ask<{ token: string }>(member.endpoint, "auth/authenticate", login);
-  const asRoot = (path: string, request: object) => ask(member.endpoint, path, request, token);
+  const { token } = await callApi<{ token: string }>(member.endpoint, "auth/authenticate", login);
+  const asRoot = (path: string, request: object) => callApi(member.endpoint, path, request, token);
   await asRoot("auth/user/grant", { user: "reader", role: "root" });
   await shared.button("Log out").click();
   await logIn("reader");
@@ -191,7 +191,7 @@ test("authentication is disabled, and enabled again with a new user root", async
   await confirmChange("Enable", / user add root\n.* user grant-role root root\n.* auth enable$/);
   await logIn("root", "new");
   await page.getByText("Authentication is enabled").waitFor();
-  assert.deepEqual(shared.faults, []);
+  assert.deepEqual(shared.pageErrors, []);
 });
 
 test("the displayed commands have the described effect", async () => {

@@ -10,7 +10,7 @@ import { bundleConsolePage } from "../../../scripts/build/console-page.mjs";
 import { usePage } from "./page-test.ts";
 import { putAll, startMember } from "./served-page.ts";
 
-const packedBytesMax = 300_000;
+const gzippedBytesMax = 300_000;
 
 const shared = usePage({
   start: () => startMember(["--console=true"]),
@@ -28,7 +28,7 @@ interface Violation {
 
 const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 
-async function findBarriers(): Promise<readonly string[]> {
+async function findViolations(): Promise<readonly string[]> {
   const { page } = shared;
   // Injected through DevTools: the page's CSP blocks other scripts.
   await page.evaluate(await readFile(axe, "utf8"));
@@ -59,7 +59,7 @@ for (const theme of ["light", "dark"] as const) {
       await shared.open(address);
       await page.locator("main h1, main h2").first().waitFor();
       await page.getByText("Loading …").first().waitFor({ state: "detached" });
-      found.push(...(await findBarriers()).map((barrier) => `${address}: ${barrier}`));
+      found.push(...(await findViolations()).map((violation) => `${address}: ${violation}`));
     }
     assert.deepEqual(found, []);
   });
@@ -86,7 +86,7 @@ test("on a narrow screen the key pane replaces the tree, and a link leads back",
   assert.equal(await page.evaluate(overhang), 0);
   await page.getByRole("link", { name: "← All keys" }).click();
   await page.getByRole("tree").waitFor();
-  assert.deepEqual(shared.faults, []);
+  assert.deepEqual(shared.pageErrors, []);
 });
 
 test("a member serves the same page, with live updates", async () => {
@@ -98,19 +98,19 @@ test("a member serves the same page, with live updates", async () => {
   await page.locator(".cm-line", { hasText: "changed" }).waitFor();
   await page.getByRole("link", { name: "Cluster" }).click();
   await page.getByText("only one member: if it fails, the cluster is unavailable").waitFor();
-  assert.deepEqual(shared.faults, []);
+  assert.deepEqual(shared.pageErrors, []);
 });
 
 test("the whole page is at most 300 kB when gzipped", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "console-size-"));
+  const directory = await mkdtemp(join(tmpdir(), "console-size-"));
   try {
-    await bundleConsolePage(folder);
+    await bundleConsolePage(directory);
     let bytes = 0;
-    for (const name of await readdir(folder)) {
-      bytes += gzipSync(await readFile(join(folder, name))).length;
+    for (const name of await readdir(directory)) {
+      bytes += gzipSync(await readFile(join(directory, name))).length;
     }
-    assert.ok(bytes <= packedBytesMax, `${bytes} bytes`);
+    assert.ok(bytes <= gzippedBytesMax, `${bytes} bytes`);
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 });

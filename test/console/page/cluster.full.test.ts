@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { freeAddress } from "../../support/addresses.ts";
 import { usePage } from "./page-test.ts";
-import { ask, toBase64 } from "./served-page.ts";
+import { callApi, toBase64 } from "./served-page.ts";
 
 const backups = mkdtempSync(join(tmpdir(), "console-backups-"));
 writeFileSync(join(backups, "monday.db"), "a".repeat(2000));
@@ -16,9 +16,9 @@ const shared = usePage({ consoleArgs: [`--backup=${backups}`] });
 
 async function leased(key: string, value: string): Promise<string> {
   const { endpoint } = shared.member;
-  const { ID } = await ask<{ ID: string }>(endpoint, "lease/grant", { TTL: 3000 });
+  const { ID } = await callApi<{ ID: string }>(endpoint, "lease/grant", { TTL: 3000 });
   const hex = BigInt(ID).toString(16);
-  await ask(endpoint, "kv/put", { key: toBase64(key.replace("LEASE", hex)), value: toBase64(value), lease: ID });
+  await callApi(endpoint, "kv/put", { key: toBase64(key.replace("LEASE", hex)), value: toBase64(value), lease: ID });
   return hex;
 }
 
@@ -71,9 +71,9 @@ test("a member is defragmented, and alarms are shown and disarmed", async () => 
   await page.getByText(`--endpoints=http://${member.endpoint} defrag`).waitFor();
   await shared.button("Defragment").click();
   await shared.notice("Done: Defragment default").waitFor();
-  const { members } = await ask<{ members: { ID: string }[] }>(member.endpoint, "cluster/member/list", {});
+  const { members } = await callApi<{ members: { ID: string }[] }>(member.endpoint, "cluster/member/list", {});
   const alarm = { action: "ACTIVATE", memberID: members[0]!.ID, alarm: "NOSPACE" };
-  await ask(member.endpoint, "maintenance/alarm", alarm);
+  await callApi(member.endpoint, "maintenance/alarm", alarm);
   await page.getByText("Alarm NOSPACE on default").first().waitFor();
   await shared.button("Disarm …").click();
   await page.getByText("alarm disarm").waitFor();
@@ -90,5 +90,5 @@ test("findings, certificates and backups are shown, or the reason they are unava
     assert.equal(await section.getByRole("alert").count(), 0, (await section.textContent()) ?? "");
   }
   await page.getByRole("row", { name: /monday\.db.*2 kB/ }).waitFor();
-  assert.deepEqual(shared.faults, []);
+  assert.deepEqual(shared.pageErrors, []);
 });

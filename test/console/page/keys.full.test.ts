@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { usePage } from "./page-test.ts";
-import { ask, putAll, ServedPage, startMember, toBase64 } from "./served-page.ts";
+import { callApi, putAll, ServedPage, startMember, toBase64 } from "./served-page.ts";
 
 const shared = usePage({ start: () => startMember(["--max-txn-ops=1000"]), prepare: putKeys });
 
@@ -15,8 +15,8 @@ function* manyKeys(): Generator<[string, string]> {
 }
 
 async function storedDeployment(): Promise<Buffer> {
-  const folder = new URL("../../../src/console/page/kubernetes/testdata/", import.meta.url);
-  const samples = JSON.parse(await readFile(new URL("stored-objects.json", folder), "utf8"));
+  const directory = new URL("../../../src/console/page/kubernetes/testdata/", import.meta.url);
+  const samples = JSON.parse(await readFile(new URL("stored-objects.json", directory), "utf8"));
   return Buffer.from(samples[0].stored, "base64");
 }
 
@@ -51,7 +51,7 @@ async function scrollTo(isThere: () => Promise<boolean>): Promise<void> {
 }
 
 async function storedValue(key: string): Promise<string | undefined> {
-  const response = await ask<{ kvs?: { value?: string }[] }>(shared.member.endpoint, "kv/range", {
+  const response = await callApi<{ kvs?: { value?: string }[] }>(shared.member.endpoint, "kv/range", {
     key: toBase64(key),
   });
   const [kv] = response.kvs ?? [];
@@ -61,13 +61,13 @@ async function storedValue(key: string): Promise<string | undefined> {
 async function count(prefix: string): Promise<number> {
   const end = prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
   const request = { key: toBase64(prefix), range_end: toBase64(end), count_only: true };
-  return Number((await ask<{ count?: string }>(shared.member.endpoint, "kv/range", request)).count ?? 0);
+  return Number((await callApi<{ count?: string }>(shared.member.endpoint, "kv/range", request)).count ?? 0);
 }
 
 test("the tree opens at once among 100,000 keys, and reads only what is on the screen", async () => {
-  let answered = 0;
+  let receivedBytes = 0;
   const counting = async (response: { url(): string; body(): Promise<Buffer> }) => {
-    if (response.url().endsWith("/kv/range")) answered += (await response.body()).length;
+    if (response.url().endsWith("/kv/range")) receivedBytes += (await response.body()).length;
   };
   shared.page.on("response", counting);
   await shared.open("/keys");
@@ -77,7 +77,7 @@ test("the tree opens at once among 100,000 keys, and reads only what is on the s
   await shared.item("007").click();
   await shared.page.getByRole("heading", { name: "/many/42/007" }).waitFor();
   shared.page.off("response", counting);
-  assert.ok(answered < 100_000, `${answered} bytes for a screen`);
+  assert.ok(receivedBytes < 100_000, `${receivedBytes} bytes for a screen`);
 });
 
 test("a list without a separator loads more rows on scrolling", async () => {
@@ -152,7 +152,7 @@ test("YAML syntax errors are reported, and bytes can be edited as hex", async ()
   await shared.button("Save").click();
   await shared.notice("Saved.").waitFor();
   const key = Buffer.from([0xff, 0x00, 0x01]).toString("base64");
-  const response = await ask<{ kvs: { value: string }[] }>(shared.member.endpoint, "kv/range", { key });
+  const response = await callApi<{ kvs: { value: string }[] }>(shared.member.endpoint, "kv/range", { key });
   assert.equal(response.kvs[0]!.value, "/w==");
 });
 
@@ -175,7 +175,7 @@ test("a concurrent change is not silently overwritten", async () => {
 test("the history shows each version's diff, includes versions before a deletion, and restores one", async () => {
   const key = toBase64("/app/past");
   for (const value of ["first", "second"]) await putAll(shared.member.endpoint, [["/app/past", value]]);
-  await ask(shared.member.endpoint, "kv/deleterange", { key });
+  await callApi(shared.member.endpoint, "kv/deleterange", { key });
   await putAll(shared.member.endpoint, [["/app/past", "third"]]);
   await shared.open(keyAddress("/app/past"));
   await shared.page.getByRole("radio", { name: "History" }).check();
@@ -253,9 +253,9 @@ test("1,200 keys are copied in batches, renamed, deleted atomically, and restore
 
 test("a key that is renamed keeps its lease, and nothing is overwritten", async () => {
   const { endpoint } = shared.member;
-  const { ID } = await ask<{ ID: string }>(endpoint, "lease/grant", { TTL: 3000 });
+  const { ID } = await callApi<{ ID: string }>(endpoint, "lease/grant", { TTL: 3000 });
   const old = { key: toBase64("/one/old"), value: toBase64("leased"), lease: ID };
-  await ask(endpoint, "kv/put", old);
+  await callApi(endpoint, "kv/put", old);
   await putAll(endpoint, [["/one/taken", "other"]]);
   await shared.open(keyAddress("/one/old"));
   await shared.button("Rename …").click();
@@ -269,7 +269,7 @@ test("a key that is renamed keeps its lease, and nothing is overwritten", async 
   await shared.button("Rename").click();
   await shared.page.getByRole("heading", { name: "/one/new" }).waitFor();
   const request = { key: toBase64("/one/new") };
-  const { kvs } = await ask<{ kvs: { lease: string }[] }>(endpoint, "kv/range", request);
+  const { kvs } = await callApi<{ kvs: { lease: string }[] }>(endpoint, "kv/range", request);
   assert.equal(kvs[0]!.lease, ID);
   assert.equal(await storedValue("/one/old"), undefined);
   assert.equal(await storedValue("/one/taken"), "other");
@@ -280,7 +280,7 @@ test("a deleted prefix is restored from an earlier revision, and newer keys are 
     ["/lost/a", "1"],
     ["/lost/b", "2"],
   ]);
-  await ask(shared.member.endpoint, "kv/deleterange", { key: toBase64("/lost/"), range_end: toBase64("/lost0") });
+  await callApi(shared.member.endpoint, "kv/deleterange", { key: toBase64("/lost/"), range_end: toBase64("/lost0") });
   await putAll(shared.member.endpoint, [["/lost/b", "newer"]]);
   await shared.open("/keys/prefix/%2Flost%2F");
   await shared.button("Restore …").click();
@@ -385,5 +385,5 @@ test("a lost connection is reported, keeps unsaved edits, and recovers automatic
   await shared.button("Save").click();
   await shared.notice("Saved.").waitFor();
   assert.equal(await storedValue("/app/mode"), "typed before the loss");
-  assert.deepEqual(shared.faults, []);
+  assert.deepEqual(shared.pageErrors, []);
 });

@@ -9,8 +9,8 @@ const shared = usePage({
   start: async () => {
     cluster = await Cluster.start({
       members: [
-        { kind: "ours", name: "one" },
-        { kind: "ours", name: "two" },
+        { kind: "appliance", name: "one" },
+        { kind: "appliance", name: "two" },
       ],
     });
     const endpoint = cluster.members.map(({ clientUrl }) => clientUrl).join(",");
@@ -33,7 +33,7 @@ test("the leader moves to another member", async () => {
 });
 
 test("a learner is promoted, and an unreachable member is shown as such", async () => {
-  const learner = await cluster.add({ kind: "ours", name: "three" }, { learner: true });
+  const learner = await cluster.add({ kind: "appliance", name: "three" }, { learner: true });
   await cluster.hasCaughtUp(learner);
   await shared.open("/cluster");
   const row = rowOf("three");

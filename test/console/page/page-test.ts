@@ -21,7 +21,7 @@ export class PageTest {
   browser!: TestBrowser;
   page!: Page;
   /** Exceptions in the page, and dialogs that stored text has opened. */
-  readonly faults: string[] = [];
+  readonly pageErrors: string[] = [];
 
   /** @param address the URL fragment, after the `#` */
   async open(address: string): Promise<void> {
@@ -45,10 +45,10 @@ export class PageTest {
   async openPage(): Promise<void> {
     this.page = await this.browser.context.newPage();
     this.page.setDefaultTimeout(actionMs);
-    this.page.on("pageerror", (error) => this.faults.push(String(error.stack)));
+    this.page.on("pageerror", (error) => this.pageErrors.push(String(error.stack)));
     this.page.on("dialog", (dialog) => {
       // Leaving the page with an unsaved draft opens a confirmation dialog.
-      if (dialog.type() !== "beforeunload") this.faults.push(`dialog: ${dialog.message()}`);
+      if (dialog.type() !== "beforeunload") this.pageErrors.push(`dialog: ${dialog.message()}`);
       dialog.accept();
     });
   }

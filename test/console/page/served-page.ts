@@ -6,7 +6,7 @@ import { freeAddress } from "../../support/addresses.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 
-export async function startMember(extraArgs: readonly string[] = [], kind: ServerKind = "ours"): Promise<TestServer> {
+export async function startMember(extraArgs: readonly string[] = [], kind: ServerKind = "appliance"): Promise<TestServer> {
   const addresses = { client: await freeAddress(), peer: await freeAddress() };
   return TestServer.start(kind, extraArgs, { listen: addresses, advertised: addresses });
 }
@@ -39,7 +39,7 @@ export class ServedPage {
 }
 
 /** Calls the JSON gateway. */
-export async function ask<T = unknown>(endpoint: string, path: string, request: object, token?: string): Promise<T> {
+export async function callApi<T = unknown>(endpoint: string, path: string, request: object, token?: string): Promise<T> {
   const response = await fetch(`http://${endpoint}/v3/${path}`, {
     method: "POST",
     body: JSON.stringify(request),
@@ -57,7 +57,7 @@ export async function putAll(
 ): Promise<void> {
   let success: object[] = [];
   const flush = async () => {
-    if (success.length > 0) await ask(endpoint, "kv/txn", { success });
+    if (success.length > 0) await callApi(endpoint, "kv/txn", { success });
     success = [];
   };
   for (const [key, value] of entries) {

@@ -2,18 +2,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { usePage } from "./page-test.ts";
-import { ask, startMember, toBase64 } from "./served-page.ts";
+import { callApi, startMember, toBase64 } from "./served-page.ts";
 
 const shared = usePage({
   start: () => startMember([], "upstream"),
   prepare: async ({ endpoint }) => {
     for (let n = 0; n < 150; n++) {
-      await ask(endpoint, "kv/put", { key: toBase64(`/set/${n}`), value: toBase64(String(n)) });
+      await callApi(endpoint, "kv/put", { key: toBase64(`/set/${n}`), value: toBase64(String(n)) });
     }
     for (const value of ["first", "second"]) {
-      await ask(endpoint, "kv/put", { key: toBase64("/past"), value: toBase64(value) });
+      await callApi(endpoint, "kv/put", { key: toBase64("/past"), value: toBase64(value) });
     }
-    await ask(endpoint, "kv/deleterange", { key: toBase64("/past") });
+    await callApi(endpoint, "kv/deleterange", { key: toBase64("/past") });
   },
 });
 
@@ -55,5 +55,5 @@ test("authentication is enabled with a new user root, who then logs in", async (
   await page.getByRole("dialog").getByRole("button", { name: "Log in" }).click();
   await page.getByText("Authentication is enabled").waitFor();
   await page.getByRole("rowheader", { name: "root" }).first().waitFor();
-  assert.deepEqual(shared.faults, []);
+  assert.deepEqual(shared.pageErrors, []);
 });

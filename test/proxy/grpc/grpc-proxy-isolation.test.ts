@@ -5,7 +5,7 @@ import { copyFile } from "node:fs/promises";
 import { test } from "node:test";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { addUsers, UserClient, verdictOf } from "../../server/auth/support/users.ts";
+import { addUsers, UserClient, toVerdict } from "../../server/auth/support/users.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
@@ -19,7 +19,7 @@ const { Put, Range, RangeStream } = services["etcdserverpb.KV"];
 const { AuthEnable } = services["etcdserverpb.Auth"];
 const key = Buffer.from("k");
 
-for (const kind of ["ours", "upstream"] as const) {
+for (const kind of ["appliance", "upstream"] as const) {
   test(`clients do not become root when the proxy's certificate is replaced by root's (member: ${kind})`, async (t) => {
     if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return;
     const directory = await temporaryDirectory(t);
@@ -50,14 +50,14 @@ for (const kind of ["ours", "upstream"] as const) {
     const client = new EtcdClient(proxy.address);
     t.after(() => client.close());
     const range = RangeRequest.create({ key });
-    assert.equal(verdictOf(await admin.call(Range, range)), "allowed");
-    assert.match(verdictOf(await client.call(Range, range)), /user name is empty/);
+    assert.equal(toVerdict(await admin.call(Range, range)), "allowed");
+    assert.match(toVerdict(await client.call(Range, range)), /user name is empty/);
     const watching = new WatchingClient(client);
     t.after(() => watching.close());
     watching.create({ key });
     assert.equal((await watching.created()).canceled, true);
     if (kind === "upstream") return;
-    assert.match(verdictOf(await client.collect(RangeStream, range)), /user name is empty/);
+    assert.match(toVerdict(await client.collect(RangeStream, range)), /user name is empty/);
     const logged = proxy.process.log.shows(/non empty Common Name \(root\)/);
     proxy.process.child.kill("SIGHUP");
     assert.ok(await logged);

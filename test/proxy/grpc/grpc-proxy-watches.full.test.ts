@@ -40,7 +40,7 @@ async function setUp(t: TestContext, kind: ServerKind) {
 }
 
 test("1,000 watchers of a key cost the cluster one, and each gets every event once", async (t) => {
-  const { address, watchers, shared } = await setUp(t, "ours");
+  const { address, watchers, shared } = await setUp(t, "appliance");
   const client = clientOf(t, address);
   const first = await put(client);
   const streams = Array.from({ length: 100 }, () => new WatchingClient(client));
@@ -70,7 +70,7 @@ test("1,000 watchers of a key cost the cluster one, and each gets every event on
 });
 
 test("a client that does not read delays nobody, and gets everything later", async (t) => {
-  const { address } = await setUp(t, "ours");
+  const { address } = await setUp(t, "appliance");
   const [writer, quick, slow] = [1, 2, 3].map(() => clientOf(t, address));
   const reading = new WatchingClient(quick!);
   reading.create({ key });
@@ -100,7 +100,7 @@ test("a client that does not read delays nobody, and gets everything later", asy
 });
 
 test("progress is reported on request, and a compacted start is rejected", async (t) => {
-  const { address } = await setUp(t, "ours");
+  const { address } = await setUp(t, "appliance");
   const client = clientOf(t, address);
   for (let n = 0; n < 5; n += 1) await put(client);
   const revision = await put(client, "other");
@@ -118,7 +118,7 @@ test("progress is reported on request, and a compacted start is rejected", async
 });
 
 test("watches continue, each event once, while members are killed, hang and are replaced", async (t) => {
-  const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] as const;
+  const members = [{ kind: "appliance" }, { kind: "appliance" }, { kind: "appliance" }] as const;
   await Cluster.with({ members }, async (cluster) => {
     const endpoints = cluster.members.map(({ endpoint }) => endpoint).join(",");
     const { address } = await startSubProgram(t, "grpc-proxy", [
@@ -142,7 +142,7 @@ test("watches continue, each event once, while members are killed, hang and are 
     })();
     for (const lose of ["kill", "suspend", "replace", "replace", "replace"] as const) {
       const lost = await cluster.leader();
-      if (lose === "replace") await cluster.replace(cluster.members[0]!, "ours");
+      if (lose === "replace") await cluster.replace(cluster.members[0]!, "appliance");
       else {
         await lost[lose]();
         const seen = streams[0]!.revisions().length;

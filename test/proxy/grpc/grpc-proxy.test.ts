@@ -122,7 +122,7 @@ test("registered proxies are the members of their group, until they stop", async
 });
 
 test("with authentication, a proxy registers as a user of its own, whose permissions no client gets", async (t) => {
-  const member = await TestServer.start("ours");
+  const member = await TestServer.start("appliance");
   t.after(() => member.stop());
   const { client: direct, as } = await startUsers(member.endpoint, {
     proxies: [{ kind: "READWRITE", key: "/proxies/", end: "/proxies0" }],
@@ -174,7 +174,7 @@ test("TLS on both sides, with client certificates", async (t) => {
   const names = { dns: ["localhost"], ip: ["127.0.0.1"] };
   const server = await ca.issue("server", names);
   const client = await ca.issue("client", {});
-  const member = await startTlsServer("ours", { ca, server, client, directory });
+  const member = await startTlsServer("appliance", { ca, server, client, directory });
   t.after(() => member.stop());
   const toCluster = ["--endpoints", `https://${member.endpoint}`, "--cacert", ca.caFile];
   const named = await runCommand(ownCommand("etcd")[0], [

@@ -51,7 +51,7 @@ async function setUp(t: TestContext, others: readonly ServerKind[], flags: reado
 }
 
 test("an owned key is read without a member, until another proxy changes it", async (t) => {
-  const { client, clients, direct, owns } = await setUp(t, ["ours"]);
+  const { client, clients, direct, owns } = await setUp(t, ["appliance"]);
   const [other] = clients as [EtcdClient];
   for (const [n, change] of [
     () => write(other, "k", "1"),
@@ -81,7 +81,7 @@ test("an owned key is read without a member, until another proxy changes it", as
 
 test("proxies of upstream etcd with the same prefix see each write, and their writes are seen", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const { client, clients, owns } = await setUp(t, ["upstream", "ours"], ["--namespace", "one/"]);
+  const { client, clients, owns } = await setUp(t, ["upstream", "appliance"], ["--namespace", "one/"]);
   const all = [client, ...clients];
   await write(client, "k", "0");
   await owns("k");

@@ -62,7 +62,7 @@ const clients: Readonly<Record<string, (t: TestContext) => Promise<Command | und
 };
 
 test("clients of other languages continue while members behind a proxy are killed", async (t) => {
-  const members = [1, 2, 3].map(() => ({ kind: "ours" }) as const);
+  const members = [1, 2, 3].map(() => ({ kind: "appliance" }) as const);
   const commands: Command[] = [];
   for (const [name, build] of Object.entries(clients)) {
     const command = await build(t);

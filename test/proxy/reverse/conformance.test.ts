@@ -13,13 +13,13 @@ import { transcriptOf } from "../../bin/etcdctl/session.ts";
 import { scenariosByTier } from "../../bin/etcdctl/steps.ts";
 import { Lockstep } from "../../conformance/lockstep.ts";
 import { runSequence, sequences } from "../../conformance/random-sequences.ts";
-import { askJson } from "../../server/json-gateway/json-client.ts";
+import { requestJson } from "../../server/json-gateway/json-client.ts";
 import { chunkedStream, type LineStream, websocketStream } from "../../server/json-gateway/line-streams.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { runCommand } from "../../support/command.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { requireUpstream } from "../../support/upstream.ts";
-import { startHidden } from "./support/hidden-server.ts";
+import { startProxiedServer } from "./support/proxied-server.ts";
 
 const sequenceCount = byTier({ gate: 8, full: 75 });
 const scenarios = scenariosByTier([...keyValueScenarios, ...memberScenarios], proxiedInGate);
@@ -38,7 +38,7 @@ async function startSides(
   // IDs follow from the advertised addresses, so both advertise the same.
   const place = { client: await freeAddress(), peer: await freeAddress() };
   const [{ proxy }, upstream] = await Promise.all([
-    startHidden(t, behind, { args, place }),
+    startProxiedServer(t, behind, { args, place }),
     TestServer.start("upstream", args, { advertised: place }),
   ]);
   t.after(() => upstream.stop());
@@ -75,7 +75,7 @@ test("Python's etcd3 gets the same responses through a proxy to the appliance", 
   if (requireUpstream(t, "etcd") === undefined) return;
   const python = requireUpstream(t, "python3-etcd3");
   if (python === undefined) return;
-  const { subject, upstream } = await startSides(t, { behind: "ours" });
+  const { subject, upstream } = await startSides(t, { behind: "appliance" });
   const script = join(import.meta.dirname, "../../client/third-party/operations.py");
   const [through, direct] = await Promise.all(
     [subject, upstream].map(({ endpoint }) =>
@@ -90,14 +90,14 @@ const base64 = (text: string) => Buffer.from(text).toString("base64");
 
 for (const [name, open] of Object.entries({ chunkedStream, websocketStream })) {
   test(`JSON watches pass a proxy while they run: ${name}`, async (t) => {
-    const { proxy } = await startHidden(t, "ours");
+    const { proxy } = await startProxiedServer(t, "appliance");
     const stream: LineStream = await open(proxy.endpoint, "/v3/watch");
     t.after(() => stream.close());
     for (const key of ["a", "b"]) {
       stream.send({ create_request: { key: base64(key) } });
       assert.match((await stream.next()) ?? "", /"created":true/);
       const body = JSON.stringify({ key: base64(key), value: base64(`value of ${key}`) });
-      assert.equal((await askJson(proxy.endpoint, { path: "/v3/kv/put", body })).status, 200);
+      assert.equal((await requestJson(proxy.endpoint, { path: "/v3/kv/put", body })).status, 200);
       assert.match((await stream.next()) ?? "", new RegExp(base64(`value of ${key}`)));
     }
   });

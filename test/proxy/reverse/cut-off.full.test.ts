@@ -26,7 +26,7 @@ test("streams leave a member that is cut off from the others", async (t) => {
   if (!requireNamespaces(t)) return;
   const network = await Network.create(3);
   try {
-    const members = [1, 2, 3].map((n) => ({ kind: "ours", place: network.place(n) }) as const);
+    const members = [1, 2, 3].map((n) => ({ kind: "appliance", place: network.place(n) }) as const);
     await Cluster.with({ members }, async (cluster) => {
       const proxy = await ProxyProcess.start({
         args: ["--proxy-endpoints", endpointsOf(cluster.members), "--proxy-failure-wait=500"],
@@ -70,7 +70,7 @@ test("a connection that a firewall has dropped is replaced", async (t) => {
   const listen = { client: await freeAddress(), peer: await freeAddress() };
   const relay = await CuttingProxy.start(t, listen.client);
   const advertised = { client: relay.endpoint, peer: listen.peer };
-  const server = await TestServer.start("ours", [], { listen, advertised });
+  const server = await TestServer.start("appliance", [], { listen, advertised });
   t.after(() => server.stop());
   const proxy = await ProxyProcess.start({
     args: ["--proxy-endpoints", `http://${relay.endpoint}`, "--proxy-failure-wait=100"],

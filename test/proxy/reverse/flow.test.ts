@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { getText } from "../../support/get-text.ts";
-import { startHidden } from "./support/hidden-server.ts";
+import { startProxiedServer } from "./support/proxied-server.ts";
 import { readBesideSlowClients } from "./support/slow-clients.ts";
 import { SteadyWatch } from "./support/steady-watch.ts";
 
@@ -16,7 +16,7 @@ test("others are served while clients do not read", async (t) => {
 });
 
 test("cancellations propagate to the member", async (t) => {
-  const { server, proxy } = await startHidden(t, "ours");
+  const { server, proxy } = await startProxiedServer(t, "appliance");
   const watchers = async () => {
     const page = await getText(`http://${server.endpoint}/metrics`);
     return Number(/^etcd_debugging_mvcc_watcher_total (\d+)$/m.exec(page?.body ?? "")?.[1]);
@@ -28,7 +28,7 @@ test("cancellations propagate to the member", async (t) => {
 });
 
 test("without a member, requests fail in time, with the reason", async (t) => {
-  const { server, proxy } = await startHidden(t, "ours");
+  const { server, proxy } = await startProxiedServer(t, "appliance");
   await server.kill();
   const range = RangeRequest.create({ key: Buffer.from("k") });
   const late = await proxy.client.call(Range, range, { withinMs: 500 });

@@ -8,7 +8,7 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { rawConnection } from "../../server/json-gateway/raw-http.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { connectHttp2, framed, grpcStatus, openGrpc } from "../../support/raw-grpc.ts";
-import { startHidden } from "./support/hidden-server.ts";
+import { startProxiedServer } from "./support/proxied-server.ts";
 
 const { AlarmAction, AlarmRequest, AlarmType, PutRequest, RangeRequest } = etcdserverpb;
 const { Put, Range, Txn } = services["etcdserverpb.KV"];
@@ -44,7 +44,7 @@ async function overWebsocket(url: string, request: string): Promise<string> {
 
 test("a proxy treats names of Object's properties as unknown methods, and forwards nothing from its metrics URL", async (t) => {
   const metrics = await freeAddress();
-  const { proxy } = await startHidden(t, "ours", { proxyArgs: ["--listen-metrics-urls", `http://${metrics}`] });
+  const { proxy } = await startProxiedServer(t, "appliance", { proxyArgs: ["--listen-metrics-urls", `http://${metrics}`] });
   const session = connectHttp2(t, proxy.endpoint);
   for (const path of ["/constructor/Range", "/__proto__/Range", "/toString/x", `${Range.path}/x`]) {
     assert.equal(await grpcStatus(openGrpc(session, path), empty), unimplemented, path);
@@ -61,7 +61,7 @@ test("a proxy treats names of Object's properties as unknown methods, and forwar
 });
 
 test("a read-only proxy forwards only what its allow-list names", async (t) => {
-  const { server, proxy } = await startHidden(t, "ours", { args: ["--enable-v2"], proxyArgs: ["--proxy=readonly"] });
+  const { server, proxy } = await startProxiedServer(t, "appliance", { args: ["--enable-v2"], proxyArgs: ["--proxy=readonly"] });
 
   await t.test("websockets", async () => {
     const root = `ws://${proxy.endpoint}/v3`;
@@ -106,7 +106,7 @@ test("a read-only proxy forwards only what its allow-list names", async (t) => {
 });
 
 test("a client that reads no responses does not make the member reject the proxy's other clients", async (t) => {
-  const { proxy } = await startHidden(t, "ours");
+  const { proxy } = await startProxiedServer(t, "appliance");
   const key = Buffer.from("k");
   await proxy.client.ask(Put, PutRequest.create({ key, value: Buffer.alloc(1_500_000) }));
   const session = connect(proxy.url, { settings: { initialWindowSize: 0 } });
@@ -119,7 +119,7 @@ test("a client that reads no responses does not make the member reject the proxy
 });
 
 test("a client's unfinished uploads do not make the member reject other clients' large requests", async (t) => {
-  const { proxy } = await startHidden(t, "ours");
+  const { proxy } = await startProxiedServer(t, "appliance");
   const request = PutRequest.create({ key: Buffer.from("k"), value: Buffer.alloc(1_000_000) });
   const body = framed(PutRequest.encode(request));
   const session = connectHttp2(t, proxy.endpoint);

@@ -18,7 +18,7 @@ const { PutRequest } = etcdserverpb;
 const { Put } = services["etcdserverpb.KV"];
 
 const memberOn = ({ address, launcher }: Host): MemberSpec => ({
-  kind: "ours",
+  kind: "appliance",
   place: { client: `${address}:2379`, peer: `${address}:2380`, launcher },
 });
 

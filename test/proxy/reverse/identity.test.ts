@@ -7,7 +7,7 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { TestServer } from "../../support/server.ts";
-import { startHidden } from "./support/hidden-server.ts";
+import { startProxiedServer } from "./support/proxied-server.ts";
 import { ProxyProcess } from "./support/proxy-process.ts";
 
 const { RangeRequest } = etcdserverpb;
@@ -45,9 +45,9 @@ test("a proxy detects a loop to itself, directly or through another proxy", asyn
 });
 
 test("a proxy stays with its cluster, whatever its settings say later", async (t) => {
-  const { proxy, server } = await startHidden(t, "ours");
+  const { proxy, server } = await startProxiedServer(t, "appliance");
   const place = { client: await freeAddress(), peer: await freeAddress() };
-  const stranger = await TestServer.start("ours", [], { listen: place, advertised: place });
+  const stranger = await TestServer.start("appliance", [], { listen: place, advertised: place });
   t.after(() => stranger.stop());
   const file = join(proxy.dataDir, "proxy/cluster");
   const saved = await eventually("the members are saved", () => readFile(file, "utf8"));
@@ -64,7 +64,7 @@ test("a proxy stays with its cluster, whatever its settings say later", async (t
 });
 
 test("a data directory with a member starts the member, as with upstream etcd", async (t) => {
-  const { server, proxy } = await startHidden(t, "ours");
+  const { server, proxy } = await startProxiedServer(t, "appliance");
   await server.kill();
   const member = await ProxyProcess.create({
     args: [

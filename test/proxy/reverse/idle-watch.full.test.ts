@@ -14,7 +14,7 @@ const { Compact, Put } = services["etcdserverpb.KV"];
 const watched = Buffer.from("watched");
 /** The proxy requests progress every 30 s, and the second response confirms the first. */
 const questions = 3;
-const patience = { withinMs: 150_000, everyMs: 500 };
+const pollOptions = { withinMs: 150_000, everyMs: 500 };
 
 test("an idle watch survives a compaction and the restart of its member", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
@@ -34,7 +34,7 @@ test("an idle watch survives a compaction and the restart of its member", async 
       return Number(counter.exec(page)?.[1] ?? 0);
     };
     const before = await received();
-    await eventually("the proxy asks", async () => (await received()) >= before + questions, patience);
+    await eventually("the proxy asks", async () => (await received()) >= before + questions, pollOptions);
     await proxy.client.ask(Compact, CompactionRequest.create({ revision: BigInt(revision) }));
     await member!.kill();
     member!.start();

@@ -54,7 +54,7 @@ test("HAProxy and nginx terminate TLS in front of a proxy", async (t) => {
   const ca = await TestCa.create(t);
   const issued = await ca.issue("front", { hosts: [loopbackHost, "localhost"] });
   const tls = { caFile: ca.caFile, ...issued };
-  await Cluster.with({ members: [{ kind: "ours" }] }, async ({ members: [member] }) => {
+  await Cluster.with({ members: [{ kind: "appliance" }] }, async ({ members: [member] }) => {
     const proxy = await ProxyProcess.start({ args: ["--proxy-endpoints", member!.clientUrl] });
     try {
       const pem = await joinedPem(issued);
@@ -100,7 +100,7 @@ test("members are reached through HAProxy, with TLS passthrough, and through ngi
   };
   // Members advertise the load balancer, as they can be reached only through it.
   const haproxy = await freeAddress();
-  const secure = { kind: "ours", tls, args: advertised(haproxy) } as const;
+  const secure = { kind: "appliance", tls, args: advertised(haproxy) } as const;
   await Cluster.with({ members: [secure] }, async ({ members: [member] }) => {
     const configuration = `listen etcd
   mode tcp
@@ -111,7 +111,7 @@ test("members are reached through HAProxy, with TLS passthrough, and through ngi
     await check(member!, haproxy);
   });
   const nginx = await freeAddress();
-  const plain = { kind: "ours", args: advertised(nginx) } as const;
+  const plain = { kind: "appliance", args: advertised(nginx) } as const;
   await Cluster.with({ members: [plain] }, async ({ members: [member] }) => {
     const configuration = nginxServer(nginx, member!.endpoint, issued);
     await startBalancer(t, { program: "nginx", directory, listen: nginx, configuration });

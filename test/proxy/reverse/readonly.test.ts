@@ -4,13 +4,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { askJson } from "../../server/json-gateway/json-client.ts";
+import { requestJson } from "../../server/json-gateway/json-client.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { EtcdProcess, fastDataParent } from "../../support/etcd-process.ts";
 import { getText } from "../../support/get-text.ts";
 import { requireUpstream, upstreamEtcd } from "../../support/upstream.ts";
-import { startHidden } from "./support/hidden-server.ts";
+import { startProxiedServer } from "./support/proxied-server.ts";
 import { SteadyWatch } from "./support/steady-watch.ts";
 
 const { Compare, LeaseGrantRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
@@ -23,7 +23,7 @@ const rejection = {
 } as const;
 
 test("a read-only proxy reads, watches and rejects writes", async (t) => {
-  const { server, proxy } = await startHidden(t, "ours", { proxyArgs: ["--proxy=readonly"] });
+  const { server, proxy } = await startProxiedServer(t, "appliance", { proxyArgs: ["--proxy=readonly"] });
   const { client } = proxy;
   const put = PutRequest.create({ key, value: Buffer.from("v") });
   assert.deepEqual(await client.call(Put, put), rejection);
@@ -41,14 +41,14 @@ test("a read-only proxy reads, watches and rejects writes", async (t) => {
   assert.equal((await client.call(Txn, harmless)).kind, "answered");
   const watch = new SteadyWatch(client, 1);
   const body = JSON.stringify({ key: key.toString("base64"), value: "dg==" });
-  const ask = (endpoint: string, path: string) => askJson(endpoint, { path, body });
+  const ask = (endpoint: string, path: string) => requestJson(endpoint, { path, body });
   assert.equal((await ask(proxy.endpoint, "/v3/kv/put")).status, 501);
   assert.equal((await ask(server.endpoint, "/v3/kv/put")).status, 200);
   await watch.reached(2);
   watch.stop();
   const range = await client.ask(Range, requestRange);
   assert.equal(range.kvs[0]?.value.toString(), "v");
-  const found = await askJson(proxy.endpoint, {
+  const found = await requestJson(proxy.endpoint, {
     path: "/v3/kv/range",
     body: JSON.stringify({ key: key.toString("base64") }),
   });
@@ -59,7 +59,7 @@ test("plain HTTP gets the responses of upstream etcd's own proxy", async (t) => 
   if (requireUpstream(t, "etcd") === undefined) return;
   const peer = await freeAddress();
   const place = { client: await freeAddress(), peer };
-  const { proxy } = await startHidden(t, "upstream", { place, args: ["--enable-v2"], proxyArgs: ["--proxy=readonly"] });
+  const { proxy } = await startProxiedServer(t, "upstream", { place, args: ["--enable-v2"], proxyArgs: ["--proxy=readonly"] });
   const upstream = await freeAddress();
   const dataDir = await mkdtemp(join(fastDataParent, "etcd-proxy-"));
   const process = new EtcdProcess([

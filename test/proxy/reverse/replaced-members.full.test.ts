@@ -9,7 +9,7 @@ import { requireUpstream } from "../../support/upstream.ts";
 import { ProxyProcess } from "./support/proxy-process.ts";
 import { SteadyLease, SteadyWatch } from "./support/steady-watch.ts";
 
-const members = [{ kind: "ours" }, { kind: "upstream" }, { kind: "ours" }] as const;
+const members = [{ kind: "appliance" }, { kind: "upstream" }, { kind: "appliance" }] as const;
 
 test("clients of a proxy survive the replacement of all members, and so does the proxy", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
@@ -28,7 +28,7 @@ test("clients of a proxy survive the replacement of all members, and so does the
       await lease.renew(id);
       member.start();
       await cluster.ready();
-      await cluster.replace(member, "ours");
+      await cluster.replace(member, "appliance");
       await load.goesOn();
       await lease.renew(id);
     }

@@ -11,7 +11,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { requireNamespaces } from "../../support/cluster/network/ip.ts";
 import { makeHosts } from "../../support/hosts.ts";
-import { startHidden } from "./support/hidden-server.ts";
+import { startProxiedServer } from "./support/proxied-server.ts";
 import { ProxyProcess } from "./support/proxy-process.ts";
 
 const { PutRequest } = etcdserverpb;
@@ -19,7 +19,7 @@ const { Put } = services["etcdserverpb.KV"];
 
 test("--cors and --host-whitelist apply to the proxy's own URL", async (t) => {
   const origin = "https://console.test";
-  const { proxy } = await startHidden(t, "ours", {
+  const { proxy } = await startProxiedServer(t, "appliance", {
     proxyArgs: ["--cors", origin, "--host-whitelist", `etcd.test,${loopbackHost}`],
   });
   const ask = async (method: string, host: string, from: string) => {
@@ -101,7 +101,7 @@ test("members are reached through the HTTP proxy of http_proxy and https_proxy, 
     return [...web.asked].sort();
   };
   const both = [`http_proxy=${web.url}`, `https_proxy=${web.url}`];
-  await Cluster.with({ members: [{ kind: "ours", place }] }, async ({ members: [member] }) => {
+  await Cluster.with({ members: [{ kind: "appliance", place }] }, async ({ members: [member] }) => {
     assert.deepEqual(await askedWith(member!, ...both), [
       `CONNECT ${place.client}`,
       `GET http://${place.client}/version`,
@@ -109,7 +109,7 @@ test("members are reached through the HTTP proxy of http_proxy and https_proxy, 
     ]);
     assert.deepEqual(await askedWith(member!, ...both, `no_proxy=${address}/24`), []);
   });
-  await Cluster.with({ members: [{ kind: "ours", place, tls }] }, async ({ members: [member] }) => {
+  await Cluster.with({ members: [{ kind: "appliance", place, tls }] }, async ({ members: [member] }) => {
     const expected = [`CONNECT ${place.client}`, `CONNECT ${place.peer}`];
     assert.deepEqual(await askedWith(member!, ...both), expected);
   });

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { verdictOf } from "../../server/auth/support/users.ts";
+import { toVerdict } from "../../server/auth/support/users.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
@@ -20,7 +20,7 @@ const hosts = [loopbackHost, "127.0.0.1", "localhost"];
 test("a proxy uses certificates on both sides, and tokens are forwarded", async (t) => {
   const ca = await TestCa.create(t);
   const tls = { caFile: ca.caFile, ...(await ca.issue("member", { hosts })) };
-  const members = [{ kind: "ours", tls }] as const;
+  const members = [{ kind: "appliance", tls }] as const;
   await Cluster.with({ members }, async (cluster) => {
     // Members would authenticate a client with this certificate as root.
     const own = await ca.issue("root", { hosts });
@@ -52,12 +52,12 @@ test("a proxy uses certificates on both sides, and tokens are forwarded", async 
     await client.ask(Auth.AuthEnable, AuthEnableRequest.create());
     const { token } = await client.ask(Auth.Authenticate, AuthenticateRequest.create(root));
     const asked = (metadata: Record<string, string>) => client.call(Range, range, { metadata });
-    assert.equal(verdictOf(await asked({ token })), "allowed");
-    assert.equal(verdictOf(await asked({})), "3 etcdserver: user name is empty");
+    assert.equal(toVerdict(await asked({ token })), "allowed");
+    assert.equal(toVerdict(await asked({})), "3 etcdserver: user name is empty");
     const { details } = await cluster.members[0]!.client.call(Range, range, { metadata: { token: "wrong" } }).then(
       (outcome) => (outcome.kind === "failed" ? outcome.error : { details: "allowed" }),
     );
-    assert.equal(verdictOf(await asked({ token: "wrong" })), `16 ${details}`);
+    assert.equal(toVerdict(await asked({ token: "wrong" })), `16 ${details}`);
     await proxy.dispose();
   });
 });

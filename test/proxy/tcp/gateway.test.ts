@@ -7,7 +7,7 @@ import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { requireNamespaces } from "../../support/cluster/network/ip.ts";
 import { runCommand } from "../../support/command.ts";
-import { withNamesOf } from "../../support/dns-server.ts";
+import { withDnsZone } from "../../support/dns-server.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startSubProgram } from "../grpc/support/sub-program.ts";
@@ -137,7 +137,7 @@ test("endpoints come from the DNS; those without a trusted certificate are ignor
   const at = (address: string, weight: number) => {
     return { priority: 0, weight, port: Number(address.split(":")[1]), target: "m.cluster.test" };
   };
-  const launcher = await withNamesOf(t, {
+  const launcher = await withDnsZone(t, {
     srv: {
       "_etcd-client-ssl._tcp.cluster.test": [at(good, 1), at(foreign, 1_000)],
       "_etcd-client._tcp.cluster.test": [at(plain, 1_000)],

@@ -11,7 +11,7 @@ const { Status } = services["etcdserverpb.Maintenance"];
 const crowd = 500;
 
 test("the passwords of clients that have timed out are not checked", async (t) => {
-  const server = await TestServer.start("ours", ["--bcrypt-cost", "8"]);
+  const server = await TestServer.start("appliance", ["--bcrypt-cost", "8"]);
   t.after(() => server.stop());
   const { client, as } = await startUsers(server.endpoint, {});
   t.after(() => client.close());

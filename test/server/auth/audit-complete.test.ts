@@ -20,7 +20,7 @@ const { Lock, Unlock } = services["v3lockpb.Lock"];
 
 async function setUp(t: TestContext) {
   const path = join(await temporaryDirectory(t), "audit.log");
-  const server = await TestServer.start("ours", ["--audit-log", path]);
+  const server = await TestServer.start("appliance", ["--audit-log", path]);
   t.after(() => server.stop());
   const everything = [{ kind: "READWRITE", key: "\0", end: "\0" }] as const;
   const { client, as } = await startUsers(server.endpoint, { ann: everything, bob: everything });

@@ -46,7 +46,7 @@ test("the audit log goes to systemd's journal", async (t) => {
   }
   const endpoint = await freeAddress();
   const server = [
-    ...serverCommand("ours"),
+    ...serverCommand("appliance"),
     ...loneMemberFlags(endpoint, await freeAddress()),
     "--data-dir",
     await temporaryDirectory(t),

@@ -20,7 +20,7 @@ type Line = Readonly<Record<string, unknown>>;
 
 async function start(t: TestContext, users: Users) {
   const file = join(await temporaryDirectory(t), "audit.log");
-  const server = await TestServer.start("ours", ["--audit-log", file]);
+  const server = await TestServer.start("appliance", ["--audit-log", file]);
   t.after(() => server.stop());
   const served = await startUsers(server.endpoint, users);
   t.after(() => served.client.close());
@@ -81,7 +81,7 @@ test("each request has a line with its user, by gRPC and as JSON", async (t) => 
 });
 
 test("a blocked output delays no requests, and dropped lines are counted", async (t) => {
-  const server = await TestServer.start("ours", ["--audit-log", "stderr"]);
+  const server = await TestServer.start("appliance", ["--audit-log", "stderr"]);
   t.after(() => server.stop());
   server.stallLog();
   const client = new EtcdClient(server.endpoint);

@@ -12,7 +12,7 @@ import {
 } from "../../../src/wire/protobuf/index.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
-import { startUsers, UserClient, type Verdict, verdictOf } from "./support/users.ts";
+import { startUsers, UserClient, type Verdict, toVerdict } from "./support/users.ts";
 
 const {
   AuthRoleAddRequest,
@@ -70,23 +70,23 @@ const forEverybody = new Set([
 ]);
 
 /** Upstream etcd ends it without a message, which clients interpret as the end of the election. */
-const silentWhenRefused = "/v3electionpb.Election/Observe";
+const silentWhenRejected = "/v3electionpb.Election/Observe";
 /** It waits for a leader for ever. */
-const waits = new Set([`${silentWhenRefused} some`, `${silentWhenRefused} root`]);
+const waits = new Set([`${silentWhenRejected} some`, `${silentWhenRejected} root`]);
 
-async function ask(user: UserClient, method: MethodDescriptor): Promise<Verdict> {
+async function send(user: UserClient, method: MethodDescriptor): Promise<Verdict> {
   const request = requests[method.name] ?? method.request.decode(Buffer.alloc(0));
   const { client, options } = user;
   if (method.requestStream) {
     const outcome = await client.exchange(method, request, options);
     const { cancelReason = "" } = outcome.kind === "answered" ? (outcome.response as { cancelReason?: string }) : {};
-    return cancelReason === "" ? verdictOf(outcome) : cancelReason;
+    return cancelReason === "" ? toVerdict(outcome) : cancelReason;
   }
-  return method.responseStream ? verdictOf(await client.collect(method, request, options)) : user.try(method, request);
+  return method.responseStream ? toVerdict(await client.collect(method, request, options)) : user.try(method, request);
 }
 
 /** Not by root, who would disable authentication; nor by anybody if the response is an endless stream. */
-const isAskedBy = (caller: string, { path, name }: MethodDescriptor): boolean =>
+const isCalledBy = (caller: string, { path, name }: MethodDescriptor): boolean =>
   !waits.has(`${path} ${caller}`) &&
   path !== "/grpc.health.v1.Health/Watch" &&
   !(name === "AuthDisable" && caller === "root");
@@ -104,20 +104,20 @@ test("only a few requests need no user, and every caller gets the response of up
   const isComparable = upstreamMinor() >= 7;
   for (const method of methods) {
     for (const caller of ["nobody", "wrong", "plain", "some", "root"]) {
-      if (!isAskedBy(caller, method)) continue;
-      const askOn = ({ client, nobody, as }: (typeof served)["subject"]): Promise<Verdict> => {
+      if (!isCalledBy(caller, method)) continue;
+      const sendTo = ({ client, nobody, as }: (typeof served)["subject"]): Promise<Verdict> => {
         const user = { nobody, wrong: new UserClient(client, "abcdefghijklmnop.5") }[caller];
-        return ask(user ?? as(caller), method);
+        return send(user ?? as(caller), method);
       };
       const [subject, upstream] = await Promise.all([
-        askOn(served.subject),
-        isComparable ? askOn(served.upstream) : undefined,
+        sendTo(served.subject),
+        isComparable ? sendTo(served.upstream) : undefined,
       ]);
       const text = `${method.path} by ${caller}`;
       if (caller === "nobody" && !forEverybody.has(method.path)) {
         assert.match(subject, /etcdserver: user name is empty$/, text);
       }
-      if (upstream === undefined || method.path === silentWhenRefused) continue;
+      if (upstream === undefined || method.path === silentWhenRejected) continue;
       assert.equal(subject, upstream, text);
     }
   }

@@ -53,9 +53,9 @@ test("a certificate's CN is the user, as in upstream etcd", async (t) => {
     }
     return transcript;
   };
-  const [ours, upstream] = await Promise.all([transcriptOf("ours"), transcriptOf("upstream")]);
-  assert.deepEqual(ours, upstream);
-  const denied = ours.filter((line) => line.includes("permission denied"));
+  const [appliance, upstream] = await Promise.all([transcriptOf("appliance"), transcriptOf("upstream")]);
+  assert.deepEqual(appliance, upstream);
+  const denied = appliance.filter((line) => line.includes("permission denied"));
   assert.deepEqual(
     denied.map((line) => line.split(": ", 2).join(": ")),
     ["ann: put a 2", "ann: get b", "ann: user list", "stranger: get a"],

@@ -17,7 +17,7 @@ const { UserChangePassword } = services["etcdserverpb.Auth"];
 const users: Users = { ann: [{ kind: "READWRITE", key: "a", end: "b" }] };
 
 async function start(t: TestContext) {
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   const { client, as } = await startUsers(server.endpoint, users);
   t.after(() => client.close());

@@ -29,15 +29,15 @@ async function historyOf(server: TestServer, key: string, flags: readonly string
 test("history lists the revisions that compactions have left, with their users", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const audit = join(await temporaryDirectory(t), "audit.log");
-  const [ours, official] = await Promise.all([
-    TestServer.start("ours", ["--audit-log", audit]),
+  const [appliance, upstreamServer] = await Promise.all([
+    TestServer.start("appliance", ["--audit-log", audit]),
     TestServer.start("upstream"),
   ]);
-  t.after(() => Promise.all([ours.stop(), official.stop()]));
+  t.after(() => Promise.all([appliance.stop(), upstreamServer.stop()]));
   const everything = [{ kind: "READWRITE", key: "\0", end: "\0" }] as const;
-  const users = await startUsers(ours.endpoint, { ann: everything, bob: everything });
+  const users = await startUsers(appliance.endpoint, { ann: everything, bob: everything });
   t.after(() => users.client.close());
-  const upstream = new EtcdClient(official.endpoint);
+  const upstream = new EtcdClient(upstreamServer.endpoint);
   t.after(() => upstream.close());
 
   const write = async (as: (name: string) => UserClient) => {
@@ -67,9 +67,9 @@ test("history lists the revisions that compactions have left, with their users",
   ] as const;
   await Promise.all(
     histories.map(async ([key, wanted]) => {
-      assert.deepEqual(await historyOf(ours, key, known), wanted, key);
+      assert.deepEqual(await historyOf(appliance, key, known), wanted, key);
       const unknown = wanted.map((line) => line.replace(/ann|bob/, "-"));
-      assert.deepEqual(await historyOf(official, key), unknown, key);
+      assert.deepEqual(await historyOf(upstreamServer, key), unknown, key);
     }),
   );
 });

@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../../src/wire/protobuf/index.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
-import { startUsers, type UserClient, type Users, verdictOf } from "./support/users.ts";
+import { startUsers, type UserClient, type Users, toVerdict } from "./support/users.ts";
 
 const {
   LeaseGrantRequest,
@@ -40,7 +40,7 @@ const attempts: Readonly<Record<string, Attempt>> = {
   "time to live": (user, id) => user.try(Lease.LeaseTimeToLive, LeaseTimeToLiveRequest.create({ id })),
   "its keys": (user, id) => user.try(Lease.LeaseTimeToLive, LeaseTimeToLiveRequest.create({ id, keys: true })),
   "a renewal": async (user, id) =>
-    verdictOf(await user.exchange(Lease.LeaseKeepAlive, LeaseKeepAliveRequest.create({ id }))),
+    toVerdict(await user.exchange(Lease.LeaseKeepAlive, LeaseKeepAliveRequest.create({ id }))),
   "all leases": (user) => user.try(Lease.LeaseLeases, LeaseLeasesRequest.create()),
   "one more key": (user, id) => user.try(KV.Put, putWith(id)),
   "one more key in a transaction": (user, id) => {

@@ -13,11 +13,11 @@ import {
   v3electionpb,
   v3lockpb,
 } from "../../../src/wire/protobuf/index.ts";
-import { startHidden } from "../../proxy/reverse/support/hidden-server.ts";
+import { startProxiedServer } from "../../proxy/reverse/support/proxied-server.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { framed, openGrpc } from "../../support/raw-grpc.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { buffers, startUsers, verdictOf } from "./support/users.ts";
+import { buffers, startUsers, toVerdict } from "./support/users.ts";
 
 const { PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const { Put, Range, RangeStream, Txn } = services["etcdserverpb.KV"];
@@ -37,7 +37,7 @@ const allowedIn = (verdicts: readonly string[]): number => verdicts.filter((verd
 test("limits hold for every kind of request", async (t) => {
   const file = join(await temporaryDirectory(t), "limits.yml");
   await writeFile(file, limitsFile);
-  const { server, proxy } = await startHidden(t, "ours", { args: ["--limits-file", file, "--enable-v2"] });
+  const { server, proxy } = await startProxiedServer(t, "appliance", { args: ["--limits-file", file, "--enable-v2"] });
   const everything = [{ kind: "READWRITE", key: "\0", end: "\0" }] as const;
   const { client, as } = await startUsers(proxy.endpoint, { ann: everything, cay: everything });
   t.after(() => client.close());
@@ -98,7 +98,7 @@ test("limits hold for every kind of request", async (t) => {
   });
 
   await t.test("a client that reads gets a stream that is larger than its limit", async () => {
-    assert.equal(verdictOf(await client.collect(RangeStream, all, cay.options)), "allowed");
+    assert.equal(toVerdict(await client.collect(RangeStream, all, cay.options)), "allowed");
   });
 
   await t.test("an observer of an election is a watch", async () => {

@@ -21,7 +21,7 @@ test("users have the limits in the file, also after it changes; an invalid file 
     await rename(`${file}.new`, file);
   };
   await replace("users:\n  ann:\n    prefixes:\n      a/: { keys: 2 }\n");
-  const server = await TestServer.start("ours", ["--limits-file", file]);
+  const server = await TestServer.start("appliance", ["--limits-file", file]);
   t.after(() => server.stop());
   const everything = [{ kind: "READWRITE", key: "\0", end: "\0" }] as const;
   const { client, as } = await startUsers(server.endpoint, { ann: everything, bob: everything });
@@ -52,7 +52,7 @@ test("users have the limits in the file, also after it changes; an invalid file 
   assert.match(reason, /^rpc error: code = ResourceExhausted desc = .*requests-per-second/);
 
   await replace("users:\n  ann:\n    requests: 5\n");
-  const complaint = /cannot use the new limits file.*limits\.yml:3: .*requests.*, want one of/;
-  while (!complaint.test(server.logTail)) await put(bob, "a/4");
+  const reloadError = /cannot use the new limits file.*limits\.yml:3: .*requests.*, want one of/;
+  while (!reloadError.test(server.logTail)) await put(bob, "a/4");
   while (!(await isSlowed()));
 });

@@ -30,7 +30,7 @@ async function enableAuth({ client }: ClusterMember): Promise<{ root: string; an
 async function storeRequester(cluster: Cluster): Promise<(token?: string) => Promise<number>> {
   const [member] = cluster.members as [ClusterMember];
   const { clusterId } = (await statusOf(member)).header!;
-  const other = await cluster.announce({ kind: "ours" }, { learner: true });
+  const other = await cluster.announce({ kind: "appliance" }, { learner: true });
   return async (token) => {
     const headers = {
       "X-Etcd-Cluster-ID": clusterId.toString(16),
@@ -46,7 +46,7 @@ async function storeRequester(cluster: Cluster): Promise<(token?: string) => Pro
 }
 
 test("with authentication enabled, the store is sent only to an administrator", async () => {
-  await Cluster.with({ members: [{ kind: "ours" }] }, async (cluster) => {
+  await Cluster.with({ members: [{ kind: "appliance" }] }, async (cluster) => {
     const request = await storeRequester(cluster);
     assert.equal(await request(), 200);
     const { ann, root } = await enableAuth(cluster.members[0]!);
@@ -57,7 +57,7 @@ test("with authentication enabled, the store is sent only to an administrator", 
 
 test("authentication of the v2 API protects the store too", async () => {
   const args = ["--enable-v2"];
-  await Cluster.with({ members: [{ kind: "ours" }], args }, async (cluster) => {
+  await Cluster.with({ members: [{ kind: "appliance" }], args }, async (cluster) => {
     const request = await storeRequester(cluster);
     const auth = `${cluster.members[0]!.clientUrl}/v2/auth`;
     const body = JSON.stringify({ user: "root", password: "root" });
@@ -69,9 +69,9 @@ test("authentication of the v2 API protects the store too", async () => {
 });
 
 test("a learner is promoted only for an administrator, also through a follower", async () => {
-  const members = [{ kind: "ours" }, { kind: "ours" }] as const;
+  const members = [{ kind: "appliance" }, { kind: "appliance" }] as const;
   await Cluster.with({ members }, async (cluster) => {
-    const learner = await cluster.add({ kind: "ours" }, { learner: true });
+    const learner = await cluster.add({ kind: "appliance" }, { learner: true });
     const leader = await cluster.leader();
     const follower = cluster.members.find((member) => member !== leader)!;
     const { ann, root } = await enableAuth(leader);
@@ -97,7 +97,7 @@ test("with peer certificates, a follower forwards a promotion for a client witho
   const ca = await TestCa.create(t);
   const issued = await ca.issue("root", { hosts: [loopbackHost, "localhost"] });
   const tls = { caFile: ca.caFile, ...issued };
-  const members = [1, 2].map(() => ({ kind: "ours", tls }) as const);
+  const members = [1, 2].map(() => ({ kind: "appliance", tls }) as const);
   await Cluster.with({ members }, async (cluster) => {
     const [follower] = await cluster.followers();
     await enableAuth(follower!);
@@ -107,7 +107,7 @@ test("with peer certificates, a follower forwards a promotion for a client witho
 
 test("upstream members and the appliance accept each other's forwarded promotions", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const members = [{ kind: "ours" }, { kind: "upstream" }] as const;
+  const members = [{ kind: "appliance" }, { kind: "upstream" }] as const;
   await Cluster.with({ members }, async (cluster) => {
     const [own, upstream] = cluster.members as [ClusterMember, ClusterMember];
     await cluster.moveLeader(upstream);

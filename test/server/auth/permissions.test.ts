@@ -15,7 +15,7 @@ import {
   type UserClient,
   type Users,
   type Verdict,
-  verdictOf,
+  toVerdict,
 } from "./support/users.ts";
 
 const { Compare, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
@@ -80,7 +80,7 @@ const readsAndWrites = { needs: ["READ", "WRITE"], spans: singles } as const;
 async function watch(user: UserClient, span: Span): Promise<Verdict> {
   const createRequest = WatchCreateRequest.create(buffers(span));
   const outcome = await user.exchange(Watch, WatchRequest.create({ createRequest }));
-  if (outcome.kind === "failed") return verdictOf(outcome);
+  if (outcome.kind === "failed") return toVerdict(outcome);
   return outcome.response.canceled ? outcome.response.cancelReason : "allowed";
 }
 
@@ -94,7 +94,7 @@ const operations: Readonly<Record<string, Operation>> = {
   "a streamed range": {
     ...reads,
     sinceMinor: 7,
-    ask: async ({ client, options }, span) => verdictOf(await client.collect(KV.RangeStream, range(span), options)),
+    ask: async ({ client, options }, span) => toVerdict(await client.collect(KV.RangeStream, range(span), options)),
   },
   "a watch": { ...reads, sinceMinor: 5, ask: watch },
   "a put": { ...writes, ask: (user, span) => user.try(KV.Put, put(span)) },

@@ -8,7 +8,7 @@ import { type TestContext, test } from "node:test";
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberKind } from "../../support/cluster/member.ts";
-import { allSay, ourMinor } from "../../support/cluster/versions.ts";
+import { waitForClusterVersion, applianceMinor } from "../../support/cluster/versions.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { TestServer } from "../../support/server.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
@@ -25,9 +25,9 @@ async function runBeside(t: TestContext, clients: readonly EtcdClient[]): Promis
     const journal: string[] = [];
     for (const [place, step] of drawProgram(seed, steps).entries()) {
       journal.push(describeStep(step));
-      const [ours, theirs] = await Promise.all([subject.take(step), upstream.take(step)]);
+      const [appliance, theirs] = await Promise.all([subject.take(step), upstream.take(step)]);
       const text = `TEST_SEED=${seed}, step ${place}:\n${journal.slice(-30).join("\n")}`;
-      assert.deepEqual(ours, theirs, text);
+      assert.deepEqual(appliance, theirs, text);
     }
   } finally {
     reference.close();
@@ -37,7 +37,7 @@ async function runBeside(t: TestContext, clients: readonly EtcdClient[]): Promis
 
 test("random programs get the responses of upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   const client = new EtcdClient(server.endpoint);
   t.after(async () => {
     client.close();
@@ -46,15 +46,15 @@ test("random programs get the responses of upstream etcd", async (t) => {
   await runBeside(t, [client]);
 });
 
-const kinds: readonly MemberKind[] = ["ours", "upstream", "ours"];
-for (const leading of ["upstream", "ours"] as const) {
+const kinds: readonly MemberKind[] = ["appliance", "upstream", "appliance"];
+for (const leading of ["upstream", "appliance"] as const) {
   test(`they get the same responses in a cluster of both, led by one that is ${leading}`, async (t) => {
     if (requireUpstream(t, "etcd") === undefined) return;
     const members = kinds.map((kind) => ({ kind }));
     await Cluster.with({ members }, async (cluster) => {
       await cluster.moveLeader(cluster.of(leading)[0]!);
       // Before that, members of 3.4 and later ones may use different names for a token.
-      await allSay(cluster, `3.${Math.min(upstreamMinor(), ourMinor)}.0`);
+      await waitForClusterVersion(cluster, `3.${Math.min(upstreamMinor(), applianceMinor)}.0`);
       await runBeside(
         t,
         cluster.members.map(({ client }) => client),

@@ -7,21 +7,21 @@ import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { logIn, startUsers, verdictOf } from "./support/users.ts";
+import { logIn, startUsers, toVerdict } from "./support/users.ts";
 
 const { AuthenticateRequest, AuthUserChangePasswordRequest, StatusRequest } = etcdserverpb;
 const { Authenticate, UserChangePassword } = services["etcdserverpb.Auth"];
 const { Status } = services["etcdserverpb.Maintenance"];
 
 /** The contents of all files below a directory. */
-async function textOf(dir: string): Promise<string> {
+async function readAllFiles(dir: string): Promise<string> {
   const entries = await readdir(dir, { recursive: true, withFileTypes: true });
   const files = entries.filter((entry) => entry.isFile());
   const texts = files.map(({ parentPath, name }) => readFile(join(parentPath, name), "latin1"));
   return (await Promise.all(texts)).join("\n");
 }
 
-const talkative = [
+const verboseFlags = [
   "--log-level",
   "debug",
   "--warning-apply-duration",
@@ -32,28 +32,28 @@ const talkative = [
 
 test("no password and no token is written anywhere", async (t) => {
   const log = join(await temporaryDirectory(t), "log");
-  const server = await TestServer.start("ours", [...talkative, "--log-outputs", `stderr,${log}`]);
+  const server = await TestServer.start("appliance", [...verboseFlags, "--log-outputs", `stderr,${log}`]);
   t.after(() => server.stop());
   const { client, as } = await startUsers(server.endpoint, { plain: [] });
   t.after(() => client.close());
-  const [secret, mistaken] = ["Sesame-and-so-on", "Caraway-and-so-on"];
+  const [secret, wrongPassword] = ["Sesame-and-so-on", "Caraway-and-so-on"];
   const change = AuthUserChangePasswordRequest.create({ name: "plain", password: secret });
   await as("root").ask(UserChangePassword, change);
-  const wrong = AuthenticateRequest.create({ name: "plain", password: mistaken });
-  assert.match(verdictOf(await client.call(Authenticate, wrong)), /authentication failed/);
+  const wrong = AuthenticateRequest.create({ name: "plain", password: wrongPassword });
+  assert.match(toVerdict(await client.call(Authenticate, wrong)), /authentication failed/);
   const user = await logIn(client, "plain", secret);
   await user.ask(Status, StatusRequest.create());
   const { token } = user.options.metadata as { readonly token: string };
   const places = {
     log: await readFile(log, "latin1"),
-    data: await textOf(server.dataDir),
+    data: await readAllFiles(server.dataDir),
     metrics: await (await fetch(`http://${server.endpoint}/metrics`)).text(),
     "command line": await readFile(`/proc/${server.pid}/cmdline`, "latin1"),
   };
   assert.ok(places.data.includes("$2a$04$"), "the data have hashes");
   assert.match(places.log, /invalid authentication was requested/);
   for (const [place, text] of Object.entries(places)) {
-    for (const word of [secret, mistaken]) assert.ok(!text.includes(word), `${word} in the ${place}`);
+    for (const word of [secret, wrongPassword]) assert.ok(!text.includes(word), `${word} in the ${place}`);
     if (place !== "data") assert.ok(!text.includes(token.split(".")[0]!), `a token in the ${place}`);
   }
 });

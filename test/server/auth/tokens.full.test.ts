@@ -14,7 +14,7 @@ import { ownCommand } from "../../support/own-command.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream } from "../../support/upstream.ts";
-import { addUsers, logIn, startUsers, UserClient, verdictOf } from "./support/users.ts";
+import { addUsers, logIn, startUsers, UserClient, toVerdict } from "./support/users.ts";
 
 const { AuthEnableRequest, AuthenticateRequest, AuthStatusRequest, AuthUserDeleteRequest } = etcdserverpb;
 const { PutRequest, RangeRequest } = etcdserverpb;
@@ -23,7 +23,7 @@ const { Put, Range } = services["etcdserverpb.KV"];
 const invalid = "16 etcdserver: invalid auth token";
 
 test("a token works on every member at once, and on none after its user is deleted", async () => {
-  const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] as const;
+  const members = [{ kind: "appliance" }, { kind: "appliance" }, { kind: "appliance" }] as const;
   await Cluster.with({ members }, async (cluster) => {
     const clients = cluster.members.map(({ client }) => client);
     const nobody = new UserClient(clients[0]!);
@@ -47,7 +47,7 @@ test("a token works on every member at once, and on none after its user is delet
 
 test("tokens cannot be guessed: members with the same history give different ones", async (t) => {
   const tokensOfNewMember = async () => {
-    const server = await TestServer.start("ours");
+    const server = await TestServer.start("appliance");
     t.after(() => server.stop());
     const { client } = await startUsers(server.endpoint, {});
     t.after(() => client.close());
@@ -64,7 +64,7 @@ async function startSigning(t: TestContext, method: string, makeKeys: (dir: stri
   const dir = await temporaryDirectory(t);
   const token = `jwt,sign-method=${method},${makeKeys(dir)},ttl=1m`;
   return Promise.all(
-    (["ours", "upstream"] as const).map(async (kind) => {
+    (["appliance", "upstream"] as const).map(async (kind) => {
       const server = await TestServer.start(kind, ["--auth-token", token]);
       t.after(() => server.stop());
       const users = await startUsers(server.endpoint, { ann: [{ kind: "WRITE", key: "a" }] });
@@ -100,26 +100,26 @@ const keyMakers: Readonly<Record<string, (dir: string) => string>> = {
 for (const [method, makeKeys] of Object.entries(keyMakers)) {
   test(`tokens signed by ${method} are valid for upstream members too, and theirs for the appliance`, async (t) => {
     if (requireUpstream(t, "etcd") === undefined) return;
-    const [ours, theirs] = await startSigning(t, method, makeKeys);
+    const [appliance, theirs] = await startSigning(t, method, makeKeys);
     const put = PutRequest.create({ key: Buffer.from("a") });
     for (const [from, to] of [
-      [ours!, theirs!],
-      [theirs!, ours!],
+      [appliance!, theirs!],
+      [theirs!, appliance!],
     ] as const) {
       await to.client.ask(Put, put, from.as("ann").options);
     }
-    assert.equal(await new UserClient(ours!.client, "a.b.c").try(Put, put), invalid);
+    assert.equal(await new UserClient(appliance!.client, "a.b.c").try(Put, put), invalid);
   });
 }
 
 test("a start without the keys for its tokens names the missing one", async () => {
-  const start = (options: string) => TestServer.start("ours", ["--auth-token", `jwt,sign-method=RS256${options}`]);
+  const start = (options: string) => TestServer.start("appliance", ["--auth-token", `jwt,sign-method=RS256${options}`]);
   await assert.rejects(start(""), /missing key data: want pub-key, priv-key, or both/);
   await assert.rejects(start(",pub-key=/missing.pem"), /no such file.*\/missing.pem/);
 });
 
 test("with tokens disabled nobody gets one, and everything else is unchanged", async (t) => {
-  const server = await TestServer.start("ours", ["--auth-token", ""]);
+  const server = await TestServer.start("appliance", ["--auth-token", ""]);
   t.after(() => server.stop());
   const client = new EtcdClient(server.endpoint);
   t.after(() => client.close());
@@ -138,7 +138,7 @@ test("a JWT expires with a change of users, for every request and on every membe
   const secret = join(await temporaryDirectory(t), "secret");
   await writeFile(secret, "0123456789abcdef0123456789abcdef");
   const args = ["--auth-token", `jwt,sign-method=HS256,priv-key=${secret}`];
-  await Cluster.with({ members: [{ kind: "ours" }, { kind: "ours" }], args }, async (cluster) => {
+  await Cluster.with({ members: [{ kind: "appliance" }, { kind: "appliance" }], args }, async (cluster) => {
     const leader = await cluster.leader();
     const [follower] = await cluster.followers();
     const nobody = new UserClient(leader.client);
@@ -163,7 +163,7 @@ test("a JWT expires with a change of users, for every request and on every membe
         await client.call(LeaseGrant, lease, ann.options),
         await client.call(MemberList, etcdserverpb.MemberListRequest.create(), ann.options),
       ];
-      assert.deepEqual(outcomes.map(verdictOf), Array(outcomes.length).fill(invalid));
+      assert.deepEqual(outcomes.map(toVerdict), Array(outcomes.length).fill(invalid));
     }
     const put = PutRequest.create({ key: Buffer.from("a") });
     assert.equal(await root.try(Put, put), "3 etcdserver: revision of auth store is old");
@@ -181,7 +181,7 @@ test("a JWT expires with a change of users, for every request and on every membe
 
 test("the client keeps a lease alive after its JWT has expired", async (t) => {
   const key = keyMakers.HS256!(await temporaryDirectory(t));
-  const server = await TestServer.start("ours", ["--auth-token", `jwt,sign-method=HS256,${key}`]);
+  const server = await TestServer.start("appliance", ["--auth-token", `jwt,sign-method=HS256,${key}`]);
   t.after(() => server.stop());
   const users = await startUsers(server.endpoint, { ann: [] });
   t.after(() => users.client.close());

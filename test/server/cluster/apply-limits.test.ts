@@ -15,7 +15,7 @@ const { MemberRemoveRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } =
 const { Range, Txn } = services["etcdserverpb.KV"];
 const { MemberAdd, MemberRemove } = services["etcdserverpb.Cluster"];
 
-const two = [{ kind: "ours" }, { kind: "ours" }] as const;
+const two = [{ kind: "appliance" }, { kind: "appliance" }] as const;
 const prefix = { key: Buffer.from("app/"), rangeEnd: Buffer.from("app0") };
 const times = <Item>(length: number, make: (n: number) => Item) => Array.from({ length }, (_, n) => make(n));
 const txnOf = (...success: etcdserverpb.RequestOp[]) => TxnRequest.create({ success });
@@ -69,7 +69,7 @@ test("a transaction is applied by all members up to 48 levels deep, and rejected
   }));
 
 test("a transaction that reads the store thousands of times fails only for its client", () => {
-  const members = [{ kind: "ours", nodeArgs: ["--max-old-space-size=192"] }] as const;
+  const members = [{ kind: "appliance", nodeArgs: ["--max-old-space-size=192"] }] as const;
   return Cluster.with({ members }, async (cluster) => {
     const member = cluster.members[0]!;
     await fill(member, 5_000, "v");
@@ -92,7 +92,7 @@ test("a transaction that reads the store thousands of times fails only for its c
 });
 
 test("the last voter cannot be removed, even without the strict check", () =>
-  Cluster.with({ members: [{ kind: "ours" }], args: ["--strict-reconfig-check=false"] }, async (cluster) => {
+  Cluster.with({ members: [{ kind: "appliance" }], args: ["--strict-reconfig-check=false"] }, async (cluster) => {
     const member = cluster.members[0]!;
     const { client, id } = member;
     const removal = client.call(MemberRemove, MemberRemoveRequest.create({ id }));
@@ -101,7 +101,7 @@ test("the last voter cannot be removed, even without the strict check", () =>
   }));
 
 test("the proposer's --max-learners decides for all members", () => {
-  const members = [{ kind: "ours", args: ["--max-learners=2"] }, { kind: "ours" }] as const;
+  const members = [{ kind: "appliance", args: ["--max-learners=2"] }, { kind: "appliance" }] as const;
   return Cluster.with({ members, args: ["--strict-reconfig-check=false"] }, async (cluster) => {
     const [generous, strict] = cluster.members;
     // Added, never started.

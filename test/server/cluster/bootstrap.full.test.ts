@@ -65,7 +65,7 @@ async function membersMeet(t: TestContext, kinds: readonly MemberKind[], discove
     assert.deepEqual(await namesOf(member), ["m1", "m2", "m3"]);
   }
 
-  const fourth = await create(t, "ours", "m4");
+  const fourth = await create(t, "appliance", "m4");
   fourth.start([...discovery, "--discovery-fallback=exit"]);
   assert.equal((await fourth.exited).code, 1);
   assert.match(fourth.log, /discovery: cluster is full/);
@@ -76,8 +76,8 @@ async function meetAtUrl(t: TestContext): Promise<void> {
   const service = await startService(t);
   const url = `http://${service.endpoint}/v2/keys/_etcd/registry/tok`;
   await fetch(`${url}/_config/size`, { method: "PUT", body: new URLSearchParams({ value: "3" }) });
-  await membersMeet(t, ["ours", "upstream", "ours"], ["--discovery", url]);
-  const fifth = await create(t, "ours", "m5");
+  await membersMeet(t, ["appliance", "upstream", "appliance"], ["--discovery", url]);
+  const fifth = await create(t, "appliance", "m5");
   fifth.start(["--discovery", url]);
   await fifth.ready();
   assert.match(fifth.log, /the cluster is full; becoming a proxy/);
@@ -97,15 +97,15 @@ test("members meet at another etcd cluster", async (t) => {
   const service = await startService(t);
   await put(service, "/_etcd/registry/tok/_config/size", "3");
   const discovery = ["--discovery-endpoints", service.endpoint, "--discovery-token", "tok"];
-  await membersMeet(t, ["ours", hasV2 ? "ours" : "upstream", "ours"], discovery);
+  await membersMeet(t, ["appliance", hasV2 ? "appliance" : "upstream", "appliance"], discovery);
 });
 
 test("a founder with only itself in --initial-cluster does not start an empty cluster when it has lost its data", async (t) => {
-  const founder = await create(t, "ours", "founder");
+  const founder = await create(t, "appliance", "founder");
   const alone = ["--initial-cluster", founder.initialEntry, ...stableElections];
   founder.start(alone);
   await founder.ready();
-  const second = await create(t, "ours", "second");
+  const second = await create(t, "appliance", "second");
   const peerUrls = [second.initialEntry.split("=")[1]!];
   await founder.client.ask(MemberAdd, MemberAddRequest.create({ peerUrls }));
   const entries = `${founder.initialEntry},${second.initialEntry}`;
@@ -120,7 +120,7 @@ test("a founder with only itself in --initial-cluster does not start an empty cl
 });
 
 test("a member that lost its data cannot restart or rejoin under its old identity", async () => {
-  const options = { members: [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] } as const;
+  const options = { members: [{ kind: "appliance" }, { kind: "appliance" }, { kind: "appliance" }] } as const;
   await Cluster.with(options, async (cluster) => {
     const [member] = await cluster.followers();
     await member!.kill();
@@ -139,7 +139,7 @@ test("a member that was not added cannot join", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const options = { members: [{ kind: "upstream" }] } as const;
   await Cluster.with(options, async ({ members }) => {
-    const stranger = await create(t, "ours", "m2");
+    const stranger = await create(t, "appliance", "m2");
     const entries = `${members[0]!.initialEntry},${stranger.initialEntry}`;
     stranger.start(["--initial-cluster", entries, "--initial-cluster-state", "existing"]);
     assert.equal((await stranger.exited).code, 1);
@@ -148,7 +148,7 @@ test("a member that was not added cannot join", async (t) => {
 });
 
 test("the last member of a lost cluster continues alone, and others may join it", async (t) => {
-  const options = { members: [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] } as const;
+  const options = { members: [{ kind: "appliance" }, { kind: "appliance" }, { kind: "appliance" }] } as const;
   await Cluster.with(options, async (cluster) => {
     const leader = await cluster.leader();
     for (let n = 0; n < 20; n += 1) await put(leader, `key${n}`, `value${n}`);
@@ -166,7 +166,7 @@ test("the last member of a lost cluster continues alone, and others may join it"
     last!.start(stableElections);
     await last!.ready();
     assert.equal(await get(last!, "later"), "1");
-    const next = await create(t, "ours", "next");
+    const next = await create(t, "appliance", "next");
     const added = MemberAddRequest.create({ peerUrls: [next.peerUrl] });
     await last!.client.ask(MemberAdd, added);
     const entries = `${last!.initialEntry},${next.initialEntry}`;
@@ -177,10 +177,10 @@ test("the last member of a lost cluster continues alone, and others may join it"
 });
 
 test("a member moves to another address and the others find it there", async (t) => {
-  const options = { members: [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] } as const;
+  const options = { members: [{ kind: "appliance" }, { kind: "appliance" }, { kind: "appliance" }] } as const;
   await Cluster.with(options, async (cluster) => {
     const [member] = await cluster.followers();
-    const place = await create(t, "ours", "place");
+    const place = await create(t, "appliance", "place");
     await member!.stop();
     const urls = ["--listen-peer-urls", place.peerUrl];
     member!.start([...urls, "--initial-advertise-peer-urls", place.peerUrl, ...stableElections]);

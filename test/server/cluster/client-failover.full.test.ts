@@ -29,7 +29,7 @@ async function write(caller: UnaryCaller, value: string): Promise<void> {
   );
 }
 
-const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] as const;
+const members = [{ kind: "appliance" }, { kind: "appliance" }, { kind: "appliance" }] as const;
 
 test("reads and writes continue when a member dies or hangs, with either client", async () => {
   await Cluster.with({ members }, async (cluster) => {

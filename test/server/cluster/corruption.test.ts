@@ -35,7 +35,7 @@ async function withCorruptMember(
   work: (cluster: Cluster, corrupt: ClusterMember) => Promise<void>,
 ): Promise<void> {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "upstream" }] as const;
+  const members = [{ kind: "appliance" }, { kind: "appliance" }, { kind: "upstream" }] as const;
   await Cluster.with({ ...options, members }, async (cluster) => {
     const [one, , upstream] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
     await put(one, "key", right);
@@ -86,9 +86,9 @@ test("a member that compares data at its start does not start if others have dif
 test("members with the same data pass every check, also after compactions", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const compactions = ["--experimental-compact-hash-check-enabled", "--experimental-compact-hash-check-time", "1s"];
-  const ours = { kind: "ours", args: compactions } as const;
+  const appliance = { kind: "appliance", args: compactions } as const;
   await Cluster.with(
-    { members: [ours, ours, { kind: "upstream" }], args: [checks.atStart, ...checks.eachSecond] },
+    { members: [appliance, appliance, { kind: "upstream" }], args: [checks.atStart, ...checks.eachSecond] },
     async (cluster) => {
       const [one, two, three] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
       for (const leader of [one, three]) {

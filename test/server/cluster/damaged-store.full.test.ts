@@ -24,8 +24,8 @@ const args = ["--snapshot-count", "20"];
  * source.
  */
 const clusters: readonly (readonly MemberKind[])[] = [
-  ["ours", "ours", "ours"],
-  ["ours", "upstream", "ours"],
+  ["appliance", "appliance", "appliance"],
+  ["appliance", "upstream", "appliance"],
 ];
 
 for (const kinds of clusters) {
@@ -54,7 +54,7 @@ test("a member without its backend rebuilds it from another member with authenti
   const ca = await TestCa.create(t);
   const hosts = [loopbackHost, "localhost"];
   const tls = { caFile: ca.caFile, ...(await ca.issue("member", { hosts })) };
-  const members = [1, 2, 3].map(() => ({ kind: "ours", tls }) as const);
+  const members = [1, 2, 3].map(() => ({ kind: "appliance", tls }) as const);
   await Cluster.with({ members, args }, async (cluster) => {
     const [spoiled, , third] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
     await cluster.moveLeader(third);

@@ -47,13 +47,13 @@ async function loseLeaders(t: TestContext, kinds: readonly MemberKind[]): Promis
 }
 
 const clusters = byTier<readonly (readonly MemberKind[])[]>({
-  gate: [["upstream", "ours", "ours"]],
+  gate: [["upstream", "appliance", "appliance"]],
   full: [
     // A cluster of only upstream members validates the test itself.
     ["upstream", "upstream", "upstream"],
-    ["upstream", "upstream", "ours"],
-    ["upstream", "ours", "ours"],
-    ["ours", "ours", "ours"],
+    ["upstream", "upstream", "appliance"],
+    ["upstream", "appliance", "appliance"],
+    ["appliance", "appliance", "appliance"],
   ],
 });
 
@@ -66,8 +66,8 @@ const longestElections = ["--election-timeout", "50000"];
 
 test("a killed leader is replaced although no election timeout expires", async () => {
   // The default timeout of the first member causes the first election.
-  const slow = { kind: "ours", args: longestElections } as const;
-  await Cluster.with({ members: [{ kind: "ours" }, slow, slow] }, async (cluster) => {
+  const slow = { kind: "appliance", args: longestElections } as const;
+  await Cluster.with({ members: [{ kind: "appliance" }, slow, slow] }, async (cluster) => {
     await cluster.moveLeader(cluster.members[0]!);
     for (let kill = 1; kill <= 3; kill++) {
       await killLeader(cluster);

@@ -19,7 +19,7 @@ async function comesBack(cluster: Cluster): Promise<void> {
 }
 
 test("three members of the appliance do not wait for the election timeout when the leader's process is killed", async (t) => {
-  const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] as const;
+  const members = [{ kind: "appliance" }, { kind: "appliance" }, { kind: "appliance" }] as const;
   await Cluster.with({ members, args: slowElections }, async (cluster) => {
     for (let kill = 1; kill <= 3; kill++) {
       const tookMs = await killLeader(cluster);
@@ -32,15 +32,15 @@ test("three members of the appliance do not wait for the election timeout when t
 
 test("with an upstream member that remembers its leader, an election takes no longer than usual", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const members = [{ kind: "upstream" }, { kind: "ours" }, { kind: "ours" }] as const;
+  const members = [{ kind: "upstream" }, { kind: "appliance" }, { kind: "appliance" }] as const;
   await Cluster.with({ members, args: slowElections }, async (cluster) => {
     await cluster.moveLeader(cluster.of("upstream")[0]!);
-    const betweenOursMs = await killLeader(cluster);
+    const betweenAppliancesMs = await killLeader(cluster);
     await comesBack(cluster);
-    await cluster.moveLeader(cluster.of("ours")[0]!);
+    await cluster.moveLeader(cluster.of("appliance")[0]!);
     const withUpstreamMs = await killLeader(cluster);
-    t.diagnostic(`${Math.round(betweenOursMs)} ms, ${Math.round(withUpstreamMs)} ms`);
-    assert.ok(betweenOursMs < electionTimeoutMs / 2, `${betweenOursMs} ms`);
+    t.diagnostic(`${Math.round(betweenAppliancesMs)} ms, ${Math.round(withUpstreamMs)} ms`);
+    assert.ok(betweenAppliancesMs < electionTimeoutMs / 2, `${betweenAppliancesMs} ms`);
     // At most twice the timeout for the first campaign, and as long again if votes are split.
     assert.ok(withUpstreamMs < 4 * electionTimeoutMs, `${withUpstreamMs} ms`);
   });

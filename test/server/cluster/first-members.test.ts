@@ -10,7 +10,7 @@ import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember, type MemberKind } from "../../support/cluster/member.ts";
 import { versionsOf } from "../../support/cluster/versions.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
-import { askV2 } from "../v2/v2-client.ts";
+import { requestV2 } from "../v2/v2-client.ts";
 import { v2StateOf } from "../v2/v2-data.ts";
 
 const { AuthEnableRequest, AuthenticateRequest, AuthUserAddRequest } = etcdserverpb;
@@ -54,7 +54,7 @@ async function logsIn({ client }: ClusterMember, given: string): Promise<boolean
 
 test("an upstream member that starts late can apply the log, which has no password in the clear", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const { members, first, late, startLate } = await startWithoutLast(t, ["ours", "ours", "upstream"]);
+  const { members, first, late, startLate } = await startWithoutLast(t, ["appliance", "appliance", "upstream"]);
   assert.equal((await versionsOf(first)).etcdcluster, "3.0.0");
   assert.equal(await hasClearPassword(first), false);
   await startLate();
@@ -72,7 +72,7 @@ test("an upstream member that starts late can apply the log, which has no passwo
 
 test("a password is in the clear only if a running member of 3.4 needs it", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const { members, first } = await startWithoutLast(t, ["ours", "upstream", "ours"]);
+  const { members, first } = await startWithoutLast(t, ["appliance", "upstream", "appliance"]);
   const upstream = members[1]!;
   assert.equal(await hasClearPassword(first), upstreamMinor() === 4);
   await upstream.client.ask(AuthEnable, AuthEnableRequest.create());
@@ -81,7 +81,7 @@ test("a password is in the clear only if a running member of 3.4 needs it", asyn
 
 test("v2 keys that are written before the version is decided are the same on a running upstream member", async (t) => {
   if (requireUpstream(t, "etcd") === undefined || upstreamMinor() > 5) return;
-  const { members, first } = await startWithoutLast(t, ["ours", "upstream", "ours"], ["--enable-v2"]);
-  await askV2(first.endpoint, { method: "PUT", path: "/v2/keys/a", body: "value=1" });
+  const { members, first } = await startWithoutLast(t, ["appliance", "upstream", "appliance"], ["--enable-v2"]);
+  await requestV2(first.endpoint, { method: "PUT", path: "/v2/keys/a", body: "value=1" });
   assert.deepEqual(await v2StateOf(members[1]!.endpoint), await v2StateOf(first.endpoint));
 });

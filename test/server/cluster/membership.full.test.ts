@@ -211,20 +211,20 @@ async function compare(t: TestContext, kinds: readonly MemberKind[]): Promise<vo
 }
 
 test("changes of three members of the appliance look like those of three upstream members", async (t) => {
-  await compare(t, ["ours", "ours", "ours"]);
+  await compare(t, ["appliance", "appliance", "appliance"]);
 });
 
 test("a member of the appliance leads two upstream members through the same changes", async (t) => {
-  await compare(t, ["ours", "upstream", "upstream"]);
+  await compare(t, ["appliance", "upstream", "upstream"]);
 });
 
 test("an upstream member leads two of the appliance through the same changes", async (t) => {
-  await compare(t, ["upstream", "ours", "ours"]);
+  await compare(t, ["upstream", "appliance", "appliance"]);
 });
 
 test("members of both kinds find a member that moved to another address", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const members = [{ kind: "ours" }, { kind: "upstream" }, { kind: "ours" }] as const;
+  const members = [{ kind: "appliance" }, { kind: "upstream" }, { kind: "appliance" }] as const;
   await Cluster.with({ members }, async (cluster) => {
     const [, , moving] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
     const url = `http://${await freeAddress()}`;

@@ -45,7 +45,7 @@ const spaceValueBytes = 500_000;
 /** Settings that keep the scenarios short. */
 export const mixedArgs = ["--snapshot-count", String(snapshotCount)] as const;
 
-export function settingsOf(kind: MemberKind): readonly string[] {
+export function catchUpArgs(kind: MemberKind): readonly string[] {
   return runsUpstream(kind) ? [] : ["--snapshot-catchup-entries", `${keptEntries.appliance}`];
 }
 
@@ -180,8 +180,8 @@ export async function awayUntilSnapshot(cluster: Cluster, away: ClusterMember): 
   await cluster.hasCaughtUp(away);
   await cluster.ready();
   assert.ok((await snapshotsReceived(away)) > 0, `${away.name} came back without a snapshot`);
-  if (away.kind === "ours") {
-    const format = leader.kind === "ours" ? "files" : "bolt";
+  if (away.kind === "appliance") {
+    const format = leader.kind === "appliance" ? "files" : "bolt";
     await away.logShows(new RegExp(`"created a backend from the leader's snapshot".*"${format}"`), awayFrom);
   }
   await agreement(cluster.members);

@@ -10,7 +10,7 @@ import {
   membersComeAndGo,
   mixedArgs,
   restartsOfEveryMember,
-  settingsOf,
+  catchUpArgs,
   smallQuotaBytes,
   spaceRunsOut,
   writesThroughEveryMember,
@@ -38,11 +38,11 @@ async function step(
 
 async function everything(t: TestContext, kinds: readonly MemberKind[]): Promise<void> {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const members = kinds.map((kind) => ({ kind, args: settingsOf(kind) }));
+  const members = kinds.map((kind) => ({ kind, args: catchUpArgs(kind) }));
   await Cluster.with({ members, args }, async (cluster) => {
     for (const [leading, other] of [
-      ["upstream", "ours"],
-      ["ours", "upstream"],
+      ["upstream", "appliance"],
+      ["appliance", "upstream"],
     ] as const) {
       const run = async (name: string, scenario: () => Promise<void>): Promise<void> => {
         await withLeaderOf(cluster, leading);
@@ -59,21 +59,21 @@ async function everything(t: TestContext, kinds: readonly MemberKind[]): Promise
 }
 
 test("two upstream members and one of the appliance are one cluster", async (t) => {
-  await everything(t, ["upstream", "upstream", "ours"]);
+  await everything(t, ["upstream", "upstream", "appliance"]);
 });
 
 test("one upstream member and two of the appliance are one cluster", async (t) => {
-  await everything(t, ["upstream", "ours", "ours"]);
+  await everything(t, ["upstream", "appliance", "appliance"]);
 });
 
 test("a member of the appliance that was away gets the files of a leader of the appliance", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const kinds = ["ours", "ours", "upstream"] as const;
-  const members = kinds.map((kind) => ({ kind, args: settingsOf(kind) }));
+  const kinds = ["appliance", "appliance", "upstream"] as const;
+  const members = kinds.map((kind) => ({ kind, args: catchUpArgs(kind) }));
   await Cluster.with({ members, args }, async (cluster) => {
-    await withLeaderOf(cluster, "ours");
+    await withLeaderOf(cluster, "appliance");
     const leader = await cluster.leader();
-    await awayUntilSnapshot(cluster, cluster.of("ours").find((member) => member !== leader)!);
+    await awayUntilSnapshot(cluster, cluster.of("appliance").find((member) => member !== leader)!);
     await restartsOfEveryMember(cluster);
   });
 });
@@ -81,7 +81,7 @@ test("a member of the appliance that was away gets the files of a leader of the 
 async function spaceRunsOutOn(t: TestContext, kind: MemberKind): Promise<void> {
   if (requireUpstream(t, "etcd") === undefined) return;
   const small = { kind, args: ["--quota-backend-bytes", String(smallQuotaBytes)] };
-  const members = [{ kind: "upstream" }, { kind: "ours" }, small] as const;
+  const members = [{ kind: "upstream" }, { kind: "appliance" }, small] as const;
   await Cluster.with({ members }, async (cluster) => {
     await spaceRunsOut(cluster, cluster.members[2]!);
   });
@@ -92,5 +92,5 @@ test("an upstream member without space stops writes on all members until the ala
 });
 
 test("a member of the appliance without space stops writes on all members until the alarm is disarmed", async (t) => {
-  await spaceRunsOutOn(t, "ours");
+  await spaceRunsOutOn(t, "appliance");
 });

@@ -11,11 +11,11 @@ import { requireUpstream } from "../../support/upstream.ts";
 const rounds = Number(process.env.CLUSTER_ROUNDS ?? byTier({ gate: 3, full: 8 }));
 /** Members of the appliance keep so little of the log that a member that was away needs a snapshot under load. */
 const args = [...quickElections, "--snapshot-count", "100"];
-const forgetful = { kind: "ours", args: ["--experimental-snapshot-catchup-entries", "10"] } as const;
+const shortLogMember = { kind: "appliance", args: ["--experimental-snapshot-catchup-entries", "10"] } as const;
 const writesMeanwhileMax = 200;
 
 /** Each returns how to end it. */
-const troubles: Record<string, (member: ClusterMember) => Promise<() => void>> = {
+const faults: Record<string, (member: ClusterMember) => Promise<() => void>> = {
   kill: async (member) => {
     await member.kill();
     return () => member.start();
@@ -47,7 +47,7 @@ test(`members of both kinds survive ${rounds} failures under load, and need snap
   if (requireUpstream(t, "etcd") === undefined) return;
   const random = new SeededRandom(seed);
   const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;
-  const members = [{ kind: "upstream" }, forgetful, forgetful] as const;
+  const members = [{ kind: "upstream" }, shortLogMember, shortLogMember] as const;
   const done: string[] = [];
   try {
     await Cluster.with({ members, args }, async (cluster) => {
@@ -57,11 +57,11 @@ test(`members of both kinds survive ${rounds} failures under load, and need snap
         // Half of the time the leader, so that elections and snapshots coincide.
         const leader = await cluster.leader();
         const member = random.below(2) === 0 ? leader : pick(cluster.members);
-        const name = pick(Object.keys(troubles));
+        const name = pick(Object.keys(faults));
         done.push(`${name} ${member.name}${member === leader ? ", the leader" : ""}`);
-        const makeGood = await troubles[name]!(member);
+        const recover = await faults[name]!(member);
         await load.goesOn(1 + random.below(writesMeanwhileMax));
-        makeGood();
+        recover();
         await cluster.ready();
       }
       const { writes, unknown } = await load.finish();

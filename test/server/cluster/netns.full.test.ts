@@ -30,12 +30,12 @@ function numberOf({ cluster }: Deps, member: ClusterMember): number {
   return cluster.members.indexOf(member) + 1;
 }
 
-function textOf(outcome: CallOutcome<unknown>): string {
+function formatOutcome(outcome: CallOutcome<unknown>): string {
   return outcome.kind === "answered" ? "answered" : `${outcome.error.code} ${outcome.error.details}`;
 }
 
 /** A member without a quorum rejects requests that need one, and serves its own data. */
-async function knowsItsPlace(member: ClusterMember): Promise<void> {
+async function assertNoQuorum(member: ClusterMember): Promise<void> {
   await eventually(`${member.name} has no leader`, async () => {
     return (await statusOf(member)).leader === 0n;
   });
@@ -45,18 +45,18 @@ async function knowsItsPlace(member: ClusterMember): Promise<void> {
     return member.client.call(Range, RangeRequest.create({ key: rejectedKey, serializable }), options);
   };
   const metadata = { hasleader: "true" };
-  const patient: CallOptions = { withinMs: 15_000 };
+  const longTimeout: CallOptions = { withinMs: 15_000 };
   const [written, read, writtenToLeader, readOfLeader, local] = await Promise.all([
-    put(patient),
-    range(patient),
-    put({ ...patient, metadata }),
-    range({ ...patient, metadata }),
-    range({ ...patient, serializable: true }),
+    put(longTimeout),
+    range(longTimeout),
+    put({ ...longTimeout, metadata }),
+    range({ ...longTimeout, metadata }),
+    range({ ...longTimeout, serializable: true }),
   ]);
-  assert.match(textOf(written), rejection);
-  assert.match(textOf(read), rejection);
-  assert.equal(textOf(writtenToLeader), `${unavailable} etcdserver: no leader`);
-  assert.equal(textOf(readOfLeader), `${unavailable} etcdserver: no leader`);
+  assert.match(formatOutcome(written), rejection);
+  assert.match(formatOutcome(read), rejection);
+  assert.equal(formatOutcome(writtenToLeader), `${unavailable} etcdserver: no leader`);
+  assert.equal(formatOutcome(readOfLeader), `${unavailable} etcdserver: no leader`);
   assert.equal(local.kind, "answered");
 }
 
@@ -66,7 +66,7 @@ async function isolate(deps: Deps, member: ClusterMember): Promise<void> {
   const others = cluster.members.filter((other) => other !== member);
   await eventually("the others have a leader", () => agreedLeader(others));
   await load.goesOn();
-  await knowsItsPlace(member);
+  await assertNoQuorum(member);
   await load.goesOn();
   await network.heal();
   await cluster.leader();
@@ -97,7 +97,7 @@ async function muteLeader(deps: Deps): Promise<void> {
 }
 
 /** Drops packets from a follower to the leader, then those in the other direction. */
-async function halfDeafFollower(deps: Deps): Promise<void> {
+async function dropOneDirection(deps: Deps): Promise<void> {
   const { network, cluster, load } = deps;
   for (const direction of ["to the leader", "from the leader"] as const) {
     const leader = await cluster.leader();
@@ -120,7 +120,7 @@ async function lossEverywhere({ network, cluster, load }: Deps): Promise<void> {
 }
 
 async function everyScenario(deps: Deps): Promise<void> {
-  for (const scenario of [isolateLeader, isolateFollower, muteLeader, halfDeafFollower, lossEverywhere]) {
+  for (const scenario of [isolateLeader, isolateFollower, muteLeader, dropOneDirection, lossEverywhere]) {
     const startMs = performance.now();
     try {
       await scenario(deps);
@@ -132,15 +132,15 @@ async function everyScenario(deps: Deps): Promise<void> {
 }
 
 test("three members of the appliance survive partitions, one-way loss and 10 % packet loss", async (t) => {
-  await withNetwork(t, { kinds: ["ours", "ours", "ours"], args: [] }, everyScenario);
+  await withNetwork(t, { kinds: ["appliance", "appliance", "appliance"], args: [] }, everyScenario);
 });
 
 test("one upstream member and two of the appliance survive partitions, one-way loss and 10 % packet loss", async (t) => {
-  await withNetwork(t, { kinds: ["upstream", "ours", "ours"], args: [] }, everyScenario);
+  await withNetwork(t, { kinds: ["upstream", "appliance", "appliance"], args: [] }, everyScenario);
 });
 
 test("members 200 ms apart agree and elect another leader", async (t) => {
-  const kinds = ["upstream", "ours", "ours"] as const;
+  const kinds = ["upstream", "appliance", "appliance"] as const;
   const options = { kinds, args: slowElections, load: slowLoad };
   await withNetwork(t, options, async ({ network, cluster, load }) => {
     await network.everywhere({ delayMs });

@@ -9,7 +9,7 @@ import {
 } from "../../support/cluster/network/with-network.ts";
 
 test("members of the appliance 200 ms apart notice that the leader's process is gone, without waiting for their timeouts", async (t) => {
-  const kinds = ["ours", "ours", "ours"] as const;
+  const kinds = ["appliance", "appliance", "appliance"] as const;
   const options = { kinds, args: slowElections, load: slowLoad };
   await withNetwork(t, options, async ({ network, cluster, load }) => {
     await network.everywhere({ delayMs });

@@ -39,7 +39,7 @@ async function snapshotFiles({ dataDir }: ClusterMember): Promise<string[]> {
 }
 
 /** `work` changes nothing, and the cluster still works. */
-async function unharmed(cluster: Cluster, work: () => Promise<void>): Promise<void> {
+async function assertUnchanged(cluster: Cluster, work: () => Promise<void>): Promise<void> {
   const before = await stateOf(cluster);
   await work();
   await eventually("everything is as it was", async () => {
@@ -58,7 +58,7 @@ interface PeerRequest {
 }
 
 /** Sends what a member of the cluster would. Resolves with the status of the response; 0: there was none. */
-function ask(
+function sendPeerRequest(
   target: ClusterMember,
   clusterId: bigint,
   { path, headers = {}, body = Buffer.alloc(0), missingBytes = 0 }: PeerRequest,
@@ -253,7 +253,7 @@ const poisons: readonly (Poison & { readonly name: string; readonly log: RegExp 
 
 test("nothing but traffic of healthy members changes anything through the peer port", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const kind = "ours";
+  const kind = "appliance";
   const args = ["--strict-reconfig-check=false"];
   await Cluster.with({ members: [{ kind }, { kind }, { kind }], args }, async (cluster) => {
     const leader = await cluster.leader();
@@ -273,8 +273,8 @@ async function requests(cluster: Cluster, clusterId: bigint): Promise<void> {
     const attacks = [...attacksOn(target, leader), ...(await attacksWithFiles(target, leader))];
     for (const { name, request, log } of attacks) {
       const from = target.logEnd;
-      await unharmed(cluster, async () => {
-        const status = await ask(target, clusterId, request);
+      await assertUnchanged(cluster, async () => {
+        const status = await sendPeerRequest(target, clusterId, request);
         assert.ok(status === 0 || status >= 400, `${name}: ${status}`);
         await target.logShows(log, from);
       });
@@ -285,7 +285,7 @@ async function requests(cluster: Cluster, clusterId: bigint): Promise<void> {
 /** Messages that a member only sends to itself: from outside they have no effect. */
 async function localMessages(cluster: Cluster, clusterId: bigint): Promise<void> {
   const leader = await cluster.leader();
-  await unharmed(cluster, async () => {
+  await assertUnchanged(cluster, async () => {
     for (const target of cluster.members) {
       const from = cluster.members.find((member) => member !== target)!.id;
       for (const type of [
@@ -297,7 +297,7 @@ async function localMessages(cluster: Cluster, clusterId: bigint): Promise<void>
       ]) {
         const { raftTerm: term } = await statusOf(leader);
         const message = Message.create({ type, from, to: target.id, term, reject: true });
-        await ask(target, clusterId, { path: "/raft", body: Message.encode(message) });
+        await sendPeerRequest(target, clusterId, { path: "/raft", body: Message.encode(message) });
       }
     }
   });
@@ -308,7 +308,7 @@ async function foreignMember(cluster: Cluster): Promise<void> {
   const foreigner = await ClusterMember.create({ kind: "upstream", name: "foreigner" });
   const ends = cluster.members.map(({ logEnd }) => logEnd);
   try {
-    await unharmed(cluster, async () => {
+    await assertUnchanged(cluster, async () => {
       const initial = [foreigner, ...cluster.members].map((member) => member.initialEntry);
       foreigner.start(["--initial-cluster", initial.join(","), "--initial-cluster-token", "foreign"]);
       for (const [place, member] of cluster.members.entries()) {
@@ -322,11 +322,11 @@ async function foreignMember(cluster: Cluster): Promise<void> {
 
 /** It was down when it was removed, and does not know. */
 async function removedMember(cluster: Cluster): Promise<void> {
-  const former = await cluster.add({ kind: "ours" });
+  const former = await cluster.add({ kind: "appliance" });
   await former.kill();
   await cluster.remove(former);
   const ends = cluster.members.map(({ logEnd }) => logEnd);
-  await unharmed(cluster, async () => {
+  await assertUnchanged(cluster, async () => {
     former.start();
     await former.exited;
     const rejected = cluster.members.map((member, place) =>
@@ -341,7 +341,7 @@ async function streams(cluster: Cluster, clusterId: bigint): Promise<void> {
   const attacker = await StreamAttacker.listen(clusterId);
   try {
     const place = { client: attacker.peerAddress, peer: attacker.peerAddress, launcher: [] };
-    const spec = { kind: "ours", name: "attacker", place } as const;
+    const spec = { kind: "appliance", name: "attacker", place } as const;
     const learner = await cluster.announce(spec, { learner: true });
     const members = cluster.running;
     for (const poison of poisons) {

@@ -21,10 +21,10 @@ interface Line {
  * The speed of this machine, which runs other tests too, is not tested. A member warns of a stall of half an election
  * timeout.
  */
-const patient = ["--warning-apply-duration=1m", "--warning-unary-request-duration=1m", "--election-timeout=10000"];
+const relaxedTimeouts = ["--warning-apply-duration=1m", "--warning-unary-request-duration=1m", "--election-timeout=10000"];
 
 /** The member's log lines that need attention. */
-function loud(member: ClusterMember): Line[] {
+function findWarnings(member: ClusterMember): Line[] {
   return member.log
     .split("\n")
     .filter((line) => line.startsWith("{"))
@@ -43,36 +43,36 @@ async function work(cluster: Cluster): Promise<void> {
 }
 
 test("a single member starts, works, stops and starts again without a warning", async () => {
-  await Cluster.with({ members: [{ kind: "ours" }], args: patient }, async (cluster) => {
+  await Cluster.with({ members: [{ kind: "appliance" }], args: relaxedTimeouts }, async (cluster) => {
     const member = cluster.members[0]!;
     await work(cluster);
     await member.stop();
     member.start();
     await member.ready();
     await member.stop();
-    assert.deepEqual(loud(member), []);
+    assert.deepEqual(findWarnings(member), []);
   });
 });
 
 test("a member that serves plain HTTP to the network logs that once", async () => {
   const client = `0.0.0.0:${await reservePort()}`;
   const place = { client, peer: await freeAddress(), launcher: [] };
-  await Cluster.with({ members: [{ kind: "ours", place }], args: patient }, async (cluster) => {
-    const said = loud(cluster.members[0]!).map(({ level, msg }) => `${level} ${msg}`);
+  await Cluster.with({ members: [{ kind: "appliance", place }], args: relaxedTimeouts }, async (cluster) => {
+    const said = findWarnings(cluster.members[0]!).map(({ level, msg }) => `${level} ${msg}`);
     assert.deepEqual(said, [`warn ${plainListenersMessage}`]);
   });
 });
 
 test("three members start together and work without a warning, and each stops without one", async () => {
-  const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] as const;
-  await Cluster.with({ members, args: patient }, async (cluster) => {
+  const members = [{ kind: "appliance" }, { kind: "appliance" }, { kind: "appliance" }] as const;
+  await Cluster.with({ members, args: relaxedTimeouts }, async (cluster) => {
     await work(cluster);
-    for (const member of cluster.members) assert.deepEqual(loud(member), [], member.name);
+    for (const member of cluster.members) assert.deepEqual(findWarnings(member), [], member.name);
     const gone = new Set<string>();
     for (const member of [...cluster.members]) {
       await member.stop();
       // Only the loss of another member is worth a warning, and all that was logged.
-      const said = loud(member).filter(({ about }) => !gone.has(about));
+      const said = findWarnings(member).filter(({ about }) => !gone.has(about));
       assert.deepEqual(said, [], member.name);
       gone.add(member.id.toString(16));
     }

@@ -17,7 +17,7 @@ import { pick } from "../../sim/world/dice.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { agreement } from "../../support/cluster/observe.ts";
-import { allSay } from "../../support/cluster/versions.ts";
+import { waitForClusterVersion } from "../../support/cluster/versions.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 
 const { Compact, DeleteRange, Put, Range, Txn } = services["etcdserverpb.KV"];
@@ -69,12 +69,12 @@ test(`an upstream member and appliances apply random requests as the model does 
   if (requireUpstream(t, "etcd") === undefined) return;
   const members = [
     { kind: "upstream", args: ["--max-txn-ops", `${4 * operationsMax}`] },
-    { kind: "ours" },
-    { kind: "ours" },
+    { kind: "appliance" },
+    { kind: "appliance" },
   ] as const;
   await Cluster.with({ members }, async (cluster) => {
     const [upstream, , restarted] = cluster.members;
-    await allSay(cluster, `3.${upstreamMinor()}.0`);
+    await waitForClusterVersion(cluster, `3.${upstreamMinor()}.0`);
     const random = new SeededRandom(seed);
     const model = new Model(upstreamMinor() === 4);
     const requests = new RandomRequests(random, { model, ttls: [6_000n] });
@@ -85,7 +85,7 @@ test(`an upstream member and appliances apply random requests as the model does 
       if (admission.kind === "upstream only" && !isUpstreamSafe) continue;
       // Upstream's own API lets some invalid requests through, and then panics.
       const isForAll = admission.kind === "accepted" && isUpstreamSafe;
-      const receivers = isForAll ? cluster.members : cluster.of("ours");
+      const receivers = isForAll ? cluster.members : cluster.of("appliance");
       let member = pick(random, receivers);
       if (admission.kind !== "accepted") {
         const error = admission.kind === "invalid" ? admission.error : "TooManyOps";

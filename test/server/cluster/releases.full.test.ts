@@ -5,16 +5,16 @@ import { type TestContext, test } from "node:test";
 import { buildRelease, releases } from "../../../scripts/upstream/build-release.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { agreement } from "../../support/cluster/observe.ts";
-import { allSay } from "../../support/cluster/versions.ts";
+import { waitForClusterVersion } from "../../support/cluster/versions.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { leasesThroughEveryMember, writesThroughEveryMember } from "./mixed-scenarios.ts";
 
-type Kind = "earlier" | "ours" | "upstream";
+type Kind = "earlier" | "appliance" | "upstream";
 
 async function inTurn(t: TestContext, release: (typeof releases)[number], kinds: readonly Kind[]) {
   if (requireUpstream(t, "etcd") === undefined) return;
   const earlier = await buildRelease(release.commit);
-  const members = kinds.map((kind) => (kind === "earlier" ? ({ kind: "ours", program: earlier } as const) : { kind }));
+  const members = kinds.map((kind) => (kind === "earlier" ? ({ kind: "appliance", program: earlier } as const) : { kind }));
   const minors = kinds.includes("upstream") ? [release.minor, upstreamMinor()] : [release.minor];
   await Cluster.with({ members }, async (cluster) => {
     for (const member of cluster.members) {
@@ -22,7 +22,7 @@ async function inTurn(t: TestContext, release: (typeof releases)[number], kinds:
       await writesThroughEveryMember(cluster);
       await leasesThroughEveryMember(cluster);
     }
-    await allSay(cluster, `3.${Math.min(...minors)}.0`);
+    await waitForClusterVersion(cluster, `3.${Math.min(...minors)}.0`);
     for (const member of [...cluster.members]) {
       await member.stop();
       member.start();
@@ -34,8 +34,8 @@ async function inTurn(t: TestContext, release: (typeof releases)[number], kinds:
 
 for (const release of releases) {
   test(`release ${release.commit}, this one and an upstream member are one cluster, whoever leads`, (t) =>
-    inTurn(t, release, ["earlier", "ours", "upstream"]));
+    inTurn(t, release, ["earlier", "appliance", "upstream"]));
 
   test(`release ${release.commit} and this one are one cluster, whoever leads`, (t) =>
-    inTurn(t, release, ["earlier", "ours", "ours"]));
+    inTurn(t, release, ["earlier", "appliance", "appliance"]));
 }

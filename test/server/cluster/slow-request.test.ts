@@ -9,7 +9,7 @@ const { Put } = services["etcdserverpb.KV"];
 const puts = 50;
 
 test("fifty slow puts are one log line, which says what they waited for", async () => {
-  const members = [{ kind: "ours" }, { kind: "ours" }, { kind: "ours" }] as const;
+  const members = [{ kind: "appliance" }, { kind: "appliance" }, { kind: "appliance" }] as const;
   const args = ["--warning-unary-request-duration=1us"];
   await Cluster.with({ members, args }, async (cluster) => {
     const leader = await cluster.leader();

@@ -7,7 +7,7 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { agreement, statusOf } from "../../support/cluster/observe.ts";
-import { allSay, makeRoomFor, ourMinor } from "../../support/cluster/versions.ts";
+import { waitForClusterVersion, downgradeFor, applianceMinor } from "../../support/cluster/versions.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 
 const { DowngradeAction, DowngradeRequest, PutRequest } = etcdserverpb;
@@ -33,30 +33,30 @@ async function withUpstream(t: TestContext, work: () => Promise<void>): Promise<
 }
 
 const minor = upstreamMinor();
-const ourVersion = `3.${ourMinor}.0`;
+const ourVersion = `3.${applianceMinor}.0`;
 const upstreamCluster = `3.${minor}.0`;
-const ours = { kind: "ours" } as const;
+const appliance = { kind: "appliance" } as const;
 const upstream = { kind: "upstream" } as const;
 
 test("the cluster's version is that of its oldest member, whoever leads", async (t) => {
   await withUpstream(t, () =>
-    Cluster.with({ members: [ours, ours, upstream] }, async (cluster) => {
-      const oldest = `3.${Math.min(minor, ourMinor)}.0`;
-      await allSay(cluster, oldest);
+    Cluster.with({ members: [appliance, appliance, upstream] }, async (cluster) => {
+      const oldest = `3.${Math.min(minor, applianceMinor)}.0`;
+      await waitForClusterVersion(cluster, oldest);
       for (const member of cluster.members) await cluster.moveLeader(member);
-      await allSay(cluster, oldest);
+      await waitForClusterVersion(cluster, oldest);
       const [one] = cluster.members;
       assert.match(await downgrade(one!, "VALIDATE", "3.12"), /invalid downgrade target version/);
       assert.match(await downgrade(one!, "ENABLE", "3.3"), /not capable|invalid downgrade target/);
-      await cluster.replace(cluster.of("upstream")[0]!, "ours");
-      await allSay(cluster, ourVersion);
+      await cluster.replace(cluster.of("upstream")[0]!, "appliance");
+      await waitForClusterVersion(cluster, ourVersion);
       await agreement(cluster.running);
     }),
   );
 });
 
 /** Members of another kind replace all members of a cluster that was downgraded for them. */
-async function wayBack(cluster: Cluster, kind: MemberKind): Promise<void> {
+async function replaceAllMembers(cluster: Cluster, kind: MemberKind): Promise<void> {
   const places = [...cluster.members];
   for (const member of places) {
     await put(cluster.running.at(-1)!, `before ${member.name}`);
@@ -67,50 +67,50 @@ async function wayBack(cluster: Cluster, kind: MemberKind): Promise<void> {
 }
 
 /** A cluster of the appliance is downgraded, cancels that, is downgraded again, and is replaced. */
-async function makesRoom(): Promise<void> {
-  await Cluster.with({ members: [ours, ours, ours] }, async (cluster) => {
-    await allSay(cluster, ourVersion);
+async function downgradeAndReplace(): Promise<void> {
+  await Cluster.with({ members: [appliance, appliance, appliance] }, async (cluster) => {
+    await waitForClusterVersion(cluster, ourVersion);
     const [one, two] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
     await put(one, "before");
     assert.match(await downgrade(two, "CANCEL"), /no inflight downgrade job/);
     assert.match(await downgrade(two, "VALIDATE", "x"), /wrong downgrade target/);
-    assert.match(await downgrade(two, "VALIDATE", `3.${ourMinor - 2}`), /invalid downgrade target/);
-    assert.equal(await downgrade(two, "VALIDATE", `3.${ourMinor - 1}`), `3.${ourMinor}`);
-    await makeRoomFor(cluster, minor);
+    assert.match(await downgrade(two, "VALIDATE", `3.${applianceMinor - 2}`), /invalid downgrade target/);
+    assert.equal(await downgrade(two, "VALIDATE", `3.${applianceMinor - 1}`), `3.${applianceMinor}`);
+    await downgradeFor(cluster, minor);
     await put(two, "between");
     await downgrade(one, "CANCEL");
-    await allSay(cluster, ourVersion);
-    await makeRoomFor(cluster, minor);
+    await waitForClusterVersion(cluster, ourVersion);
+    await downgradeFor(cluster, minor);
     const { storageVersion, downgradeInfo } = await statusOf(two);
     assert.equal(storageVersion, `3.${Math.max(minor, 5)}.0`);
     assert.deepEqual([downgradeInfo?.enabled, downgradeInfo?.targetVersion], [true, upstreamCluster]);
     await two.stop();
     two.start();
     await cluster.ready();
-    await wayBack(cluster, "upstream");
-    await allSay(cluster, upstreamCluster);
+    await replaceAllMembers(cluster, "upstream");
+    await waitForClusterVersion(cluster, upstreamCluster);
   });
 }
 
 /** Upstream members are replaced by the appliance directly, and the appliance by upstream members after a downgrade. */
-async function thereAndBack(): Promise<void> {
+async function upgradeAndRevert(): Promise<void> {
   await Cluster.with({ members: [upstream, upstream, upstream] }, async (cluster) => {
-    await allSay(cluster, upstreamCluster);
+    await waitForClusterVersion(cluster, upstreamCluster);
     await put(cluster.members[0]!, "before");
-    await wayBack(cluster, "ours");
-    await allSay(cluster, ourVersion);
-    await makeRoomFor(cluster, minor);
-    await wayBack(cluster, "upstream");
-    await allSay(cluster, upstreamCluster);
+    await replaceAllMembers(cluster, "appliance");
+    await waitForClusterVersion(cluster, ourVersion);
+    await downgradeFor(cluster, minor);
+    await replaceAllMembers(cluster, "upstream");
+    await waitForClusterVersion(cluster, upstreamCluster);
   });
 }
 
 test("a cluster of upstream members accepts the appliance, is upgraded by it, and becomes upstream again", async (t) => {
-  await withUpstream(t, thereAndBack);
+  await withUpstream(t, upgradeAndRevert);
 });
 
-if (minor < ourMinor) {
+if (minor < applianceMinor) {
   test("a cluster of the appliance with a downgrade enabled accepts older members, and can cancel it", async (t) => {
-    await withUpstream(t, makesRoom);
+    await withUpstream(t, downgradeAndReplace);
   });
 }

@@ -1,6 +1,6 @@
 // Bad requests on streams: watchers and lease renewals. Each case has its own stream.
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import type { Answer, GrpcClient } from "../../support/grpc-client.ts";
+import type { GrpcResult, GrpcClient } from "../../support/grpc-client.ts";
 import { rawCodec } from "./request-case.ts";
 
 const { Watch } = services["etcdserverpb.Watch"];
@@ -69,10 +69,10 @@ export const badStreams: readonly StreamCase[] = [
 ];
 
 /** Sends each message after the responses to the previous one, and returns all responses. */
-export async function playStream(client: GrpcClient, played: StreamCase): Promise<Answer[]> {
+export async function playStream(client: GrpcClient, played: StreamCase): Promise<GrpcResult[]> {
   const stream = client.stream({ ...(played.method as typeof Watch), request: rawCodec });
   try {
-    const responses: Answer[] = [];
+    const responses: GrpcResult[] = [];
     for (const [message, count] of played.steps) {
       stream.send(message);
       for (let n = 0; n < count; n++) responses.push(await stream.next());

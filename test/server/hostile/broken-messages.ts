@@ -1,6 +1,6 @@
 // Bytes that are not a valid message: cut at any place, with fields of the wrong type, or with wrong lengths.
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { ask, type RequestCase, raw } from "./request-case.ts";
+import { requestCase, type RequestCase, raw } from "./request-case.ts";
 
 const { Compact, DeleteRange, Put, Range, Txn } = services["etcdserverpb.KV"];
 const { LeaseGrant, LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];
@@ -13,7 +13,7 @@ const wide = 300n;
 
 /** A request with all fields for each method. None of them, nor a part of one, changes what others read. */
 const samples: readonly RequestCase[] = [
-  ask("range", Range, {
+  requestCase("range", Range, {
     key,
     rangeEnd: Buffer.from("z"),
     limit: wide,
@@ -28,9 +28,9 @@ const samples: readonly RequestCase[] = [
     minCreateRevision: wide,
     maxCreateRevision: wide,
   }),
-  ask("put", Put, { key, value: key, lease: wide, prevKv: true, ignoreValue: true }),
-  ask("delete", DeleteRange, { key: Buffer.from("x"), rangeEnd: Buffer.from("y"), prevKv: true }),
-  ask("transaction", Txn, {
+  requestCase("put", Put, { key, value: key, lease: wide, prevKv: true, ignoreValue: true }),
+  requestCase("delete", DeleteRange, { key: Buffer.from("x"), rangeEnd: Buffer.from("y"), prevKv: true }),
+  requestCase("transaction", Txn, {
     compare: [Compare.create({ key, target: 1, result: 3, createRevision: wide })],
     success: [RequestOp.create({ requestPut: PutRequest.create({ key, lease: wide }) })],
     failure: [
@@ -38,13 +38,13 @@ const samples: readonly RequestCase[] = [
       RequestOp.create({ requestDeleteRange: DeleteRangeRequest.create({ key: Buffer.from("x") }) }),
     ],
   }),
-  ask("compaction", Compact, { revision: 1n, physical: true }),
-  ask("grant", LeaseGrant, { ttl: 9_000_000_001n, id: wide }),
-  ask("revocation", LeaseRevoke, { id: wide }),
-  ask("time to live", LeaseTimeToLive, { id: wide, keys: true }),
-  ask("hash", HashKV, { revision: 5n }),
-  ask("alarm", Alarm, { action: 0, memberId: wide, alarm: 1 }),
-  ask("transfer", MoveLeader, { targetId: wide }),
+  requestCase("compaction", Compact, { revision: 1n, physical: true }),
+  requestCase("grant", LeaseGrant, { ttl: 9_000_000_001n, id: wide }),
+  requestCase("revocation", LeaseRevoke, { id: wide }),
+  requestCase("time to live", LeaseTimeToLive, { id: wide, keys: true }),
+  requestCase("hash", HashKV, { revision: 5n }),
+  requestCase("alarm", Alarm, { action: 0, memberId: wide, alarm: 1 }),
+  requestCase("transfer", MoveLeader, { targetId: wide }),
 ];
 
 const truncated: readonly RequestCase[] = samples.flatMap((sample) =>

@@ -2,7 +2,7 @@
 // records how long that takes.
 import assert from "node:assert/strict";
 import { services } from "../../../src/wire/protobuf/index.ts";
-import { type Answer, GrpcClient } from "../../support/grpc-client.ts";
+import { type GrpcResult, GrpcClient } from "../../support/grpc-client.ts";
 
 const { Put, Range } = services["etcdserverpb.KV"];
 const key = Buffer.from("canary");
@@ -31,7 +31,7 @@ export class Canary {
   }
 
   /** Resolves after another round. */
-  async sings(): Promise<void> {
+  async nextRound(): Promise<void> {
     const before = this.#rounds;
     while (this.#rounds === before && !this.#isStopped) {
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
@@ -57,7 +57,7 @@ export class Canary {
     }
   }
 
-  async #timed(response: Promise<Answer>): Promise<Answer> {
+  async #timed(response: Promise<GrpcResult>): Promise<GrpcResult> {
     const startMs = performance.now();
     const got = await response;
     this.#worstMs = Math.max(this.#worstMs, performance.now() - startMs);

@@ -43,7 +43,7 @@ class Target {
   static async start(t: TestContext, attackMs: number): Promise<Target> {
     const probe = fileURLToPath(new URL("memory-probe.ts", import.meta.url));
     const nodeArgs = ["--import", probe];
-    const target = new Target(await TestServer.start("ours", [], { nodeArgs }), attackMs);
+    const target = new Target(await TestServer.start("appliance", [], { nodeArgs }), attackMs);
     t.after(() => target.#stop());
     await target.#fill();
     return target;
@@ -186,7 +186,7 @@ const scenarios: Record<string, (target: Target, t: TestContext) => Promise<void
       return attacker;
     };
     const stalled = await Promise.all(Array.from({ length: 100 }, (_, n) => openStalled(n % 2 === 0)));
-    await target.canary.sings();
+    await target.canary.nextRound();
     for (const attacker of stalled) attacker.hangUp();
   },
 

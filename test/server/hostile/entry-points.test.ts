@@ -11,7 +11,7 @@ import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts
 import { listen } from "../../../src/server/peer/testing/test-peer.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { startSubProgram } from "../../proxy/grpc/support/sub-program.ts";
-import { startHidden } from "../../proxy/reverse/support/hidden-server.ts";
+import { startProxiedServer } from "../../proxy/reverse/support/proxied-server.ts";
 import { ProxyProcess } from "../../proxy/reverse/support/proxy-process.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
@@ -43,7 +43,7 @@ test("random requests to every port cause no internal error", async (t) => {
   await writeFile(limits, "default: { bytes-in-flight: 1MiB, watches: 20, prefixes: { a: { keys: 3, bytes: 4KiB } } }");
   const place = { client: await freeAddress(), peer: await freeAddress() };
   const metrics = await freeAddress();
-  const { server, proxy } = await startHidden(t, "ours", {
+  const { server, proxy } = await startProxiedServer(t, "appliance", {
     place,
     args: [
       "--enable-v2",
@@ -128,7 +128,7 @@ test("random requests to every port cause no internal error", async (t) => {
 /** A member for requests after which it may rightly serve nothing but its metrics. */
 async function startDisposable(t: TestContext) {
   t.diagnostic(`TEST_SEED=${seed}`);
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   const client = new EtcdClient(server.endpoint);
   t.after(() => client.close());

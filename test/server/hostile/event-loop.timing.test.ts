@@ -5,14 +5,14 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { GrpcClient } from "../../support/grpc-client.ts";
 import { TestServer } from "../../support/server.ts";
-import { holdMsMax } from "./hold-meter.ts";
+import { blockedMsMax } from "./blocking-meter.ts";
 import { longRequests } from "./long-requests.ts";
 
 const keys = 100_000;
 
 test("no large request blocks the event loop", async (t) => {
   const monitor = fileURLToPath(new URL("hold-monitor.ts", import.meta.url));
-  const server = await TestServer.start("ours", [], { nodeArgs: ["--import", monitor] });
+  const server = await TestServer.start("appliance", [], { nodeArgs: ["--import", monitor] });
   t.after(() => server.stop());
   const client = new GrpcClient(server.endpoint);
   t.after(() => client.close());
@@ -21,6 +21,6 @@ test("no large request blocks the event loop", async (t) => {
     await run(client);
     const heldMs = (await server.ask("worst hold")) as number;
     t.diagnostic(`${what}: ${heldMs.toFixed(1)} ms`);
-    assert.ok(heldMs < holdMsMax, `${what} blocked it for ${heldMs} ms`);
+    assert.ok(heldMs < blockedMsMax, `${what} blocked it for ${heldMs} ms`);
   }
 });

@@ -1,9 +1,9 @@
 // Loaded before the server (`node --import`): measures how long the event loop is blocked. For each IPC message, it
 // returns the longest time since the previous one, in milliseconds.
-import { HoldMeter } from "./hold-meter.ts";
+import { BlockingMeter } from "./blocking-meter.ts";
 
 const tickMs = 1;
-const meter = new HoldMeter();
+const meter = new BlockingMeter();
 
 setInterval(() => meter.tick(), tickMs).unref();
 

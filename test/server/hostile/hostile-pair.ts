@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { services } from "../../../src/wire/protobuf/index.ts";
 import { hideKnownDifferences } from "../../conformance/known-differences.ts";
-import { type Answer, GrpcClient } from "../../support/grpc-client.ts";
+import { type GrpcResult, GrpcClient } from "../../support/grpc-client.ts";
 import { onBoth, type ServerPair, startPair, stopPair } from "../../support/pair.ts";
 import { prepared } from "./bad-requests.ts";
 import { type RequestCase, sendRaw } from "./request-case.ts";
@@ -14,36 +14,36 @@ const { HashKV } = services["etcdserverpb.Maintenance"];
 const zero = Buffer.alloc(1);
 
 export interface BothResponses {
-  readonly ours: Answer;
-  readonly upstream: Answer;
+  readonly appliance: GrpcResult;
+  readonly upstream: GrpcResult;
 }
 
 export class HostilePair {
-  readonly ours: GrpcClient;
+  readonly appliance: GrpcClient;
   readonly upstream: GrpcClient;
   readonly #pair: ServerPair;
 
   private constructor(pair: ServerPair) {
     this.#pair = pair;
-    this.ours = new GrpcClient(pair.subject.endpoint);
+    this.appliance = new GrpcClient(pair.subject.endpoint);
     this.upstream = new GrpcClient(pair.upstream.endpoint);
   }
 
   static async start(): Promise<HostilePair> {
     const both = new HostilePair(await startPair());
-    await Promise.all([prepare(both.ours), prepare(both.upstream)]);
+    await Promise.all([prepare(both.appliance), prepare(both.upstream)]);
     return both;
   }
 
   async stop(): Promise<void> {
-    this.ours.close();
+    this.appliance.close();
     this.upstream.close();
     await stopPair(this.#pair);
   }
 
   async send(request: RequestCase): Promise<BothResponses> {
-    const [ours, upstream] = await Promise.all([sendRaw(this.ours, request), sendRaw(this.upstream, request)]);
-    return { ours, upstream };
+    const [appliance, upstream] = await Promise.all([sendRaw(this.appliance, request), sendRaw(this.upstream, request)]);
+    return { appliance, upstream };
   }
 
   /** Both processes are running, with the same keys, leases and history. */
@@ -51,8 +51,8 @@ export class HostilePair {
     await onBoth(this.#pair, async (server) => {
       assert.ok(!server.hasExited, `the ${server.kind} server lives:\n${server.logTail}`);
     });
-    const [ours, upstream] = await Promise.all([stateOf(this.ours), stateOf(this.upstream)]);
-    assert.deepEqual(ours, upstream);
+    const [appliance, upstream] = await Promise.all([stateOf(this.appliance), stateOf(this.upstream)]);
+    assert.deepEqual(appliance, upstream);
   }
 }
 
@@ -68,7 +68,7 @@ async function prepare(client: GrpcClient): Promise<void> {
   await client.call(Compact, Compact.request.create({ revision, physical: true }));
 }
 
-async function stateOf(client: GrpcClient): Promise<readonly Answer[]> {
+async function stateOf(client: GrpcClient): Promise<readonly GrpcResult[]> {
   const hash = await client.call(HashKV, HashKV.request.create());
   return [
     await client.call(Range, Range.request.create({ key: zero, rangeEnd: zero })),

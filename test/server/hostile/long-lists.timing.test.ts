@@ -14,7 +14,7 @@ import { Lessor } from "../../../src/store/lease/index.ts";
 import { LargeMessage } from "../../../src/wire/grpc/index.ts";
 import { decodeInParts, etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { HoldMeter, holdMsMax } from "./hold-meter.ts";
+import { BlockingMeter, blockedMsMax } from "./blocking-meter.ts";
 
 const { LeaseTimeToLiveResponse } = etcdserverpb;
 
@@ -23,21 +23,21 @@ const many = 1_000_000;
 const stepItems = 200;
 
 /** Runs `work`, and fails if the event loop was blocked for too long at a time. */
-async function freely<T>(t: TestContext, what: string, work: () => Promise<T>): Promise<T> {
+async function assertNonBlocking<T>(t: TestContext, what: string, work: () => Promise<T>): Promise<T> {
   const running = work();
   let isDone = false;
   const done = (): void => {
     isDone = true;
   };
   running.then(done, done);
-  const meter = new HoldMeter();
+  const meter = new BlockingMeter();
   while (!isDone) {
     await nextTurn();
     meter.tick();
   }
   const worstMs = meter.takeWorstMs();
   t.diagnostic(`${what}: ${worstMs.toFixed(1)} ms`);
-  assert.ok(worstMs < holdMsMax, `${what} blocked the event loop for ${worstMs} ms`);
+  assert.ok(worstMs < blockedMsMax, `${what} blocked the event loop for ${worstMs} ms`);
   return running;
 }
 
@@ -45,7 +45,7 @@ test("the keys of a lease are sent and read in parts", async (t) => {
   const clock = new RealClock();
   const items = Array.from({ length: many }, (_, n) => `key/${String(n).padStart(8, "0")}`);
   const rest = LeaseTimeToLiveResponse.create({ id: 7n, ttl: 9n });
-  const response = await freely(t, "encoding", () =>
+  const response = await assertNonBlocking(t, "encoding", () =>
     new LongLists(clock).answer(LeaseTimeToLiveResponse, {
       items,
       rest,
@@ -59,7 +59,7 @@ test("the keys of a lease are sent and read in parts", async (t) => {
   }
   const encoded = Buffer.concat(pieces);
   let read = 0;
-  await freely(t, "decoding", () =>
+  await assertNonBlocking(t, "decoding", () =>
     decodeInParts(LeaseTimeToLiveResponse, encoded, {
       take: ({ keys }) => {
         for (const key of keys) if (key.equals(Buffer.from(items[read]!))) read++;
@@ -75,7 +75,7 @@ test("a limits file of many users is read while requests are served", async (t) 
   const path = join(await temporaryDirectory(t), "limits.yml");
   const lines = Array.from({ length: users }, (_, n) => `  user ${n}: { watches: ${n + 1} }\n`);
   writeFileSync(path, `default: { watches: 7 }\nusers:\n${lines.join("")}`);
-  const table = await freely(t, "reading", () => readLimits(path));
+  const table = await assertNonBlocking(t, "reading", () => readLimits(path));
   assert.deepEqual([table.default.watches, table.users.size], [7, users]);
   assert.equal(table.users.get(`user ${users - 1}`)?.watches, users);
   writeFileSync(path, `default:\n  watchs: 7\nusers:\n${lines.join("")}`);
@@ -97,21 +97,21 @@ test("leases are granted, listed, and taken over by a new leader in steps", asyn
       if (n % stepItems === 0) await clock.yield();
     }
   };
-  await freely(
+  await assertNonBlocking(
     t,
     "granting",
     inSteps((n) => lessor.grant(BigInt(n + 1), 100n)),
   );
-  await freely(
+  await assertNonBlocking(
     t,
     "attaching keys",
     inSteps((n) => lessor.attach(1n, `key/${n}`)),
   );
-  await freely(t, "becoming the leader", async () => {
+  await assertNonBlocking(t, "becoming the leader", async () => {
     lessor.promote(1_000);
     while (lessor.continuePromotion()) await clock.yield();
   });
-  await freely(t, "revoking", async () => {
+  await assertNonBlocking(t, "revoking", async () => {
     let keys = 0;
     for (const _ of lessor.revoke(1n)) if (++keys % stepItems === 0) await clock.yield();
     assert.equal(keys, many);

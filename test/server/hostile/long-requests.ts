@@ -1,6 +1,6 @@
 // Requests that are expensive for a server, on a key space of many keys.
 import { authpb, etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import type { Answer, GrpcClient } from "../../support/grpc-client.ts";
+import type { GrpcResult, GrpcClient } from "../../support/grpc-client.ts";
 
 const { Compact, DeleteRange, Put, Range, Txn } = services["etcdserverpb.KV"];
 const { RoleAdd, RoleDelete, RoleGet, RoleGrantPermission, RoleList, UserAdd, UserGrantRole, UserList } =
@@ -45,15 +45,15 @@ async function putKeys(
 }
 
 /** Requests 0 to `count - 1`, many at a time. */
-async function repeat(count: number, ask: (n: number) => Promise<unknown>): Promise<void> {
+async function repeat(count: number, send: (n: number) => Promise<unknown>): Promise<void> {
   let next = 0;
-  const asker = async (): Promise<void> => {
-    while (next < count) await ask(next++);
+  const worker = async (): Promise<void> => {
+    while (next < count) await send(next++);
   };
-  await Promise.all(Array.from({ length: requestsAtOnce }, asker));
+  await Promise.all(Array.from({ length: requestsAtOnce }, worker));
 }
 
-async function must(response: Promise<Answer>): Promise<Answer> {
+async function must(response: Promise<GrpcResult>): Promise<GrpcResult> {
   const got = await response;
   if (!("message" in got)) throw new Error(`rejected with ${got.code}: ${got.details}`);
   return got;
@@ -84,7 +84,7 @@ async function watchOne(client: GrpcClient, watchers: number): Promise<void> {
 }
 
 /** Grants keys out of order. Each occurs once, as `of` is not a multiple of the prime 7,919. */
-function grantKey(client: GrpcClient, n: number, of: number): Promise<Answer> {
+function grantKey(client: GrpcClient, n: number, of: number): Promise<GrpcResult> {
   const perm = authpb.Permission.create({ key: keyOf((n * 7_919) % of) });
   return must(client.call(RoleGrantPermission, RoleGrantPermission.request.create({ name: largeRole, perm })));
 }

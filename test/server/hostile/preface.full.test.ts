@@ -3,7 +3,7 @@ import { TestServer } from "../../support/server.ts";
 import { Attacker } from "./attacker.ts";
 
 test("a client that does not finish its preface is disconnected", async (t) => {
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   const silent = await Attacker.connect(server.endpoint);
   const halfway = await Attacker.connect(server.endpoint);

@@ -1,6 +1,6 @@
 // One bad request: bytes, not a message, as many cases are not valid messages of the method.
 import type { Codec, MethodDescriptor } from "../../../src/wire/protobuf/index.ts";
-import type { Answer, GrpcClient } from "../../support/grpc-client.ts";
+import type { GrpcResult, GrpcClient } from "../../support/grpc-client.ts";
 
 /** A unary method without its response type. */
 type Method = MethodDescriptor<never, never>;
@@ -16,7 +16,7 @@ export interface RequestCase {
 export const rawCodec = { encode: (bytes: Buffer): Buffer => bytes } as Codec<Buffer>;
 
 /** A well-formed message with an invalid request. */
-export function ask<Request, Response>(
+export function requestCase<Request, Response>(
   what: string,
   method: MethodDescriptor<Request, Response>,
   request: Partial<Request>,
@@ -34,7 +34,7 @@ export function raw<Request, Response>(
   return { what, method: method as unknown as Method, bytes };
 }
 
-export function sendRaw(client: GrpcClient, { method, bytes }: RequestCase): Promise<Answer> {
+export function sendRaw(client: GrpcClient, { method, bytes }: RequestCase): Promise<GrpcResult> {
   const descriptor = method as unknown as MethodDescriptor<Buffer, unknown>;
   return client.call({ ...descriptor, request: rawCodec }, bytes);
 }

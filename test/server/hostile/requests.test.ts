@@ -4,37 +4,37 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { services } from "../../../src/wire/protobuf/index.ts";
 import { hideKnownDifferences } from "../../conformance/known-differences.ts";
-import type { Answer } from "../../support/grpc-client.ts";
+import type { GrpcResult } from "../../support/grpc-client.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { badRequests, unnamedNumbers } from "./bad-requests.ts";
 import { badStreams, playStream } from "./bad-streams.ts";
 import { brokenMessages, overflowingLengths } from "./broken-messages.ts";
 import { HostilePair } from "./hostile-pair.ts";
 import { knownDifferences } from "./known-differences.ts";
-import { ask, type RequestCase, sendRaw } from "./request-case.ts";
+import { requestCase, type RequestCase, sendRaw } from "./request-case.ts";
 
 const { Put, Range } = services["etcdserverpb.KV"];
 const unimplemented = 12;
 
-function shown({ method }: RequestCase, response: Answer): Answer {
+function shown({ method }: RequestCase, response: GrpcResult): GrpcResult {
   const { path } = method as { readonly path: string };
   return "message" in response ? { message: hideKnownDifferences(path, response.message) } : response;
 }
 
 /** A method that this version does not support is rejected as unimplemented, so there is nothing to compare. */
-function isLeftOut(response: Answer): boolean {
+function isLeftOut(response: GrpcResult): boolean {
   return "code" in response && response.code === unimplemented;
 }
 
 async function compare(both: HostilePair, request: RequestCase): Promise<void> {
-  const { ours, upstream } = await both.send(request);
-  if (isLeftOut(ours)) return;
-  const sight = { ours: shown(request, ours), upstream: shown(request, upstream) };
+  const { appliance, upstream } = await both.send(request);
+  if (isLeftOut(appliance)) return;
+  const sight = { appliance: shown(request, appliance), upstream: shown(request, upstream) };
   if (knownDifferences[request.what] !== undefined) {
-    assert.notDeepEqual(sight.ours, sight.upstream, `${request.what}: no difference any more`);
+    assert.notDeepEqual(sight.appliance, sight.upstream, `${request.what}: no difference any more`);
     return;
   }
-  assert.deepEqual(sight.ours, sight.upstream, request.what);
+  assert.deepEqual(sight.appliance, sight.upstream, request.what);
 }
 
 async function startBoth(t: TestContext): Promise<HostilePair | undefined> {
@@ -59,11 +59,11 @@ test("bad requests on streams get the same responses as from upstream etcd", asy
   const both = await startBoth(t);
   if (both === undefined) return;
   for (const played of badStreams) {
-    const [ours, upstream]: readonly Answer[][] = await Promise.all([
-      playStream(both.ours, played),
+    const [appliance, upstream]: readonly GrpcResult[][] = await Promise.all([
+      playStream(both.appliance, played),
       playStream(both.upstream, played),
     ]);
-    assert.deepEqual(ours, upstream, played.what);
+    assert.deepEqual(appliance, upstream, played.what);
   }
   await both.checkState();
 });
@@ -78,16 +78,16 @@ test("requests around the size limits get the texts of upstream etcd", async (t)
   // by byte.
   for (let spare = 60; spare >= 0; spare--) {
     const value = Buffer.alloc(requestBytesMax - spare, spare);
-    await compare(both, ask(`${value.length} bytes`, Put, { key, value }));
+    await compare(both, requestCase(`${value.length} bytes`, Put, { key, value }));
   }
   for (const spare of [1, 0, -1, -1000]) {
     const bytes = receiveBytesMax - spare;
-    const request = ask(`a message of ${bytes} bytes`, Put, { key, value: filling(key, bytes) });
+    const request = requestCase(`a message of ${bytes} bytes`, Put, { key, value: filling(key, bytes) });
     assert.equal(request.bytes.length, bytes);
     await compare(both, request);
   }
-  await compare(both, ask("a long key", Put, { key: Buffer.alloc(1024 * 1024, 0xff) }));
-  await compare(both, ask("a long key read", Range, { key: Buffer.alloc(2 * 1024 * 1024 - 9) }));
+  await compare(both, requestCase("a long key", Put, { key: Buffer.alloc(1024 * 1024, 0xff) }));
+  await compare(both, requestCase("a long key read", Range, { key: Buffer.alloc(2 * 1024 * 1024 - 9) }));
   await both.checkState();
 });
 
@@ -107,7 +107,7 @@ test("requests that crash upstream etcd are rejected or ignored", async (t) => {
   const both = await startBoth(t);
   if (both === undefined) return;
   for (const request of [...unnamedNumbers, ...overflowingLengths]) {
-    const response = await sendRaw(both.ours, request);
+    const response = await sendRaw(both.appliance, request);
     const expected = rejections[request.what] ?? "etcdserver: invalid sort option";
     assert.equal("details" in response ? response.details : "", expected, request.what);
   }

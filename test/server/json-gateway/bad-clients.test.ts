@@ -5,7 +5,7 @@ import { connect, constants } from "node:http2";
 import { after, before, test } from "node:test";
 import { readMetric } from "../../support/read-metric.ts";
 import { TestServer } from "../../support/server.ts";
-import { askJson } from "./json-client.ts";
+import { requestJson } from "./json-client.ts";
 import { chunkedStream, websocketStream } from "./line-streams.ts";
 import { sendOversizedRequest } from "./oversized-request.ts";
 import { postHead, rawConnection } from "./raw-http.ts";
@@ -15,26 +15,26 @@ const range = '{"key":"YQ=="}';
 
 let server: TestServer;
 before(async () => {
-  server = await TestServer.start("ours");
+  server = await TestServer.start("appliance");
 });
 after(() => server.stop());
 
-async function isWell(): Promise<void> {
-  const { status } = await askJson(server.endpoint, { path: "/v3/kv/range", body: range });
+async function assertHealthy(): Promise<void> {
+  const { status } = await requestJson(server.endpoint, { path: "/v3/kv/range", body: range });
   assert.equal(status, 200);
 }
 
 const metric = (name: string) => readMetric(server.endpoint, name);
 
 /** Resolves when the metric has this value; the test's time limit ends the wait. */
-async function becomes(name: string, value: number): Promise<void> {
+async function waitForMetric(name: string, value: number): Promise<void> {
   while ((await metric(name)) !== value) await new Promise((resolve) => setImmediate(resolve));
 }
 
 test("a request that is too large is discarded, and the connection stays open", async () => {
   const socket = await sendOversizedRequest(server.endpoint);
   socket.destroy();
-  await isWell();
+  await assertHealthy();
 });
 
 test("an unterminated chunked request gets its response once its JSON is complete", async () => {
@@ -52,7 +52,7 @@ test("a request with conflicting lengths is rejected", async () => {
   const two = rawConnection(server.endpoint);
   two.socket.write(postHead("/v3/kv/range", "Content-Length: 4", "Content-Length: 5"));
   assert.match(await two.closed(), /^HTTP\/1.1 400 /);
-  await isWell();
+  await assertHealthy();
 });
 
 test("a client that half-closes its connection gets its response, but no stream", async () => {
@@ -63,7 +63,7 @@ test("a client that half-closes its connection gets its response, but no stream"
   const watch = `{"create_request":${range}}`;
   watching.socket.end(`${postHead("/v3/watch", `Content-Length: ${watch.length}`)}${watch}`);
   await watching.closed();
-  await becomes(watchers, 0);
+  await waitForMetric(watchers, 0);
 });
 
 test("watches end with their clients", async () => {
@@ -74,7 +74,7 @@ test("watches end with their clients", async () => {
     await stream.next();
     assert.equal(await metric(watchers), 1);
     stream.close();
-    await becomes(watchers, 0);
+    await waitForMetric(watchers, 0);
   }
 });
 
@@ -88,14 +88,14 @@ test("a reset HTTP/2 stream ends its watch and nothing else", async (t) => {
     if (body.endsWith("}")) await once(watching, "data");
     watching.close(constants.NGHTTP2_CANCEL);
     await once(watching, "close");
-    await becomes(watchers, 0);
+    await waitForMetric(watchers, 0);
   }
-  await isWell();
+  await assertHealthy();
 });
 
 test("a stream whose first message is invalid gets an error", async () => {
   const body = '{"create_request":{"key":"Zm9v!"}}';
-  assert.deepEqual(await askJson(server.endpoint, { path: "/v3/watch", body }), {
+  assert.deepEqual(await requestJson(server.endpoint, { path: "/v3/watch", body }), {
     status: 400,
     type: "application/json",
     body: '{"code":3,"message":"proto: (line 1:26): invalid value for bytes field key: \\"Zm9v!\\""}',
@@ -104,10 +104,10 @@ test("a stream whose first message is invalid gets an error", async () => {
 
 test("websockets are accepted only on gateway routes", async () => {
   await assert.rejects(websocketStream(server.endpoint, "/health"));
-  const strict = await TestServer.start("ours", ["--enable-grpc-gateway=false"]);
+  const strict = await TestServer.start("appliance", ["--enable-grpc-gateway=false"]);
   try {
     await assert.rejects(websocketStream(strict.endpoint, "/v3/watch"));
-    const { status, body } = await askJson(strict.endpoint, { path: "/v3/kv/range", body: range });
+    const { status, body } = await requestJson(strict.endpoint, { path: "/v3/kv/range", body: range });
     assert.deepEqual([status, body], [404, "404 page not found\n"]);
   } finally {
     await strict.stop();

@@ -7,7 +7,7 @@ import { sendOversizedRequest } from "./oversized-request.ts";
 const mib = 1024 * 1024;
 
 test("a request that is too large is not kept in memory", async (t) => {
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   const residentBytes = () => readMetric(server.endpoint, "process_resident_memory_bytes");
   const before = await residentBytes();

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { routes } from "../../../src/wire/http/gateway/routes.ts";
 import { conversation } from "./conversation.ts";
-import { holdConversation } from "./hold-conversation.ts";
+import { runConversation } from "./run-conversation.ts";
 import type { JsonResponse } from "./json-client.ts";
 import { recordedResponses } from "./recorded-responses.ts";
 
@@ -17,7 +17,7 @@ function shown(responses: readonly JsonResponse[]): readonly unknown[] {
 }
 
 test("every route and every invalid request gets the response of upstream etcd 3.7", async () => {
-  assert.deepEqual(shown(await holdConversation("ours")), shown(recordedResponses()));
+  assert.deepEqual(shown(await runConversation("appliance")), shown(recordedResponses()));
 });
 
 test("the conversation covers every route except endless streams", () => {

@@ -4,8 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { TestServer } from "../../support/server.ts";
-import { holdMsMax } from "../hostile/hold-meter.ts";
-import { askJson } from "./json-client.ts";
+import { blockedMsMax } from "../hostile/blocking-meter.ts";
+import { requestJson } from "./json-client.ts";
 
 const keys = 50_000;
 const keysPerTransaction = 100;
@@ -34,9 +34,9 @@ const requests: readonly (readonly [string, string, string, number])[] = [
 
 test("large JSON does not block the event loop", async (t) => {
   const monitor = fileURLToPath(new URL("../hostile/hold-monitor.ts", import.meta.url));
-  const server = await TestServer.start("ours", [], { nodeArgs: ["--import", monitor] });
+  const server = await TestServer.start("appliance", [], { nodeArgs: ["--import", monitor] });
   t.after(() => server.stop());
-  const ask = (path: string, body: string) => askJson(server.endpoint, { path: `/v3/${path}`, body });
+  const ask = (path: string, body: string) => requestJson(server.endpoint, { path: `/v3/${path}`, body });
   for (let from = 0; from < keys; from += keysPerTransaction) await ask("kv/txn", puts(from));
   // The first time, code is compiled.
   for (const [, path, body] of requests) await ask(path, body);
@@ -46,6 +46,6 @@ test("large JSON does not block the event loop", async (t) => {
     assert.equal(status, wanted, what);
     const heldMs = (await server.ask("worst hold")) as number;
     t.diagnostic(`${what}: ${heldMs.toFixed(1)} ms`);
-    assert.ok(heldMs < holdMsMax, `${what} blocked it for ${heldMs} ms`);
+    assert.ok(heldMs < blockedMsMax, `${what} blocked it for ${heldMs} ms`);
   }
 });

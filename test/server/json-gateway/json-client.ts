@@ -16,7 +16,7 @@ export interface JsonRequest {
 
 const responseWithinMs = 20_000;
 
-export async function askJson(
+export async function requestJson(
   endpoint: string,
   { path, body, headers = {}, method = "POST" }: JsonRequest,
 ): Promise<JsonResponse> {
@@ -32,6 +32,6 @@ export async function askJson(
 /**
  * Depending on the build, protojson may write a space after commas, and a normal or non-breaking space after "proto:".
  */
-export function withoutWhims({ status, type, body }: JsonResponse): JsonResponse {
+export function normalizeSpaces({ status, type, body }: JsonResponse): JsonResponse {
   return { status, type, body: body.replaceAll(/, (?=["{[\d])/g, ",").replaceAll("proto:\u00a0", "proto: ") };
 }

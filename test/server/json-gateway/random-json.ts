@@ -10,7 +10,7 @@ export interface RandomJson {
   /** Of the method, to look up known differences. */
   readonly rpc: string;
   readonly isBroken: boolean;
-  build(deps: random.Deps): string;
+  build(deps: random.Revisions): string;
 }
 
 const KV = services["etcdserverpb.KV"];

@@ -10,10 +10,10 @@ import { type TestContext, test } from "node:test";
 import { fc } from "../../../src/platform/base/testing/fast-check.ts";
 import { byTier, testSeed } from "../../../src/platform/base/testing/test-run.ts";
 import { hideKnownDifferences } from "../../conformance/known-differences.ts";
-import type { Deps } from "../../conformance/random-requests.ts";
+import type { Revisions } from "../../conformance/random-requests.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
-import { askJson, type JsonResponse, withoutWhims } from "./json-client.ts";
+import { requestJson, type JsonResponse, normalizeSpaces } from "./json-client.ts";
 import { type RandomJson, randomJson } from "./random-json.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
@@ -21,7 +21,7 @@ const path = process.env.ETCD_DIFFERENTIAL_PATH;
 const sequenceCount = byTier({ gate: 12, full: 100 }) * scale;
 
 /** grpc-gateway 1 adds `error`, and has its own status for two codes. */
-function asToday(response: JsonResponse): JsonResponse {
+function toCurrentErrorFormat(response: JsonResponse): JsonResponse {
   const { error, code, message } = JSON.parse(response.body.split("\n")[0]!);
   if (typeof error !== "string") return response;
   const status = response.status === 412 ? 400 : response.status === 408 ? 499 : response.status;
@@ -42,14 +42,14 @@ function withoutLaterChanges(response: JsonResponse, rpc: string, request: strin
 /** The ID that a server chooses for a lease if the request has none. */
 const chosenId = /"ID":"(?!9223372036854775807")\d{15,}"/;
 
-interface Asked {
+interface SentRequest {
   readonly rpc: string;
   readonly body: string;
 }
 
-function comparable(response: JsonResponse, { rpc, body }: Asked): JsonResponse {
+function comparable(response: JsonResponse, { rpc, body }: SentRequest): JsonResponse {
   const isOld = upstreamMinor() < 6;
-  const whole = withoutWhims(isOld ? asToday(response) : withoutLaterChanges(response, rpc, body));
+  const whole = normalizeSpaces(isOld ? toCurrentErrorFormat(response) : withoutLaterChanges(response, rpc, body));
   const same = { ...whole, body: whole.body.replace(chosenId, '"ID":"<random>"') };
   if (!isOld && !rpc.endsWith("LeaseTimeToLive")) return same;
   const lines = same.body.trimEnd().split("\n");
@@ -64,15 +64,15 @@ async function compareRequests(
   if (requireUpstream(t, "etcd") === undefined) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));
-  const deps: Deps = { revision: 1, compacted: 0 };
-  let asked = 0;
-  const ask = async ({ path, rpc, isBroken, build }: RandomJson): Promise<void> => {
+  const deps: Revisions = { revision: 1, compacted: 0 };
+  let sentCount = 0;
+  const compareRequest = async ({ path, rpc, isBroken, build }: RandomJson): Promise<void> => {
     if (isBroken && upstreamMinor() < 6) return;
-    asked += 1;
+    sentCount += 1;
     const body = build(deps);
-    const responses = await onBoth(pair, ({ endpoint }) => askJson(endpoint, { path, body }));
-    const [ours, upstream] = [responses.subject, responses.upstream].map((one) => comparable(one, { rpc, body }));
-    assert.deepEqual(ours, upstream, `${path} ${body}`);
+    const responses = await onBoth(pair, ({ endpoint }) => requestJson(endpoint, { path, body }));
+    const [appliance, upstream] = [responses.subject, responses.upstream].map((one) => comparable(one, { rpc, body }));
+    assert.deepEqual(appliance, upstream, `${path} ${body}`);
     const revision = /"revision":"(\d+)"/.exec(upstream!.body)?.[1];
     deps.revision = Math.max(deps.revision, Number(revision ?? 0));
     if (path.endsWith("compaction") && upstream!.status === 200) {
@@ -82,12 +82,12 @@ async function compareRequests(
   t.diagnostic(`seed ${run.seed}`);
   const result = await fc.check(
     fc.asyncProperty(fc.array(randomJson, { minLength: 10, maxLength: 40 }), async (requests) => {
-      for (const request of requests) await ask(request);
+      for (const request of requests) await compareRequest(request);
     }),
     // Earlier requests are part of the failing case, so shrinking would prove nothing.
     { ...run, endOnFailure: true },
   );
-  t.diagnostic(`${asked} requests`);
+  t.diagnostic(`${sentCount} requests`);
   const replay = `TEST_SEED=${result.seed} ETCD_DIFFERENTIAL_PATH=${result.counterexamplePath}`;
   assert.ok(!result.failed, `${replay}\n${result.errorInstance}`);
 }

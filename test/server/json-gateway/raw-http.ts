@@ -25,14 +25,14 @@ export function rawConnection(endpoint: string): RawConnection {
     socket,
     until: (pattern) =>
       new Promise((resolve) => {
-        const look = () => {
+        const check = () => {
           if (!pattern.test(text)) return;
-          socket.off("data", look);
+          socket.off("data", check);
           resolve(text);
         };
-        socket.on("data", look);
+        socket.on("data", check);
         void end.then(() => resolve(text));
-        look();
+        check();
       }),
     closed: async () => {
       await end;

@@ -1,13 +1,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { holdConversation } from "./hold-conversation.ts";
+import { runConversation } from "./run-conversation.ts";
 import type { JsonResponse } from "./json-client.ts";
 
 /** The responses of upstream etcd 3.7.4 to the conversation, one per line. */
 export const gatewayRecordingFile = join(import.meta.dirname, "testdata/official-3.7.4.jsonl");
 
 export async function recordGateway(): Promise<string> {
-  const responses = await holdConversation("upstream");
+  const responses = await runConversation("upstream");
   return responses.map((response) => `${JSON.stringify(response)}\n`).join("");
 }
 

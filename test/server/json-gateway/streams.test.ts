@@ -8,7 +8,7 @@ import { type TestContext, test } from "node:test";
 import { onBoth, type ServerPair, startPair, stopPair } from "../../support/pair.ts";
 import { TestServer } from "../../support/server.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
-import { askJson } from "./json-client.ts";
+import { requestJson } from "./json-client.ts";
 import { chunkedStream, type LineStream, websocketStream } from "./line-streams.ts";
 
 type Open = (endpoint: string, path: string) => LineStream | Promise<LineStream>;
@@ -19,8 +19,8 @@ type Line = string | undefined;
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 
-async function ask(endpoint: string, path: string, body: unknown): Promise<string> {
-  return (await askJson(endpoint, { path: `/v3/${path}`, body: JSON.stringify(body) })).body;
+async function post(endpoint: string, path: string, body: unknown): Promise<string> {
+  return (await requestJson(endpoint, { path: `/v3/${path}`, body: JSON.stringify(body) })).body;
 }
 
 async function take(stream: LineStream, count: number): Promise<readonly Line[]> {
@@ -32,7 +32,7 @@ async function take(stream: LineStream, count: number): Promise<readonly Line[]>
 /** Watches that are created one after the other, while events arrive. */
 async function watchOn(endpoint: string, open: Open): Promise<readonly Line[]> {
   const stream = await open(endpoint, "/v3/watch");
-  const put = (key: string) => ask(endpoint, "kv/put", { key: base64(key), value: base64("<&>") });
+  const put = (key: string) => post(endpoint, "kv/put", { key: base64(key), value: base64("<&>") });
   stream.send({ create_request: { key: base64("a"), range_end: base64("c"), prev_kv: true } });
   const seen = [await stream.next()];
   await put("a");
@@ -43,7 +43,7 @@ async function watchOn(endpoint: string, open: Open): Promise<readonly Line[]> {
   seen.push(await stream.next());
   stream.send({ cancel_request: { watch_id: "7" } });
   seen.push(await stream.next());
-  await ask(endpoint, "kv/deleterange", { key: base64("a") });
+  await post(endpoint, "kv/deleterange", { key: base64("a") });
   seen.push(await stream.next());
   stream.close();
   return seen;
@@ -57,7 +57,7 @@ async function watch(endpoint: string, open: Open): Promise<readonly Line[]> {
   stream.finish();
   const seen = [...(await take(stream, 2))];
   for (const key of ["a", "b", "a"]) {
-    await ask(endpoint, "kv/put", { key: base64(key), value: base64("<&>") });
+    await post(endpoint, "kv/put", { key: base64(key), value: base64("<&>") });
     seen.push(await stream.next());
   }
   stream.close();
@@ -65,29 +65,29 @@ async function watch(endpoint: string, open: Open): Promise<readonly Line[]> {
 }
 
 async function keepAlive(endpoint: string, open: Open): Promise<readonly Line[]> {
-  await ask(endpoint, "lease/grant", { ID: 5, TTL: 1000 });
+  await post(endpoint, "lease/grant", { ID: 5, TTL: 1000 });
   const stream = await open(endpoint, "/v3/lease/keepalive");
   stream.send({ ID: 5 });
   stream.send({ ID: "6" });
   stream.finish();
   const seen = await take(stream, 2);
   stream.close();
-  await ask(endpoint, "lease/revoke", { ID: 5 });
+  await post(endpoint, "lease/revoke", { ID: 5 });
   return seen;
 }
 
 async function observe(endpoint: string, open: Open): Promise<readonly Line[]> {
   const name = base64("election");
-  await ask(endpoint, "lease/grant", { ID: 9, TTL: 1000 });
-  const { leader } = JSON.parse(await ask(endpoint, "election/campaign", { name, lease: 9, value: base64("first") }));
+  await post(endpoint, "lease/grant", { ID: 9, TTL: 1000 });
+  const { leader } = JSON.parse(await post(endpoint, "election/campaign", { name, lease: 9, value: base64("first") }));
   const stream = await open(endpoint, "/v3/election/observe");
   stream.send({ name });
   stream.finish();
   const seen = [await stream.next()];
-  await ask(endpoint, "election/proclaim", { leader, value: base64("second") });
+  await post(endpoint, "election/proclaim", { leader, value: base64("second") });
   seen.push(await stream.next());
   stream.close();
-  await ask(endpoint, "lease/revoke", { ID: 9 });
+  await post(endpoint, "lease/revoke", { ID: 9 });
   return seen;
 }
 
@@ -120,15 +120,15 @@ test("requests may be sent while responses arrive", async (t) => {
   // Go's HTTP/1.1 server reads a request to its end before it responds, so upstream supports this only over websockets.
   const { subject, upstream } = await onBoth(pair, ({ endpoint }) => watchOn(endpoint, websocketStream));
   assert.deepEqual(subject, upstream);
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   assert.deepEqual(await watchOn(server.endpoint, chunkedStream), upstream);
 });
 
 test("a snapshot is streamed as lines, and is complete", async (t) => {
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
-  await ask(server.endpoint, "kv/put", { key: base64("a"), value: base64("a".repeat(100_000)) });
+  await post(server.endpoint, "kv/put", { key: base64("a"), value: base64("a".repeat(100_000)) });
   const stream = chunkedStream(server.endpoint, "/v3/maintenance/snapshot");
   stream.finish();
   const blobs: Buffer[] = [];
@@ -143,11 +143,11 @@ test("a websocket sends its token as a protocol or a cookie", async (t) => {
   const pair = await pairFor(t);
   if (pair === undefined) return;
   const talk = async ({ endpoint }: TestServer) => {
-    await ask(endpoint, "auth/user/add", { name: "root", password: "secret" });
-    await ask(endpoint, "auth/user/grant", { user: "root", role: "root" });
-    await ask(endpoint, "auth/enable", {});
+    await post(endpoint, "auth/user/add", { name: "root", password: "secret" });
+    await post(endpoint, "auth/user/grant", { user: "root", role: "root" });
+    await post(endpoint, "auth/enable", {});
     const credentials = { name: "root", password: "secret" };
-    const { token } = JSON.parse(await ask(endpoint, "auth/authenticate", credentials));
+    const { token } = JSON.parse(await post(endpoint, "auth/authenticate", credentials));
     const lines: Line[] = [];
     for (const protocols of [
       ["Bearer", token],
@@ -168,7 +168,7 @@ test("a websocket sends its token as a protocol or a cookie", async (t) => {
 });
 
 test("HTTP/2 has the gateway too", async (t) => {
-  const server = await TestServer.start("ours");
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   const session = connect(`http://${server.endpoint}`);
   t.after(() => session.destroy());

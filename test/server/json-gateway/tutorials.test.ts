@@ -7,7 +7,7 @@ import { TestServer } from "../../support/server.ts";
 
 let server: TestServer | undefined;
 before(async () => {
-  server = await TestServer.start("ours");
+  server = await TestServer.start("appliance");
 });
 after(() => server?.stop());
 

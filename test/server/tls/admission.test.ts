@@ -38,7 +38,7 @@ test("allowed names and CRLs admit the same clients and peers as upstream etcd",
     Promise.all(all.map((some, n) => ca.issue(`${side}-${n}`, { hosts: some })));
   const clients = [...(await issueAll("client", clientHosts)), revoked];
   const members = [...(await issueAll("member", memberHosts)), revoked];
-  const outcomes = (kind: "ours" | "upstream") =>
+  const outcomes = (kind: "appliance" | "upstream") =>
     Cluster.with({ members: [{ kind, tls }], args }, async ({ members: [member] }) => {
       const ca = await readFile(caFile);
       const ask = async (url: string, all: readonly IssuedFiles[]) => {
@@ -52,8 +52,8 @@ test("allowed names and CRLs admit the same clients and peers as upstream etcd",
       };
       return { clients: await ask(member!.clientUrl, clients), members: await ask(member!.peerUrl, members) };
     });
-  const [ours, upstream] = await Promise.all([outcomes("ours"), outcomes("upstream")]);
-  assert.deepEqual(ours, upstream);
+  const [appliance, upstream] = await Promise.all([outcomes("appliance"), outcomes("upstream")]);
+  assert.deepEqual(appliance, upstream);
   assert.deepEqual([upstream.clients.at(-1), upstream.members.at(-1)], [false, false]);
   assert.ok(upstream.clients[0] && upstream.members[0]);
 });
@@ -73,7 +73,7 @@ test("a revoked certificate is rejected by every listener (GHSA-3wh4-j44w-pg92)"
     `--client-crl-file=${list}`,
     `--peer-crl-file=${list}`,
   ];
-  await Cluster.with({ members: [{ kind: "ours", tls }], args }, async ({ members: [member] }) => {
+  await Cluster.with({ members: [{ kind: "appliance", tls }], args }, async ({ members: [member] }) => {
     const versions = [member!.clientUrl, member!.peerUrl, http].map((url) => `${url}/version`);
     for (const url of [...versions, `${metrics}/metrics`]) {
       assert.equal((await getText(url, { tls, withinMs: 30_000 }))?.status, 200, url);

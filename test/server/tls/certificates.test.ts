@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { issueCertificate } from "../../../src/platform/tls/index.ts";
 import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
-import { heard, openKeeper, openTlsPort } from "../../../src/platform/tls/testing/tls-port.ts";
+import { readGreeting, openReloader, openTlsPort } from "../../../src/platform/tls/testing/tls-port.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { requireUpstream } from "../../support/upstream.ts";
@@ -42,16 +42,16 @@ const known = { "any usage": false };
 
 test("client certificates of all kinds are accepted or rejected as by upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const authority = await OpensslCa.create(t);
+  const testCa = await OpensslCa.create(t);
   const extensions = ["extendedKeyUsage=serverAuth,clientAuth", members];
-  const tls = { caFile: authority.caFile, ...(await authority.issue("member", { extensions })) };
-  const below = await authority.intermediate("below");
+  const tls = { caFile: testCa.caFile, ...(await testCa.issue("member", { extensions })) };
+  const below = await testCa.intermediate("below");
   const shown = Object.entries(clients).map(async ([name, profile]) => {
-    const files = await authority.issue(name.replace(/\W+/g, "-"), profile);
+    const files = await testCa.issue(name.replace(/\W+/g, "-"), profile);
     return [name, files] as const;
   });
   const lower = await below.issue("lower", { extensions: clientOnly });
-  const chain = join(authority.directory, "chain.crt");
+  const chain = join(testCa.directory, "chain.crt");
   await writeFile(chain, (await readFile(lower.cert, "utf8")) + (await readFile(below.caFile)));
   const all: (readonly [string, MadeFiles])[] = [
     ...(await Promise.all(shown)),
@@ -59,19 +59,19 @@ test("client certificates of all kinds are accepted or rejected as by upstream e
     ["from an intermediate CA, without the chain", lower],
     ["from another CA", await (await OpensslCa.create(t, "other")).issue("x")],
   ];
-  const outcomes = async (kind: "ours" | "upstream") =>
+  const outcomes = async (kind: "appliance" | "upstream") =>
     Cluster.with({ members: [{ kind, tls }] }, async ({ members: [member] }) => {
       const [host, port] = member!.endpoint.split(":");
       const found: Record<string, boolean> = {};
-      const ca = await readFile(authority.caFile);
+      const ca = await readFile(testCa.caFile);
       for (const [name, files] of all) {
         const own = { ca, cert: await readFile(files.cert), key: await readFile(files.key) };
         found[name] = await isServed({ host: host!, port: Number(port), ...own });
       }
       return found;
     });
-  const [ours, upstream] = await Promise.all([outcomes("ours"), outcomes("upstream")]);
-  assert.deepEqual(ours, { ...upstream, ...known });
+  const [appliance, upstream] = await Promise.all([outcomes("appliance"), outcomes("upstream")]);
+  assert.deepEqual(appliance, { ...upstream, ...known });
   assert.equal(upstream["kubeadm: client only"], true);
   assert.equal(upstream["a server's"], false);
 });
@@ -86,7 +86,7 @@ test("an expired CA next to its successor is harmless, and a client may send a T
   await writeFile(caFile, `${expired}# its successor, twice\n${ca.certificate}${ca.certificate}`);
   const hosts = [loopbackHost, "localhost"];
   const tls = { caFile, ...(await ca.issue("member", { hosts })) };
-  await Cluster.with({ members: [{ kind: "ours", tls }] }, async ({ members: [member] }) => {
+  await Cluster.with({ members: [{ kind: "appliance", tls }] }, async ({ members: [member] }) => {
     const files = ["-cert", tls.cert, "-key", tls.key, "-CAfile", ca.caFile];
     const client = spawn("openssl", ["s_client", "-connect", member!.endpoint, ...files]);
     t.after(() => client.kill());
@@ -111,15 +111,15 @@ test("an expired CA next to its successor is harmless, and a client may send a T
 });
 
 test("files with certificates and keys of all forms are read", async (t) => {
-  const authority = await OpensslCa.create(t);
-  const { directory } = authority;
-  const ca = await readFile(authority.caFile);
+  const testCa = await OpensslCa.create(t);
+  const { directory } = testCa;
+  const ca = await readFile(testCa.caFile);
   const file = async (name: string, content: string | Buffer) => {
     await writeFile(join(directory, name), content);
     return join(directory, name);
   };
   const [rsa, ecdsa, ed25519] = await Promise.all(
-    (["rsa", "ecdsa", "ed25519"] as const).map((keyKind) => authority.issue(keyKind, { keyKind, extensions: [names] })),
+    (["rsa", "ecdsa", "ed25519"] as const).map((keyKind) => testCa.issue(keyKind, { keyKind, extensions: [names] })),
   );
   const pem = await readFile(rsa!.cert, "utf8");
   const crlf = (text: string) => text.replaceAll("\n", "\r\n");
@@ -145,8 +145,8 @@ test("files with certificates and keys of all forms are read", async (t) => {
     "certificate and key in one file": { cert: await file("both.pem", rsaKey + pem), key: join(directory, "both.pem") },
   };
   for (const [name, files] of Object.entries(forms)) {
-    const keeper = await openKeeper(t, { ...files, caBundle: authority.caFile });
-    const { port } = await openTlsPort(t, keeper);
-    assert.equal(await heard(port, { ca }), "hello", name);
+    const reloader = await openReloader(t, { ...files, caBundle: testCa.caFile });
+    const { port } = await openTlsPort(t, reloader);
+    assert.equal(await readGreeting(port, { ca }), "hello", name);
   }
 });

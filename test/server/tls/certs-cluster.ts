@@ -89,7 +89,7 @@ export async function initialize(t: TestContext) {
   const printed = await machines.ctl("init", "--tls", "--cluster", cluster, ...place);
   await machines.carry(printed);
   const members = names.map((name, n) => ({
-    kind: "ours" as const,
+    kind: "appliance" as const,
     name,
     tls: machines.tls(name),
     place: { client: `${hosts[n]}:${client}`, peer: `${hosts[n]}:${peer}`, launcher: [] },

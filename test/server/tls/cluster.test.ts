@@ -13,14 +13,14 @@ test("upstream members and the appliance are one cluster over TLS, with either a
   if (requireUpstream(t, "etcd") === undefined) return;
   const ca = await TestCa.create(t);
   const tls = { caFile: ca.caFile, ...(await ca.issue("member", { hosts })) };
-  const members = (["ours", "upstream", "ours"] as const).map((kind) => ({ kind, tls }));
+  const members = (["appliance", "upstream", "appliance"] as const).map((kind) => ({ kind, tls }));
   await Cluster.with({ members }, async (cluster) => {
     const load = await Load.start(cluster);
-    for (const kind of ["upstream", "ours"] as const) {
+    for (const kind of ["upstream", "appliance"] as const) {
       await cluster.moveLeader(cluster.of(kind)[0]!);
       await load.goesOn();
     }
-    const [member] = cluster.of("ours");
+    const [member] = cluster.of("appliance");
     await member!.stop();
     await load.goesOn();
     member!.start();

@@ -26,7 +26,7 @@ test("a core file has no password, token or private key", async (t) => {
   const files = await ca.issue("m1", { hosts: [loopbackHost, "localhost"] });
   const directory = await temporaryDirectory(t);
   const member = await ClusterMember.create({
-    kind: "ours",
+    kind: "appliance",
     name: "m1",
     place: { ...(await loopbackPlace()), launcher: ["env", `--chdir=${directory}`] },
     tls: { caFile: ca.caFile, ...files },

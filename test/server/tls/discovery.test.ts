@@ -20,7 +20,7 @@ test("a new member finds its cluster through an upstream etcd that requires a ce
     await run("user", "add", "root:secret");
     await run("user", "grant-role", "root", "root");
     await run("auth", "enable");
-    const member = await ClusterMember.create({ kind: "ours", name: "m1" });
+    const member = await ClusterMember.create({ kind: "appliance", name: "m1" });
     t.after(() => member.dispose());
     member.start([
       `--discovery-endpoints=${cluster.members[0]!.clientUrl}`,

@@ -22,7 +22,7 @@ test("three members that started in plain text become a TLS cluster one by one, 
     `--${side}trusted-ca-file=${ca.caFile}`,
     `--${side}client-cert-auth`,
   ]);
-  const members = [1, 2, 3].map(() => ({ kind: "ours" as const }));
+  const members = [1, 2, 3].map(() => ({ kind: "appliance" as const }));
   await Cluster.with({ members }, async (cluster) => {
     const writer = startWriter(cluster.members);
     cluster.beforeEnd(() => writer.abort());

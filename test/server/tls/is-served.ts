@@ -1,6 +1,6 @@
 import { connect } from "node:tls";
 
-interface Visit {
+interface ProbeOptions {
   readonly host: string;
   readonly port: number;
   readonly ca: Buffer;
@@ -9,9 +9,9 @@ interface Visit {
 }
 
 /** Whether a member's port returns its version to a client with this certificate. */
-export function isServed(visit: Visit): Promise<boolean> {
+export function isServed(options: ProbeOptions): Promise<boolean> {
   return new Promise((resolve) => {
-    const socket = connect({ ...visit, ALPNProtocols: ["http/1.1"] });
+    const socket = connect({ ...options, ALPNProtocols: ["http/1.1"] });
     socket.on("error", () => resolve(false));
     socket.on("close", () => resolve(false));
     socket.on("data", (response) => {

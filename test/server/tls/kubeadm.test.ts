@@ -26,7 +26,7 @@ test("the flags of a kubeadm manifest start a member that etcdctl uses with kube
   });
   const metrics = `http://${await freeAddress()}`;
   const place = { client: await freeAddress(), peer: await freeAddress(), launcher: [] };
-  const member = await ClusterMember.create({ kind: "ours", name: "cp-1", place });
+  const member = await ClusterMember.create({ kind: "appliance", name: "cp-1", place });
   t.after(() => member.dispose());
   const [client, peerUrl] = [`https://${place.client}`, `https://${place.peer}`];
   member.start([

@@ -71,7 +71,7 @@ test("5,000 clients come back at once after a restart", async (t) => {
   const ca = await TestCa.create(t);
   const hosts = [loopbackHost, "localhost"];
   const tls = { caFile: ca.caFile, ...(await ca.issue("member", { hosts })) };
-  const members = [1, 2, 3].map(() => ({ kind: "ours", tls, nodeArgs: ["--import", monitor] }) as const);
+  const members = [1, 2, 3].map(() => ({ kind: "appliance", tls, nodeArgs: ["--import", monitor] }) as const);
   // etcd's default, as the test is about its heartbeats.
   await Cluster.with({ members, args: ["--election-timeout", "1000"] }, async (cluster) => {
     const [member, other] = cluster.members;

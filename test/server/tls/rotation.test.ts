@@ -29,7 +29,7 @@ test("certificates and CAs are replaced under load with no failed request", asyn
   await copyFile(old.caFile, tls.caFile);
   await copyFile(first.cert, tls.cert);
   await copyFile(first.key, tls.key);
-  const members = [1, 2, 3].map(() => ({ kind: "ours" as const, tls }));
+  const members = [1, 2, 3].map(() => ({ kind: "appliance" as const, tls }));
   await Cluster.with({ members }, async (cluster) => {
     const load = await Load.start(cluster, longTimeouts);
     const everybody = join(old.directory, "both.pem");

@@ -149,7 +149,7 @@ test("no secret is printed, logged, served or shown among the processes", async 
 
   const discovery = ["--discovery-user", `root:${secrets.discovery}`];
   const member = await ClusterMember.create({
-    kind: "ours",
+    kind: "appliance",
     name: "m1",
     tls,
     place: {
@@ -270,9 +270,9 @@ test("no error message contains a secret", async (t) => {
     for (const { argv, env, text } of ways) {
       const read = (path: string) => (path === "f" ? Promise.resolve(Buffer.from(text!)) : readFile(path));
       const input = { argv: [data, ...argv], env, readFile: read };
-      const { mistakes, warnings, resolution } = await checkSettings(input);
+      const { errors, warnings, resolution } = await checkSettings(input);
       const shown = resolution && [effectiveSettingsFields(resolution), usedVariables(resolution.provenance)];
-      const messages = mistakes.map(({ message }) => message);
+      const messages = errors.map(({ message }) => message);
       seen.add(`${argv} ${JSON.stringify(env)} ${text}`, JSON.stringify([messages, warnings, shown]));
     }
   }

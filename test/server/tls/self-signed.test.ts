@@ -16,18 +16,18 @@ test("members with self-signed certificates are one cluster with upstream ones",
   const socket = `unixs://${await temporaryDirectory(t)}/client`;
   const own = ["--auto-tls", `--listen-client-http-urls=${clientUrl},${socket}`];
   const members = [
-    { kind: "ours", args: ["--peer-auto-tls", ...own] },
+    { kind: "appliance", args: ["--peer-auto-tls", ...own] },
     { kind: "upstream", args: ["--peer-auto-tls"] },
-    { kind: "ours", args: ["--peer-auto-tls"] },
+    { kind: "appliance", args: ["--peer-auto-tls"] },
   ] as const;
   await Cluster.with({ members: members.map((member) => ({ ...member, peerScheme: "https" })) }, async (cluster) => {
     const load = await Load.start(cluster, { clients: 2, watchers: 1 });
-    for (const kind of ["upstream", "ours"] as const) {
+    for (const kind of ["upstream", "appliance"] as const) {
       await cluster.moveLeader(cluster.of(kind)[0]!);
       await load.goesOn();
     }
     await load.finish();
-    const [member] = cluster.of("ours");
+    const [member] = cluster.of("appliance");
     for (const side of ["client", "peer"]) {
       const directory = join(member!.dataDir, "fixtures", side);
       const { mode } = await stat(join(directory, "key.pem"));

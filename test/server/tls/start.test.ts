@@ -14,15 +14,15 @@ test("unusable files prevent startup, and the last line says which and why", asy
   await openssl("pkey", "-in", good.key, ...cipher, "-out", encrypted);
   const junk = join(ca.directory, "junk.crt");
   await writeFile(junk, "-----BEGIN CERTIFICATE-----\nhello\n-----END CERTIFICATE-----\n");
-  const mistakes: readonly (readonly [Pick<IssuedFiles, "cert" | "key">, RegExp])[] = [
+  const cases: readonly (readonly [Pick<IssuedFiles, "cert" | "key">, RegExp])[] = [
     [{ cert: good.cert, key: encrypted }, /encrypted\.key \(--key-file\): the key is encrypted/],
     [{ cert: good.cert, key: other.key }, /other\.key \(--key-file\): the key does not match the/],
     [{ cert: junk, key: good.key }, /junk\.crt \(--cert-file\): the certificate is corrupt/],
     [{ cert: "none", key: good.key }, /none \(--cert-file\): no such file/],
   ];
-  for (const [files, reason] of mistakes) {
+  for (const [files, reason] of cases) {
     const member = await ClusterMember.create({
-      kind: "ours",
+      kind: "appliance",
       name: "m1",
       tls: { caFile: good.cert, cert: good.cert, key: good.key },
       args: [`--cert-file=${files.cert}`, `--key-file=${files.key}`],
@@ -40,7 +40,7 @@ test("invalid certificates are logged at startup, and SIGHUP reloads the files",
   const old = await ca.issue("old", { from, to, usages: ["clientAuth"] });
   const next = await ca.issue("next");
   const args = [`--cert-file=${old.cert}`, `--key-file=${old.key}`];
-  const member = await ClusterMember.create({ kind: "ours", name: "m1", args });
+  const member = await ClusterMember.create({ kind: "appliance", name: "m1", args });
   t.after(() => member.dispose());
   const secure = `${member.clientUrl.replace("http:", "https:").replace(/\d+$/, "0")}`;
   member.start([`--initial-cluster=${member.initialEntry}`, `--listen-client-urls=${member.clientUrl},${secure}`]);
@@ -63,7 +63,7 @@ test("a member whose clock is an hour behind starts, and logs that its certifica
   const [from, to] = [new Date(Date.now() + 3_600_000), new Date(Date.now() + 7_200_000)];
   const coming = await ca.issue("m1", { from, to });
   const args = [`--cert-file=${coming.cert}`, `--key-file=${coming.key}`];
-  const member = await ClusterMember.create({ kind: "ours", name: "m1", args });
+  const member = await ClusterMember.create({ kind: "appliance", name: "m1", args });
   t.after(() => member.dispose());
   const secure = `${member.clientUrl.replace("http:", "https:").replace(/\d+$/, "0")}`;
   member.start([`--initial-cluster=${member.initialEntry}`, `--listen-client-urls=${member.clientUrl},${secure}`]);

@@ -16,7 +16,7 @@ const recorded = { metadata: { traceparent: `00-${trace}-${span}-01` } };
 const unrecorded = { metadata: { traceparent: `00-${trace}-${span}-00` } };
 
 /** Upstream 3.5 has only the names with a prefix, and 3.7 only those without. */
-const flags = (address: string, samplesPerMillion: number, kind: ServerKind = "ours") => {
+const flags = (address: string, samplesPerMillion: number, kind: ServerKind = "appliance") => {
   const prefix = kind === "upstream" && upstreamMinor() < 6 ? "experimental-" : "";
   return [
     `--${prefix}enable-distributed-tracing`,
@@ -50,7 +50,7 @@ async function traced(t: TestContext, kind: ServerKind): Promise<ReceivedSpan[]>
 }
 
 test("calls are traced, as part of their clients' traces", async (t) => {
-  const spans = await traced(t, "ours");
+  const spans = await traced(t, "appliance");
   const [first, refused, read] = spans;
   assert.equal(spans.length, 3);
   assert.deepEqual([first?.traceId, first?.parentSpanId], [trace, span]);
@@ -66,7 +66,7 @@ test("spans have all attributes of upstream's", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   // Debian's does not trace.
   if (upstreamMinor() < 5) return;
-  const own = await traced(t, "ours");
+  const own = await traced(t, "appliance");
   const upstream = await traced(t, "upstream");
   assert.deepEqual(own.map(shown), upstream.map(shown));
   for (const [n, { attributes }] of upstream.entries()) {
@@ -85,7 +85,7 @@ const shown = ({ name, kind, status, resource }: ReceivedSpan) => {
 };
 
 test("with a sampling rate of 0, only calls of sampled traces are traced", async (t) => {
-  const { collector, server, client } = await startTraced(t, "ours", 0);
+  const { collector, server, client } = await startTraced(t, "appliance", 0);
   for (let n = 0; n < 10; n += 1) await client.ask(Put, PutRequest.create({ key }));
   await client.ask(Put, PutRequest.create({ key }), recorded);
   // What is left is sent when the member stops.
@@ -97,7 +97,7 @@ test("with a sampling rate of 0, only calls of sampled traces are traced", async
 });
 
 test("an unreachable collector fails no request", async (t) => {
-  const server = await TestServer.start("ours", flags(await freeAddress(), 1_000_000));
+  const server = await TestServer.start("appliance", flags(await freeAddress(), 1_000_000));
   t.after(() => server.stop());
   const client = new EtcdClient(server.endpoint);
   t.after(() => client.close());

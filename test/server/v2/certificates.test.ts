@@ -56,7 +56,7 @@ test("a certificate names the v2 user", async (t) => {
     }
     return responses;
   };
-  const [ours, upstream] = await Promise.all([responsesOf("ours"), responsesOf("upstream")]);
-  assert.deepEqual(ours, upstream);
-  assert.equal(ours.filter((line) => line.endsWith(" 401")).length, 5);
+  const [appliance, upstream] = await Promise.all([responsesOf("appliance"), responsesOf("upstream")]);
+  assert.deepEqual(appliance, upstream);
+  assert.equal(appliance.filter((line) => line.endsWith(" 401")).length, 5);
 });

@@ -9,8 +9,8 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { MemberKind } from "../../support/cluster/member.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
-import { awayUntilSnapshot, mixedArgs, settingsOf } from "../cluster/mixed-scenarios.ts";
-import { askV2 } from "./v2-client.ts";
+import { awayUntilSnapshot, mixedArgs, catchUpArgs } from "../cluster/mixed-scenarios.ts";
+import { requestV2 } from "./v2-client.ts";
 import { v2StateOf, writeV2 } from "./v2-data.ts";
 
 const args = [...mixedArgs, "--enable-v2"];
@@ -24,7 +24,7 @@ async function agree(cluster: Cluster): Promise<void> {
 async function expire(cluster: Cluster): Promise<void> {
   const keys = cluster.members.map(({ name }) => `/v2/keys/short/${name}`);
   const ask = (endpoint: string, method: string, path: string, body?: string) =>
-    askV2(endpoint, { method, path, ...(body !== undefined && { body }) });
+    requestV2(endpoint, { method, path, ...(body !== undefined && { body }) });
   await Promise.all(cluster.members.map(({ endpoint }, n) => ask(endpoint, "PUT", keys[n]!, "value=x&ttl=1")));
   await eventually("the keys have expired on all members", async () => {
     const responses = cluster.members.flatMap(({ endpoint }) => keys.map((key) => ask(endpoint, "GET", key)));
@@ -32,10 +32,10 @@ async function expire(cluster: Cluster): Promise<void> {
   });
 }
 
-async function holdsTogether(t: TestContext, kinds: readonly MemberKind[]): Promise<void> {
+async function assertV2Agreement(t: TestContext, kinds: readonly MemberKind[]): Promise<void> {
   t.diagnostic(`TEST_SEED=${seed}`);
   const random = new SeededRandom(seed);
-  const members = kinds.map((kind) => ({ kind, args: settingsOf(kind) }));
+  const members = kinds.map((kind) => ({ kind, args: catchUpArgs(kind) }));
   await Cluster.with({ members, args }, async (cluster) => {
     for (const leading of new Set(kinds)) {
       await cluster.moveLeader(cluster.of(leading)[0]!);
@@ -58,16 +58,16 @@ async function holdsTogether(t: TestContext, kinds: readonly MemberKind[]): Prom
   });
 }
 
-test("appliances agree on v2 keys", (t) => holdsTogether(t, ["ours", "ours", "ours"]));
+test("appliances agree on v2 keys", (t) => assertV2Agreement(t, ["appliance", "appliance", "appliance"]));
 
 test("two appliances and an upstream member agree on v2 keys", async (t) => {
   if (requireUpstream(t, "etcd") === undefined || upstreamMinor() > 5) return;
-  await holdsTogether(t, ["ours", "upstream", "ours"]);
+  await assertV2Agreement(t, ["appliance", "upstream", "appliance"]);
 });
 
 test("two upstream members and an appliance agree on v2 keys", async (t) => {
   if (requireUpstream(t, "etcd") === undefined || upstreamMinor() > 5) return;
-  await holdsTogether(t, ["upstream", "ours", "upstream"]);
+  await assertV2Agreement(t, ["upstream", "appliance", "upstream"]);
 });
 
 test("v2 keys stay on appliances while upstream members without a v2 store lead", async (t) => {
@@ -75,17 +75,17 @@ test("v2 keys stay on appliances while upstream members without a v2 store lead"
   t.diagnostic(`TEST_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const members = [
-    { kind: "ours", args: ["--enable-v2", ...settingsOf("ours")] },
+    { kind: "appliance", args: ["--enable-v2", ...catchUpArgs("appliance")] },
     { kind: "upstream" },
-    { kind: "ours", args: ["--enable-v2", ...settingsOf("ours")] },
+    { kind: "appliance", args: ["--enable-v2", ...catchUpArgs("appliance")] },
   ] as const;
   await Cluster.with({ members, args: mixedArgs }, async (cluster) => {
-    const ours = cluster.of("ours");
-    for (const { endpoint } of ours) await writeV2(endpoint, random, 100);
+    const appliance = cluster.of("appliance");
+    for (const { endpoint } of appliance) await writeV2(endpoint, random, 100);
     await cluster.moveLeader(cluster.of("upstream")[0]!);
-    await writeV2(ours[0]!.endpoint, random, 100);
-    await awayUntilSnapshot(cluster, ours[1]!);
-    const [one, other] = await Promise.all(ours.map(({ endpoint }) => v2StateOf(endpoint)));
+    await writeV2(appliance[0]!.endpoint, random, 100);
+    await awayUntilSnapshot(cluster, appliance[1]!);
+    const [one, other] = await Promise.all(appliance.map(({ endpoint }) => v2StateOf(endpoint)));
     assert.deepEqual(one, other);
     await cluster.add({ kind: "upstream" });
   });

@@ -1,4 +1,4 @@
-import { askV2, type V2Request, type V2Response } from "./v2-client.ts";
+import { requestV2, type V2Request, type V2Response } from "./v2-client.ts";
 
 interface JsonNode {
   readonly key?: string;
@@ -43,14 +43,14 @@ export async function levelIndexes(servers: readonly { readonly endpoint: string
   const highest = Math.max(...(await indexes()));
   for (const { endpoint } of servers) {
     while ((await v2IndexOf(endpoint)) < highest) {
-      await askV2(endpoint, { method: "PUT", path: "/v2/keys/_level", body: "value=" });
-      await askV2(endpoint, { method: "DELETE", path: "/v2/keys/_level" });
+      await requestV2(endpoint, { method: "PUT", path: "/v2/keys/_level", body: "value=" });
+      await requestV2(endpoint, { method: "DELETE", path: "/v2/keys/_level" });
     }
   }
   return highest;
 }
 
 async function v2IndexOf(endpoint: string): Promise<number> {
-  const { headers } = await askV2(endpoint, { method: "GET", path: "/v2/keys" });
+  const { headers } = await requestV2(endpoint, { method: "GET", path: "/v2/keys" });
   return Number(headers["x-etcd-index"]);
 }

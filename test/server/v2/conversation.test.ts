@@ -6,7 +6,7 @@ import { startPair, stopPair } from "../../support/pair.ts";
 import type { TestServer } from "../../support/server.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { comparable, levelIndexes } from "./comparable.ts";
-import { askV2, type V2Request, type V2Response } from "./v2-client.ts";
+import { requestV2, type V2Request, type V2Response } from "./v2-client.ts";
 
 const json = { "Content-Type": "application/json" };
 const as = (user: string, password = user) => ({
@@ -150,7 +150,7 @@ test("users, roles, members and invalid requests get the responses of upstream e
   await levelIndexes([subject, upstream]);
   for (const request of [...users, ...members]) {
     const responses = await Promise.all(
-      [subject, upstream].map(async (server) => masked(await askV2(server.endpoint, request), request, server)),
+      [subject, upstream].map(async (server) => masked(await requestV2(server.endpoint, request), request, server)),
     );
     const { method, path, body = "" } = request;
     assert.deepEqual(responses[0], responses[1], `${method} ${path} ${body}`);
@@ -164,7 +164,7 @@ test("statistics have the fields of upstream etcd", async (t) => {
   for (const name of ["self", "leader", "store"]) {
     const shapes = await Promise.all(
       [pair.subject, pair.upstream].map(async ({ endpoint }) => {
-        const { status, headers, body } = await askV2(endpoint, get(`/v2/stats/${name}`));
+        const { status, headers, body } = await requestV2(endpoint, get(`/v2/stats/${name}`));
         return { status, headers, shape: shapeOf(JSON.parse(body)) };
       }),
     );
@@ -191,7 +191,7 @@ test("metrics count requests as upstream etcd does", async (t) => {
   ];
   const counted = await Promise.all(
     [pair.subject, pair.upstream].map(async ({ endpoint }) => {
-      for (const request of asked) await askV2(endpoint, request);
+      for (const request of asked) await requestV2(endpoint, request);
       const text = await (await fetch(`http://${endpoint}/metrics`)).text();
       return text
         .split("\n")

@@ -75,7 +75,7 @@ async function start(t: TestContext, kind: MemberKind): Promise<ClusterMember> {
   return cluster.members[0]!;
 }
 
-async function say(server: ClusterMember, line: string): Promise<CommandResult> {
+async function runEtcdctl(server: ClusterMember, line: string): Promise<CommandResult> {
   const env = { ETCDCTL_API: "2", ETCDCTL_ENDPOINTS: `http://${server.endpoint}` };
   const said = await runCommand(upstreamEtcdctl, line.split(" "), { env });
   const masked = (text: string): string =>
@@ -93,10 +93,10 @@ async function say(server: ClusterMember, line: string): Promise<CommandResult> 
 
 test("etcdctl for the v2 API works as with upstream etcd", async (t) => {
   if (requireUpstream(t, "etcdctl") === undefined || upstreamMinor() !== 4) return;
-  const [ours, theirs] = await Promise.all([start(t, "ours"), start(t, "upstream")]);
-  await levelIndexes([ours, theirs]);
+  const [appliance, theirs] = await Promise.all([start(t, "appliance"), start(t, "upstream")]);
+  await levelIndexes([appliance, theirs]);
   for (const line of session) {
-    const [subject, upstream] = await Promise.all([say(ours, line), say(theirs, line)]);
+    const [subject, upstream] = await Promise.all([runEtcdctl(appliance, line), runEtcdctl(theirs, line)]);
     assert.doesNotMatch(upstream.stderr, /unavailable/, line);
     assert.deepEqual(subject, upstream, line);
   }
@@ -104,13 +104,13 @@ test("etcdctl for the v2 API works as with upstream etcd", async (t) => {
 
 test("etcdctl exec-watch runs a program for each change", async (t) => {
   if (requireUpstream(t, "etcdctl") === undefined || upstreamMinor() !== 4) return;
-  const server = await start(t, "ours");
+  const server = await start(t, "appliance");
   const env = { ETCDCTL_API: "2", ETCDCTL_ENDPOINTS: `http://${server.endpoint}` };
   const args = ["exec-watch", "--recursive", "/watched", "--", "env"];
   const watching = new Conversation(upstreamEtcdctl, args, { env });
   t.after(() => watching.kill("SIGKILL"));
   // It does not report when it begins to wait.
-  while (!watching.stdout.includes("ETCD_WATCH_ACTION=set")) await say(server, "set /watched 1");
+  while (!watching.stdout.includes("ETCD_WATCH_ACTION=set")) await runEtcdctl(server, "set /watched 1");
   assert.match(watching.stdout, /^ETCD_WATCH_KEY=\/watched$/m);
   assert.match(watching.stdout, /^ETCD_WATCH_VALUE=1$/m);
 });

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { TestServer } from "../../support/server.ts";
-import { holdMsMax } from "../hostile/hold-meter.ts";
-import { askV2, type V2Request } from "./v2-client.ts";
+import { blockedMsMax } from "../hostile/blocking-meter.ts";
+import { requestV2, type V2Request } from "./v2-client.ts";
 
 const keys = 30_000;
 const writesAtATime = 50;
@@ -26,21 +26,21 @@ const requests: readonly (readonly [string, V2Request, number])[] = [
 test("large trees do not block the event loop", async (t) => {
   const monitor = fileURLToPath(new URL("../hostile/hold-monitor.ts", import.meta.url));
   const nodeArgs = ["--import", monitor];
-  const server = await TestServer.start("ours", ["--enable-v2"], { nodeArgs });
+  const server = await TestServer.start("appliance", ["--enable-v2"], { nodeArgs });
   t.after(() => server.stop());
   const put = (n: number) =>
-    askV2(server.endpoint, { method: "PUT", path: `/v2/keys/many/k${n}`, body: "value=1&ttl=9999" });
+    requestV2(server.endpoint, { method: "PUT", path: `/v2/keys/many/k${n}`, body: "value=1&ttl=9999" });
   for (let n = 0; n < keys; n += writesAtATime) {
     await Promise.all(Array.from({ length: writesAtATime }, (_, place) => put(n + place)));
   }
   // The first time, code is compiled.
-  for (const [, request] of requests.slice(0, 3)) await askV2(server.endpoint, request);
+  for (const [, request] of requests.slice(0, 3)) await requestV2(server.endpoint, request);
   await server.ask("worst hold of the start");
   for (const [what, request, wanted] of requests) {
-    const { status } = await askV2(server.endpoint, request);
+    const { status } = await requestV2(server.endpoint, request);
     assert.equal(status, wanted, what);
     const heldMs = (await server.ask("worst hold")) as number;
     t.diagnostic(`${what}: ${heldMs.toFixed(1)} ms`);
-    assert.ok(heldMs < holdMsMax, `${what} blocked it for ${heldMs} ms`);
+    assert.ok(heldMs < blockedMsMax, `${what} blocked it for ${heldMs} ms`);
   }
 });

@@ -22,7 +22,7 @@ async function v3KeysOf(endpoint: string): Promise<unknown> {
 }
 
 async function migrate(kind: ServerKind, dataDir: string): Promise<string> {
-  const [program, ...args] = kind === "ours" ? ownCommand("etcdctl") : [upstreamEtcdctl];
+  const [program, ...args] = kind === "appliance" ? ownCommand("etcdctl") : [upstreamEtcdctl];
   const command = [...args, "migrate", "--data-dir", dataDir];
   const { exit, stdout, stderr } = await runCommand(program!, command, { env });
   assert.equal(exit, 0, stderr);
@@ -33,7 +33,7 @@ async function migrate(kind: ServerKind, dataDir: string): Promise<string> {
 test("v2 keys become the same v3 keys as with upstream etcdctl", async (t) => {
   if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
   t.diagnostic(`TEST_SEED=${seed}`);
-  const kinds = ["ours", "upstream"] as const;
+  const kinds = ["appliance", "upstream"] as const;
   const dirs = [await temporaryDirectory(t), await temporaryDirectory(t)];
   const before = await Promise.all(kinds.map((kind, n) => startOn(t, kind, dirs[n]!, ["--enable-v2"])));
   await levelIndexes(before.map(({ server }) => server));

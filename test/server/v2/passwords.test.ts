@@ -3,23 +3,23 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { TestServer } from "../../support/server.ts";
-import { askV2 } from "./v2-client.ts";
+import { requestV2 } from "./v2-client.ts";
 
 /** More than the queue of password checks holds. */
 const crowd = 1_500;
 const headers = { Authorization: `Basic ${btoa("root:secret")}` };
 
 test("excess password checks are rejected, and those of clients that leave are dropped", async (t) => {
-  const server = await TestServer.start("ours", ["--enable-v2", "--bcrypt-cost=10"]);
+  const server = await TestServer.start("appliance", ["--enable-v2", "--bcrypt-cost=10"]);
   t.after(() => server.stop());
   const { endpoint } = server;
-  await askV2(endpoint, {
+  await requestV2(endpoint, {
     method: "PUT",
     path: "/v2/auth/users/root",
     headers: { "Content-Type": "application/json" },
     body: '{"user":"root","password":"secret"}',
   });
-  assert.equal((await askV2(endpoint, { method: "PUT", path: "/v2/auth/enable" })).status, 200);
+  assert.equal((await requestV2(endpoint, { method: "PUT", path: "/v2/auth/enable" })).status, 200);
   const path = "/v2/auth/users";
   const clients = Array.from({ length: crowd }, () => new AbortController());
   const rejection = await Promise.any(
@@ -33,6 +33,6 @@ test("excess password checks are rejected, and those of clients that leave are d
   for (const client of clients) client.abort();
   // To check them all would take a minute, and this request would time out.
   await eventually("root is served", async () => {
-    return (await askV2(endpoint, { method: "GET", path, headers })).status === 200;
+    return (await requestV2(endpoint, { method: "GET", path, headers })).status === 200;
   });
 });

@@ -11,16 +11,16 @@ import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { comparable, levelIndexes } from "./comparable.ts";
 import { type BuildV2, randomV2 } from "./random-v2.ts";
-import { askV2, openV2, readV2, type V2Request, type V2Response } from "./v2-client.ts";
+import { requestV2, openV2, readV2, type V2Request, type V2Response } from "./v2-client.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
 const path = process.env.ETCD_DIFFERENTIAL_PATH;
 const sequenceCount = byTier({ gate: 15, full: 100 }) * scale;
 
 async function responseTo(endpoint: string, request: V2Request): Promise<V2Response> {
-  if (!request.path.includes("wait=true")) return askV2(endpoint, request);
+  if (!request.path.includes("wait=true")) return requestV2(endpoint, request);
   const waiting = await openV2(endpoint, request);
-  await askV2(endpoint, { method: "PUT", path: "/v2/keys/end", body: "value=" });
+  await requestV2(endpoint, { method: "PUT", path: "/v2/keys/end", body: "value=" });
   return readV2(waiting);
 }
 
@@ -29,9 +29,9 @@ test("random requests to /v2/keys get the responses of upstream etcd", async (t)
   const pair = await startPair(["--enable-v2"]);
   t.after(() => stopPair(pair));
   let index = await levelIndexes([pair.subject, pair.upstream]);
-  let asked = 0;
-  const ask = async (build: BuildV2): Promise<void> => {
-    asked += 1;
+  let sentCount = 0;
+  const compareRequest = async (build: BuildV2): Promise<void> => {
+    sentCount += 1;
     const request = build(index);
     const responses = await onBoth(pair, ({ endpoint }) => responseTo(endpoint, request));
     const subject = comparable(responses.subject, request);
@@ -42,12 +42,12 @@ test("random requests to /v2/keys get the responses of upstream etcd", async (t)
   t.diagnostic(`seed ${seed}`);
   const result = await fc.check(
     fc.asyncProperty(fc.array(randomV2, { minLength: 10, maxLength: 40 }), async (requests) => {
-      for (const request of requests) await ask(request);
+      for (const request of requests) await compareRequest(request);
     }),
     // Earlier requests are part of the failing case, so shrinking would prove nothing.
     { seed, numRuns: sequenceCount, endOnFailure: true, ...(path !== undefined && { path }) },
   );
-  t.diagnostic(`${asked} requests`);
+  t.diagnostic(`${sentCount} requests`);
   const replay = `TEST_SEED=${result.seed} ETCD_DIFFERENTIAL_PATH=${result.counterexamplePath}`;
   assert.ok(!result.failed, `${replay}\n${result.errorInstance}`);
 });

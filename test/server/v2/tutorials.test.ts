@@ -4,11 +4,11 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { runCommand } from "../../support/command.ts";
 import { TestServer } from "../../support/server.ts";
-import { askV2 } from "./v2-client.ts";
+import { requestV2 } from "./v2-client.ts";
 
 let server: TestServer | undefined;
 before(async () => {
-  server = await TestServer.start("ours", ["--enable-v2"]);
+  server = await TestServer.start("appliance", ["--enable-v2"]);
 });
 after(() => server?.stop());
 
@@ -65,7 +65,7 @@ for (const [command, output] of commands) {
 }
 
 test("--cors applies to the v2 API too", async (t) => {
-  const guarded = await TestServer.start("ours", ["--enable-v2", "--cors=http://app.example"]);
+  const guarded = await TestServer.start("appliance", ["--enable-v2", "--cors=http://app.example"]);
   t.after(() => guarded.stop());
   const headers = { Origin: "http://app.example" };
   const response = await fetch(`http://${guarded.endpoint}/v2/keys`, { headers });
@@ -75,8 +75,8 @@ test("--cors applies to the v2 API too", async (t) => {
 });
 
 test("without --enable-v2 there is no v2 API", async (t) => {
-  const plain = await TestServer.start("ours");
+  const plain = await TestServer.start("appliance");
   t.after(() => plain.stop());
-  const { status } = await askV2(plain.endpoint, { method: "GET", path: "/v2/keys" });
+  const { status } = await requestV2(plain.endpoint, { method: "GET", path: "/v2/keys" });
   assert.equal(status, 404);
 });

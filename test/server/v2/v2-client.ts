@@ -48,7 +48,7 @@ export function headersOf({ headers }: IncomingMessage): V2Response["headers"] {
   return Object.fromEntries(compared.map(([name, value]) => [name, String(value)]).sort());
 }
 
-export async function askV2(endpoint: string, request: V2Request): Promise<V2Response> {
+export async function requestV2(endpoint: string, request: V2Request): Promise<V2Response> {
   return readV2(await openV2(endpoint, request));
 }
 

@@ -1,7 +1,7 @@
 // Data in the v2 store, and all that can be read of it.
 import assert from "node:assert/strict";
 import type { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import { askV2, type V2Request } from "./v2-client.ts";
+import { requestV2, type V2Request } from "./v2-client.ts";
 
 const names = ["a", "b", "c", "_d"];
 
@@ -19,7 +19,7 @@ export async function writeV2(endpoint: string, random: SeededRandom, requests: 
     () => ({ method: "DELETE", path: `${path()}?recursive=${random.below(4) === 0}` }),
   ];
   for (let n = 0; n < requests; n++) {
-    const { status, body } = await askV2(endpoint, kinds[random.below(kinds.length)]!());
+    const { status, body } = await requestV2(endpoint, kinds[random.below(kinds.length)]!());
     // Members of 3.5 reject a new TTL for a directory in this way.
     assert.ok(status < 500 || body.includes("Not a file ()"), `status ${status}: ${body}`);
   }
@@ -28,7 +28,7 @@ export async function writeV2(endpoint: string, random: SeededRandom, requests: 
 /** All keys, those that are hidden, the index, and the users. */
 export async function v2StateOf(endpoint: string): Promise<unknown> {
   const get = async (path: string): Promise<unknown> => {
-    const { status, headers, body } = await askV2(endpoint, { method: "GET", path: `/v2${path}` });
+    const { status, headers, body } = await requestV2(endpoint, { method: "GET", path: `/v2${path}` });
     // How much of a TTL is left depends on when the response was written.
     return { status, index: headers["x-etcd-index"], body: body.replace(/"ttl":\d+/g, '"ttl":0') };
   };

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
 import { readMetric } from "../../support/read-metric.ts";
-import { askV2, openV2 } from "./v2-client.ts";
+import { requestV2, openV2 } from "./v2-client.ts";
 
 function withoutTimes(line: string): string {
   return line.replace(/"expiration":"[^"]*"/g, '"expiration":""').replace(/"ttl":\d+/g, '"ttl":0');
@@ -27,14 +27,14 @@ export async function watchExpiry(endpoint: string): Promise<number> {
   const path = "/v2/keys/short?wait=true&stream=true";
   const response = await openV2(endpoint, { method: "GET", path });
   const startMs = performance.now();
-  await askV2(endpoint, { method: "PUT", path: "/v2/keys/short", body: "value=x&ttl=1" });
+  await requestV2(endpoint, { method: "PUT", path: "/v2/keys/short", body: "value=x&ttl=1" });
   const lines = await linesUntil(response, '"expire"');
   const tookMs = performance.now() - startMs;
   assert.deepEqual(
     lines.map((line) => JSON.parse(line).action),
     ["set", "expire", "expire"].slice(0, lines.length),
   );
-  const { status } = await askV2(endpoint, { method: "GET", path: "/v2/keys/short" });
+  const { status } = await requestV2(endpoint, { method: "GET", path: "/v2/keys/short" });
   assert.equal(status, 404);
   return tookMs;
 }
@@ -46,7 +46,7 @@ export async function overflowStream(endpoint: string): Promise<{ writtenBytes: 
   const response = await openV2(endpoint, { method: "GET", path });
   response.pause();
   const stats = async (): Promise<number> => {
-    const { body } = await askV2(endpoint, { method: "GET", path: "/v2/stats/store" });
+    const { body } = await requestV2(endpoint, { method: "GET", path: "/v2/stats/store" });
     return JSON.parse(body).watchers;
   };
   assert.equal(await stats(), 1);
@@ -55,7 +55,7 @@ export async function overflowStream(endpoint: string): Promise<{ writtenBytes: 
   const before = await residentBytes();
   while ((await stats()) > 0) {
     assert.ok(writes++ < 2_000);
-    await askV2(endpoint, { method: "PUT", path: "/v2/keys/stuck", body: `value=${large}` });
+    await requestV2(endpoint, { method: "PUT", path: "/v2/keys/stuck", body: `value=${large}` });
   }
   const grownBytes = (await residentBytes()) - before;
   response.destroy();

@@ -9,7 +9,7 @@ import { TestServer } from "../../support/server.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { levelIndexes } from "./comparable.ts";
 import { randomWrite } from "./random-v2.ts";
-import { askV2, headersOf, openV2 } from "./v2-client.ts";
+import { requestV2, headersOf, openV2 } from "./v2-client.ts";
 import { linesUntil, overflowStream, watchExpiry } from "./wait-streams.ts";
 
 const rounds = 12;
@@ -33,7 +33,7 @@ const wait: fc.Arbitrary<Wait> = fc.record({
 let pair: ServerPair | undefined;
 let server: TestServer;
 before(async () => {
-  server = await TestServer.start("ours", ["--enable-v2"]);
+  server = await TestServer.start("appliance", ["--enable-v2"]);
 });
 after(async () => {
   await server.stop();
@@ -57,11 +57,11 @@ test("waiting clients get the same events as from upstream etcd", async (t) => {
     const heard = await onBoth(both, async ({ endpoint }) => {
       const responses = await Promise.all(waits.map((one) => openV2(endpoint, requestOf(one))));
       const told = responses.map((response, n) => linesUntil(response, `"end ${n}"`));
-      for (const write of writes) await askV2(endpoint, write(index));
+      for (const write of writes) await requestV2(endpoint, write(index));
       for (const [n, { path }] of waits.entries()) {
         const top = `/v2/keys/${path.split("/")[1]}`;
-        await askV2(endpoint, { method: "DELETE", path: `${top}?recursive=true` });
-        await askV2(endpoint, { method: "PUT", path: `/v2/keys${path}`, body: `value=end+${n}` });
+        await requestV2(endpoint, { method: "DELETE", path: `${top}?recursive=true` });
+        await requestV2(endpoint, { method: "PUT", path: `/v2/keys${path}`, body: `value=end+${n}` });
         await told[n];
       }
       return Promise.all(told);
@@ -78,7 +78,7 @@ function requestOf({ path, isRecursive, isStream }: Wait) {
 }
 
 async function put(path: string, body: string): Promise<number> {
-  const { headers } = await askV2(server.endpoint, { method: "PUT", path: `/v2/keys${path}`, body });
+  const { headers } = await requestV2(server.endpoint, { method: "PUT", path: `/v2/keys${path}`, body });
   return Number(headers["x-etcd-index"]);
 }
 
@@ -105,7 +105,7 @@ test("a wait index more than 1,000 events old is rejected", async () => {
   const first = await put("/old", "value=0");
   for (let n = 1; n <= 1_000; n++) await put("/old", `value=${n}`);
   const wait = (index: number) =>
-    askV2(server.endpoint, { method: "GET", path: `/v2/keys/old?wait=true&waitIndex=${index}` });
+    requestV2(server.endpoint, { method: "GET", path: `/v2/keys/old?wait=true&waitIndex=${index}` });
   const { status, body } = await wait(first);
   assert.equal(status, 400);
   assert.deepEqual(JSON.parse(body), {

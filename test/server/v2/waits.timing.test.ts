@@ -5,7 +5,7 @@ import { overflowStream, watchExpiry } from "./wait-streams.ts";
 
 let server: TestServer;
 before(async () => {
-  server = await TestServer.start("ours", ["--enable-v2"]);
+  server = await TestServer.start("appliance", ["--enable-v2"]);
 });
 after(() => server.stop());
 

@@ -1,6 +1,6 @@
 import type { EtcdErrorKind } from "../../../src/platform/base/index.ts";
 import type { Member } from "../../../src/server/core/index.ts";
-import { nobody } from "../../../src/store/auth/index.ts";
+import { anonymous } from "../../../src/store/auth/index.ts";
 import { authpb, etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { between, chance, pick } from "../world/dice.ts";
 import { type AccountChange, AccountModel } from "./account-model.ts";
@@ -40,15 +40,15 @@ export class AccountClient {
       await this.#client.sleep(between(this.#client.random, [10, 400]));
       while (this.#users.length < names) this.#users.push(`user ${++this.#named}`);
       while (this.#roles.length < names) this.#roles.push(`role ${++this.#named}`);
-      if (chance(this.#client.random, 300)) await this.#look();
+      if (chance(this.#client.random, 300)) await this.#verify();
       else await this.#change(this.#draw());
     }
   }
 
   /** At the end, when every member responds. */
   async check(): Promise<void> {
-    for (const user of this.#users) await this.#lookAtUser(user);
-    for (const role of this.#roles) await this.#lookAtRole(role);
+    for (const user of this.#users) await this.#verifyUser(user);
+    for (const role of this.#roles) await this.#verifyRole(role);
   }
 
   #draw(): AccountChange {
@@ -82,22 +82,22 @@ export class AccountClient {
     }
   }
 
-  #look(): Promise<void> {
+  #verify(): Promise<void> {
     const { random } = this.#client;
     return chance(random, 500)
-      ? this.#lookAtUser(pick(random, this.#users))
-      : this.#lookAtRole(pick(random, this.#roles));
+      ? this.#verifyUser(pick(random, this.#users))
+      : this.#verifyRole(pick(random, this.#roles));
   }
 
-  #lookAtUser(user: string): Promise<void> {
+  #verifyUser(user: string): Promise<void> {
     return this.#compare(user, this.#model.rolesOf(user), (member) =>
-      member.users.ask(nobody, { to: "see user", name: user }, (auth) => auth.rolesOf(user)),
+      member.users.ask(anonymous, { to: "see user", name: user }, (auth) => auth.rolesOf(user)),
     );
   }
 
-  #lookAtRole(role: string): Promise<void> {
+  #verifyRole(role: string): Promise<void> {
     return this.#compare(role, this.#model.keysOf(role), (member) =>
-      member.users.ask(nobody, { to: "see role", name: role }, (auth) =>
+      member.users.ask(anonymous, { to: "see role", name: role }, (auth) =>
         auth.permissionsOf(role).map(({ key }) => key.toString()),
       ),
     );
@@ -128,37 +128,37 @@ function perform({ users }: Member, change: AccountChange): Promise<void> {
   switch (change.kind) {
     case "add user": {
       const options = UserAddOptions.create({ noPassword: true });
-      return users.add(proto.AuthUserAddRequest.create({ name: change.user, options }), nobody);
+      return users.add(proto.AuthUserAddRequest.create({ name: change.user, options }), anonymous);
     }
     case "delete user": {
       const authUserDelete = proto.AuthUserDeleteRequest.create({ name: change.user });
-      return users.change({ authUserDelete }, nobody);
+      return users.change({ authUserDelete }, anonymous);
     }
     case "add role":
-      return users.change({ authRoleAdd: proto.AuthRoleAddRequest.create({ name: change.role }) }, nobody);
+      return users.change({ authRoleAdd: proto.AuthRoleAddRequest.create({ name: change.role }) }, anonymous);
     case "delete role":
-      return users.change({ authRoleDelete: proto.AuthRoleDeleteRequest.create({ role: change.role }) }, nobody);
+      return users.change({ authRoleDelete: proto.AuthRoleDeleteRequest.create({ role: change.role }) }, anonymous);
     case "grant role": {
       const { user, role } = change;
       const authUserGrantRole = proto.AuthUserGrantRoleRequest.create({ user, role });
-      return users.change({ authUserGrantRole }, nobody);
+      return users.change({ authUserGrantRole }, anonymous);
     }
     case "revoke role": {
       const { user: name, role } = change;
       const authUserRevokeRole = proto.AuthUserRevokeRoleRequest.create({ name, role });
-      return users.change({ authUserRevokeRole }, nobody);
+      return users.change({ authUserRevokeRole }, anonymous);
     }
     case "grant permission": {
       const perm = Permission.create({ permType: PermissionType.READ, key: Buffer.from(change.key) });
       const { AuthRoleGrantPermissionRequest } = proto;
       const request = AuthRoleGrantPermissionRequest.create({ name: change.role, perm });
-      return users.change({ authRoleGrantPermission: request }, nobody);
+      return users.change({ authRoleGrantPermission: request }, anonymous);
     }
     case "revoke permission": {
       const { AuthRoleRevokePermissionRequest } = proto;
       const { role, key } = change;
       const request = AuthRoleRevokePermissionRequest.create({ role, key: Buffer.from(key) });
-      return users.change({ authRoleRevokePermission: request }, nobody);
+      return users.change({ authRoleRevokePermission: request }, anonymous);
     }
   }
 }

@@ -1,14 +1,14 @@
 import { EtcdError } from "../../../src/platform/base/index.ts";
-import { type AuthStore, nobody } from "../../../src/store/auth/index.ts";
+import { type AuthStore, anonymous } from "../../../src/store/auth/index.ts";
 import type { Machine } from "../world/machine.ts";
-import type { StateWatch } from "./state-watch.ts";
+import type { StateChecker } from "./state-checker.ts";
 
 /** Compares a member's users and roles with the others'. Returns them; undefined if it cannot respond. */
-export async function accountsOf({ name, running }: Machine, state: StateWatch): Promise<string | undefined> {
+export async function accountsOf({ name, running }: Machine, state: StateChecker): Promise<string | undefined> {
   if (running === undefined) return undefined;
   const { member, life } = running;
   try {
-    const found = await member.users.ask(nobody, { to: "administer" }, (auth) => ({
+    const found = await member.users.ask(anonymous, { to: "administer" }, (auth) => ({
       revision: auth.revision,
       accounts: describe(auth),
     }));

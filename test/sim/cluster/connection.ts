@@ -17,7 +17,7 @@ const delayMs = [0.05, 0.5] as const;
 /** Timeout of clients. */
 const timeoutMs = 9_000;
 /** Delay before a client notices that the other side has died. */
-const lookMs = 50;
+const pollIntervalMs = 50;
 
 /** Calls to a member over a connection that breaks when the member's process exits. */
 export class Connection {
@@ -38,11 +38,11 @@ export class Connection {
     const { life, member } = running;
     return new Promise((resolve, reject) => {
       const giveUpMs = loop.nowMs + timeoutMs;
-      const look = (): void => {
+      const poll = (): void => {
         if (life.isOver || loop.nowMs >= giveUpMs) resolve({ kind: "lost" });
-        else timer = loop.after(lookMs, look);
+        else timer = loop.after(pollIntervalMs, poll);
       };
-      let timer = loop.after(lookMs, look);
+      let timer = loop.after(pollIntervalMs, poll);
       const finish = (end: () => void): void => {
         life.after(between(this.#random, delayMs), () => {
           timer.cancel();

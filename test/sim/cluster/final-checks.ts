@@ -7,17 +7,17 @@ import { SimulationFailure } from "./failure.ts";
 import { hashOf } from "./hash-of.ts";
 import type { HistoryRecorder } from "./history-recorder.ts";
 import { electionTimeoutMs, type Plan } from "./plan.ts";
-import type { StateWatch } from "./state-watch.ts";
+import type { StateChecker } from "./state-checker.ts";
 
 export interface FinalChecksDeps {
   readonly loop: VirtualLoop;
   readonly plan: Plan;
   readonly machines: readonly Machine[];
-  readonly state: StateWatch;
+  readonly state: StateChecker;
   readonly recorder: HistoryRecorder;
   client(name: string): Client;
   /** Ends all faults, and starts what is needed for that. False: call it again. */
-  makeWell(): Promise<boolean>;
+  endAllFaults(): Promise<boolean>;
 }
 
 /**
@@ -25,7 +25,7 @@ export interface FinalChecksDeps {
  * 30 s of it.
  */
 const recoveryMsMax = 60_000;
-const lookMs = 500;
+const pollIntervalMs = 500;
 /** Time for the last expired leases to be known everywhere. */
 const settleMsMax = 3_000;
 const everything = { key: "\0", end: "\0" };
@@ -40,11 +40,11 @@ export class FinalChecks {
 
   /** All members soon serve writes and linearizable reads. */
   async comesBack(): Promise<void> {
-    const { loop, makeWell } = this.#deps;
+    const { loop, endAllFaults } = this.#deps;
     const untilMs = loop.nowMs + recoveryMsMax;
     for (;;) {
-      const isWell = await makeWell();
-      await loop.sleep(lookMs);
+      const isWell = await endAllFaults();
+      await loop.sleep(pollIntervalMs);
       if (isWell && (await this.#serves())) return;
       if (loop.nowMs < untilMs) continue;
       throw new SimulationFailure("the cluster recovers", this.#describeMembers());

@@ -1,9 +1,9 @@
 import { EtcdError } from "../../../src/platform/base/index.ts";
 import type { Machine } from "../world/machine.ts";
-import type { StateWatch } from "./state-watch.ts";
+import type { StateChecker } from "./state-checker.ts";
 
 /** Compares a member's hash with the others'. Returns the compacted revision; undefined if it cannot respond. */
-export async function hashOf({ name, running }: Machine, state: StateWatch): Promise<number | undefined> {
+export async function hashOf({ name, running }: Machine, state: StateChecker): Promise<number | undefined> {
   if (running === undefined) return undefined;
   const { member, life } = running;
   try {

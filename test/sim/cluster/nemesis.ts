@@ -1,8 +1,8 @@
 import type { Random } from "../../../src/platform/base/index.ts";
 import { between, chance, pick, pickSome } from "../world/dice.ts";
 import type { Machine } from "../world/machine.ts";
-import { calmDisk } from "../world/machine-disks.ts";
-import { calmWeather, type LinkWeather, type Network } from "../world/network.ts";
+import { healthyDisk } from "../world/machine-disks.ts";
+import { healthyLink, type LinkConditions, type Network } from "../world/network.ts";
 import type { Trace } from "../world/trace.ts";
 import type { VirtualLoop } from "../world/virtual-loop.ts";
 
@@ -67,13 +67,13 @@ export class Nemesis {
   }
 
   /** Ends all faults. */
-  makeWell(): void {
+  endAllFaults(): void {
     const { loop, network, machines } = this.#deps;
     if (!this.#isWell) this.#lastStallUntilMs = loop.nowMs + 3_000;
     this.#isWell = true;
-    network.setWeather(calmWeather);
+    network.setConditions(healthyLink);
     for (const machine of machines) {
-      machine.disks.setWeather(calmDisk);
+      machine.disks.setConditions(healthyDisk);
       machine.switchOn();
     }
   }
@@ -101,19 +101,19 @@ export class Nemesis {
 
   storm(): void {
     const { random, network } = this.#deps;
-    const weather: LinkWeather = {
+    const conditions: LinkConditions = {
       isCut: false,
       lostPerMille: random.below(300),
       doubledPerMille: random.below(200),
       overtakingPerMille: random.below(500),
       delayMs: [0.1, between(random, [1, 250])],
     };
-    network.setWeather(weather);
+    network.setConditions(conditions);
     this.#note("lost, duplicated, reordered and delayed messages", []);
   }
 
   heal(): void {
-    this.#deps.network.setWeather(calmWeather);
+    this.#deps.network.setConditions(healthyLink);
     this.#note("network heals", []);
   }
 
@@ -153,16 +153,16 @@ export class Nemesis {
     const { machines, random, loop } = this.#deps;
     const machine = pick(random, machines);
     const syncMs = [1, between(random, [10, 2_000])] as const;
-    machine.disks.setWeather({ ...calmDisk, syncMs });
-    loop.after(between(random, [500, 5_000]), () => machine.disks.setWeather(calmDisk));
+    machine.disks.setConditions({ ...healthyDisk, syncMs });
+    loop.after(between(random, [500, 5_000]), () => machine.disks.setConditions(healthyDisk));
     this.#note("slow disk", [machine]);
   }
 
   fullDisk(): void {
     const { machines, random, loop } = this.#deps;
     const machine = pick(random, machines);
-    machine.disks.setWeather({ ...calmDisk, capacityBytes: machine.disks.files.usedBytes });
-    loop.after(between(random, [500, 5_000]), () => machine.disks.setWeather(calmDisk));
+    machine.disks.setConditions({ ...healthyDisk, capacityBytes: machine.disks.files.usedBytes });
+    loop.after(between(random, [500, 5_000]), () => machine.disks.setConditions(healthyDisk));
     this.#note("full disk", [machine]);
   }
 
@@ -206,7 +206,7 @@ export class Nemesis {
     // Isolated one after the other, each comes back to what the next one has left (raft paper, figure 8).
     const cutPerMille = pick(random, [400, 1_000]);
     let struckTerm = 0;
-    const look = (): void => {
+    const poll = (): void => {
       if (loop.nowMs > untilMs || this.#isWell) return;
       const leader = this.#leader();
       const term = leader?.running?.member.raft.term ?? 0;
@@ -216,9 +216,9 @@ export class Nemesis {
           if (!this.#isWell) this.#strike(leader, cutPerMille);
         });
       }
-      loop.after(2, look);
+      loop.after(2, poll);
     };
-    look();
+    poll();
   }
 
   /**
@@ -232,16 +232,16 @@ export class Nemesis {
     const others = machines.filter((machine) => machine !== leader);
     const [behind, ahead] = pickSome(random, others, 2);
     if (behind === undefined || ahead === undefined) return;
-    network.setWeather(calmWeather);
+    network.setConditions(healthyLink);
     this.#separate([behind], { bothWays: true });
-    leader.disks.setWeather({ ...calmDisk, syncMs: [20, 500] });
+    leader.disks.setConditions({ ...healthyDisk, syncMs: [20, 500] });
     this.#note("leader with a slow disk and one follower", [leader, ahead]);
     loop.after(between(random, [30, 600]), () => {
-      leader.disks.setWeather(calmDisk);
+      leader.disks.setConditions(healthyDisk);
       if (this.#isWell) return;
       leader.crash("machine");
       loop.after(between(random, [20, 300]), () => leader.switchOn());
-      network.setWeather(calmWeather);
+      network.setConditions(healthyLink);
       this.#separate([ahead], { bothWays: true });
       this.#note("leader crashes, its follower is cut off", [leader, ahead]);
     });
@@ -291,7 +291,7 @@ export class Nemesis {
 
   #strike(leader: Machine, cutPerMille: number): void {
     const { machines, random, loop, network } = this.#deps;
-    network.setWeather({ ...calmWeather, delayMs: [0.1, between(random, [1, 20])] });
+    network.setConditions({ ...healthyLink, delayMs: [0.1, between(random, [1, 20])] });
     if (chance(random, cutPerMille)) {
       this.#separate([leader], { bothWays: chance(random, 700) });
       this.#note("new leader cut off", [leader]);
@@ -322,7 +322,7 @@ export class Nemesis {
 
   #separate(side: readonly Machine[], { bothWays }: { readonly bothWays: boolean }): void {
     const { machines, network } = this.#deps;
-    const cut = { ...network.weather, isCut: true };
+    const cut = { ...network.conditions, isCut: true };
     const others = machines.filter((machine) => !side.includes(machine));
     for (const { id: one } of side) {
       for (const { id: other } of others) {

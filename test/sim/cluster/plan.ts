@@ -3,7 +3,7 @@ import type { JoinedCluster, MemberOptions } from "../../../src/server/core/inde
 import { optionsInTest } from "../../../src/server/core/testing/options-in-test.ts";
 import { between, chance, pick } from "../world/dice.ts";
 import type { ClockFaults } from "../world/machine-clock.ts";
-import type { StoreHabits } from "../world/machine-disks.ts";
+import type { StoreProfile } from "../world/machine-disks.ts";
 
 /** The parameters of a run, determined by its seed before it begins. */
 export interface Plan {
@@ -29,7 +29,7 @@ export interface Plan {
   readonly messageBytesMax: number;
   /** Per mille of members that receive a snapshot as files of the database. */
   readonly takesFilesPerMille: number;
-  readonly storeHabits: StoreHabits;
+  readonly storeHabits: StoreProfile;
   /** Large values fill the store's logs, so that much data follows a lost page. */
   readonly valueBytesMin: number;
   /** Members are added and removed. */

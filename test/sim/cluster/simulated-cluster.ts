@@ -14,11 +14,11 @@ import { hashOf } from "./hash-of.ts";
 import { HistoryRecorder } from "./history-recorder.ts";
 import { readKeys, useKeys } from "./key-value-client.ts";
 import { useLeases } from "./lease-client.ts";
-import { LogWatch } from "./log-watch.ts";
+import { LogChecker } from "./log-checker.ts";
 import { MembershipChanger } from "./membership-changer.ts";
 import { Nemesis } from "./nemesis.ts";
 import { drawClockFaults, makePlan, optionsOf, type Plan } from "./plan.ts";
-import { StateWatch } from "./state-watch.ts";
+import { StateChecker } from "./state-checker.ts";
 import { WatchClient } from "./watch-client.ts";
 
 export interface RunOptions {
@@ -45,7 +45,7 @@ export interface RunReport {
 }
 
 /** Interval for checking all members. */
-const lookMs = 700;
+const pollIntervalMs = 700;
 /** Time for watchers to catch up, on a working network. */
 const drainMs = 3_000;
 /** Ten times the maximum of a busy day. */
@@ -59,8 +59,8 @@ export class SimulatedCluster {
   readonly #loop = new VirtualLoop();
   readonly #trace: Trace;
   readonly #plan: Plan;
-  readonly #log = new LogWatch();
-  readonly #state: StateWatch;
+  readonly #log = new LogChecker();
+  readonly #state: StateChecker;
   readonly #recorder: HistoryRecorder;
   readonly #network: Network;
   readonly #machines: Machine[] = [];
@@ -79,7 +79,7 @@ export class SimulatedCluster {
     this.#plan = makePlan(this.#random);
     const now = () => this.#loop.nowMs;
     this.#trace = new Trace(now, options.print);
-    this.#state = new StateWatch(now);
+    this.#state = new StateChecker(now);
     this.#recorder = new HistoryRecorder(now);
     const loop = this.#loop;
     const trace = this.#trace;
@@ -158,7 +158,7 @@ export class SimulatedCluster {
     const clients = this.#startClients(isOver);
     const accounts = new AccountClient(this.#client("accounts"));
     clients.push(accounts.run(isOver));
-    this.#lookAround();
+    this.#pollMembers();
     const nemesis = this.#nemesis.run(isOver);
     const changer = this.#plan.changesMembers ? this.#changer.run(isOver) : undefined;
     await this.#loop.sleep(this.#options.minutes * 60_000);
@@ -193,8 +193,8 @@ export class SimulatedCluster {
       state: this.#state,
       recorder: this.#recorder,
       client: (name) => this.#client(name),
-      makeWell: () => {
-        this.#nemesis.makeWell();
+      endAllFaults: () => {
+        this.#nemesis.endAllFaults();
         return this.#changer.settle();
       },
     });
@@ -262,16 +262,16 @@ export class SimulatedCluster {
   }
 
   /** Regularly compares the position and the data of all members. */
-  #lookAround(): void {
-    const look = (): void => {
+  #pollMembers(): void {
+    const poll = (): void => {
       for (const machine of this.#machines) {
         this.#background(hashOf(machine, this.#state));
         this.#background(accountsOf(machine, this.#state));
         this.#checkPosition(machine);
       }
-      if (!this.#isDone) this.#loop.after(lookMs, look);
+      if (!this.#isDone) this.#loop.after(pollIntervalMs, poll);
     };
-    this.#loop.after(lookMs, look);
+    this.#loop.after(pollIntervalMs, poll);
   }
 
   /** While a member replays its own log, its data is ahead of its applied index. */

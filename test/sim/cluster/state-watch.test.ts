@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { mvccpb } from "../../../src/wire/protobuf/index.ts";
-import { StateWatch } from "./state-watch.ts";
+import { StateChecker } from "./state-checker.ts";
 
 function put(revision: number, key: string, value: string) {
   const pair = mvccpb.KeyValue.create({ key: Buffer.from(key), value: Buffer.from(value) });
@@ -12,7 +12,7 @@ function put(revision: number, key: string, value: string) {
 }
 
 test("a member that applies something different, or skips something, is found", () => {
-  const watch = new StateWatch(() => 7);
+  const watch = new StateChecker(() => 7);
   watch.applied("m1", put(2, "a", "1"));
   watch.applied("m2", put(2, "a", "1"));
   assert.deepEqual(watch.revisions, [{ revision: 2, changes: [{ key: "a", value: "1" }], seenMs: 7 }]);
@@ -21,7 +21,7 @@ test("a member that applies something different, or skips something, is found", 
 });
 
 test("equal log positions have equal revisions, and equal revisions have equal hashes", () => {
-  const watch = new StateWatch(() => 0);
+  const watch = new StateChecker(() => 0);
   watch.position("m1", { index: 10, revision: 4 });
   watch.position("m2", { index: 10, revision: 4 });
   assert.throws(() => watch.position("m3", { index: 10, revision: 5 }), /m3 is at revision 5/);

@@ -4,11 +4,11 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { allMutants } from "./all.ts";
-import { mutate, piecesOf } from "./mutant.ts";
+import { mutate, listMutations } from "./mutant.ts";
 
 for (const mutant of allMutants) {
   test(`this mutant can be applied: ${mutant.name}`, () => {
-    const pieces = piecesOf(mutant);
+    const pieces = listMutations(mutant);
     assert.equal(new Set(pieces.map(({ file }) => file)).size, pieces.length, "one replacement per file");
     for (const piece of pieces) {
       const source = readFileSync(new URL(`../../../${piece.file}`, import.meta.url), "utf8");

@@ -1,5 +1,5 @@
 import { acknowledgesBeforeSync } from "./acknowledges-before-sync.ts";
-import { appendsWithoutLook } from "./appends-without-look.ts";
+import { appendsWithoutCheck } from "./appends-without-check.ts";
 import { appliesTwice } from "./applies-twice.ts";
 import { believesBehindGap } from "./believes-behind-gap.ts";
 import { commitsEarlierTerm } from "./commits-earlier-term.ts";
@@ -49,7 +49,7 @@ export const allMutants: readonly Mutant[] = [
   watchGap,
   configurationAtAppend,
   snapshotWithoutConfiguration,
-  appendsWithoutLook,
+  appendsWithoutCheck,
   grantsVoteToShorterLog,
   leaderCountsItselfEarly,
   leaseEndsWithLeader,

@@ -2,12 +2,12 @@
 import { readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { allMutants } from "./all.ts";
-import { mutate, piecesOf } from "./mutant.ts";
+import { mutate, listMutations } from "./mutant.ts";
 
 const mutant = allMutants.find(({ name }) => name === process.env.MUTANT);
 if (mutant === undefined) throw new Error(`Unknown mutant "${process.env.MUTANT}"`);
 const mutated = new Map(
-  piecesOf(mutant).map((piece) => {
+  listMutations(mutant).map((piece) => {
     const url = new URL(`../../../${piece.file}`, import.meta.url);
     return [url.href, mutate(piece, readFileSync(url, "utf8"))];
   }),

@@ -1,5 +1,5 @@
 /** A fragment of the source, and a plausible bug that replaces it. */
-export interface Piece {
+export interface Mutation {
   /** Relative to the repository. */
   readonly file: string;
   /** Must occur exactly once in the file. */
@@ -8,23 +8,23 @@ export interface Piece {
 }
 
 /** A deliberate bug, for mutation testing. */
-export interface Mutant extends Piece {
+export interface Mutant extends Mutation {
   /** Describes the bug in one sentence. */
   readonly name: string;
   /** Other code that would compensate for the bug, and is removed too. */
-  readonly also?: readonly Piece[];
+  readonly also?: readonly Mutation[];
   /** Which simulation must find it. @default "cluster" */
   readonly simulation?: "cluster" | "replicas";
   /** Number of runs in which it must be found. */
   readonly seeds: number;
 }
 
-export function piecesOf(mutant: Mutant): readonly Piece[] {
+export function listMutations(mutant: Mutant): readonly Mutation[] {
   return [mutant, ...(mutant.also ?? [])];
 }
 
 /** @throws {Error} If the text does not occur exactly once: then the mutant must be rewritten. */
-export function mutate({ file, find, replace }: Piece, source: string): string {
+export function mutate({ file, find, replace }: Mutation, source: string): string {
   const places = source.split(find).length - 1;
   if (places === 1) return source.replace(find, () => replace);
   throw new Error(`Cannot mutate ${JSON.stringify(find)}: it occurs in ${file} ${places} times; expected once`);

@@ -1,7 +1,7 @@
 import type { Clock, Random } from "../../../src/platform/base/index.ts";
 import {
   type CrashOptions,
-  type DiskFate,
+  type InjectedDiskFault,
   type DiskOperation,
   MemoryDisk,
 } from "../../../src/platform/base/testing/memory-disk.ts";
@@ -10,7 +10,7 @@ import { between, chance, pick } from "./dice.ts";
 import type { Life } from "./life.ts";
 
 /** The behaviour of a machine's disks. */
-export interface DiskWeather {
+export interface DiskConditions {
   /** Duration of an operation that reaches the medium, and of any other one. */
   readonly syncMs: readonly [number, number];
   readonly otherMs: readonly [number, number];
@@ -18,12 +18,12 @@ export interface DiskWeather {
   readonly capacityBytes: number;
 }
 
-export const calmDisk: DiskWeather = { syncMs: [0.5, 3], otherMs: [0, 0.1], capacityBytes: Number.POSITIVE_INFINITY };
+export const healthyDisk: DiskConditions = { syncMs: [0.5, 3], otherMs: [0, 0.1], capacityBytes: Number.POSITIVE_INFINITY };
 
 const reachesMedium: ReadonlySet<string> = new Set(["writeDurable", "sync", "syncDirectory"]);
 
 /** The behaviour of a machine's LevelDB. */
-export interface StoreHabits {
+export interface StoreProfile {
   readonly writeBufferBytes: number;
   /** Maximum delay before its background thread starts its work. */
   readonly backgroundDelayMsMax: number;
@@ -34,29 +34,29 @@ export interface StoreHabits {
  */
 export class MachineDisks {
   readonly #random: Random;
-  readonly #habits: StoreHabits;
+  readonly #profile: StoreProfile;
   #files = new MemoryDisk();
-  #weather = calmDisk;
+  #conditions = healthyDisk;
   #life: Life | undefined;
   /** Operations in progress: a crash may come before or after their effect. */
-  readonly #pending = new Set<(fate: DiskFate) => void>();
+  readonly #pending = new Set<(fate: InjectedDiskFault) => void>();
   #failNext = false;
 
-  constructor(random: Random, habits: StoreHabits) {
+  constructor(random: Random, profile: StoreProfile) {
     this.#random = random;
-    this.#habits = habits;
+    this.#profile = profile;
   }
 
   get files(): MemoryDisk {
     return this.#files;
   }
 
-  get weather(): DiskWeather {
-    return this.#weather;
+  get conditions(): DiskConditions {
+    return this.#conditions;
   }
 
-  setWeather(weather: DiskWeather): void {
-    this.#weather = weather;
+  setConditions(conditions: DiskConditions): void {
+    this.#conditions = conditions;
     this.#configure();
   }
 
@@ -70,7 +70,7 @@ export class MachineDisks {
     this.#life = life;
     this.#configure();
     const disk = this.#files;
-    const { writeBufferBytes, backgroundDelayMsMax } = this.#habits;
+    const { writeBufferBytes, backgroundDelayMsMax } = this.#profile;
     const backgroundTurn = () => life.sleep(between(this.#random, [0, backgroundDelayMsMax]));
     const options = { disk, dir: storeDir, clock, writeBufferBytes, backgroundTurn };
     const backend = await openSimulatedBackend(options);
@@ -100,14 +100,14 @@ export class MachineDisks {
   }
 
   #configure(): void {
-    const { capacityBytes } = this.#weather;
+    const { capacityBytes } = this.#conditions;
     this.#files.configure({ capacityBytes, onOperation: (one) => this.#perform(one) });
   }
 
-  #perform({ kind }: DiskOperation): Promise<DiskFate> {
-    const range = reachesMedium.has(kind) ? this.#weather.syncMs : this.#weather.otherMs;
+  #perform({ kind }: DiskOperation): Promise<InjectedDiskFault> {
+    const range = reachesMedium.has(kind) ? this.#conditions.syncMs : this.#conditions.otherMs;
     return new Promise((resolve) => {
-      const settle = (fate: DiskFate): void => resolve(fate);
+      const settle = (fate: InjectedDiskFault): void => resolve(fate);
       this.#pending.add(settle);
       this.#life?.after(between(this.#random, range), () => {
         this.#pending.delete(settle);

@@ -6,7 +6,7 @@ import { type Member, type MemberOptions, type RunningMember, startMember } from
 import { plainCredentials } from "../../../src/server/core/testing/plain-credentials.ts";
 import { Life } from "./life.ts";
 import { type ClockFaults, MachineClock } from "./machine-clock.ts";
-import { MachineDisks, type StoreHabits } from "./machine-disks.ts";
+import { MachineDisks, type StoreProfile } from "./machine-disks.ts";
 import type { Network } from "./network.ts";
 import { SimulatedTransport } from "./simulated-transport.ts";
 import type { Trace } from "./trace.ts";
@@ -77,7 +77,7 @@ export class Machine {
       readonly clockFaults: ClockFaults;
       /** Otherwise it behaves like an upstream member, and receives snapshots as bbolt files. */
       readonly takesFiles: boolean;
-      readonly storeHabits: StoreHabits;
+      readonly storeHabits: StoreProfile;
     },
   ) {
     this.name = options.name;
@@ -250,7 +250,7 @@ export class Machine {
       this.retire();
       return;
     }
-    const isFull = this.disks.weather.capacityBytes < Number.POSITIVE_INFINITY;
+    const isFull = this.disks.conditions.capacityBytes < Number.POSITIVE_INFINITY;
     const isExplained = this.#mayFail || (isFull && this.#state.kind === "starting");
     this.crash("process");
     if (!isExplained) {

@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { type Message, MessageType } from "../../../src/raft/index.ts";
-import { messageInTest } from "../../../src/raft/testing/message-in-test.ts";
+import { testMessage } from "../../../src/raft/testing/test-message.ts";
 import type { PeerHandler } from "../../../src/server/peer/index.ts";
 import { Life } from "./life.ts";
-import { calmWeather, Network } from "./network.ts";
+import { healthyLink, Network } from "./network.ts";
 import { Trace } from "./trace.ts";
 import { VirtualLoop } from "./virtual-loop.ts";
 
 function message(index: number): Message {
-  return messageInTest({ type: MessageType.appResp, index });
+  return testMessage({ type: MessageType.appResp, index });
 }
 
 function connect(encodes: boolean) {
@@ -55,7 +55,7 @@ for (const encodes of [false, true]) {
 test("on a bad network messages are lost, duplicated and reordered", async () => {
   const { network, received, send, pass } = connect(false);
   const shares = { lostPerMille: 200, doubledPerMille: 200, overtakingPerMille: 500 };
-  network.setWeather({ isCut: false, ...shares, delayMs: [0, 100] });
+  network.setConditions({ isCut: false, ...shares, delayMs: [0, 100] });
   send(200);
   await pass();
   const different = new Set(received).size;
@@ -68,13 +68,13 @@ test("on a bad network messages are lost, duplicated and reordered", async () =>
 
 test("a cut in one direction is reported to the sender, and the other direction stays open", async () => {
   const { network, received, send, pass } = connect(false);
-  network.setLink(1n, 2n, { ...calmWeather, isCut: true });
+  network.setLink(1n, 2n, { ...healthyLink, isCut: true });
   assert.equal(send(3).lost, 3);
   await pass();
   assert.deepEqual(received, []);
   assert.equal(network.isCut(2n, 1n), false);
   assert.equal(network.openSinceMs(1n, 2n), undefined);
-  network.setLink(1n, 2n, calmWeather);
+  network.setLink(1n, 2n, healthyLink);
   assert.equal(network.openSinceMs(1n, 2n), 1_000);
 });
 
@@ -87,7 +87,7 @@ test("most crashes are reported to the others", async () => {
 
 test("a crash behind a network partition is not reported, nor is the crashed member notified", async () => {
   const { network, gone, pass } = connect(false);
-  network.setLink(2n, 1n, { ...calmWeather, isCut: true });
+  network.setLink(2n, 1n, { ...healthyLink, isCut: true });
   for (let n = 0; n < 20; n++) network.processEnded(1n);
   for (let n = 0; n < 20; n++) network.processEnded(2n);
   await pass();

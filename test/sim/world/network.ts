@@ -8,7 +8,7 @@ import type { Trace } from "./trace.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
 
 /** The behaviour of one direction between two machines. */
-export interface LinkWeather {
+export interface LinkConditions {
   readonly isCut: boolean;
   /** Per mille of messages that are lost, duplicated, or overtake others. */
   readonly lostPerMille: number;
@@ -17,7 +17,7 @@ export interface LinkWeather {
   readonly delayMs: readonly [number, number];
 }
 
-export const calmWeather: LinkWeather = {
+export const healthyLink: LinkConditions = {
   isCut: false,
   lostPerMille: 0,
   doubledPerMille: 0,
@@ -41,13 +41,13 @@ export interface Endpoint {
  * Per mille of process crashes that are reported to another member late, or never. The others are reported at
  * once.
  */
-const deathToldLatePerMille = 150;
-const deathNotToldPerMille = 150;
+const crashReportedLatePerMille = 150;
+const crashUnreportedPerMille = 150;
 /** By then the process may have been restarted, and may even lead. */
-const deathToldLateMs = [0, 3_000] as const;
+const crashReportDelayMs = [0, 3_000] as const;
 
 interface Link {
-  weather: LinkWeather;
+  conditions: LinkConditions;
   /** Earliest arrival of the next message, to keep the order. */
   busyUntilMs: number;
   /** Since when the link has carried everything. */
@@ -70,7 +70,7 @@ export class Network {
   readonly #deps: NetworkDeps;
   readonly #endpoints = new Map<bigint, Endpoint>();
   readonly #links = new Map<string, Link>();
-  #general: LinkWeather = calmWeather;
+  #general: LinkConditions = healthyLink;
 
   constructor(deps: NetworkDeps) {
     this.#deps = deps;
@@ -87,28 +87,28 @@ export class Network {
   }
 
   /** Applies to all links, including new ones, until `setLink` changes them. */
-  setWeather(weather: LinkWeather): void {
-    this.#general = weather;
-    for (const link of this.#links.values()) this.#change(link, weather);
+  setConditions(conditions: LinkConditions): void {
+    this.#general = conditions;
+    for (const link of this.#links.values()) this.#change(link, conditions);
   }
 
-  get weather(): LinkWeather {
+  get conditions(): LinkConditions {
     return this.#general;
   }
 
-  setLink(from: bigint, to: bigint, weather: LinkWeather): void {
-    this.#change(this.#link(from, to), weather);
+  setLink(from: bigint, to: bigint, conditions: LinkConditions): void {
+    this.#change(this.#link(from, to), conditions);
   }
 
   isCut(from: bigint, to: bigint): boolean {
-    return this.#link(from, to).weather.isCut;
+    return this.#link(from, to).conditions.isCut;
   }
 
   /** True time since which both directions have been open; undefined if they are not, or the other side is down. */
   openSinceMs(one: bigint, other: bigint): number | undefined {
     if (this.endpoint(other) === undefined) return undefined;
     const links = [this.#link(one, other), this.#link(other, one)];
-    if (links.some(({ weather }) => weather.isCut)) return undefined;
+    if (links.some(({ conditions }) => conditions.isCut)) return undefined;
     return Math.max(...links.map(({ openSinceMs }) => openSinceMs));
   }
 
@@ -118,13 +118,13 @@ export class Network {
     this.#deps.observe(message);
     const { from, to } = message;
     const link = this.#link(from, to);
-    const { weather } = link;
+    const { conditions } = link;
     trace.add(`send ${describeMessage(message)}`);
-    if (weather.isCut || this.endpoint(to) === undefined) {
+    if (conditions.isCut || this.endpoint(to) === undefined) {
       lost();
       return;
     }
-    if (chance(random, weather.lostPerMille)) {
+    if (chance(random, conditions.lostPerMille)) {
       count("message lost");
       if (chance(random, 500)) lost();
       return;
@@ -134,7 +134,7 @@ export class Network {
       bytes === undefined ? message : decodeMessage(Buffer.from(bytes), 0, bytes.length);
     this.#carry(message, { link, receive });
     // Real connections do not duplicate messages. Raft tolerates duplicates, but a proposal would be executed twice.
-    if (message.type === MessageType.prop || !chance(random, weather.doubledPerMille)) return;
+    if (message.type === MessageType.prop || !chance(random, conditions.doubledPerMille)) return;
     count("message doubled");
     this.#carry(message, { link, receive });
   }
@@ -147,34 +147,34 @@ export class Network {
     const { random, count } = this.#deps;
     for (const [other, { life, handler }] of this.#endpoints) {
       if (other === id || life.isOver || this.isCut(id, other) || this.isCut(other, id)) continue;
-      if (chance(random, deathNotToldPerMille)) continue;
-      const { delayMs } = this.#link(id, other).weather;
-      const isLate = chance(random, deathToldLatePerMille);
+      if (chance(random, crashUnreportedPerMille)) continue;
+      const { delayMs } = this.#link(id, other).conditions;
+      const isLate = chance(random, crashReportedLatePerMille);
       if (isLate) count("death told late");
-      const lateMs = isLate ? between(random, deathToldLateMs) : 0;
+      const lateMs = isLate ? between(random, crashReportDelayMs) : 0;
       life.after(3 * between(random, delayMs) + lateMs, () => handler.gone(id));
     }
   }
 
   /** Time for a small message from one member to another; undefined: it does not arrive. */
   delayMs(from: bigint, to: bigint): number | undefined {
-    const { weather } = this.#link(from, to);
-    if (weather.isCut || this.endpoint(to) === undefined) return undefined;
-    if (chance(this.#deps.random, weather.lostPerMille)) return undefined;
-    return between(this.#deps.random, weather.delayMs);
+    const { conditions } = this.#link(from, to);
+    if (conditions.isCut || this.endpoint(to) === undefined) return undefined;
+    if (chance(this.#deps.random, conditions.lostPerMille)) return undefined;
+    return between(this.#deps.random, conditions.delayMs);
   }
 
   #carry({ from, to }: Message, { link, receive }: { readonly link: Link; receive(): ReceivedMessage }): void {
     const { loop, random, count } = this.#deps;
-    const { weather } = link;
-    const arrivalMs = loop.nowMs + between(random, weather.delayMs);
-    const overtakes = chance(random, weather.overtakingPerMille);
+    const { conditions } = link;
+    const arrivalMs = loop.nowMs + between(random, conditions.delayMs);
+    const overtakes = chance(random, conditions.overtakingPerMille);
     if (overtakes) count("message overtaken");
     const dueMs = overtakes ? arrivalMs : Math.max(arrivalMs, link.busyUntilMs);
     if (!overtakes) link.busyUntilMs = dueMs;
     loop.after(dueMs - loop.nowMs, () => {
       const endpoint = this.endpoint(to);
-      if (endpoint === undefined || link.weather.isCut) return;
+      if (endpoint === undefined || link.conditions.isCut) return;
       endpoint.life.after(0, () => this.#deliver(from, { endpoint, receive }));
     });
   }
@@ -193,15 +193,15 @@ export class Network {
     const name = `${from}>${to}`;
     let link = this.#links.get(name);
     if (link === undefined) {
-      link = { weather: this.#general, busyUntilMs: 0, openSinceMs: this.#deps.loop.nowMs };
+      link = { conditions: this.#general, busyUntilMs: 0, openSinceMs: this.#deps.loop.nowMs };
       this.#links.set(name, link);
     }
     return link;
   }
 
-  #change(link: Link, weather: LinkWeather): void {
-    if (link.weather.isCut && !weather.isCut) link.openSinceMs = this.#deps.loop.nowMs;
-    link.weather = weather;
+  #change(link: Link, conditions: LinkConditions): void {
+    if (link.conditions.isCut && !conditions.isCut) link.openSinceMs = this.#deps.loop.nowMs;
+    link.conditions = conditions;
   }
 }
 

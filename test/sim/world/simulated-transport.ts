@@ -219,11 +219,11 @@ function unlessDead<Response>(
 ): Promise<Response> {
   return new Promise((resolve, reject) => {
     work.then(resolve, reject);
-    const look = (): void => {
+    const poll = (): void => {
       if (worker.isOver) reject(new Error("the connection broke"));
-      else timer = waiter.after(queryTimeoutMs / 4, look);
+      else timer = waiter.after(queryTimeoutMs / 4, poll);
     };
-    let timer = waiter.after(queryTimeoutMs / 4, look);
+    let timer = waiter.after(queryTimeoutMs / 4, poll);
     const stop = (): void => timer.cancel();
     work.then(stop, stop);
   });

@@ -3,7 +3,7 @@ import { after, type TestContext, test } from "node:test";
 import { byTier, testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { requireUpstream } from "../../support/upstream.ts";
-import { type Laboratory, openLaboratory } from "./laboratory.ts";
+import { type Harness, openHarness } from "./harness.ts";
 import { hasCompiler } from "./recorder/recorder.ts";
 import { runWorkloads } from "./run-workloads.ts";
 import type { Workload } from "./workload.ts";
@@ -12,20 +12,20 @@ import { workloads } from "./workloads/index.ts";
 /** TEST_SEED repeats the choices of a run; the timing of the servers still differs. */
 const statesEach = byTier({ gate: 2, full: 20 });
 
-let opened: Promise<Laboratory> | undefined;
+let opened: Promise<Harness> | undefined;
 after(async () => (await opened)?.dispose());
 
 async function checkAll(t: TestContext, chosen: readonly Workload[]): Promise<void> {
   if (!hasCompiler()) return skipOutsideCi(t, "there is no C compiler (cc): apt-get install gcc");
-  opened ??= openLaboratory();
-  const laboratory = await opened;
+  opened ??= openHarness();
+  const harness = await opened;
   const wrong: string[] = [];
   t.diagnostic(`TEST_SEED=${seed}`);
   await runWorkloads(
     chosen,
     { seed, states: statesEach * chosen.length },
     {
-      laboratory,
+      laboratory: harness,
       onReport({ failures, lines }) {
         t.diagnostic(lines[0]!);
         if (failures > 0) wrong.push(...lines);

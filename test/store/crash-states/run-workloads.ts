@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
-import type { Laboratory } from "./laboratory.ts";
+import type { Harness } from "./harness.ts";
 import { endAllServers } from "./members/server.ts";
 import { checkStates, type Failure } from "./states.ts";
 import type { Workload } from "./workload.ts";
@@ -29,13 +29,13 @@ export interface Report {
 export async function runWorkloads(
   workloads: readonly Workload[],
   { seed, states, keep }: RunOptions,
-  { laboratory, onReport }: { laboratory: Laboratory; onReport(report: Report): void },
+  { laboratory: harness, onReport }: { laboratory: Harness; onReport(report: Report): void },
 ): Promise<void> {
   const waiting = [...workloads];
   const each = { seed, states: Math.ceil(states / workloads.length), keep };
   const work = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      onReport(await runWorkload(next, each, laboratory));
+      onReport(await runWorkload(next, each, harness));
     }
   };
   try {
@@ -49,13 +49,13 @@ export async function runWorkloads(
 async function runWorkload(
   { name, record }: Workload,
   { seed, states, keep }: RunOptions,
-  laboratory: Laboratory,
+  harness: Harness,
 ): Promise<Report> {
   const beganMs = performance.now();
   const random = new SeededRandom(seed);
-  const scratch = join(laboratory.scratch, name);
+  const scratch = join(harness.scratch, name);
   mkdirSync(scratch);
-  const recording = await record({ ...laboratory, scratch, random });
+  const recording = await record({ ...harness, scratch, random });
   const failures = await checkStates(recording, { count: states, random, scratch, keep: keep && join(keep, name) });
   rmSync(scratch, { recursive: true });
   const seconds = Math.round((performance.now() - beganMs) / 1000);
@@ -69,11 +69,11 @@ async function runWorkload(
   };
 }
 
-function linesOf({ state, cut, complaints, kept }: Failure): string[] {
+function linesOf({ state, cut, problems, kept }: Failure): string[] {
   return [
     `  state ${state}`,
     ...cut.map((disk, place) => `    disk ${place}: ${disk}`),
-    ...complaints.map((complaint) => `    ${complaint}`),
+    ...problems.map((problem) => `    ${problem}`),
     ...(kept ? [`    kept in ${kept}`] : []),
   ];
 }

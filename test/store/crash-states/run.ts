@@ -2,7 +2,7 @@
 // docs/crash-states.md. Exit 1 if a state was wrong.
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { openLaboratory } from "./laboratory.ts";
+import { openHarness } from "./harness.ts";
 import { runWorkloads } from "./run-workloads.ts";
 import type { Workload } from "./workload.ts";
 import { workloads } from "./workloads/index.ts";
@@ -21,13 +21,13 @@ const seed = wholeNumber("seed", Date.now() % 2 ** 31);
 const states = wholeNumber("states", 300);
 const keep = values.keep && resolve(values.keep);
 console.log(`seed ${seed}`);
-const laboratory = await openLaboratory(values.bin);
+const harness = await openHarness(values.bin);
 try {
   await runWorkloads(
     chosen,
     { seed, states, keep },
     {
-      laboratory,
+      laboratory: harness,
       onReport({ failures, lines }) {
         console.log(lines.join("\n"));
         if (failures > 0) process.exitCode = 1;
@@ -35,7 +35,7 @@ try {
     },
   );
 } finally {
-  laboratory.dispose();
+  harness.dispose();
 }
 
 function wholeNumber(option: "seed" | "states", byDefault: number): number {

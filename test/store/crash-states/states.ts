@@ -18,7 +18,7 @@ export interface Failure {
   readonly state: number;
   /** For each directory: the disk mode, and the operation that the cut interrupted. */
   readonly cut: readonly string[];
-  readonly complaints: readonly string[];
+  readonly problems: readonly string[];
   /**
    * Where the directories are kept, if at all: as the check found them, and in `checked` as it left them, with logs.
    */
@@ -47,8 +47,8 @@ export async function checkStates(
     const seed = random.below(2 ** 31);
     const writeTo = (directory: string): string[] => writeDisks(replays, { disks, seed, directory });
     const found = join(scratch, "found");
-    const complaints = await recording.check(writeTo(found), cutMs);
-    if (complaints.length === 0) {
+    const problems = await recording.check(writeTo(found), cutMs);
+    if (problems.length === 0) {
       rmSync(found, { recursive: true });
       continue;
     }
@@ -57,10 +57,10 @@ export async function checkStates(
     if (kept) {
       writeTo(kept);
       cpSync(found, join(kept, "checked"), { recursive: true });
-      writeFileSync(join(kept, "complaints"), `${[...cut, ...complaints].join("\n")}\n`);
+      writeFileSync(join(kept, "complaints"), `${[...cut, ...problems].join("\n")}\n`);
     }
     rmSync(found, { recursive: true });
-    failures.push({ state, cut, complaints, kept });
+    failures.push({ state, cut, problems, kept });
   }
   for (const replay of replays) replay.finish();
   return failures;

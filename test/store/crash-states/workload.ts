@@ -1,9 +1,9 @@
 import type { Random } from "../../../src/platform/base/index.ts";
-import type { Laboratory } from "./laboratory.ts";
+import type { Harness } from "./harness.ts";
 import type { RecordedDirectory } from "./recorder/recorder.ts";
 
 /** A harness with a scratch directory for this workload only. */
-export interface Workbench extends Omit<Laboratory, "dispose"> {
+export interface Workbench extends Omit<Harness, "dispose"> {
   readonly random: Random;
 }
 

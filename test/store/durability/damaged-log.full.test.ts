@@ -68,12 +68,12 @@ function checkFound(found: ReadonlyMap<string, string>, { written }: StoppedMemb
   assert.deepEqual([...found].sort(), expected.sort());
 }
 
-function checkRepairTold(log: string, segment: string, offset: number): void {
+function checkRepairLogged(log: string, segment: string, offset: number): void {
   const line = log.split("\n").find((candidate) => candidate.includes("repaired the WAL tail"));
   assert.ok(line !== undefined, log);
-  const told = JSON.parse(line) as Record<string, unknown>;
-  assert.equal(told.level, "warn");
-  assert.deepEqual({ file: told.file, offset: told.offset }, { file: segment, offset });
+  const logged = JSON.parse(line) as Record<string, unknown>;
+  assert.equal(logged.level, "warn");
+  assert.deepEqual({ file: logged.file, offset: logged.offset }, { file: segment, offset });
 }
 
 const tailDamages: readonly (readonly [string, (path: string, record: LogRecord) => Promise<void>])[] = [
@@ -89,7 +89,7 @@ for (const [what, damage] of tailDamages) {
       await damage(path, lastEntry);
       const { found, log } = await restartTwice(dataDir);
       checkFound(found, storeBehind, "lost");
-      checkRepairTold(log, path, lastEntry.offset);
+      checkRepairLogged(log, path, lastEntry.offset);
     });
 
     test(`a WAL ${what} continues after the store, which has the write (${repetition})`, async () => {
@@ -98,7 +98,7 @@ for (const [what, damage] of tailDamages) {
       await damage(path, lastEntry);
       const { found, log } = await restartTwice(dataDir);
       checkFound(found, storeAhead, "kept");
-      checkRepairTold(log, path, lastEntry.offset);
+      checkRepairLogged(log, path, lastEntry.offset);
     });
   }
 }

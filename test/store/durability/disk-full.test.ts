@@ -14,7 +14,7 @@ for (const place of places) {
   test(`a member with ${place.what} full rejects writes, says why, and recovers when there is space`, async (t) => {
     await onSmallDisk(t, place, async (member, disk) => {
       await fillWhileWriting(member, disk);
-      await checkToldFull(member);
+      await checkReportsFull(member);
       disk.empty();
       await recovered(member);
       await member.check();
@@ -52,7 +52,7 @@ test("a member whose store waits for space still stops, and loses nothing", asyn
 });
 
 /** Clients, operators and probes see it; reads still work. */
-async function checkToldFull(member: CrashingMember): Promise<void> {
+async function checkReportsFull(member: CrashingMember): Promise<void> {
   const { process: server, client } = member;
   const key = Buffer.from("k");
   const put = await client.call(Put, PutRequest.create({ key }));

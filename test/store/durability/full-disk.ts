@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
-import { eventually, type Patience } from "../../support/cluster/eventually.ts";
+import { eventually, type PollOptions } from "../../support/cluster/eventually.ts";
 import type { CallError } from "../../support/etcd-client.ts";
 import { getText } from "../../support/get-text.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
@@ -78,7 +78,7 @@ export async function fillWhileWriting(member: CrashingMember, disk: SmallDisk):
   checkRejections(await member.writingFailed());
 }
 
-export async function becomesHealthy(member: CrashingMember, patience?: Patience): Promise<void> {
+export async function becomesHealthy(member: CrashingMember, pollOptions?: PollOptions): Promise<void> {
   const url = `http://${member.process.endpoint}/health`;
-  await eventually("the member accepts writes again", async () => (await getText(url))?.status === 200, patience);
+  await eventually("the member accepts writes again", async () => (await getText(url))?.status === 200, pollOptions);
 }

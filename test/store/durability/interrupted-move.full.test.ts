@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
-import { etcdutl, saidBy, startOn, storeOf } from "../../bin/etcdutl/etcdutl.ts";
+import { etcdutl, etcdutlOutput, startOn, storeOf } from "../../bin/etcdutl/etcdutl.ts";
 import type { FoundHash } from "../../bin/etcdutl/filling.ts";
 import { type CommandResult, runCommand } from "../../support/command.ts";
 import { filesOf } from "../../support/files-of.ts";
@@ -53,7 +53,7 @@ interface Sources {
   readonly dir: string;
   /** A stopped upstream member. */
   readonly upstream: string;
-  readonly ours: string;
+  readonly appliance: string;
   readonly snapshot: string;
   readonly hash: FoundHash;
 }
@@ -61,14 +61,14 @@ interface Sources {
 async function sources(t: TestContext): Promise<Sources | undefined> {
   if (requireUpstream(t, "etcd") === undefined) return undefined;
   const dir = await temporaryDirectory(t);
-  const [upstream, ours] = ["upstream", "ours"].map((name) => join(dir, "from", name));
+  const [upstream, appliance] = ["upstream", "appliance"].map((name) => join(dir, "from", name));
   const { server, client } = await startOn(t, "upstream", upstream!);
   await client.fill(new SeededRandom(5), { keys: 300, leases: [7n] });
   const hash = await client.hash();
   await server.stop();
-  await saidBy("import", upstream!, "--data-dir", ours!);
+  await etcdutlOutput("import", upstream!, "--data-dir", appliance!);
   const snapshot = await storeOf(upstream!, join(dir, "from", "official.db"));
-  return { dir, upstream: upstream!, ours: ours!, snapshot, hash };
+  return { dir, upstream: upstream!, appliance: appliance!, snapshot, hash };
 }
 
 const commands: Readonly<Record<string, (from: Sources) => readonly string[]>> = {
@@ -82,7 +82,7 @@ const commands: Readonly<Record<string, (from: Sources) => readonly string[]>> =
     join(dir, "to", "wal"),
   ],
   import: ({ upstream }) => ["import", upstream],
-  export: ({ ours }) => ["export", ours, ...(upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [])],
+  export: ({ appliance }) => ["export", appliance, ...(upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [])],
 };
 
 for (const [name, argsOf] of Object.entries(commands)) {
@@ -122,7 +122,7 @@ for (const [name, argsOf] of Object.entries(commands)) {
         assert.match(stderr, /^Error: .*no space left on device.*$/m, what);
         assert.deepEqual(left, [], what);
       }
-      await saidBy(...args);
+      await etcdutlOutput(...args);
       assert.deepEqual(await filesIn(to), whole);
       await rm(to, { recursive: true });
     }
@@ -176,7 +176,7 @@ for (const elsewhere of [false, true]) {
     };
     const start = (nodeArgs: readonly string[]) => {
       const args = ["--data-dir", to, "--import-official-data", ...flags];
-      return TestServer.start("ours", args, { nodeArgs });
+      return TestServer.start("appliance", args, { nodeArgs });
     };
     await prepare();
     const clean = await start(interruptedAt(Number.POSITIVE_INFINITY, "SIGKILL"));
@@ -189,7 +189,7 @@ for (const elsewhere of [false, true]) {
           (server) => server.stop(),
           (error: Error) => assert.match(error.message, /The ours server exited/),
         );
-        const again = await startOn(t, "ours", to, ["--import-official-data", ...flags]);
+        const again = await startOn(t, "appliance", to, ["--import-official-data", ...flags]);
         const what = `${by} at step ${at} of ${count}`;
         assert.deepEqual(await again.client.hash(), from.hash, what);
         await again.server.stop();

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { type Answer, GrpcClient } from "../../support/grpc-client.ts";
+import { type GrpcResult, GrpcClient } from "../../support/grpc-client.ts";
 import { MemberProcess, temporaryDirectory } from "./member-process.ts";
 
 const { PutRequest, RangeRequest, WatchCreateRequest, WatchRequest } = etcdserverpb;
@@ -79,7 +79,7 @@ async function checkAll(dataDir: string, all: readonly Writer[]): Promise<void> 
   const client = new GrpcClient(member.endpoint);
   for (const writer of all) {
     for (let n = 0; n < writer.acknowledged; n++) {
-      const response: Answer = await client.call(Range, RangeRequest.create({ key: writer.keyOf(n) }));
+      const response: GrpcResult = await client.call(Range, RangeRequest.create({ key: writer.keyOf(n) }));
       assert.ok("message" in response && response.message.count !== undefined, `${writer.keyOf(n)} is there`);
     }
   }

@@ -3,7 +3,7 @@
 const withinMsDefault = 30_000;
 const everyMsDefault = 25;
 
-export interface Patience {
+export interface PollOptions {
   /** @default 30000 */
   readonly withinMs?: number;
   /** @default 25 */
@@ -18,7 +18,7 @@ export interface Patience {
 export async function eventually<T>(
   what: string,
   probe: () => Promise<T | undefined | false>,
-  { withinMs = withinMsDefault, everyMs = everyMsDefault }: Patience = {},
+  { withinMs = withinMsDefault, everyMs = everyMsDefault }: PollOptions = {},
 ): Promise<T> {
   const deadline = performance.now() + withinMs;
   for (;;) {

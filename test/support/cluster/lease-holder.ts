@@ -63,7 +63,7 @@ export class LeaseHolder {
     assert.ok(!isGone, "the lease is gone though it was kept alive");
   }
 
-  async #ask<Asked, Answered>(call: RecordedCall<Asked, Answered>): Promise<Outcome> {
+  async #ask<Req, Res>(call: RecordedCall<Req, Res>): Promise<Outcome> {
     const options = { withinMs: this.#responseWithinMs };
     const outcome = await this.#client.call(call.method, call.message, options);
     return outcome.kind === "failed" ? failureOf(outcome.error) : call.outcome(outcome.response);

@@ -56,7 +56,7 @@ export class LoadClient {
     this.#onRecord({ client: this.#name, request, invokedMs, returnedMs, outcome });
   }
 
-  async #ask<Asked, Answered>(call: RecordedCall<Asked, Answered>): Promise<Outcome> {
+  async #ask<Req, Res>(call: RecordedCall<Req, Res>): Promise<Outcome> {
     const options = { withinMs: this.#responseWithinMs };
     const outcome = await this.#client.call(call.method, call.message, options);
     return outcome.kind === "failed" ? failureOf(outcome.error) : call.outcome(outcome.response);

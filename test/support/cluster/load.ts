@@ -115,17 +115,17 @@ export class Load {
   async goesOn(writes = 100, withinMs = 30_000): Promise<void> {
     const goal = this.#acknowledged + writes;
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const look = () => {
+    const poll = () => {
       if (this.#acknowledged >= goal) resolve();
     };
     const late = () => reject(new Error(`${this.#acknowledged} of ${goal} writes after ${withinMs} ms`));
     const timer = setTimeout(late, withinMs);
-    this.#wakers.add(look);
+    this.#wakers.add(poll);
     try {
       await Promise.race([promise, this.#failed]);
     } finally {
       clearTimeout(timer);
-      this.#wakers.delete(look);
+      this.#wakers.delete(poll);
     }
   }
 
@@ -157,10 +157,10 @@ export class Load {
     const empty = RangeRequest.create({ key: Buffer.from(everything.key) });
     const { revision } = (await leader.client.ask(Range, empty)).header!;
     const startRevision = this.#start.revision + 1;
-    const tellers = this.#cluster.running.map(
+    const replayers = this.#cluster.running.map(
       (member, place) => new WatchLog(() => [member], { number: this.#watchers.length + place, startRevision }),
     );
-    const all = [...this.#watchers, ...tellers];
+    const all = [...this.#watchers, ...replayers];
     await Promise.all(all.map((watcher) => watcher.reached(revision)));
     const watches = all.map((watcher) => watcher.stop());
     return { watches, revisions: revisionsOf(watches), lastRevision: revision };

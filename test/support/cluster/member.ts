@@ -9,9 +9,9 @@ import { getText } from "../get-text.ts";
 import { ownCommand } from "../own-command.ts";
 import { ServerLog } from "../server-log.ts";
 import { upstreamEtcd } from "../upstream.ts";
-import { eventually, type Patience } from "./eventually.ts";
+import { eventually, type PollOptions } from "./eventually.ts";
 
-export type MemberKind = "upstream" | "ours";
+export type MemberKind = "upstream" | "appliance";
 
 const stopWithinMs = 30_000;
 
@@ -187,11 +187,11 @@ export class ClusterMember {
   }
 
   /** Resolves when it reports to be healthy. @throws {Error} If it exits, or takes too long. */
-  async ready(patience: Patience = {}): Promise<void> {
+  async ready(pollOptions: PollOptions = {}): Promise<void> {
     await eventually(
       `member ${this.name} is healthy`,
       async () => !this.isRunning || (await this.get("/health"))?.status === 200,
-      patience,
+      pollOptions,
     );
     if (this.isRunning) return;
     await this.exited;

@@ -8,15 +8,15 @@ const KV = services["etcdserverpb.KV"];
 const Lease = services["etcdserverpb.Lease"];
 
 /** One unary call; `Req` and `Res` are the messages of its method. */
-export interface RecordedCall<Asked, Answered> {
-  readonly method: MethodDescriptor<Asked, Answered>;
-  readonly message: Asked;
-  outcome(response: Answered): Outcome & { readonly kind: "ok" };
+export interface RecordedCall<Req, Res> {
+  readonly method: MethodDescriptor<Req, Res>;
+  readonly message: Req;
+  outcome(response: Res): Outcome & { readonly kind: "ok" };
 }
 
 /** Receives a call with its types. */
 export interface CallVisitor<Result> {
-  visit<Asked, Answered>(call: RecordedCall<Asked, Answered>): Result;
+  visit<Req, Res>(call: RecordedCall<Req, Res>): Result;
 }
 
 /** Keep-alives are a stream: see lease-holder.ts. */

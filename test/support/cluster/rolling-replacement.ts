@@ -3,7 +3,7 @@ import { upstreamMinor } from "../upstream.ts";
 import { Cluster } from "./cluster.ts";
 import { Load } from "./load.ts";
 import type { MemberKind } from "./member.ts";
-import { makeRoomFor, ourMinor } from "./versions.ts";
+import { downgradeFor, applianceMinor } from "./versions.ts";
 
 async function replaceAll(cluster: Cluster, kind: MemberKind, load: Load): Promise<void> {
   for (const member of [...cluster.members]) {
@@ -25,9 +25,9 @@ export async function replaceAndRevert(t: TestContext): Promise<number> {
   return Cluster.with({ members: [{ kind }, { kind }, { kind }], args }, async (cluster) => {
     const load = await Load.start(cluster);
     await load.goesOn();
-    await makeRoomFor(cluster, ourMinor);
-    await replaceAll(cluster, "ours", load);
-    await makeRoomFor(cluster, upstreamMinor());
+    await downgradeFor(cluster, applianceMinor);
+    await replaceAll(cluster, "appliance", load);
+    await downgradeFor(cluster, upstreamMinor());
     await replaceAll(cluster, "upstream", load);
     const { writes, unknown, stalls } = await load.finish();
     const stalledMs = Math.round(stalls.totalMs);

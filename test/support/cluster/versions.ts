@@ -9,7 +9,7 @@ const { DowngradeAction, DowngradeRequest } = etcdserverpb;
 const { Downgrade } = services["etcdserverpb.Maintenance"];
 
 /** The `7` of the version that the appliance reports. */
-export const ourMinor: number = Number(etcdVersion.split(".")[1]);
+export const applianceMinor: number = Number(etcdVersion.split(".")[1]);
 
 interface Versions {
   /** `3.4.23` */
@@ -25,7 +25,7 @@ export async function versionsOf(member: ClusterMember): Promise<Versions> {
 }
 
 /** Resolves when every member reports this as the cluster's version. */
-export async function allSay(cluster: Cluster, version: string): Promise<void> {
+export async function waitForClusterVersion(cluster: Cluster, version: string): Promise<void> {
   await eventually(`all members say that the cluster's version is ${version}`, async () => {
     const versions = await Promise.all(cluster.running.map(versionsOf));
     return versions.every(({ etcdcluster }) => etcdcluster === version);
@@ -36,15 +36,15 @@ export async function allSay(cluster: Cluster, version: string): Promise<void> {
  * No member joins a cluster with a later version than its own: before the first one of 3.`minor` joins, a later cluster
  * must be downgraded, one minor version at a time.
  */
-export async function makeRoomFor(cluster: Cluster, minor: number): Promise<void> {
+export async function downgradeFor(cluster: Cluster, minor: number): Promise<void> {
   const servers = await Promise.all(cluster.running.map(versionsOf));
   const oldest = Math.min(...servers.map(({ etcdserver }) => Number(etcdserver.split(".")[1])));
   if (oldest <= minor) return;
-  await allSay(cluster, `3.${oldest}.0`);
+  await waitForClusterVersion(cluster, `3.${oldest}.0`);
   const action = DowngradeAction.ENABLE;
   for (let next = oldest - 1; next >= minor; next--) {
     const { client } = await cluster.leader();
     await client.ask(Downgrade, DowngradeRequest.create({ action, version: `3.${next}` }));
-    await allSay(cluster, `3.${next}.0`);
+    await waitForClusterVersion(cluster, `3.${next}.0`);
   }
 }

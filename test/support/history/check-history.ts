@@ -3,7 +3,7 @@
 // state at that place in the order, and that the order respects real time. Cost: about linear.
 import { checkLeases } from "./check-leases.ts";
 import { checkWatches } from "./check-watches.ts";
-import { explainResponses, leasesOf, misfit, Suspects } from "./explain-revisions.ts";
+import { explainResponses, leasesOf, findMismatch, Suspects } from "./explain-revisions.ts";
 import { isSameChanges, KeySpace } from "./key-space.ts";
 import { SeenRevisions } from "./real-time.ts";
 import type { ClusterHistory, KeySpaceRecord, OperationRecord, RevisionRecord } from "./records.ts";
@@ -56,17 +56,17 @@ function replay(history: ClusterHistory, { seen, violations }: Findings) {
     violations.push({ rule: "one write has one revision", detail });
   }
   const suspects = new Suspects(history, seen);
-  const lookers = byRevisionLookedAt(operations, answered);
+  const readers = groupByRevisionRead(operations, answered);
   const keys = new KeySpace(start);
-  look(keys, { lookers, violations });
+  checkReads(keys, { readers, violations });
   for (const record of revisions) {
     const writer = answered.get(record.revision);
     const leases = writer === undefined ? suspectedLeases(suspects.of(record, keys)) : leasesOf(writer);
     if (writer !== undefined) checkWrite(writer, { record, before: keys, violations });
     keys.advance(record.changes, ({ value }) => leases.get(value ?? "") ?? 0n);
-    look(keys, { lookers, violations });
+    checkReads(keys, { readers, violations });
   }
-  for (const left of [...lookers.values(), ...lost(answered, keys.revision)].flat()) {
+  for (const left of [...readers.values(), ...lost(answered, keys.revision)].flat()) {
     const detail = `${describe(left)} is of a revision after the end, ${keys.revision}`;
     violations.push({ rule: "acknowledged writes are in the history", detail });
   }
@@ -98,47 +98,47 @@ function checkWrite(
     violations.push({ rule: "acknowledged writes are in the history", detail });
     return;
   }
-  const reason = misfit(writer, effect);
+  const reason = findMismatch(writer, effect);
   if (reason === undefined) return;
   violations.push({ rule: "answers fit the state", detail: `${describe(writer)}: ${reason}` });
 }
 
 /** Successful operations that wrote nothing, by the revision whose state they saw. */
-function byRevisionLookedAt(
+function groupByRevisionRead(
   operations: readonly OperationRecord[],
   answered: ReadonlyMap<number, OperationRecord>,
 ): Map<number, OperationRecord[]> {
-  const lookers = new Map<number, OperationRecord[]>();
+  const readers = new Map<number, OperationRecord[]>();
   for (const operation of operations) {
     const { request, outcome } = operation;
-    if (outcome.kind !== "ok" || !looks.has(request.kind)) continue;
+    if (outcome.kind !== "ok" || !readingKinds.has(request.kind)) continue;
     if (answered.get(outcome.revision) === operation) continue;
     const asked = request.kind === "range" ? request.revision : 0;
     const revision = asked > 0 ? asked : outcome.revision;
-    const others = lookers.get(revision);
-    if (others === undefined) lookers.set(revision, [operation]);
+    const others = readers.get(revision);
+    if (others === undefined) readers.set(revision, [operation]);
     else others.push(operation);
   }
-  return lookers;
+  return readers;
 }
 
 /** Operations whose response describes the state at its revision. */
-const looks: ReadonlySet<string> = new Set(["put", "delete", "txn", "range", "revoke"]);
+const readingKinds: ReadonlySet<string> = new Set(["put", "delete", "txn", "range", "revoke"]);
 
-function look(
+function checkReads(
   keys: KeySpace,
-  { lookers, violations }: { readonly lookers: Map<number, OperationRecord[]>; violations: Violation[] },
+  { readers, violations }: { readonly readers: Map<number, OperationRecord[]>; violations: Violation[] },
 ): void {
-  for (const operation of lookers.get(keys.revision) ?? []) {
+  for (const operation of readers.get(keys.revision) ?? []) {
     const effect = keys.effectOf(operation.request);
     const reason =
       effect.changes.length > 0
         ? `it changed nothing, but should have written ${text(effect.changes)}`
-        : misfit(operation, effect);
+        : findMismatch(operation, effect);
     if (reason === undefined) continue;
     violations.push({ rule: "answers fit the state", detail: `${describe(operation)}: ${reason}` });
   }
-  lookers.delete(keys.revision);
+  readers.delete(keys.revision);
 }
 
 function checkRealTime(operations: readonly OperationRecord[], { seen, violations }: Findings): void {

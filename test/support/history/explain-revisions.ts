@@ -1,6 +1,6 @@
 // Finds the operation that caused each revision. A response is certain. A revision without one must be the work of an
 // operation with an unknown outcome, or of an expired lease, and each of those has an effect at most once.
-import { type Effect, isSameChanges, isSamePairs, type KeySpace } from "./key-space.ts";
+import { type Effect, isSameChanges, isSameKeyValues, type KeySpace } from "./key-space.ts";
 import type { SeenRevisions } from "./real-time.ts";
 import type { ClusterHistory, OperationRecord, RevisionRecord } from "./records.ts";
 import { text } from "./violation.ts";
@@ -123,7 +123,7 @@ export function leasesOf({ request }: OperationRecord): ReadonlyMap<string, bigi
 }
 
 /** Why the response contradicts what the operation does in this state; undefined if it does not. */
-export function misfit({ request, outcome }: OperationRecord, effect: Effect): string | undefined {
+export function findMismatch({ request, outcome }: OperationRecord, effect: Effect): string | undefined {
   if (outcome.kind !== "ok") return undefined;
   if (request.kind === "txn" && outcome.succeeded !== effect.succeeded) {
     return `its comparison must have come out ${effect.succeeded ? "true" : "false"}`;
@@ -132,7 +132,7 @@ export function misfit({ request, outcome }: OperationRecord, effect: Effect): s
     return `it says that it deleted ${outcome.deleted} keys, there were ${effect.deleted}`;
   }
   const found = outcome.pairs;
-  if (found !== undefined && !isSamePairs(found, effect.pairs)) {
+  if (found !== undefined && !isSameKeyValues(found, effect.pairs)) {
     return `it found ${text(found)}, there was ${text(effect.pairs)}`;
   }
   return undefined;

@@ -143,7 +143,7 @@ export function isSameChanges(a: readonly Change[], b: readonly Change[]): boole
   );
 }
 
-export function isSamePairs(a: readonly Pair[], b: readonly Pair[]): boolean {
+export function isSameKeyValues(a: readonly Pair[], b: readonly Pair[]): boolean {
   return a.length === b.length && a.every((pair, place) => isSamePair(pair, b[place]!));
 }
 

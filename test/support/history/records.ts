@@ -89,10 +89,10 @@ export type Outcome =
   /** Lost, or failed with an error that leaves the result open: it has its effect once or never, now or later. */
   | { readonly kind: "unknown"; readonly error: string };
 
-export interface OperationRecord<Asked extends Request = Request> {
+export interface OperationRecord<Req extends Request = Request> {
   /** The client, for messages. */
   readonly client: string;
-  readonly request: Asked;
+  readonly request: Req;
   readonly invokedMs: number;
   /** When the outcome was known. */
   readonly returnedMs: number;

@@ -3,13 +3,13 @@ import { readFile } from "node:fs/promises";
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { createServer as createSecureServer } from "node:tls";
-import { certificatesHere } from "../../../admin/certs/show.ts";
+import { listCertificates } from "../../../admin/certs/show.ts";
 import { ClusterGateway, serveCluster } from "../../../console/backend/cluster/index.ts";
 import { ClusterConsoleApi } from "../../../console/index.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, type FlagValues } from "../../../platform/cli/index.ts";
-import { listenUrlOf, openListener, parseListenUrl, RealClock } from "../../../platform/host/index.ts";
+import { resolveListenUrl, openListener, parseListenUrl, RealClock } from "../../../platform/host/index.ts";
 import { readCertPaths } from "../cert-paths.ts";
-import { checkCredentials, type Setting, settingOf } from "../connection.ts";
+import { checkCredentials, type CommandConfig, loadCommandConfig } from "../connection.ts";
 import { readLocalChecks } from "../doctor.ts";
 import { logWarning } from "../log-line.ts";
 import { openBrowser } from "./open-browser.ts";
@@ -21,7 +21,7 @@ const passwordCharsMin = 12;
 export async function serveConsole(invocation: CliInvocation): Promise<void> {
   const { args, flags, io } = invocation;
   if (args.length > 0) throw badArguments("console command accepts no arguments");
-  const setting = await settingOf(invocation);
+  const setting = await loadCommandConfig(invocation);
   const listen = await readListener(flags, setting);
   await checkCredentials(setting);
   const clock = new RealClock();
@@ -45,7 +45,7 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
     auditLogs: flags.list("audit-log"),
     now: () => io.date(),
     listLocalCertificates: async () =>
-      (await certificatesHere({ ...readCertPaths(invocation.flags), now: invocation.io.date() })).map(
+      (await listCertificates({ ...readCertPaths(invocation.flags), now: invocation.io.date() })).map(
         ({ name, ...facts }) => ({ ...facts, holder: name }),
       ),
   });
@@ -101,7 +101,7 @@ interface Listener {
 }
 
 /** @throws {CliError} */
-async function readListener(flags: FlagValues, { clientOptions }: Setting): Promise<Listener> {
+async function readListener(flags: FlagValues, { clientOptions }: CommandConfig): Promise<Listener> {
   const [listen, certFile, keyFile, passwordFile] = [
     ...["listen", "cert-file", "key-file", "password-file"].map((name) => flags.text(name)),
   ] as [string, string, string, string];
@@ -111,7 +111,7 @@ async function readListener(flags: FlagValues, { clientOptions }: Setting): Prom
   const isSecure = certFile !== "";
   const host = listen.includes(":") && !listen.startsWith("[") ? `[${listen}]` : listen;
   const url = await orCliError(() =>
-    listenUrlOf(`${host}:${flags.number("port")}`, {
+    resolveListenUrl(`${host}:${flags.number("port")}`, {
       setting: "--listen, --port",
       scheme: isSecure ? "https" : "http",
     }),

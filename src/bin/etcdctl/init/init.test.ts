@@ -10,7 +10,7 @@ import { rejectUnreachable } from "../../../admin/init/join-cluster.ts";
 import { startCommand } from "../../../admin/init/next-steps.ts";
 import { shippedConf } from "../../../admin/init/shipped-conf.ts";
 import { parseHosts } from "../../../admin/init/validate.ts";
-import { answering, FakeServer } from "../../../client/core/testing/fake-server.ts";
+import { unaryHandler, FakeServer } from "../../../client/core/testing/fake-server.ts";
 import { fakeIo } from "../../../platform/cli/testing/fake-io.ts";
 import { PowerCut } from "../../../platform/host/testing/power-cut.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
@@ -216,8 +216,8 @@ async function cluster(t: TestContext) {
     Member.create({ id: 0xbn, name: "", peerUrls: ["http://10.0.0.2:2380"] }),
   ];
   const server = await FakeServer.start(t, [
-    answering(MemberList, () => MemberListResponse.create({ members })),
-    answering(MemberAdd, ({ peerUrls, isLearner }) => {
+    unaryHandler(MemberList, () => MemberListResponse.create({ members })),
+    unaryHandler(MemberAdd, ({ peerUrls, isLearner }) => {
       const member = Member.create({ id: 0xcn, peerUrls, isLearner });
       members.push(member);
       return MemberAddResponse.create({ member, members });

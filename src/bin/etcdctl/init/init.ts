@@ -26,8 +26,8 @@ import {
 } from "../../../platform/cli/index.ts";
 import { createReporter } from "../admin-adapter.ts";
 import { readCertPaths } from "../cert-paths.ts";
-import { clientOptions, endpointsOf, prepare } from "../connection.ts";
-import { ask, oneOf } from "../prompt.ts";
+import { clientOptions, resolveEndpoints, prepare } from "../connection.ts";
+import { promptLine, oneOf } from "../prompt.ts";
 import { confirmAndRun, readTaskOptions } from "../run-task.ts";
 import { isPlanned, readPlan } from "./plan-flags.ts";
 import { promptForPlan } from "./plan-prompts.ts";
@@ -111,7 +111,7 @@ async function mayReplace(
   if (flags.bool("force")) return true;
   if (isInteractive) {
     const question = `${file} has been changed since it was installed. Replace it, keeping the old one? yes or no`;
-    const response = await ask(io, { text: question, check: oneOf("yes", "no") });
+    const response = await promptLine(io, { text: question, check: oneOf("yes", "no") });
     if (response === "yes") return true;
   }
   const advice = "--force replaces it and keeps a copy, --file writes another file, and --file - prints the settings";
@@ -173,7 +173,7 @@ async function useMemberCertificate(flags: FlagValues, plan: JoinPlan): Promise<
 
 async function readConnectOptions(invocation: CliInvocation): Promise<ConnectOptions> {
   return {
-    clientOptions: await clientOptions(invocation, await endpointsOf(invocation)),
+    clientOptions: await clientOptions(invocation, await resolveEndpoints(invocation)),
     options: { timeoutMs: invocation.flags.durationMs("command-timeout") },
   };
 }

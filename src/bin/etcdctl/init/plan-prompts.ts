@@ -2,16 +2,16 @@
 
 import { checkAddress, checkMemberName, parseHosts } from "../../../admin/init/validate.ts";
 import type { CliIo, FlagValues } from "../../../platform/cli/index.ts";
-import { ask, oneOf, type Prompt } from "../prompt.ts";
+import { promptLine, oneOf, type Prompt } from "../prompt.ts";
 
 /** @throws {CliError} */
 export async function promptForPlan(io: CliIo, flags: FlagValues): Promise<void> {
   if (!flags.isGiven("tls")) {
     const text = "Encrypt connections and accept only clients and members with a certificate (TLS)? yes or no";
-    const response = await ask(io, { text, fallback: "yes", check: oneOf("yes", "no") });
+    const response = await promptLine(io, { text, fallback: "yes", check: oneOf("yes", "no") });
     flags.set("tls", String(response === "yes"));
   }
-  const kind = await ask(io, {
+  const kind = await promptLine(io, {
     text: "What do you want to set up? 1: a single member, 2: a new cluster, 3: a member of a running cluster",
     fallback: "1",
     check: oneOf("1", "2", "3"),
@@ -32,7 +32,7 @@ async function promptForFlag(flag: string, { io, flags }: PromptContext, questio
   if (flags.isGiven(flag)) return;
   const initial = flags.text(flag);
   const withInitial = initial === "" ? question : { fallback: initial, ...question };
-  flags.set(flag, await ask(io, withInitial));
+  flags.set(flag, await promptLine(io, withInitial));
 }
 
 async function promptForSingle(io: CliIo, flags: FlagValues): Promise<void> {
@@ -66,7 +66,7 @@ async function promptForJoin(io: CliIo, flags: FlagValues): Promise<void> {
   if (!flags.isGiven("endpoints")) {
     const scheme = flags.bool("tls") ? "https" : "http";
     const text = `Client address of a running member, as ${scheme}://10.0.0.1:2379`;
-    flags.set("endpoints", await ask(io, { text }));
+    flags.set("endpoints", await promptLine(io, { text }));
   }
   await promptForFlag("name", context, nameQuestion);
   await promptForFlag("address", context, {
@@ -75,7 +75,7 @@ async function promptForJoin(io: CliIo, flags: FlagValues): Promise<void> {
   });
   if (flags.isGiven("add")) return;
   const text = "Add it to the cluster now (member add)? yes or no";
-  const response = await ask(io, { text, fallback: "yes", check: oneOf("yes", "no") });
+  const response = await promptLine(io, { text, fallback: "yes", check: oneOf("yes", "no") });
   flags.set("add", String(response === "yes"));
 }
 

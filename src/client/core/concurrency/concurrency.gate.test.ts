@@ -22,7 +22,7 @@ interface Place {
   session(): Promise<Session>;
 }
 
-async function setUp(t: TestContext, kind: "ours" | "upstream"): Promise<Place | undefined> {
+async function setUp(t: TestContext, kind: "appliance" | "upstream"): Promise<Place | undefined> {
   if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return undefined;
   const server = await TestServer.start(kind);
   t.after(() => server.stop());
@@ -46,7 +46,7 @@ async function queued(client: Client, prefix: string, count: number): Promise<vo
   }
 }
 
-for (const kind of ["upstream", "ours"] as const) {
+for (const kind of ["upstream", "appliance"] as const) {
   test(`sessions and their leases at the server "${kind}"`, async (t) => {
     const place = await setUp(t, kind);
     if (place === undefined) return;

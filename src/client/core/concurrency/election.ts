@@ -4,14 +4,14 @@ import { etcdserverpb, mvccpb, services } from "../../../wire/protobuf/index.ts"
 import { type CallOptions, ClientError, prefixRange } from "../../light/index.ts";
 import { streamLimits } from "../limits.ts";
 import {
-  type CallTime,
+  type CancelOptions,
   claim,
   deletion,
   type Holder,
   ifOwner,
   oldestUnder,
-  type Place,
-  placeUnder,
+  type QueueSlot,
+  createQueueSlot,
   replacement,
 } from "./ownership.ts";
 import { waitDeletes } from "./wait-deletes.ts";
@@ -29,26 +29,26 @@ export class ElectionError extends Error {
   }
 }
 
-type Standing = { readonly kind: "none" } | { readonly kind: "candidate"; readonly revision: number };
+type Candidacy = { readonly kind: "none" } | { readonly kind: "candidate"; readonly revision: number };
 
 export class Election {
-  readonly #place: Place;
-  #standing: Standing = { kind: "none" };
+  readonly #slot: QueueSlot;
+  #candidacy: Candidacy = { kind: "none" };
   #header: etcdserverpb.ResponseHeader | undefined;
 
   /** Only candidates need a lease. */
   constructor(session: Holder, name: string) {
-    this.#place = placeUnder(session, name);
+    this.#slot = createQueueSlot(session, name);
   }
 
   /** The candidate's key; empty if it is not a candidate. */
   get key(): string {
-    return this.#standing.kind === "none" ? "" : this.#place.key.toString();
+    return this.#candidacy.kind === "none" ? "" : this.#slot.key.toString();
   }
 
   /** Create revision of the candidate's key; 0 if it is not a candidate. */
   get revision(): number {
-    return this.#standing.kind === "none" ? 0 : this.#standing.revision;
+    return this.#candidacy.kind === "none" ? 0 : this.#candidacy.revision;
   }
 
   /** Header of the last response that changed something. */
@@ -60,10 +60,10 @@ export class Election {
    * Campaigns and waits until elected. Cancelling the wait withdraws the candidacy.
    * @throws {ClientError}
    */
-  async campaign(value: Buffer, time: CallTime = {}): Promise<void> {
-    const { session, prefix } = this.#place;
-    const claimed = await claim(this.#place, value, time);
-    this.#standing = { kind: "candidate", revision: claimed.revision };
+  async campaign(value: Buffer, time: CancelOptions = {}): Promise<void> {
+    const { session, prefix } = this.#slot;
+    const claimed = await claim(this.#slot, value, time);
+    this.#candidacy = { kind: "candidate", revision: claimed.revision };
     try {
       if (claimed.value !== undefined && !claimed.value.equals(value)) await this.proclaim(value, time);
       const createdUpTo = claimed.revision - 1;
@@ -77,14 +77,14 @@ export class Election {
   }
 
   /** Changes the proclamation. @throws {ElectionError} if it is not a candidate any more @throws {ClientError} */
-  async proclaim(value: Buffer, time: CallTime = {}): Promise<void> {
-    if (this.#standing.kind === "none") throw new ElectionError("not leader");
-    const { revision } = this.#standing;
-    const { session, key } = this.#place;
+  async proclaim(value: Buffer, time: CancelOptions = {}): Promise<void> {
+    if (this.#candidacy.kind === "none") throw new ElectionError("not leader");
+    const { revision } = this.#candidacy;
+    const { session, key } = this.#slot;
     const operation = replacement(key, value, session.leaseId);
-    const { succeeded, header } = await ifOwner({ ...this.#place, revision }, operation, time);
+    const { succeeded, header } = await ifOwner({ ...this.#slot, revision }, operation, time);
     if (!succeeded) {
-      this.#standing = { kind: "none" };
+      this.#candidacy = { kind: "none" };
       throw new ElectionError("not leader");
     }
     this.#header = header;
@@ -96,24 +96,24 @@ export class Election {
   }
 
   async #resign(time: CallOptions): Promise<void> {
-    if (this.#standing.kind === "none") return;
-    const { revision } = this.#standing;
-    this.#standing = { kind: "none" };
-    const operation = deletion(this.#place.key);
-    this.#header = (await ifOwner({ ...this.#place, revision }, operation, time)).header;
+    if (this.#candidacy.kind === "none") return;
+    const { revision } = this.#candidacy;
+    this.#candidacy = { kind: "none" };
+    const operation = deletion(this.#slot.key);
+    this.#header = (await ifOwner({ ...this.#slot, revision }, operation, time)).header;
   }
 
   /** The leader's key and proclamation. @throws {ElectionError} if there is no leader @throws {ClientError} */
-  async leader(time: CallTime = {}): Promise<etcdserverpb.RangeResponse> {
-    const { session, prefix } = this.#place;
+  async leader(time: CancelOptions = {}): Promise<etcdserverpb.RangeResponse> {
+    const { session, prefix } = this.#slot;
     const response = await session.client.unary(Range, oldestUnder(prefix), time);
     if (response.kvs.length === 0) throw new ElectionError("no leader");
     return response;
   }
 
   /** The leader, now and after each change of leader or proclamation; until the signal aborts. @throws {ClientError} */
-  async *observe(time: CallTime = {}): AsyncGenerator<etcdserverpb.RangeResponse> {
-    const { prefix, session } = this.#place;
+  async *observe(time: CancelOptions = {}): AsyncGenerator<etcdserverpb.RangeResponse> {
+    const { prefix, session } = this.#slot;
     try {
       for (;;) {
         const response = await session.client.unary(Range, oldestUnder(prefix), time);
@@ -121,9 +121,9 @@ export class Election {
         const elected =
           present === undefined
             ? await this.#firstElected(response.header?.revision ?? 0, time)
-            : { key: present.key, revision: response.header?.revision ?? 0, answer: response };
+            : { key: present.key, revision: response.header?.revision ?? 0, response };
         if (elected === undefined) return;
-        yield elected.answer;
+        yield elected.response;
         yield* this.#proclamations(elected, time);
         if (time.signal?.aborted === true) return;
       }
@@ -134,25 +134,25 @@ export class Election {
   }
 
   /** The first key put under the prefix after `revision`. */
-  async #firstElected(revision: number, { signal }: CallTime): Promise<Elected | undefined> {
-    const { prefix, session } = this.#place;
+  async #firstElected(revision: number, { signal }: CancelOptions): Promise<Elected | undefined> {
+    const { prefix, session } = this.#slot;
     const range = prefixRange(prefix);
     const watch = session.client.watch({ ...range, startRevision: revision + 1, signal });
     for await (const { events, header } of watch) {
       const kv = events.find(({ type }) => type === EventType.PUT)?.kv;
-      if (kv !== undefined) return electedOf(kv, header);
+      if (kv !== undefined) return toElected(kv, header);
     }
     return undefined;
   }
 
   /** The leader's later proclamations, until its key is deleted. */
-  async *#proclamations({ key, revision }: Elected, { signal }: CallTime): AsyncGenerator<etcdserverpb.RangeResponse> {
-    const { client } = this.#place.session;
+  async *#proclamations({ key, revision }: Elected, { signal }: CancelOptions): AsyncGenerator<etcdserverpb.RangeResponse> {
+    const { client } = this.#slot.session;
     const watch = client.watch({ key, startRevision: revision + 1, signal });
     for await (const { events, header } of watch) {
       for (const { type, kv } of events) {
         if (type === EventType.DELETE) return;
-        if (kv !== undefined) yield electedOf(kv, header).answer;
+        if (kv !== undefined) yield toElected(kv, header).response;
       }
     }
   }
@@ -162,9 +162,9 @@ interface Elected {
   readonly key: Buffer;
   /** `response` includes everything up to this revision. */
   readonly revision: number;
-  readonly answer: etcdserverpb.RangeResponse;
+  readonly response: etcdserverpb.RangeResponse;
 }
 
-function electedOf(kv: mvccpb.KeyValue, header: etcdserverpb.ResponseHeader | undefined): Elected {
-  return { key: kv.key, revision: kv.modRevision, answer: RangeResponse.create({ header, kvs: [kv] }) };
+function toElected(kv: mvccpb.KeyValue, header: etcdserverpb.ResponseHeader | undefined): Elected {
+  return { key: kv.key, revision: kv.modRevision, response: RangeResponse.create({ header, kvs: [kv] }) };
 }

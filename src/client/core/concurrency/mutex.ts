@@ -3,7 +3,7 @@
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import type { CallOptions } from "../../light/index.ts";
 import { streamLimits } from "../limits.ts";
-import { type CallTime, claim, type Place, placeUnder } from "./ownership.ts";
+import { type CancelOptions, claim, type QueueSlot, createQueueSlot } from "./ownership.ts";
 import type { Session } from "./session.ts";
 import { waitDeletes } from "./wait-deletes.ts";
 
@@ -23,17 +23,17 @@ export class SessionExpired extends Error {
 }
 
 export class Mutex {
-  readonly #place: Place;
+  readonly #slot: QueueSlot;
   #header: etcdserverpb.ResponseHeader | undefined;
   #revision = 0;
 
   constructor(session: Session, name: string) {
-    this.#place = placeUnder(session, name);
+    this.#slot = createQueueSlot(session, name);
   }
 
   /** The key that exists as long as the lock is held or waited for. */
   get key(): string {
-    return this.#place.key.toString();
+    return this.#slot.key.toString();
   }
 
   /** Create revision of the key, set after a lock attempt. It increases with each owner. */
@@ -52,13 +52,13 @@ export class Mutex {
    * closed.
    * @throws {ClientError} @throws {SessionExpired}
    */
-  async lock(time: CallTime = {}): Promise<void> {
+  async lock(time: CancelOptions = {}): Promise<void> {
     const { header, revision, isFirst } = await this.#claim(time);
     if (isFirst) {
       this.#header = header;
       return;
     }
-    const { session, prefix, key } = this.#place;
+    const { session, prefix, key } = this.#slot;
     try {
       const { signal } = time;
       await waitDeletes(session.client, { prefix, createdUpTo: revision - 1, signal });
@@ -72,7 +72,7 @@ export class Mutex {
   }
 
   /** Whether the lock was free, or already held by this session. @throws {ClientError} */
-  async tryLock(time: CallTime = {}): Promise<boolean> {
+  async tryLock(time: CancelOptions = {}): Promise<boolean> {
     const { header, isFirst } = await this.#claim(time);
     if (isFirst) this.#header = header;
     else await this.unlock();
@@ -90,16 +90,16 @@ export class Mutex {
   }
 
   async #delete(time: CallOptions): Promise<void> {
-    const { session, key } = this.#place;
+    const { session, key } = this.#slot;
     await session.client.unary(DeleteRange, DeleteRangeRequest.create({ key }), time);
   }
 
-  async #claim(time: CallTime): Promise<{
+  async #claim(time: CancelOptions): Promise<{
     readonly header: etcdserverpb.ResponseHeader | undefined;
     readonly revision: number;
     readonly isFirst: boolean;
   }> {
-    const { header, revision, oldestRevision } = await claim(this.#place, nothing, time);
+    const { header, revision, oldestRevision } = await claim(this.#slot, nothing, time);
     this.#revision = revision;
     return { header, revision, isFirst: oldestRevision === undefined || oldestRevision === revision };
   }

@@ -16,7 +16,7 @@ const {
   TxnRequest,
 } = etcdserverpb;
 
-export interface CallTime {
+export interface CancelOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -24,7 +24,7 @@ export interface CallTime {
 export type Holder = Pick<Session, "client" | "leaseId">;
 
 /** A session's key in a queue: there is one per session and queue. */
-export interface Place {
+export interface QueueSlot {
   readonly session: Holder;
   /** `<name>/` */
   readonly prefix: Buffer;
@@ -32,7 +32,7 @@ export interface Place {
   readonly key: Buffer;
 }
 
-export function placeUnder(session: Holder, name: string): Place {
+export function createQueueSlot(session: Holder, name: string): QueueSlot {
   const prefix = Buffer.from(`${name}/`);
   const lease = BigInt.asUintN(64, session.leaseId).toString(16);
   return { session, prefix, key: Buffer.concat([prefix, Buffer.from(lease)]) };
@@ -68,7 +68,7 @@ interface Claim {
 }
 
 /** Creates the session's key unless it exists, and returns the owner. @throws {ClientError} */
-export async function claim({ session, prefix, key }: Place, value: Buffer, { signal }: CallTime): Promise<Claim> {
+export async function claim({ session, prefix, key }: QueueSlot, value: Buffer, { signal }: CancelOptions): Promise<Claim> {
   const requestPut = PutRequest.create({ key, value, lease: session.leaseId });
   const oldest = RequestOp.create({ requestRange: oldestUnder(prefix) });
   const request = TxnRequest.create({
@@ -88,7 +88,7 @@ export async function claim({ session, prefix, key }: Place, value: Buffer, { si
 
 /** Runs `operation` if the session's key is still the one created at `revision`. @throws {ClientError} */
 export function ifOwner(
-  { session, key, revision }: Place & { readonly revision: number },
+  { session, key, revision }: QueueSlot & { readonly revision: number },
   operation: etcdserverpb.RequestOp,
   time: CallOptions = {},
 ): Promise<etcdserverpb.TxnResponse> {

@@ -46,10 +46,10 @@ export interface Session {
 export async function openSession(client: Client, options: SessionOptions = {}): Promise<Session> {
   const { signal, timeoutMs, ttlSeconds: wantedSeconds = 0 } = options;
   const wanted = { leaseId: options.leaseId, ttlSeconds: wantedSeconds > 0 ? wantedSeconds : defaultTtlSeconds };
-  const { endsMs, leaseId, ttlSeconds } = await leaseOf(client, wanted, { signal, timeoutMs });
+  const { endsMs, leaseId, ttlSeconds } = await obtainLease(client, wanted, { signal, timeoutMs });
   const lost = new AbortController();
   const stopped = new AbortController();
-  const kept = keep(client, leaseId, { endsMs, signal: stopped.signal }).finally(() => lost.abort());
+  const kept = runKeepAlive(client, leaseId, { endsMs, signal: stopped.signal }).finally(() => lost.abort());
   const orphan = () => {
     stopped.abort();
     return kept;
@@ -76,7 +76,7 @@ interface KnownLease {
 }
 
 /** The existing lease, or a new one. */
-async function leaseOf(
+async function obtainLease(
   client: Client,
   { leaseId, ttlSeconds }: { leaseId: bigint | undefined; ttlSeconds: number },
   options: CallOptions,
@@ -90,7 +90,7 @@ async function leaseOf(
 }
 
 /** Runs until the lease is gone for any reason; `lost` informs the session's holder. */
-async function keep(
+async function runKeepAlive(
   client: Client,
   leaseId: bigint,
   options: { readonly endsMs: number | undefined; readonly signal: AbortSignal },

@@ -50,7 +50,7 @@ export class LeaseRenewer {
         }
         this.#logins = 0;
         if (error !== undefined && isLost(error)) throw error;
-        return error?.message === silence ? 0 : streamLimits.keepAliveReopenMs;
+        return error?.message === noResponseMessage ? 0 : streamLimits.keepAliveReopenMs;
       },
       onFailure: (error) => this.close(error),
     });
@@ -127,10 +127,10 @@ export class LeaseRenewer {
     const nowMs = this.#servers.deps.monotonicMs();
     for (const renewal of [...this.#renewals.values()]) {
       if (renewal.deadlineMs <= nowMs) this.#drop(renewal, undefined);
-      else if (silentFromMs(renewal) <= nowMs && this.#stream !== undefined) {
+      else if (responseDeadlineMs(renewal) <= nowMs && this.#stream !== undefined) {
         const stream = this.#stream;
         this.#stream = undefined;
-        const reason = new ClientError({ code: Status.unavailable, message: silence });
+        const reason = new ClientError({ code: Status.unavailable, message: noResponseMessage });
         this.#servers.abandonStream(stream, reason);
       } else if (renewal.dueMs <= nowMs && this.#stream !== undefined) {
         // The response sets the time of the next renewal; until then it is not sent again on this stream.
@@ -148,7 +148,7 @@ export class LeaseRenewer {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const renewal of this.#renewals.values()) {
       nextMs = Math.min(nextMs, renewal.deadlineMs);
-      if (this.#stream !== undefined) nextMs = Math.min(nextMs, renewal.dueMs, silentFromMs(renewal));
+      if (this.#stream !== undefined) nextMs = Math.min(nextMs, renewal.dueMs, responseDeadlineMs(renewal));
     }
     if (nextMs === Number.POSITIVE_INFINITY) return;
     const { deps } = this.#servers;
@@ -168,10 +168,10 @@ export class LeaseRenewer {
   }
 }
 
-const silence = "no response to lease renewals";
+const noResponseMessage = "no response to lease renewals";
 
 /** When the stream counts as lost if the response has not come. */
-function silentFromMs({ sentMs, ttlMs }: Renewal): number {
+function responseDeadlineMs({ sentMs, ttlMs }: Renewal): number {
   if (sentMs === undefined) return Number.POSITIVE_INFINITY;
   return sentMs + Math.max(ttlMs / 3, streamLimits.keepAliveResponseMsMin);
 }

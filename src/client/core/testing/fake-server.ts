@@ -43,14 +43,14 @@ function named<Q, A>(method: MethodDescriptor<Q, A>, handler: Handler): FakeMeth
 }
 
 /** Responds to each request with the result of `respond`, or with the error it throws. */
-export function answering<Q, A>(
+export function unaryHandler<Q, A>(
   method: MethodDescriptor<Q, A>,
-  answer: (request: Q, metadata: Metadata) => A | Promise<A>,
+  respond: (request: Q, metadata: Metadata) => A | Promise<A>,
 ): FakeMethod {
   return named(method, ({ calls }) => (call: ServerUnaryCall<Q, A>, done: sendUnaryData<A>) => {
     calls.push({ path: method.path, metadata: call.metadata });
     Promise.resolve()
-      .then(() => answer(call.request, call.metadata))
+      .then(() => respond(call.request, call.metadata))
       .then(
         (value) => done(null, value),
         (error: Rejection) => done({ code: error.code, details: error.message }),

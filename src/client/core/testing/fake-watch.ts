@@ -30,7 +30,7 @@ class ServedWatches {
     return (await this.request()).createRequest!;
   }
 
-  answer(fields: Partial<Response> & { revision?: number }): void {
+  respond(fields: Partial<Response> & { revision?: number }): void {
     const header = ResponseHeader.create({ revision: fields.revision ?? 1 });
     this.call.write(WatchResponse.create({ header, ...fields }));
   }
@@ -38,14 +38,14 @@ class ServedWatches {
   /** Accepts the next request as watch `watchId`. */
   async create(watchId: number, revision: number): Promise<etcdserverpb.WatchCreateRequest> {
     const request = await this.creation();
-    this.answer({ watchId: BigInt(watchId), created: true, revision });
+    this.respond({ watchId: BigInt(watchId), created: true, revision });
     return request;
   }
 
   /** Puts at these revisions, with the revisions as values. `more`: the response continues. */
   events(watchId: number, revisions: readonly number[], more = false): void {
     const events = revisions.map((revision) => putEvent(revision, Buffer.from(String(revision))));
-    this.answer({ watchId: BigInt(watchId), events, fragment: more, revision: revisions.at(-1)! });
+    this.respond({ watchId: BigInt(watchId), events, fragment: more, revision: revisions.at(-1)! });
   }
 
   fail(code: number, details: string): void {

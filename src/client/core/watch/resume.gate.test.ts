@@ -12,7 +12,7 @@ const { Put } = services["etcdserverpb.KV"];
 const puts = 600;
 const soon = { timeoutMs: 10_000 };
 
-for (const kind of ["upstream", "ours"] as const) {
+for (const kind of ["upstream", "appliance"] as const) {
   test(`no event is lost or duplicated at the server "${kind}"`, async (t) => {
     if (kind === "upstream" && requireUpstream(t, "etcd") === undefined) return;
     const server = await TestServer.start(kind);

@@ -1,19 +1,19 @@
 import { etcdErrors } from "../../../platform/base/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
-import { ClientError, type ClientErrorFacts, Status } from "../../light/index.ts";
+import { ClientError, type ClientErrorInit, Status } from "../../light/index.ts";
 
 /** The server cancelled a watch with a watch response. */
 export class WatchCanceled extends ClientError {
-  readonly answer: etcdserverpb.WatchResponse;
+  readonly response: etcdserverpb.WatchResponse;
 
-  constructor(response: etcdserverpb.WatchResponse, facts: ClientErrorFacts) {
+  constructor(response: etcdserverpb.WatchResponse, facts: ClientErrorInit) {
     super(facts);
-    this.answer = response;
+    this.response = response;
   }
 }
 
 /** Why the server cancelled a watch (etcd: WatchResponse.Err of client/v3). */
-export function failureOfWatch(response: etcdserverpb.WatchResponse): WatchCanceled {
+export function toWatchError(response: etcdserverpb.WatchResponse): WatchCanceled {
   const { cancelReason, compactRevision } = response;
   if (compactRevision !== 0) {
     return new WatchCanceled(response, { ...etcdErrors.Compacted, compactRevision });

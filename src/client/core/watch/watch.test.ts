@@ -5,7 +5,7 @@ import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { ClientError, type ClientOptions, Status } from "../../light/index.ts";
 import { Client } from "../client.ts";
 import { streamLimits } from "../limits.ts";
-import { answering, FakeServer } from "../testing/fake-server.ts";
+import { unaryHandler, FakeServer } from "../testing/fake-server.ts";
 import { FakeWatches, putEvent } from "../testing/fake-watch.ts";
 import type { WatchOptions } from "./watch-options.ts";
 
@@ -24,7 +24,7 @@ async function setUp(t: TestContext, options: Partial<ClientOptions> = {}): Prom
   const watches = new FakeWatches();
   const server = await FakeServer.start(t, [
     watches.method,
-    answering(Authenticate, () => AuthenticateResponse.create({ token: "t" })),
+    unaryHandler(Authenticate, () => AuthenticateResponse.create({ token: "t" })),
   ]);
   const client = new Client({ endpoints: [server.endpoint], ...options });
   t.after(() => client.close());
@@ -120,11 +120,11 @@ test("a progress notification moves the position of a watch; the response to a r
   const responses = client.watch({ ...key, progressNotify: true });
   const first = await watches.next();
   await first.create(0, 10);
-  first.answer({ watchId: 0n, revision: 25 });
+  first.respond({ watchId: 0n, revision: 25 });
   assert.equal((await responses.next()).value.header.revision, 25);
   client.requestProgress();
   assert.ok((await first.request()).progressRequest);
-  first.answer({ watchId: -1n, revision: 40 });
+  first.respond({ watchId: -1n, revision: 40 });
   assert.equal((await responses.next()).value.header.revision, 40);
   first.fail(Status.unavailable, "gone");
   assert.equal((await (await watches.next()).creation()).startRevision, 26n);
@@ -137,7 +137,7 @@ test("a progress request waits until there is a watch", async (t) => {
   const stream = await watches.next();
   await stream.create(0, 10);
   assert.ok((await stream.request()).progressRequest);
-  stream.answer({ watchId: -1n, revision: 12 });
+  stream.respond({ watchId: -1n, revision: 12 });
   assert.equal((await responses.next()).value.header.revision, 12);
 });
 
@@ -165,7 +165,7 @@ test("compaction ends a watch, and the error has the compact revision", async (t
   const responses = client.watch({ ...key, startRevision: 3 });
   const stream = await watches.next();
   await stream.create(0, 10);
-  stream.answer({ watchId: 0n, canceled: true, compactRevision: 8 });
+  stream.respond({ watchId: 0n, canceled: true, compactRevision: 8 });
   const error = await failureOf(responses);
   assert.equal(error.code, Status.outOfRange);
   assert.equal(error.message, "etcdserver: mvcc: required revision has been compacted");
@@ -180,7 +180,7 @@ test("a rejected watch reports the reason, and does not affect the others", asyn
   const stream = await watches.next();
   await stream.creation();
   const cancelReason = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
-  stream.answer({ watchId: -1n, created: true, canceled: true, cancelReason });
+  stream.respond({ watchId: -1n, created: true, canceled: true, cancelReason });
   await stream.create(0, 10);
   stream.events(0, [11]);
   assert.equal((await failureOf(refused)).message, cancelReason);
@@ -212,16 +212,16 @@ test("a stale token is renewed once, and the watches resume", async (t) => {
   const responses = client.watch({ ...key, startRevision: 5 });
   const first = await watches.next();
   await first.creation();
-  first.answer({ watchId: -1n, created: true, canceled: true, cancelReason });
+  first.respond({ watchId: -1n, created: true, canceled: true, cancelReason });
   const second = await watches.next();
   assert.equal((await second.create(0, 10)).startRevision, 5n);
   second.events(0, [6]);
   assert.deepEqual(await revisionsOf(responses), [6]);
   assert.equal(server.callsOf(Authenticate.path).length, 2);
-  second.answer({ watchId: 0n, canceled: true, cancelReason });
+  second.respond({ watchId: 0n, canceled: true, cancelReason });
   const third = await watches.next();
   await third.creation();
-  third.answer({ watchId: -1n, created: true, canceled: true, cancelReason });
+  third.respond({ watchId: -1n, created: true, canceled: true, cancelReason });
   assert.equal((await failureOf(responses)).message, cancelReason);
 });
 
@@ -265,7 +265,7 @@ test("a watch abandoned before it is created is cancelled once it is", async (t)
   const stream = await watches.next();
   await stream.creation();
   abort.abort();
-  stream.answer({ watchId: 0n, created: true });
+  stream.respond({ watchId: 0n, created: true });
   await stream.create(1, 10);
   assert.equal((await stream.request()).cancelRequest?.watchId, 0n);
   stream.events(0, [11]);
@@ -282,7 +282,7 @@ test("a watch with a slow reader leaves the stream and later resumes after its l
   await stream.create(1, 10);
   const value = Buffer.alloc(streamLimits.watchQueueBytes / 4 + 1);
   for (const revision of [11, 12, 13, 14, 15]) {
-    stream.answer({ watchId: 0n, revision, events: [putEvent(revision, value)] });
+    stream.respond({ watchId: 0n, revision, events: [putEvent(revision, value)] });
   }
   assert.equal((await stream.request()).cancelRequest?.watchId, 0n);
   stream.events(1, [15]);

@@ -8,7 +8,7 @@ import type { ClientStream } from "../client-stream.ts";
 import { streamLimits } from "../limits.ts";
 import { isHalting, isLeaderless, StreamLoop } from "../stream-loop.ts";
 import { responseBytes } from "./response-bytes.ts";
-import { failureOfWatch, isStaleToken } from "./watch-failure.ts";
+import { toWatchError, isStaleToken } from "./watch-failure.ts";
 import { createRequest, type WatchOptions } from "./watch-options.ts";
 import { WatchSubscription } from "./watch-subscription.ts";
 
@@ -67,7 +67,7 @@ export class Watcher {
 
   /** The reader has stopped. */
   remove(subscription: WatchSubscription): void {
-    this.#takeOff(subscription);
+    this.#cancelOnServer(subscription);
     subscription.end(undefined);
     this.#drop(subscription);
   }
@@ -140,7 +140,7 @@ export class Watcher {
     const subscription = open.creating.shift();
     if (subscription === undefined) return;
     if (response.canceled || response.watchId < 0n) {
-      await this.#refused(open, { subscription, answer: response });
+      await this.#onRejected(open, { subscription, response });
       return;
     }
     if (subscription.state.kind !== "creating") {
@@ -158,12 +158,12 @@ export class Watcher {
     const subscription = open.active.get(response.watchId);
     open.active.delete(response.watchId);
     open.fragments.forget(response.watchId);
-    if (subscription !== undefined) await this.#refused(open, { subscription, answer: response });
+    if (subscription !== undefined) await this.#onRejected(open, { subscription, response });
   }
 
-  async #refused(
+  async #onRejected(
     open: OpenStream,
-    { subscription, answer: response }: { subscription: WatchSubscription; answer: WatchResponse },
+    { subscription, response }: { subscription: WatchSubscription; response: WatchResponse },
   ): Promise<void> {
     if (subscription.state.kind === "ended") return;
     if (isStaleToken(response.cancelReason) && this.#mayRenewToken()) {
@@ -173,7 +173,7 @@ export class Watcher {
       open.stream.cancel();
       return;
     }
-    subscription.end(failureOfWatch(response));
+    subscription.end(toWatchError(response));
     this.#drop(subscription);
   }
 
@@ -196,7 +196,7 @@ export class Watcher {
 
   #pauseIfFull(subscription: WatchSubscription): void {
     if (!subscription.isFull || subscription.state.kind !== "active") return;
-    this.#takeOff(subscription);
+    this.#cancelOnServer(subscription);
     subscription.state = { kind: "paused" };
   }
 
@@ -216,7 +216,7 @@ export class Watcher {
   }
 
   /** Cancels the watch at the server. One that is not confirmed yet is cancelled when it is. */
-  #takeOff({ state }: WatchSubscription): void {
+  #cancelOnServer({ state }: WatchSubscription): void {
     const open = this.#open;
     if (open === undefined || state.kind !== "active") return;
     open.active.delete(state.watchId);

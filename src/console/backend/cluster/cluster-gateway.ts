@@ -61,7 +61,7 @@ export class ClusterGateway {
   ): Promise<Response> {
     const metadata = token === undefined ? [] : [["token", token] as const];
     const { cluster } = this.#connect(token, endpoints);
-    return cluster.ask(method, request, { timeoutMs, metadata });
+    return cluster.call(method, request, { timeoutMs, metadata });
   }
 
   close(): void {
@@ -76,7 +76,7 @@ export class ClusterGateway {
     const known = this.#connected.get(id);
     if (known !== undefined) return known;
     const options = hasUser ? { ...anonymous, credentials } : anonymous;
-    const cluster = new Cluster({ ...options, endpoints }, { ...this.#deps, givesReasons: true });
+    const cluster = new Cluster({ ...options, endpoints }, { ...this.#deps, reportsDialErrors: true });
     const connected = { cluster, handler: this.#gatewayTo(cluster) };
     this.#connected.set(id, connected);
     return connected;

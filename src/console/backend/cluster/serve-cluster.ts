@@ -54,7 +54,7 @@ export async function serveCluster(options: ServeOptions): Promise<Server> {
   };
   const endpoints = {
     answer,
-    takesWebsocket: (request: Parameters<HttpHandler>[0]) =>
+    acceptsWebsocket: (request: Parameters<HttpHandler>[0]) =>
       request.path.startsWith("/v3/") &&
       isKnownHost(request.host, hostNames) &&
       sessions?.isAuthenticated(request) !== false &&

@@ -15,7 +15,7 @@ import {
 } from "./account-actions.ts";
 import { AccountForm, type AccountFormKind, grantableRoles } from "./account-forms.tsx";
 import { describePermission, PermissionText } from "./permission-text.tsx";
-import { QuestionBox } from "./question-box.tsx";
+import { PermissionCheck } from "./permission-check.tsx";
 
 /** The open dialog: a confirmation or a form. */
 type Pending = { readonly action: Action } | { readonly form: AccountFormKind };
@@ -42,7 +42,7 @@ export function AccessView() {
       {context !== undefined && (
         <>
           <AuthState context={context} onChange={setPending} />
-          <QuestionBox accounts={context.accounts} />
+          <PermissionCheck accounts={context.accounts} />
           <Users context={context} onChange={setPending} />
           <Roles context={context} onChange={setPending} />
         </>
@@ -128,7 +128,7 @@ function UserRow({ user, context, onChange }: TableProps & { readonly user: User
             <li key={role} class="granted">
               <span>{role}</span>
               {!accounts.isOwnOnly && (
-                <Withdraw
+                <RevokeButton
                   label={t.revokeRoleTitle(role, name)}
                   onClick={() => onChange({ action: revokeRole({ user: name, role }, context) })}
                 />
@@ -156,7 +156,7 @@ function UserRow({ user, context, onChange }: TableProps & { readonly user: User
   );
 }
 
-function Withdraw({ label, onClick }: { readonly label: string; readonly onClick: () => void }) {
+function RevokeButton({ label, onClick }: { readonly label: string; readonly onClick: () => void }) {
   return (
     <Button kind="quiet" label={label} onClick={onClick}>
       ✕
@@ -207,7 +207,7 @@ function RoleRow({ role, context, onChange }: TableProps & { readonly role: Role
             <li key={at} class="granted">
               <PermissionText permission={permission} />
               {!accounts.isOwnOnly && (
-                <Withdraw
+                <RevokeButton
                   label={t.revokePermissionTitle(name, describePermission(t, permission))}
                   onClick={() => onChange({ action: revokePermission({ role: name, permission }, context) })}
                 />

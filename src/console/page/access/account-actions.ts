@@ -2,7 +2,7 @@
 // etcdctl prompts for them.
 import { type ByteText, toBase64 } from "../model/bytes.ts";
 import type { KeyRange } from "../model/kv.ts";
-import { extentOf, type Permission } from "../model/permissions.ts";
+import { classifyRange, type Permission } from "../model/permissions.ts";
 import { quoted, quotedBytes } from "../model/shell.ts";
 import type { Accounts } from "../model/users.ts";
 import type { Texts } from "../texts/english.ts";
@@ -26,7 +26,7 @@ interface Step {
   readonly flag?: string | undefined;
 }
 
-function commandOf({ words, operands = [], flag }: Step, { command }: AccountContext): string | undefined {
+function formatCommand({ words, operands = [], flag }: Step, { command }: AccountContext): string | undefined {
   if (operands.includes(undefined)) return undefined;
   // After "--", an operand that starts with a dash is not parsed as a flag.
   const end = operands.some((operand) => operand!.startsWith("-")) ? ["--"] : [];
@@ -34,10 +34,10 @@ function commandOf({ words, operands = [], flag }: Step, { command }: AccountCon
 }
 
 type Described = Pick<Action, "title" | "explanation" | "label"> &
-  Partial<Pick<Action, "isDangerous" | "barredBecause">>;
+  Partial<Pick<Action, "isDangerous" | "disabledReason">>;
 
-function actionOf(steps: readonly Step[], described: Described, context: AccountContext): Action {
-  const commands = steps.map((step) => commandOf(step, context));
+function createAction(steps: readonly Step[], described: Described, context: AccountContext): Action {
+  const commands = steps.map((step) => formatCommand(step, context));
   return {
     isDangerous: false,
     ...described,
@@ -49,7 +49,7 @@ function actionOf(steps: readonly Step[], described: Described, context: Account
 }
 
 /** etcd rejects changes that would leave authentication enabled without the root user. */
-function keepingRoot(isAboutRoot: boolean, { t, accounts }: AccountContext): string | undefined {
+function checkRootRequired(isAboutRoot: boolean, { t, accounts }: AccountContext): string | undefined {
   return isAboutRoot && accounts.isAuthEnabled ? t.rootMustStay : undefined;
 }
 
@@ -75,7 +75,7 @@ function addUserStep({ name, password }: NewUser): Step {
 export function createUser(user: NewUser, context: AccountContext): Action {
   const { t } = context;
   const described = { title: t.newUser, explanation: t.newUserHint, label: t.create };
-  return actionOf([addUserStep(user)], described, context);
+  return createAction([addUserStep(user)], described, context);
 }
 
 export function setPassword(
@@ -91,7 +91,7 @@ export function setPassword(
   };
   const title = t.setPasswordTitle(name);
   const described = { title, explanation: t.setPasswordHint, label: t.setPassword };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
 export function deleteUser(name: string, context: AccountContext): Action {
@@ -102,9 +102,9 @@ export function deleteUser(name: string, context: AccountContext): Action {
     explanation: t.deleteUserHint,
     label: t.delete,
     isDangerous: true,
-    barredBecause: keepingRoot(name === "root", context),
+    disabledReason: checkRootRequired(name === "root", context),
   };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
 interface RoleGrant {
@@ -131,7 +131,7 @@ export function grantRole(membership: RoleGrant, context: AccountContext): Actio
     explanation: role === "root" ? t.roleAllowsAll : t.roleAllowsThese(allowed.join("; ")),
     label: t.grant,
   };
-  return actionOf([grantRoleStep(membership)], described, context);
+  return createAction([grantRoleStep(membership)], described, context);
 }
 
 export function revokeRole({ user, role }: RoleGrant, context: AccountContext): Action {
@@ -147,16 +147,16 @@ export function revokeRole({ user, role }: RoleGrant, context: AccountContext): 
     explanation: t.revokeRoleHint(user),
     label: t.withdraw,
     isDangerous: true,
-    barredBecause: keepingRoot(user === "root" && role === "root", context),
+    disabledReason: checkRootRequired(user === "root" && role === "root", context),
   };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
 export function createRole(name: string, context: AccountContext): Action {
   const { t } = context;
   const step: Step = { path: "role/add", request: { name }, words: "role add", operands: [quoted(name || "NAME")] };
   const described = { title: t.newRole, explanation: t.newRoleHint, label: t.create };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
 /** A sentence that lists the users with this role. */
@@ -173,15 +173,15 @@ export function deleteRole(name: string, context: AccountContext): Action {
     explanation: `${t.deleteRoleHint} ${holders(name, context)}`,
     label: t.delete,
     isDangerous: true,
-    barredBecause: keepingRoot(name === "root", context),
+    disabledReason: checkRootRequired(name === "root", context),
   };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
 const extentFlags = { prefix: "--prefix", everything: "--prefix", from: "--from-key" } as const;
 
 function rangeWords(range: KeyRange): Pick<Step, "flag"> & { readonly keys: Step["operands"] } {
-  const extent = extentOf(range);
+  const extent = classifyRange(range);
   if (extent === "everything") return { keys: ["''"], flag: extentFlags.everything };
   const key = range.key === "" ? "KEY" : quotedBytes(range.key);
   if (extent === "key") return { keys: [key] };
@@ -218,7 +218,7 @@ export function grantPermission({ role, permission }: RolePermission, context: A
     explanation: `${holders(role, context)} ${replaced}`,
     label: t.grant,
   };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
 export function revokePermission({ role, permission }: RolePermission, context: AccountContext): Action {
@@ -237,7 +237,7 @@ export function revokePermission({ role, permission }: RolePermission, context: 
     label: t.withdraw,
     isDangerous: true,
   };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
 /** The missing prerequisite for enabling authentication, if any. */
@@ -257,12 +257,12 @@ export function enableAuth(password: string, context: AccountContext): Action {
     { path: "enable", request: {}, words: "auth enable" },
   ];
   const described = { title: t.enableAuth, explanation: t.enableAuthHint, label: t.enable };
-  return actionOf(steps, described, context);
+  return createAction(steps, described, context);
 }
 
 export function disableAuth(context: AccountContext): Action {
   const { t } = context;
   const step: Step = { path: "disable", request: {}, words: "auth disable" };
   const described = { title: t.disableAuth, explanation: t.disableAuthHint, label: t.disable, isDangerous: true };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }

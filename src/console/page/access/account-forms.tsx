@@ -56,7 +56,7 @@ function useNewPassword({ t }: AccountContext, hasFocus = false) {
         label={t.passwordAgain}
         value={again}
         onInput={setAgain}
-        mistake={isWrong ? t.passwordsDiffer : undefined}
+        error={isWrong ? t.passwordsDiffer : undefined}
         {...common}
       />
     </>
@@ -94,7 +94,7 @@ function NewUserForm({ context, ...dialog }: AccountFormProps) {
         label={t.userName}
         value={name}
         onInput={setName}
-        mistake={isTaken ? t.nameTaken : undefined}
+        error={isTaken ? t.nameTaken : undefined}
         hint={proof === "certificate" ? t.commonNameHint : undefined}
         hasFocus
       />
@@ -147,7 +147,7 @@ function NewRoleForm({ context, ...dialog }: AccountFormProps) {
   const isTaken = accounts.roles.some((role) => role.name === name);
   return (
     <ActionDialog action={createRole(name, context)} isReady={name !== "" && !isTaken} {...dialog}>
-      <Field label={t.roleName} value={name} onInput={setName} mistake={isTaken ? t.nameTaken : undefined} hasFocus />
+      <Field label={t.roleName} value={name} onInput={setName} error={isTaken ? t.nameTaken : undefined} hasFocus />
     </ActionDialog>
   );
 }

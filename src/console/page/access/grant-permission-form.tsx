@@ -50,7 +50,7 @@ export function GrantPermissionForm({ role, context, ...dialog }: GrantPermissio
   const [endText, setEndText, end] = useBytes();
   const range = rangeOf({ extent, key, end });
   const isEndEarly = !!key && !!end && end <= key;
-  const endMistake = isEndEarly ? t.wantLaterEnd : undefined;
+  const endError = isEndEarly ? t.invalidRangeEnd : undefined;
   const permission = { access, range: range ?? { key: key ?? noBytes } };
   const keyLabels = { key: t.key, prefix: t.prefix, between: t.firstKey };
   return (
@@ -75,7 +75,7 @@ export function GrantPermissionForm({ role, context, ...dialog }: GrantPermissio
         value={extent}
         onChange={setExtent}
         options={[
-          ["prefix", t.allBeginning],
+          ["prefix", t.keysWithPrefix],
           ["key", t.oneKey],
           ["between", t.keysBetween],
           ["everything", t.everyKey],
@@ -86,7 +86,7 @@ export function GrantPermissionForm({ role, context, ...dialog }: GrantPermissio
           label={keyLabels[extent]}
           value={keyText}
           onInput={setKeyText}
-          mistake={key === undefined ? t.keyMistake : undefined}
+          error={key === undefined ? t.invalidEscape : undefined}
           isCode
         />
       )}
@@ -96,7 +96,7 @@ export function GrantPermissionForm({ role, context, ...dialog }: GrantPermissio
           value={endText}
           onInput={setEndText}
           hint={t.endKeyHint}
-          mistake={end === undefined ? t.keyMistake : endMistake}
+          error={end === undefined ? t.invalidEscape : endError}
           isCode
         />
       )}

@@ -1,13 +1,13 @@
 import { type ByteText, keyAfter } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
 import type { KeyRange } from "../model/kv.ts";
-import { extentOf, type Permission } from "../model/permissions.ts";
+import { classifyRange, type Permission } from "../model/permissions.ts";
 import type { Texts } from "../texts/english.ts";
 import { useApp } from "../ui/app.ts";
 
 function describeRange(t: Texts, range: KeyRange): string {
   const { key, end } = range;
-  const extent = extentOf(range);
+  const extent = classifyRange(range);
   const shown = showBytes(key || ("\0" as ByteText));
   if (extent === "between" && end === keyAfter(key)) return shown;
   const texts = {
@@ -31,7 +31,7 @@ export function describePermission(t: Texts, permission: Permission): string {
 
 export function PermissionText({ permission }: { readonly permission: Permission }) {
   const { t } = useApp();
-  const isKey = ["key", "prefix"].includes(extentOf(permission.range));
+  const isKey = ["key", "prefix"].includes(classifyRange(permission.range));
   return (
     <span>
       {accessName(t, permission)} <span class={isKey ? "code" : ""}>{describeRange(t, permission.range)}</span>

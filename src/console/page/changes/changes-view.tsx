@@ -2,12 +2,12 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type ByteText, noBytes, prefixEnd } from "../model/bytes.ts";
 import { parseBytes, showBytes } from "../model/escapes.ts";
-import { comparableText, formatsOf } from "../model/formats.ts";
+import { comparableText, detectFormats } from "../model/formats.ts";
 import type { RejectedError } from "../model/gateway.ts";
 import { type KeyEvent, watch } from "../model/watch.ts";
 import { useApp } from "../ui/app.ts";
 import { DiffView } from "../ui/diff-view.tsx";
-import { addressOf, goTo, type Target } from "../ui/route.ts";
+import { formatRoute, goTo, type Target } from "../ui/route.ts";
 import { Button, Failure, Field, Note } from "../ui/widgets.tsx";
 
 interface SeenEvent {
@@ -44,7 +44,7 @@ function useEvents(prefix: ByteText, isPaused: boolean) {
         next.current.revision = news.at(-1)!.entry.modRevision + 1n;
         setEvents((events) => [...seen, ...events].slice(0, eventsMax));
       },
-      onRefused: setError,
+      onRejected: setError,
     });
   }, [gateway, prefix, isPaused]);
   return { events, error };
@@ -74,14 +74,14 @@ export function ChangesView({ target }: { readonly target: Target | undefined })
           value={text}
           onInput={setText}
           placeholder={t.allKeys}
-          mistake={parsed.kind === "bytes" ? undefined : t.keyMistake}
+          error={parsed.kind === "bytes" ? undefined : t.invalidEscape}
           isCode
         />
         <Button type="submit" kind="main" disabled={parsed.kind !== "bytes"}>
           {t.watch}
         </Button>
         <Button onClick={() => setPaused(!isPaused)} isPressed={isPaused}>
-          {isPaused ? t.goOn : t.pause}
+          {isPaused ? t.resume : t.pause}
         </Button>
       </form>
       <Failure error={error} />
@@ -128,7 +128,7 @@ interface EventRowsProps {
 function EventRows({ event: { kind, entry, previous }, time, isOpen, onToggle }: EventRowsProps) {
   const { t, format } = useApp();
   const isNew = previous === undefined;
-  const shownFormat = formatsOf((kind === "put" ? entry : previous)?.value ?? noBytes, entry.key)[0]!;
+  const shownFormat = detectFormats((kind === "put" ? entry : previous)?.value ?? noBytes, entry.key)[0]!;
   const text = (value: ByteText | undefined) => comparableText(value ?? noBytes, shownFormat);
   return (
     <>
@@ -139,7 +139,7 @@ function EventRows({ event: { kind, entry, previous }, time, isOpen, onToggle }:
           {kind === "delete" ? t.deleted : isNew ? t.created : t.changed}
         </td>
         <td class="code long">
-          <a href={addressOf("keys", { kind: "key", bytes: entry.key })}>{showBytes(entry.key)}</a>
+          <a href={formatRoute("keys", { kind: "key", bytes: entry.key })}>{showBytes(entry.key)}</a>
         </td>
         <td class="number nowrap">{kind === "put" && format.bytes(entry.value.length)}</td>
         <td>

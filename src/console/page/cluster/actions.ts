@@ -47,7 +47,7 @@ export function moveLeader(member: ConsoleMember, { t, command, members }: Actio
     command: `${leader === undefined ? command : commandAt(command, leader)} move-leader ${memberHex(member.id)}`,
     isDangerous: false,
     run: (gateway) =>
-      gateway.askHost(`member/${leader?.id ?? member.id}/maintenance/transfer-leadership`, { targetID: member.id }),
+      gateway.callHost(`member/${leader?.id ?? member.id}/maintenance/transfer-leadership`, { targetID: member.id }),
   };
 }
 
@@ -81,7 +81,7 @@ export function defragment(member: ConsoleMember, { t, command }: ActionContext)
     label: t.defragment,
     command: `${commandAt(command, member)} defrag`,
     isDangerous: false,
-    run: (gateway) => gateway.askHost(`member/${member.id}/maintenance/defragment`, {}),
+    run: (gateway) => gateway.callHost(`member/${member.id}/maintenance/defragment`, {}),
   };
 }
 

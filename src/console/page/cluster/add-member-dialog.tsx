@@ -49,7 +49,7 @@ export function AddMemberDialog({ onClose, onDone }: AddMemberDialogProps) {
             value={urls}
             onInput={setUrls}
             placeholder="https://10.0.0.4:2380"
-            mistake={isValid ? undefined : t.wantUrl}
+            error={isValid ? undefined : t.invalidUrl}
             isCode
           />
           <Check label={t.asLearner} isOn={isLearner} onChange={setLearner} />

@@ -32,7 +32,7 @@ function useRefresh(reload: () => void): void {
 
 export function ClusterView() {
   const { gateway, t, host } = useApp();
-  const members = useLoad((signal) => gateway.askHost<ConsoleMembers>("members", undefined, { signal }), []);
+  const members = useLoad((signal) => gateway.callHost<ConsoleMembers>("members", undefined, { signal }), []);
   const alarms = useLoad(() => readAlarms(gateway), []);
   const [action, setAction] = useState<Action>();
   const [isAdding, setAdding] = useState(false);
@@ -107,7 +107,7 @@ function MemberRow({ member, context, onAction }: MemberRowProps) {
   const { t, host, format } = useApp();
   const { status, isLearner, id, clientUrls, peerUrls, failure } = member;
   const isServing = id === host.memberId;
-  const canAsk = status !== undefined && (isServing || host.unanswered.otherMembers === undefined);
+  const isReachable = status !== undefined && (isServing || host.unanswered.otherMembers === undefined);
   const button = (label: string, make: typeof remove) => (
     <Button kind="quiet" onClick={() => onAction(make(member, context))}>
       {label}
@@ -138,8 +138,8 @@ function MemberRow({ member, context, onAction }: MemberRowProps) {
       <td class="number">{status?.lagEntries !== undefined && t.entries(format.number(status.lagEntries))}</td>
       <td class="row-actions">
         {isLearner && button(t.promoteDots, promote)}
-        {!isLearner && canAsk && !status.isLeader && button(t.moveLeaderDots, moveLeader)}
-        {canAsk && button(t.defragmentDots, defragment)}
+        {!isLearner && isReachable && !status.isLeader && button(t.moveLeaderDots, moveLeader)}
+        {isReachable && button(t.defragmentDots, defragment)}
         {button(t.removeDots, remove)}
       </td>
     </tr>

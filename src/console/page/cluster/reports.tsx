@@ -5,7 +5,7 @@ import type {
   ConsoleCertificates,
   ConsoleFinding,
   ConsoleFindings,
-  ConsoleQuestion,
+  ConsoleQuery,
 } from "../../contract.ts";
 import { code, RejectedError } from "../model/gateway.ts";
 import { type App, type Loaded, useApp, useLoad } from "../ui/app.ts";
@@ -20,7 +20,7 @@ function missingBecause(app: App, error: unknown): string | undefined {
 
 interface ReportProps {
   readonly title: string;
-  readonly question: ConsoleQuestion;
+  readonly question: ConsoleQuery;
   readonly loaded: Loaded<unknown>;
   readonly children: ComponentChildren;
 }
@@ -49,11 +49,11 @@ function Report({ title, question, loaded, children }: ReportProps) {
   );
 }
 
-function useReport<T>(question: ConsoleQuestion, request?: object): Loaded<T | undefined> {
+function useReport<T>(question: ConsoleQuery, request?: object): Loaded<T | undefined> {
   const { gateway, host } = useApp();
   return useLoad(async (signal) => {
     if (host.unanswered[question] !== undefined) return undefined;
-    return gateway.askHost<T>(question, request, { signal });
+    return gateway.callHost<T>(question, request, { signal });
   }, []);
 }
 

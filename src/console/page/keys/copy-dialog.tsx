@@ -3,7 +3,7 @@ import type { ByteText } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
 import { type KeyRange, readRange } from "../model/kv.ts";
 import { change, deleteRange } from "../model/transactions.ts";
-import { copyOf, planMove } from "../model/transfer.ts";
+import { copyPages, planMove } from "../model/transfer.ts";
 import { useApp } from "../ui/app.ts";
 import { goTo } from "../ui/route.ts";
 import { Dialog, Note } from "../ui/widgets.tsx";
@@ -32,7 +32,7 @@ export function CopyDialog({ range, from, isMove, onClose, onChange }: CopyDialo
   const plan = async () => {
     const { revision } = await readRange(gateway, { ...range, countOnly: true });
     setRevision(revision);
-    return copyOf(gateway, { ...options, revision });
+    return copyPages(gateway, { ...options, revision });
   };
   const moveAtOnce = async () => {
     const changes = isMove ? await planMove(gateway, { ...options, revision }) : undefined;

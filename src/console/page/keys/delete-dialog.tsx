@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { showBytes } from "../model/escapes.ts";
 import { type KeyRange, readRange } from "../model/kv.ts";
 import { deleteRange } from "../model/transactions.ts";
-import { applyTransfer, copyOf, examplesMax } from "../model/transfer.ts";
+import { applyTransfer, copyPages, examplesMax } from "../model/transfer.ts";
 import { type App, useApp, useLoad } from "../ui/app.ts";
 import { Button, Dialog, Failure, Note } from "../ui/widgets.tsx";
 
@@ -17,7 +17,7 @@ async function undoDeletion(
   { gateway, notify, t, format }: App,
   { range, revision }: { readonly range: KeyRange; readonly revision: bigint },
 ): Promise<void> {
-  const pages = copyOf(gateway, { range, from: range.key, to: range.key, revision: revision - 1n });
+  const pages = copyPages(gateway, { range, from: range.key, to: range.key, revision: revision - 1n });
   const { signal } = new AbortController();
   let written = 0;
   for await (const progress of applyTransfer(gateway, pages, { signal, revision, overwrites: false })) {

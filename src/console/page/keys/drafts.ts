@@ -12,11 +12,11 @@ export interface Draft {
 
 const drafts = new Map<ByteText, Draft>();
 
-export function draftOf(key: ByteText): Draft | undefined {
+export function getDraft(key: ByteText): Draft | undefined {
   return drafts.get(key);
 }
 
-export function keepDraft(key: ByteText, draft: Draft | undefined): void {
+export function storeDraft(key: ByteText, draft: Draft | undefined): void {
   if (draft === undefined) drafts.delete(key);
   else drafts.set(key, draft);
 }

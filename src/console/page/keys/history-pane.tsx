@@ -3,7 +3,7 @@ import { useRef, useState } from "preact/hooks";
 import type { ConsoleWriters } from "../../contract.ts";
 import { type ByteText, noBytes } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
-import { comparableText, formatsOf } from "../model/formats.ts";
+import { comparableText, detectFormats } from "../model/formats.ts";
 import type { Gateway } from "../model/gateway.ts";
 import { findEarlierVersions, readVersions, type Version, type Versions } from "../model/history.ts";
 import { change } from "../model/transactions.ts";
@@ -76,7 +76,7 @@ function useWriters(versions: readonly Version[]) {
   }));
   const { value, error } = useLoad(async () => {
     if (host.unanswered.writers !== undefined || changes.length === 0) return undefined;
-    return gateway.askHost<ConsoleWriters>("writers", { changes: changes.slice(0, 1000) });
+    return gateway.callHost<ConsoleWriters>("writers", { changes: changes.slice(0, 1000) });
   }, [changes.length, changes[0]?.revision]);
   return {
     writers: value?.writers ?? {},
@@ -163,7 +163,7 @@ function VersionPane({ name, version, previous, current, isNewest, onSaved }: Ve
   const [against, setAgainst] = useState<"previous" | "current">("previous");
   const [error, setError] = useState<unknown>();
   const value = version.entry?.value;
-  const shownFormat = formatsOf(value ?? noBytes, showBytes(name))[0]!;
+  const shownFormat = detectFormats(value ?? noBytes, showBytes(name))[0]!;
   const text = (value: ByteText | undefined) => comparableText(value ?? noBytes, shownFormat);
   const other = against === "previous" ? previous?.entry?.value : current.entry?.value;
   const restore = async () => {

@@ -1,8 +1,8 @@
 import { useId, useState } from "preact/hooks";
 import type { ByteText } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
-import { type ImportFile, type ImportMistake, parseImport } from "../model/export-file.ts";
-import type { WantedPages } from "../model/transfer.ts";
+import { type ImportFile, type ImportError, parseImport } from "../model/export-file.ts";
+import type { PendingPutPages } from "../model/transfer.ts";
 import type { Texts } from "../texts/english.ts";
 import { useApp } from "../ui/app.ts";
 import { Dialog, Note } from "../ui/widgets.tsx";
@@ -15,16 +15,16 @@ interface ImportDialogProps {
   readonly onChange: () => void;
 }
 
-function describeMistake(t: Texts, mistake: ImportMistake): string {
-  switch (mistake.kind) {
+function describeImportError(t: Texts, error: ImportError): string {
+  switch (error.kind) {
     case "noJson":
-      return t.importNoJson(mistake.reason);
+      return t.importNoJson(error.reason);
     case "noKeys":
       return t.importNoKeys;
     case "badEntry":
-      return t.importBadEntry(String(mistake.number));
+      return t.importBadEntry(String(error.number));
     case "doubleKey":
-      return t.importDoubleKey(showBytes(mistake.key));
+      return t.importDoubleKey(showBytes(error.key));
   }
 }
 
@@ -40,7 +40,7 @@ export function ImportDialog({ prefix, onClose, onChange }: ImportDialogProps) {
     if (parsed?.kind === "file") setText(showBytes(parsed.prefix));
   };
   const read = file?.kind === "file" ? file : undefined;
-  const plan = async (): Promise<WantedPages> => {
+  const plan = async (): Promise<PendingPutPages> => {
     const { keys, prefix: from } = read!;
     return async function* () {
       yield keys.map(({ key, value }) => ({
@@ -68,7 +68,7 @@ export function ImportDialog({ prefix, onClose, onChange }: ImportDialogProps) {
           />
           <small>{t.importHint}</small>
         </div>
-        {file?.kind === "mistake" && <Note kind="bad">{describeMistake(t, file.mistake)}</Note>}
+        {file?.kind === "mistake" && <Note kind="bad">{describeImportError(t, file.error)}</Note>}
         {read !== undefined && (
           <>
             <p>{t.keysInFile(read.keys.length, format.number(read.keys.length))}</p>

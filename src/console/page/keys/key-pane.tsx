@@ -5,11 +5,11 @@ import { showBytes } from "../model/escapes.ts";
 import type { Entry } from "../model/kv.ts";
 import { leaseHex } from "../model/leases.ts";
 import { useApp } from "../ui/app.ts";
-import { addressOf } from "../ui/route.ts";
+import { formatRoute } from "../ui/route.ts";
 import { Button, Choice, CopyButton, Failure } from "../ui/widgets.tsx";
 import { CopyDialog } from "./copy-dialog.tsx";
 import { DeleteDialog } from "./delete-dialog.tsx";
-import { draftOf } from "./drafts.ts";
+import { getDraft } from "./drafts.ts";
 import { HistoryPane } from "./history-pane.tsx";
 import { useLiveEntry } from "./live-entry.ts";
 import { ValuePane } from "./value-pane.tsx";
@@ -41,10 +41,10 @@ export function KeyPane({ name, onChange }: KeyPaneProps) {
           {state.entry === undefined ? (
             <p class="facts">{t.noSuchKey}</p>
           ) : (
-            <Facts entry={state.entry} isNews={state.isNews} />
+            <Facts entry={state.entry} isLiveUpdate={state.isLiveUpdate} />
           )}
           <p class="unseen" role="status">
-            {state.isNews ? t.changedJustNow : ""}
+            {state.isLiveUpdate ? t.changedJustNow : ""}
           </p>
           <div class="tools">
             <Choice
@@ -65,7 +65,7 @@ export function KeyPane({ name, onChange }: KeyPaneProps) {
               </>
             )}
           </div>
-          {part === "history" && draftOf(name) === undefined ? (
+          {part === "history" && getDraft(name) === undefined ? (
             <HistoryPane name={name} current={state} onSaved={onSaved} />
           ) : (
             <ValuePane name={name} state={state} onSaved={onSaved} />
@@ -86,12 +86,12 @@ export function KeyPane({ name, onChange }: KeyPaneProps) {
   );
 }
 
-function Facts({ entry, isNews }: { readonly entry: Entry; readonly isNews: boolean }) {
+function Facts({ entry, isLiveUpdate }: { readonly entry: Entry; readonly isLiveUpdate: boolean }) {
   const { t, format } = useApp();
   const { modRevision, createRevision, version, lease, value } = entry;
   return (
     <ul class="facts">
-      <li key={String(modRevision)} class={isNews ? "news" : ""}>
+      <li key={String(modRevision)} class={isLiveUpdate ? "news" : ""}>
         {t.changedAt} <b>{format.number(modRevision)}</b>
       </li>
       <li>
@@ -101,7 +101,7 @@ function Facts({ entry, isNews }: { readonly entry: Entry; readonly isNews: bool
       <li>{format.bytes(value.length)}</li>
       {lease !== "0" && (
         <li>
-          <a href={addressOf("leases")}>
+          <a href={formatRoute("leases")}>
             {t.lease} <span class="code">{leaseHex(lease)}</span>
           </a>
         </li>

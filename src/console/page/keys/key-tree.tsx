@@ -64,7 +64,7 @@ export function KeyTreeView({ tree, label, selected, onSelect }: KeyTreeViewProp
     list.current!.scrollTop = 0;
   }, [tree]);
   useEffect(() => {
-    for (const row of visible) if (row.kind === "more") tree.extend(row.folder);
+    for (const row of visible) if (row.kind === "more") tree.extend(row.node);
   });
 
   const active = useActiveRow(rows, (row) =>
@@ -82,7 +82,7 @@ export function KeyTreeView({ tree, label, selected, onSelect }: KeyTreeViewProp
     if (overhang > 0) element.scrollTop += overhang;
   };
   const choose = (row: Row | undefined) => {
-    if (row?.kind === "failure") tree.retry(row.folder);
+    if (row?.kind === "failure") tree.retry(row.node);
     if (row?.kind !== "child") return;
     setActiveId(rowId(row));
     onSelect(targetOf(row.child));

@@ -1,14 +1,14 @@
 // The keys view: the tree or search results on the left, the selected key or prefix on the right.
 import { useEffect, useMemo, useReducer, useState } from "preact/hooks";
 import { type ByteText, fromText, noBytes, prefixEnd } from "../model/bytes.ts";
-import { folderOf } from "../model/children.ts";
+import { createPrefixNode } from "../model/children.ts";
 import { parseBytes } from "../model/escapes.ts";
 import { readRange } from "../model/kv.ts";
 import { readableRanges } from "../model/permissions.ts";
 import { KeyTree, type TreeRoots } from "../model/tree.ts";
 import { isDenied, readAccounts } from "../model/users.ts";
 import { type App, useApp, useLoad, useStored } from "../ui/app.ts";
-import { addressOf, goTo, type Target } from "../ui/route.ts";
+import { formatRoute, goTo, type Target } from "../ui/route.ts";
 import { Button, Failure, Field } from "../ui/widgets.tsx";
 import { KeyPane } from "./key-pane.tsx";
 import { KeyTreeView } from "./key-tree.tsx";
@@ -19,8 +19,8 @@ import { SearchPane } from "./search-pane.tsx";
 /** The whole keyspace, or the ranges that this user's roles can read. */
 async function findRoots({ gateway, user }: App, signal: AbortSignal): Promise<TreeRoots> {
   try {
-    await readRange(gateway, { ...folderOf(noBytes).range, limit: 1, keysOnly: true, signal });
-    return { top: folderOf(noBytes), places: [] };
+    await readRange(gateway, { ...createPrefixNode(noBytes).range, limit: 1, keysOnly: true, signal });
+    return { top: createPrefixNode(noBytes), places: [] };
   } catch (error) {
     if (user === undefined || !isDenied(error)) throw error;
     const { roles } = await readAccounts(gateway, user);
@@ -126,7 +126,7 @@ function Welcome() {
       <h2>{t.nothingOpen}</h2>
       <p>{t.nothingOpenHint}</p>
       <p>
-        <a class="button plain" href={addressOf("keys", { kind: "prefix", bytes: noBytes })}>
+        <a class="button plain" href={formatRoute("keys", { kind: "prefix", bytes: noBytes })}>
           {t.workOnAll}
         </a>
       </p>

@@ -10,7 +10,7 @@ export interface KeyState {
   readonly entry: Entry | undefined;
   readonly revision: bigint;
   /** The key changed while it was displayed. */
-  readonly isNews: boolean;
+  readonly isLiveUpdate: boolean;
 }
 
 export function useLiveEntry(key: ByteText) {
@@ -18,7 +18,7 @@ export function useLiveEntry(key: ByteText) {
   const loaded = useLoad(
     async (signal): Promise<KeyState> => {
       const { entries, revision } = await readRange(gateway, { key, signal });
-      return { entry: entries[0], revision, isNews: false };
+      return { entry: entries[0], revision, isLiveUpdate: false };
     },
     [key],
   );
@@ -33,7 +33,7 @@ export function useLiveEntry(key: ByteText) {
       onEvents: (events) => {
         const { kind, entry } = events.at(-1)!;
         const isThere = kind === "put";
-        setNews({ entry: isThere ? entry : undefined, revision: entry.modRevision, isNews: true });
+        setNews({ entry: isThere ? entry : undefined, revision: entry.modRevision, isLiveUpdate: true });
       },
     });
   }, [gateway, first]);

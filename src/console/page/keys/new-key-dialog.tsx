@@ -20,14 +20,14 @@ export function readKeyText(text: string): ByteText | undefined {
 
 export function KeyField({ label, text, onInput, hasFocus = false }: KeyFieldProps) {
   const { t } = useApp();
-  const isMistaken = readKeyText(text) === undefined;
+  const isInvalid = readKeyText(text) === undefined;
   return (
     <Field
       label={label}
       value={text}
       onInput={onInput}
       hint={t.keyHint}
-      mistake={isMistaken ? t.keyMistake : undefined}
+      error={isInvalid ? t.invalidEscape : undefined}
       isCode
       hasFocus={hasFocus}
     />

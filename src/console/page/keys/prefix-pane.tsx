@@ -5,7 +5,7 @@ import { showBytes } from "../model/escapes.ts";
 import { exportHead, exportLine, exportTail } from "../model/export-file.ts";
 import { readPages, readRange } from "../model/kv.ts";
 import { useApp, useLoad } from "../ui/app.ts";
-import { addressOf } from "../ui/route.ts";
+import { formatRoute } from "../ui/route.ts";
 import { Button, Failure, ProgressBar } from "../ui/widgets.tsx";
 import { CopyDialog } from "./copy-dialog.tsx";
 import { DeleteDialog } from "./delete-dialog.tsx";
@@ -52,7 +52,7 @@ export function PrefixPane({ prefix, onChange }: PrefixPaneProps) {
         <ExportButton prefix={prefix} />
         <Button onClick={() => setDialog("import")}>{t.importDots}</Button>
         <Button onClick={() => setDialog("restore")}>{t.restoreDots}</Button>
-        <a class="button plain" href={addressOf("changes", { kind: "prefix", bytes: prefix })}>
+        <a class="button plain" href={formatRoute("changes", { kind: "prefix", bytes: prefix })}>
           {t.watchChanges}
         </a>
       </div>

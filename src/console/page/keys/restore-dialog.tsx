@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { type ByteText, prefixEnd } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
 import { findDeletions } from "../model/history.ts";
-import { copyOf } from "../model/transfer.ts";
+import { copyPages } from "../model/transfer.ts";
 import { useApp, useLoad } from "../ui/app.ts";
 import { Dialog, Failure, Field } from "../ui/widgets.tsx";
 import { TransferForm } from "./transfer-form.tsx";
@@ -22,7 +22,7 @@ export function RestoreDialog({ prefix, onClose, onChange }: RestoreDialogProps)
   const range = { key: prefix, end: prefixEnd(prefix) };
   const deletions = useLoad((signal) => findDeletions(gateway, { ...range, signal }), [prefix]);
   const isNumber = /^[1-9]\d{0,18}$/.test(text);
-  const plan = async () => copyOf(gateway, { range, from: prefix, to: prefix, revision: BigInt(text) });
+  const plan = async () => copyPages(gateway, { range, from: prefix, to: prefix, revision: BigInt(text) });
   return (
     <Dialog title={t.restoreTitle} onClose={onClose}>
       <TransferForm
@@ -37,7 +37,7 @@ export function RestoreDialog({ prefix, onClose, onChange }: RestoreDialogProps)
           value={text}
           onInput={setText}
           hint={t.restoreHint}
-          mistake={text === "" || isNumber ? undefined : t.wantRevision}
+          error={text === "" || isNumber ? undefined : t.invalidRevision}
           isCode
           hasFocus
         />

@@ -2,7 +2,7 @@
 // reads everything.
 import { useEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import { type ByteText, fromText, keyAfter, noBytes, prefixEnd } from "../model/bytes.ts";
-import type { Folder } from "../model/children.ts";
+import type { PrefixNode } from "../model/children.ts";
 import { parseBytes } from "../model/escapes.ts";
 import type { KeyRange } from "../model/kv.ts";
 import { search } from "../model/search.ts";
@@ -48,8 +48,8 @@ export function SearchPane({ text, roots, selected, onSelect }: SearchPaneProps)
   const prefix = parsed.kind === "bytes" ? parsed.bytes : fromText(text);
 
   const prefixTree = useMemo(() => {
-    const folder: Folder = { kind: "prefix", prefix: noBytes, range: { key: prefix, end: prefixEnd(prefix) } };
-    const options = { roots: { top: folder, places: [] }, separator: noBytes };
+    const node: PrefixNode = { kind: "prefix", prefix: noBytes, range: { key: prefix, end: prefixEnd(prefix) } };
+    const options = { roots: { top: node, places: [] }, separator: noBytes };
     return new KeyTree(gateway, { ...options, onChange: () => render(undefined) });
   }, [gateway, prefix]);
   useEffect(() => () => prefixTree.close(), [prefixTree]);

@@ -2,14 +2,14 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { showBytes } from "../model/escapes.ts";
-import { applyTransfer, type Preview, type Progress, previewTransfer, type WantedPages } from "../model/transfer.ts";
+import { applyTransfer, type Preview, type Progress, previewTransfer, type PendingPutPages } from "../model/transfer.ts";
 import { useApp } from "../ui/app.ts";
 import { Button, Check, Failure, Note, ProgressBar } from "../ui/widgets.tsx";
 
 interface TransferFormProps {
   readonly children: ComponentChildren;
   /** What to write; undefined while the input is not complete. */
-  readonly plan: (() => Promise<WantedPages>) | undefined;
+  readonly plan: (() => Promise<PendingPutPages>) | undefined;
   /** Changing this invalidates the preview. */
   readonly input: string;
   readonly actionLabel: string;
@@ -24,7 +24,7 @@ interface TransferFormProps {
 type Step =
   | { readonly kind: "input" }
   | { readonly kind: "looking"; readonly preview?: Preview }
-  | { readonly kind: "preview"; readonly preview: Preview; readonly pages: WantedPages }
+  | { readonly kind: "preview"; readonly preview: Preview; readonly pages: PendingPutPages }
   | { readonly kind: "writing"; readonly total: number; readonly progress?: Progress }
   | { readonly kind: "done"; readonly progress: Progress; readonly note?: string | undefined };
 
@@ -53,7 +53,7 @@ export function TransferForm(props: TransferFormProps) {
       if (!stop.signal.aborted) setError(error);
     }
   };
-  const look = () =>
+  const runPreview = () =>
     attempt(async (signal) => {
       setStep({ kind: "looking" });
       const pages = await props.plan!();
@@ -64,7 +64,7 @@ export function TransferForm(props: TransferFormProps) {
       }
       if (!signal.aborted) setStep({ kind: "preview", preview: last!, pages });
     });
-  const write = (preview: Preview, pages: WantedPages) =>
+  const write = (preview: Preview, pages: PendingPutPages) =>
     attempt(async (signal) => {
       const total = preview.created + preview.overwritten + preview.same;
       setStep({ kind: "writing", total });
@@ -92,7 +92,7 @@ export function TransferForm(props: TransferFormProps) {
     <form
       onSubmit={(event) => {
         event.preventDefault();
-        if (step.kind === "input" && props.plan !== undefined) look();
+        if (step.kind === "input" && props.plan !== undefined) runPreview();
       }}
     >
       <fieldset class="bare" disabled={isBusy || step.kind === "done"}>

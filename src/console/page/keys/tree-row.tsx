@@ -18,7 +18,7 @@ interface TreeRowProps {
 
 /** The tree handles mouse and keyboard events. */
 export function TreeRow({ row, id, index, isActive, isSelected }: TreeRowProps) {
-  const isFolder = row.kind === "child" && row.child.kind === "prefix";
+  const isPrefix = row.kind === "child" && row.child.kind === "prefix";
   const states = [isActive && "active", isSelected && "selected", row.kind !== "child" && "faint"];
   return (
     <div
@@ -30,7 +30,7 @@ export function TreeRow({ row, id, index, isActive, isSelected }: TreeRowProps) 
       style={{ top: `${index * rowPixels}px`, paddingInlineStart: `${8 + row.depth * 16}px` }}
       aria-level={row.depth + 1}
       aria-selected={isSelected}
-      aria-expanded={isFolder ? row.isOpen : undefined}
+      aria-expanded={isPrefix ? row.isOpen : undefined}
     >
       <RowContent row={row} />
     </div>
@@ -46,11 +46,11 @@ function RowContent({ row }: { readonly row: Row }) {
     return <span class="name bad-text">{`${t.tryAgain}: ${describeError(app, row.error)}`}</span>;
   }
   const { child, parent, isOpen } = row;
-  const isFolder = child.kind === "prefix";
+  const isPrefix = child.kind === "prefix";
   return (
     <>
-      <span class={`twist ${isFolder ? (isOpen ? "open" : "closed") : ""}`} aria-hidden="true" />
-      <span class={isFolder ? "name prefix" : "name"}>{nameOf(child, parent)}</span>
+      <span class={`twist ${isPrefix ? (isOpen ? "open" : "closed") : ""}`} aria-hidden="true" />
+      <span class={isPrefix ? "name prefix" : "name"}>{nameOf(child, parent)}</span>
       {child.kind === "key" && child.lease !== "0" && (
         <span class="mark" title={t.hasLease}>
           <span class="unseen">{t.hasLease}</span>◷

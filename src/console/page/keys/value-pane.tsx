@@ -3,14 +3,14 @@ import { useEffect, useState } from "preact/hooks";
 import { CodeEditor } from "../editor/code-editor.tsx";
 import { type ByteText, noBytes } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
-import { comparableText, editedForm, type Format, formatsOf } from "../model/formats.ts";
-import { jsonMistake } from "../model/json-layout.ts";
+import { comparableText, editedForm, type Format, detectFormats } from "../model/formats.ts";
+import { findJsonError } from "../model/json-layout.ts";
 import type { Entry } from "../model/kv.ts";
 import { change } from "../model/transactions.ts";
 import { useApp } from "../ui/app.ts";
 import { DiffView } from "../ui/diff-view.tsx";
 import { Button, Choice, Failure, Note } from "../ui/widgets.tsx";
-import { type Draft, draftOf, keepDraft } from "./drafts.ts";
+import { type Draft, getDraft, storeDraft } from "./drafts.ts";
 import { KubernetesValue } from "./kubernetes-value.tsx";
 import type { KeyState } from "./live-entry.ts";
 
@@ -25,17 +25,17 @@ const languages = { text: "plain", json: "json", yaml: "yaml", hex: "plain", kub
 
 export function ValuePane({ name, state: { entry }, onSaved }: ValuePaneProps) {
   const { t } = useApp();
-  const [draft, setDraft] = useState(() => draftOf(name));
+  const [draft, setDraft] = useState(() => getDraft(name));
   const [chosen, setChosen] = useState<Format>();
   const update = (draft: Draft | undefined) => {
-    keepDraft(name, draft);
+    storeDraft(name, draft);
     setDraft(draft);
   };
   if (draft !== undefined) {
     return <DraftPane {...{ name, draft, entry, onSaved }} onDraft={update} />;
   }
   const value = entry?.value ?? noBytes;
-  const formats = formatsOf(value, name);
+  const formats = detectFormats(value, name);
   const format = chosen !== undefined && formats.includes(chosen) ? chosen : formats[0]!;
   const edit = () => {
     const editedFormat = format === "kubernetes" ? "hex" : format;
@@ -103,19 +103,19 @@ interface DraftPaneProps {
   readonly onSaved: ValuePaneProps["onSaved"];
 }
 
-function useMistake(format: Format, text: string): string | undefined {
-  const [yamlMistake, setYamlMistake] = useState<string>();
+function useSyntaxError(format: Format, text: string): string | undefined {
+  const [yamlError, setYamlError] = useState<string>();
   useEffect(() => {
-    if (format !== "yaml") return setYamlMistake(undefined);
+    if (format !== "yaml") return setYamlError(undefined);
     let isOld = false;
-    import("../editor/yaml-error.ts").then(({ yamlMistake }) => {
-      if (!isOld) setYamlMistake(yamlMistake(text));
+    import("../editor/yaml-error.ts").then(({ yamlError }) => {
+      if (!isOld) setYamlError(yamlError(text));
     });
     return () => {
       isOld = true;
     };
   }, [format, text]);
-  return format === "json" && text !== "" ? jsonMistake(text) : yamlMistake;
+  return format === "json" && text !== "" ? findJsonError(text) : yamlError;
 }
 
 function DraftPane({ name, draft, entry, onDraft, onSaved }: DraftPaneProps) {
@@ -124,7 +124,7 @@ function DraftPane({ name, draft, entry, onDraft, onSaved }: DraftPaneProps) {
   const { format, text, base } = draft;
   const baseValue = base?.value ?? noBytes;
   const value = editedForm(baseValue, format).toValue(text);
-  const mistake = useMistake(format, text);
+  const syntaxError = useSyntaxError(format, text);
   // The watch may report the user's own change before the response arrives.
   const isOutdated = base?.modRevision !== entry?.modRevision && entry?.value !== value;
   if (isOutdated && value !== undefined) {
@@ -132,7 +132,7 @@ function DraftPane({ name, draft, entry, onDraft, onSaved }: DraftPaneProps) {
       setReviewing(false);
       onDraft(draft);
     };
-    return <ChangedMeanwhile {...{ draft, entry, value }} onDraft={decide} />;
+    return <EditConflict {...{ draft, entry, value }} onDraft={decide} />;
   }
   if (isReviewing && value !== undefined) {
     const save = { name, draft, value, onDraft, onSaved, onBack: () => setReviewing(false) };
@@ -175,14 +175,14 @@ function DraftPane({ name, draft, entry, onDraft, onSaved }: DraftPaneProps) {
         hasFocus
       />
       <p class={`small ${value === undefined ? "bad-text" : "faint"}`} role="status">
-        {value === undefined ? t.hexMistake : mistake === undefined ? "" : t.formatMistake(mistake)}
+        {value === undefined ? t.invalidHex : syntaxError === undefined ? "" : t.syntaxError(syntaxError)}
       </p>
     </form>
   );
 }
 
 function editableFormats(value: ByteText, name: ByteText): readonly Format[] {
-  return formatsOf(value, name).filter((format) => format !== "kubernetes");
+  return detectFormats(value, name).filter((format) => format !== "kubernetes");
 }
 
 interface ReviewProps extends Omit<DraftPaneProps, "entry"> {
@@ -254,7 +254,7 @@ interface ChangedMeanwhileProps {
   readonly onDraft: (draft: Draft | undefined) => void;
 }
 
-function ChangedMeanwhile({ draft, entry, value, onDraft }: ChangedMeanwhileProps) {
+function EditConflict({ draft, entry, value, onDraft }: ChangedMeanwhileProps) {
   const { t } = useApp();
   const { base, format } = draft;
   const shown = (value: ByteText | undefined) => comparableText(value ?? noBytes, format);

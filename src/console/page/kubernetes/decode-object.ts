@@ -1,6 +1,6 @@
 // Objects as a Kubernetes API server stores them: "k8s\0", then the message runtime.Unknown {1: {1: apiVersion, 2:
 // kind}, 2: the object}.
-import { type Field, type FieldTable, fieldsOf } from "./field-table.ts";
+import { type Field, type FieldTable, parseFields } from "./field-table.ts";
 import { readFields, type WireField, type WireValue } from "./protobuf-fields.ts";
 
 type Plain = string | number | bigint | boolean | null | readonly Plain[] | PlainMap;
@@ -72,7 +72,7 @@ class Decoder {
   content(bytes: Uint8Array, type: number, depth: number): PlainMap {
     let fields = this.#fields.get(type);
     if (fields === undefined) {
-      fields = fieldsOf(this.#table, type);
+      fields = parseFields(this.#table, type);
       this.#fields.set(type, fields);
     }
     const content = new Map<string, Plain>();

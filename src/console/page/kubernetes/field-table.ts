@@ -34,7 +34,7 @@ export interface Field {
   readonly type: string;
 }
 
-export function fieldsOf(table: FieldTable, type: number): ReadonlyMap<number, Field> {
+export function parseFields(table: FieldTable, type: number): ReadonlyMap<number, Field> {
   const fields = (table.types[type] ?? "").matchAll(/(\d+)([^:,]+):([*%!]?)(\w+)/g);
   return new Map(
     Array.from(fields, ([, number, name, form, type]) => [

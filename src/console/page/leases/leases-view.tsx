@@ -4,23 +4,23 @@ import type { ByteText } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
 import type { Gateway } from "../model/gateway.ts";
 import {
-  type Contest,
-  contestPrefix,
+  type LockQueue,
+  findLockPrefix,
   type Lease,
   leaseHex,
   listLeases,
-  readContest,
+  readLockQueue,
   readLease,
 } from "../model/leases.ts";
 import { isDenied } from "../model/users.ts";
 import { type App, useApp, useLoad } from "../ui/app.ts";
-import { addressOf } from "../ui/route.ts";
+import { formatRoute } from "../ui/route.ts";
 import { Button, Command, Dialog, Failure, Note } from "../ui/widgets.tsx";
 
 interface LeaseList {
   readonly total: number;
   readonly leases: readonly Lease[];
-  readonly contests: readonly Contest[];
+  readonly contests: readonly LockQueue[];
   readonly readAt: number;
 }
 
@@ -45,12 +45,12 @@ async function readLeases(gateway: Gateway, wanted: number, signal: AbortSignal)
   const prefixes = new Set<ByteText>();
   for (const { id, keys } of leases) {
     for (const key of keys) {
-      const prefix = contestPrefix(key, id);
+      const prefix = findLockPrefix(key, id);
       if (prefix !== undefined) prefixes.add(prefix);
     }
   }
   const contests = await readAll([...prefixes], (prefix) =>
-    readContest(gateway, prefix, signal).catch((error: unknown) => {
+    readLockQueue(gateway, prefix, signal).catch((error: unknown) => {
       if (isDenied(error)) return { prefix, entries: [] };
       throw error;
     }),
@@ -94,7 +94,7 @@ export function LeasesView() {
           {value.contests.length === 0 && <Note>{t.noContests}</Note>}
           <div class="cards">
             {value.contests.map((contest) => (
-              <ContestCard key={contest.prefix} contest={contest} />
+              <LockQueueCard key={contest.prefix} contest={contest} />
             ))}
           </div>
           <h2>{t.leases}</h2>
@@ -154,7 +154,7 @@ function LeasedKeys({ keys }: { readonly keys: readonly ByteText[] }) {
     <ul class="plain code">
       {keys.slice(0, keysShown).map((key) => (
         <li key={key}>
-          <a href={addressOf("keys", { kind: "key", bytes: key })}>{showBytes(key)}</a>
+          <a href={formatRoute("keys", { kind: "key", bytes: key })}>{showBytes(key)}</a>
         </li>
       ))}
       {keys.length > keysShown && <li>{t.andMore(format.number(keys.length - keysShown))}</li>}
@@ -162,12 +162,12 @@ function LeasedKeys({ keys }: { readonly keys: readonly ByteText[] }) {
   );
 }
 
-function ContestCard({ contest: { prefix, entries } }: { readonly contest: Contest }) {
+function LockQueueCard({ contest: { prefix, entries } }: { readonly contest: LockQueue }) {
   const { t } = useApp();
   const [holder, ...waiting] = entries;
   const line = (entry: (typeof entries)[number]) => (
     <>
-      <a class="code" href={addressOf("keys", { kind: "key", bytes: entry.key })}>
+      <a class="code" href={formatRoute("keys", { kind: "key", bytes: entry.key })}>
         {leaseHex(entry.lease)}
       </a>
       {entry.value !== "" && <span class="code value-line">{showBytes(entry.value).slice(0, 80)}</span>}

@@ -4,7 +4,7 @@ import { type ByteText, keyAfter, prefixEnd } from "./bytes.ts";
 import type { CallOptions, Gateway } from "./gateway.ts";
 import { type KeyRange, readRange } from "./kv.ts";
 
-export interface Folder {
+export interface PrefixNode {
   readonly kind: "prefix";
   /** The common prefix, omitted from the children's names. */
   readonly prefix: ByteText;
@@ -17,9 +17,9 @@ interface Leaf {
   readonly lease: string;
 }
 
-export type Child = Folder | Leaf;
+export type Child = PrefixNode | Leaf;
 
-export function folderOf(prefix: ByteText): Folder {
+export function createPrefixNode(prefix: ByteText): PrefixNode {
   return { kind: "prefix", prefix, range: { key: prefix, end: prefixEnd(prefix) } };
 }
 
@@ -57,7 +57,7 @@ const pageKeysMax = 1000;
 /** The page size grows while most keys are direct children, and shrinks while most share one child prefix. */
 export async function readChildren(
   gateway: Gateway,
-  { prefix, range }: Folder,
+  { prefix, range }: PrefixNode,
   { separator, from, wanted, signal }: ChildrenQuery,
 ): Promise<Children> {
   const children: Child[] = [];
@@ -72,7 +72,7 @@ export async function readChildren(
     for (const { key, lease } of entries) {
       if (inside !== undefined && key.startsWith(inside)) continue;
       inside = childPrefix(key, { prefix, separator });
-      children.push(inside === undefined ? { kind: "key", key, lease } : folderOf(inside));
+      children.push(inside === undefined ? { kind: "key", key, lease } : createPrefixNode(inside));
     }
     if (!hasMore) return { children, next: undefined };
     next = inside === undefined ? keyAfter(entries.at(-1)!.key) : prefixEnd(inside);

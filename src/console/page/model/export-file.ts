@@ -7,7 +7,7 @@
 //
 // Invalid UTF-8 is written as base64. The output of `etcdctl get --write-out=json` can be imported too.
 import { type ByteText, fromBase64, fromText, noBytes, toBase64, toText } from "./bytes.ts";
-import type { Wanted } from "./transfer.ts";
+import type { PendingPut } from "./transfer.ts";
 
 export function exportHead(prefix: ByteText, revision: bigint): string {
   const { text, base64 } = textOrBase64(prefix);
@@ -16,7 +16,7 @@ export function exportHead(prefix: ByteText, revision: bigint): string {
   return `${head.slice(0, -1)},"keys":[`;
 }
 
-export function exportLine({ key, value }: Wanted): string {
+export function exportLine({ key, value }: PendingPut): string {
   const name = textOrBase64(key);
   const content = textOrBase64(value);
   return JSON.stringify({
@@ -32,7 +32,7 @@ function textOrBase64(bytes: ByteText): { text?: string; base64?: string } {
   return text === undefined ? { base64: toBase64(bytes) } : { text };
 }
 
-export type ImportMistake =
+export type ImportError =
   | { readonly kind: "noJson"; readonly reason: string }
   | { readonly kind: "noKeys" }
   /** @param number of the entry, from 1 */
@@ -40,28 +40,28 @@ export type ImportMistake =
   | { readonly kind: "doubleKey"; readonly key: ByteText };
 
 export type ImportFile =
-  | { readonly kind: "file"; readonly prefix: ByteText; readonly keys: readonly Wanted[] }
-  | { readonly kind: "mistake"; readonly mistake: ImportMistake };
+  | { readonly kind: "file"; readonly prefix: ByteText; readonly keys: readonly PendingPut[] }
+  | { readonly kind: "mistake"; readonly error: ImportError };
 
 export function parseImport(text: string): ImportFile {
   let json: unknown;
   try {
     json = JSON.parse(text);
   } catch (error) {
-    return { kind: "mistake", mistake: { kind: "noJson", reason: (error as Error).message } };
+    return { kind: "mistake", error: { kind: "noJson", reason: (error as Error).message } };
   }
   const file = (typeof json === "object" && json !== null ? json : {}) as { readonly [name: string]: unknown };
   const isOfEtcdctl = Array.isArray(file.kvs);
   const list = isOfEtcdctl ? file.kvs : file.keys;
-  if (!Array.isArray(list)) return { kind: "mistake", mistake: { kind: "noKeys" } };
-  const keys = new Map<ByteText, Wanted>();
+  if (!Array.isArray(list)) return { kind: "mistake", error: { kind: "noKeys" } };
+  const keys = new Map<ByteText, PendingPut>();
   for (const [at, entry] of list.entries()) {
     const wanted = readEntry(entry, isOfEtcdctl);
     if (wanted === undefined) {
-      return { kind: "mistake", mistake: { kind: "badEntry", number: at + 1 } };
+      return { kind: "mistake", error: { kind: "badEntry", number: at + 1 } };
     }
     if (keys.has(wanted.key)) {
-      return { kind: "mistake", mistake: { kind: "doubleKey", key: wanted.key } };
+      return { kind: "mistake", error: { kind: "doubleKey", key: wanted.key } };
     }
     keys.set(wanted.key, wanted);
   }
@@ -69,7 +69,7 @@ export function parseImport(text: string): ImportFile {
   return { kind: "file", prefix, keys: [...keys.values()] };
 }
 
-function readEntry(entry: unknown, isOfEtcdctl: boolean): Wanted | undefined {
+function readEntry(entry: unknown, isOfEtcdctl: boolean): PendingPut | undefined {
   if (typeof entry !== "object" || entry === null) return undefined;
   const fields = entry as { readonly [name: string]: unknown };
   const key = isOfEtcdctl ? readBytes(undefined, fields.key) : readBytes(fields.key, fields.keyBase64);

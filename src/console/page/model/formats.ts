@@ -1,7 +1,7 @@
 // Display and edit formats for values. Every format saves what was typed, and only adds highlighting and validation.
 // JSON stored without white space is pretty-printed for reading and compacted again on saving.
 import { type ByteText, fromHex, fromText, toHex, toText } from "./bytes.ts";
-import { jsonMistake, packJson, spreadJson } from "./json-layout.ts";
+import { findJsonError, compactJson, prettyPrintJson } from "./json-layout.ts";
 
 export type Format = "text" | "json" | "yaml" | "hex" | "kubernetes";
 
@@ -11,12 +11,12 @@ const kubernetesMark = "k8s\0";
 const guessedBytesMax = 4 * 1024 * 1024;
 
 /** Formats in which the value can be shown, the most informative first. */
-export function formatsOf(value: ByteText, key: string): readonly Format[] {
+export function detectFormats(value: ByteText, key: string): readonly Format[] {
   if (value.startsWith(kubernetesMark)) return ["kubernetes", "hex"];
   const text = toText(value);
   if (text === undefined || hasControls(text)) return text === undefined ? ["hex"] : ["hex", "text"];
   if (/\.ya?ml$/i.test(key)) return ["yaml", "text", "json", "hex"];
-  if (/^\s*[[{]/.test(text) && text.length <= guessedBytesMax && jsonMistake(text) === undefined) {
+  if (/^\s*[[{]/.test(text) && text.length <= guessedBytesMax && findJsonError(text) === undefined) {
     return ["json", "text", "yaml", "hex"];
   }
   if (/^(---|[\w.-]+:)(\s|$)/.test(text) && text.includes("\n")) return ["yaml", "text", "json", "hex"];
@@ -42,11 +42,11 @@ function isWindowsText(text: string): boolean {
 export function editedForm(value: ByteText, format: Format): EditedForm {
   if (format === "hex") return { text: toHex(value), toValue: fromHex };
   const stored = toText(value) ?? "";
-  if (format === "json" && stored !== "" && jsonMistake(stored) === undefined) {
-    if (packJson(stored) === stored) {
+  if (format === "json" && stored !== "" && findJsonError(stored) === undefined) {
+    if (compactJson(stored) === stored) {
       return {
-        text: spreadJson(stored),
-        toValue: (text) => fromText(jsonMistake(text) === undefined ? packJson(text) : text),
+        text: prettyPrintJson(stored),
+        toValue: (text) => fromText(findJsonError(text) === undefined ? compactJson(text) : text),
       };
     }
   }

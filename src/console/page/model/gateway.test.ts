@@ -2,16 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Gateway, RejectedError } from "./gateway.ts";
 
-type Answer = (headers: Headers) => Response | Error;
+type Handler = (headers: Headers) => Response | Error;
 
-function gatewayWith(answer: Answer, askForLogin: () => Promise<string | undefined>): Gateway {
+function gatewayWith(handler: Handler, askForLogin: () => Promise<string | undefined>): Gateway {
   return new Gateway({
     page: "http://etcd.test/console/",
-    askForLogin,
+    promptForLogin: askForLogin,
     fetch: async (_input, init) => {
-      const answered = answer(new Headers(init?.headers));
-      if (answered instanceof Error) throw answered;
-      return answered;
+      const result = handler(new Headers(init?.headers));
+      if (result instanceof Error) throw result;
+      return result;
     },
   });
 }
@@ -49,20 +49,20 @@ test("a cancelled login returns the server's error", async () => {
 
 test("a lost connection is reported once, and recovery is detected without another call", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  let isAway = true;
+  let isDown = true;
   const gateway = gatewayWith(
-    () => (isAway ? new TypeError("no route") : rejection(403, 7, "etcdserver: permission denied")),
+    () => (isDown ? new TypeError("no route") : rejection(403, 7, "etcdserver: permission denied")),
     async () => undefined,
   );
   const states: boolean[] = [];
   const { promise: isBack, resolve } = Promise.withResolvers<void>();
   gateway.onChange(() => {
-    states.push(gateway.lostBecause !== undefined);
-    if (gateway.lostBecause === undefined) resolve();
+    states.push(gateway.disconnectReason !== undefined);
+    if (gateway.disconnectReason === undefined) resolve();
   });
   await assert.rejects(gateway.call("kv/range", {}));
   await assert.rejects(gateway.call("kv/range", {}));
-  isAway = false;
+  isDown = false;
   t.mock.timers.tick(1000);
   await isBack;
   assert.deepEqual(states, [true, false]);

@@ -34,7 +34,7 @@ interface GatewayOptions {
   readonly page: string;
   readonly fetch: typeof fetch;
   /** Resolves to a token, or to undefined if the user cancels the login. */
-  readonly askForLogin: () => Promise<string | undefined>;
+  readonly promptForLogin: () => Promise<string | undefined>;
   readonly token?: string | undefined;
 }
 
@@ -49,7 +49,7 @@ function isLoginMissing(error: RejectedError): boolean {
   return error.code === code.unauthenticated || /user name is empty|revision of auth store is old/.test(error.message);
 }
 
-async function rejectionOf(response: Response): Promise<RejectedError> {
+async function parseRejection(response: Response): Promise<RejectedError> {
   const text = await response.text();
   try {
     const error = JSON.parse(text) as Partial<ConsoleError>;
@@ -68,7 +68,7 @@ export class Gateway {
   readonly #listeners = new Set<() => void>();
   #token: string | undefined;
   #login: Promise<string | undefined> | undefined;
-  #lostBecause: string | undefined;
+  #disconnectReason: string | undefined;
 
   constructor(options: GatewayOptions) {
     this.#options = options;
@@ -80,8 +80,8 @@ export class Gateway {
   }
 
   /** Why the server is unreachable; undefined while it is reachable. */
-  get lostBecause(): string | undefined {
-    return this.#lostBecause;
+  get disconnectReason(): string | undefined {
+    return this.#disconnectReason;
   }
 
   /** Calls back whenever the token or the connection changes. */
@@ -92,12 +92,12 @@ export class Gateway {
 
   setToken(token: string | undefined): void {
     this.#token = token;
-    this.#tell();
+    this.#notify();
   }
 
   /** Calls the etcd API. @param path below /v3/, such as "kv/range" */
-  call<Answer>(path: string, request: object, options: CallOptions = {}): Promise<Answer> {
-    return this.#ask(`../v3/${path}`, request, options);
+  call<Result>(path: string, request: object, options: CallOptions = {}): Promise<Result> {
+    return this.#send(`../v3/${path}`, request, options);
   }
 
   /** Returns the user's auth token. @throws {RejectedError} if the name or the password is wrong */
@@ -105,13 +105,13 @@ export class Gateway {
     // A stale token would make the login fail.
     this.#token = undefined;
     const request = { name, password };
-    const response = await this.#askOnce<{ token: string }>("../v3/auth/authenticate", request, {});
+    const response = await this.#sendOnce<{ token: string }>("../v3/auth/authenticate", request, {});
     return response.token;
   }
 
   /** A request to the page's host. @param path below api/ */
-  askHost<Answer>(path: string, request?: object, options: CallOptions = {}): Promise<Answer> {
-    return this.#ask(`api/${path}`, request, options);
+  callHost<Result>(path: string, request?: object, options: CallOptions = {}): Promise<Result> {
+    return this.#send(`api/${path}`, request, options);
   }
 
   socket(path: string): WebSocket {
@@ -120,20 +120,20 @@ export class Gateway {
     return new WebSocket(url, this.#token === undefined ? [] : ["Bearer", this.#token]);
   }
 
-  async #ask<Answer>(path: string, request: object | undefined, options: CallOptions) {
+  async #send<Result>(path: string, request: object | undefined, options: CallOptions) {
     const token = this.#token;
     try {
-      return await this.#askOnce<Answer>(path, request, options);
+      return await this.#sendOnce<Result>(path, request, options);
     } catch (error) {
       if (!(error instanceof RejectedError) || !isLoginMissing(error)) throw error;
       // Another call may have logged in since.
       if (this.#token === token && !(await this.#logIn())) throw error;
-      return await this.#askOnce<Answer>(path, request, options);
+      return await this.#sendOnce<Result>(path, request, options);
     }
   }
 
   async #logIn(): Promise<boolean> {
-    this.#login ??= this.#options.askForLogin().finally(() => {
+    this.#login ??= this.#options.promptForLogin().finally(() => {
       this.#login = undefined;
     });
     const token = await this.#login;
@@ -141,7 +141,7 @@ export class Gateway {
     return token !== undefined;
   }
 
-  async #askOnce<Answer>(path: string, request: object | undefined, { signal }: CallOptions): Promise<Answer> {
+  async #sendOnce<Result>(path: string, request: object | undefined, { signal }: CallOptions): Promise<Result> {
     const headers: Record<string, string> = { [consoleHeader]: "page" };
     if (this.#token !== undefined) headers.Authorization = this.#token;
     if (request !== undefined) headers["Content-Type"] = "application/json";
@@ -152,10 +152,10 @@ export class Gateway {
         ...(request === undefined ? {} : { body: JSON.stringify(request) }),
         ...(signal === undefined ? {} : { signal }),
       });
-      if (!response.ok) throw await rejectionOf(response);
-      const answer = (await response.json()) as Answer;
+      if (!response.ok) throw await parseRejection(response);
+      const result = (await response.json()) as Result;
       this.#noteResponse();
-      return answer;
+      return result;
     } catch (error) {
       throw signal?.aborted ? error : this.#noteFailure(error);
     }
@@ -167,30 +167,30 @@ export class Gateway {
       this.#noteResponse();
       return error;
     }
-    const isNew = this.#lostBecause === undefined;
-    this.#lostBecause = error instanceof RejectedError ? error.message : "";
+    const isNew = this.#disconnectReason === undefined;
+    this.#disconnectReason = error instanceof RejectedError ? error.message : "";
     if (isNew) {
-      this.#tell();
+      this.#notify();
       setTimeout(() => this.#tryAgain(), retryPauseMs);
     }
     return error instanceof RejectedError ? error : new UnreachableError(String(error));
   }
 
   #noteResponse(): void {
-    if (this.#lostBecause === undefined) return;
-    this.#lostBecause = undefined;
-    this.#tell();
+    if (this.#disconnectReason === undefined) return;
+    this.#disconnectReason = undefined;
+    this.#notify();
   }
 
   /** Any response except "unavailable", even "permission denied", shows that the cluster is back. */
   #tryAgain(): void {
-    if (this.#lostBecause === undefined) return;
-    this.#askOnce("../v3/kv/range", { key: btoa("\0"), limit: 1, keys_only: true }, {}).catch(() => {
-      if (this.#lostBecause !== undefined) setTimeout(() => this.#tryAgain(), retryPauseMs);
+    if (this.#disconnectReason === undefined) return;
+    this.#sendOnce("../v3/kv/range", { key: btoa("\0"), limit: 1, keys_only: true }, {}).catch(() => {
+      if (this.#disconnectReason !== undefined) setTimeout(() => this.#tryAgain(), retryPauseMs);
     });
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const listener of [...this.#listeners]) listener();
   }
 }

@@ -130,7 +130,7 @@ function replay(gateway: Gateway, { add, signal, ...options }: Replay): Promise<
     onProgress: () => {
       if (++quietResponses === quietResponsesWanted) finish();
     },
-    onRefused: reject,
+    onRejected: reject,
   });
   signal.addEventListener("abort", () => {
     close();

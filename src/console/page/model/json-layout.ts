@@ -4,7 +4,7 @@
 const tokens = /"(?:[^"\\]|\\.)*"|[[\]{}:,]|[^\s[\]{}:,"]+/g;
 
 /** @param text valid JSON */
-export function spreadJson(text: string): string {
+export function prettyPrintJson(text: string): string {
   const found = text.match(tokens) ?? [];
   let indent = "";
   let spread = "";
@@ -35,12 +35,12 @@ function isOpening(token: string | undefined): boolean {
 }
 
 /** @param text valid JSON */
-export function packJson(text: string): string {
+export function compactJson(text: string): string {
   return (text.match(tokens) ?? []).join("");
 }
 
 /** Why the text is not valid JSON; undefined if it is valid. */
-export function jsonMistake(text: string): string | undefined {
+export function findJsonError(text: string): string | undefined {
   try {
     JSON.parse(text);
     return undefined;

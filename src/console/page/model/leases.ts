@@ -42,25 +42,25 @@ export async function readLease(gateway: Gateway, id: string, signal?: AbortSign
   }
 }
 
-export interface Contest {
+export interface LockQueue {
   readonly prefix: ByteText;
   /** The holder, then the waiters in order. */
   readonly entries: readonly Entry[];
 }
 
 /** The prefix of a lock or an election, if the key belongs to one. */
-export function contestPrefix(key: ByteText, lease: string): ByteText | undefined {
+export function findLockPrefix(key: ByteText, lease: string): ByteText | undefined {
   const ending = fromText(`/${leaseHex(lease)}`);
   return key.endsWith(ending) ? (key.slice(0, key.length - ending.length + 1) as ByteText) : undefined;
 }
 
-export async function readContest(gateway: Gateway, prefix: ByteText, signal?: AbortSignal): Promise<Contest> {
+export async function readLockQueue(gateway: Gateway, prefix: ByteText, signal?: AbortSignal): Promise<LockQueue> {
   const end = `${prefix.slice(0, -1)}0` as ByteText;
   const { entries } = await readRange(gateway, { key: prefix, end, signal });
   return {
     prefix,
     entries: entries
-      .filter(({ key, lease }) => contestPrefix(key, lease) === prefix)
+      .filter(({ key, lease }) => findLockPrefix(key, lease) === prefix)
       .sort((a, b) => (a.createRevision < b.createRevision ? -1 : 1)),
   };
 }

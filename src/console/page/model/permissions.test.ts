@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ByteText } from "./bytes.ts";
-import { type AccessQuestion, judge, type Permission, readableRanges } from "./permissions.ts";
+import { type AccessQuery, checkPermission, type Permission, readableRanges } from "./permissions.ts";
 
 function range(key: string, end?: string) {
   return { key: key as ByteText, end: end as ByteText | undefined };
@@ -22,32 +22,32 @@ const users = [
   { name: "admin", roles: ["root"] },
 ];
 
-function ask(question: AccessQuestion, isAuthEnabled = true) {
-  return judge(question, { isAuthEnabled, users, roles });
+function check(query: AccessQuery, isAuthEnabled = true) {
+  return checkPermission(query, { isAuthEnabled, users, roles });
 }
 
 test("the ranges of several roles are combined", () => {
-  const response = ask({ user: "both", access: "read", range: range("/a/", "/a0") });
+  const response = check({ user: "both", access: "read", range: range("/a/", "/a0") });
   assert.equal(response.kind, "allowed");
   assert.deepEqual(response.kind === "allowed" && response.grants.map(({ role }) => role), ["lower", "upper"]);
 });
 
 test("a denial names the first key that no role covers, and the partial grants", () => {
-  const response = ask({ user: "one", access: "write", range: range("/a/", "/a0") });
+  const response = check({ user: "one", access: "write", range: range("/a/", "/a0") });
   assert.equal(response.kind === "denied" && response.firstDenied, "/a/m");
   assert.equal(response.kind === "denied" && response.grants.length, 1);
-  const other = ask({ user: "both", access: "write", range: range("/a/z") });
+  const other = check({ user: "both", access: "write", range: range("/a/z") });
   assert.equal(other.kind === "denied" && other.firstDenied, "/a/z");
 });
 
 test("single keys, open ends, root, unknown users and disabled authentication", () => {
-  assert.equal(ask({ user: "both", access: "write", range: range("x") }).kind, "allowed");
-  assert.equal(ask({ user: "both", access: "write", range: range("x", "y") }).kind, "denied");
-  assert.equal(ask({ user: "last", access: "read", range: range("u", "\0") }).kind, "allowed");
-  assert.equal(ask({ user: "last", access: "read", range: range("a", "\0") }).kind, "denied");
-  assert.equal(ask({ user: "admin", access: "write", range: range("a") }).kind, "root");
-  assert.equal(ask({ user: "who", access: "read", range: range("a") }).kind, "unknownUser");
-  assert.equal(ask({ user: "who", access: "read", range: range("a") }, false).kind, "everybody");
+  assert.equal(check({ user: "both", access: "write", range: range("x") }).kind, "allowed");
+  assert.equal(check({ user: "both", access: "write", range: range("x", "y") }).kind, "denied");
+  assert.equal(check({ user: "last", access: "read", range: range("u", "\0") }).kind, "allowed");
+  assert.equal(check({ user: "last", access: "read", range: range("a", "\0") }).kind, "denied");
+  assert.equal(check({ user: "admin", access: "write", range: range("a") }).kind, "root");
+  assert.equal(check({ user: "who", access: "read", range: range("a") }).kind, "unknownUser");
+  assert.equal(check({ user: "who", access: "read", range: range("a") }, false).kind, "everybody");
 });
 
 test("the readable ranges are those of the user's roles, without nested ones", () => {

@@ -20,7 +20,7 @@ export interface User {
   readonly roles: readonly string[];
 }
 
-export interface AccessQuestion {
+export interface AccessQuery {
   readonly user: string;
   readonly access: Access;
   readonly range: KeyRange;
@@ -31,7 +31,7 @@ export interface Grant {
   readonly permission: Permission;
 }
 
-export type Verdict =
+export type AccessDecision =
   | { readonly kind: "everybody" }
   | { readonly kind: "unknownUser" }
   | { readonly kind: "root" }
@@ -42,7 +42,7 @@ export type Verdict =
 type Extent = "key" | "prefix" | "from" | "between" | "everything";
 
 /** Classifies a range for display. */
-export function extentOf({ key, end = noBytes }: KeyRange): Extent {
+export function classifyRange({ key, end = noBytes }: KeyRange): Extent {
   if (end === "") return "key";
   // Keys are never empty, so such a range starts at the first key.
   if (end === "\0" && key <= "\0") return "everything";
@@ -60,10 +60,10 @@ function isBefore(key: ByteText, end: ByteText | undefined): boolean {
   return end === undefined || key < end;
 }
 
-export function judge(
-  { user: name, access, range }: AccessQuestion,
+export function checkPermission(
+  { user: name, access, range }: AccessQuery,
   state: { readonly isAuthEnabled: boolean; readonly users: readonly User[]; readonly roles: readonly Role[] },
-): Verdict {
+): AccessDecision {
   if (!state.isAuthEnabled) return { kind: "everybody" };
   const user = state.users.find((user) => user.name === name);
   if (user === undefined) return { kind: "unknownUser" };

@@ -6,14 +6,14 @@ import type { Gateway } from "./gateway.ts";
 import { type Entry, type JsonEntry, type JsonHeader, type KeyRange, readPages, toEntry } from "./kv.ts";
 import { type Change, change } from "./transactions.ts";
 
-export interface Wanted {
+export interface PendingPut {
   readonly key: ByteText;
   readonly value: ByteText;
   /** If absent, a new key gets no lease and an existing key keeps its lease. */
   readonly lease?: string;
 }
 
-export type WantedPages = (signal: AbortSignal) => AsyncIterable<readonly Wanted[]>;
+export type PendingPutPages = (signal: AbortSignal) => AsyncIterable<readonly PendingPut[]>;
 
 interface TransferOptions {
   readonly signal: AbortSignal;
@@ -40,17 +40,17 @@ export interface Progress {
 }
 
 /** Upstream servers accept transactions of 128 operations, and requests of 1.5 MiB. */
-const keysPerPart = 100;
-const bytesPerPart = 512 * 1024;
+const keysPerBatch = 100;
+const bytesPerBatch = 512 * 1024;
 export const examplesMax = 8;
 
-async function* parts(pages: AsyncIterable<readonly Wanted[]>): AsyncGenerator<readonly Wanted[]> {
-  let part: Wanted[] = [];
+async function* parts(pages: AsyncIterable<readonly PendingPut[]>): AsyncGenerator<readonly PendingPut[]> {
+  let part: PendingPut[] = [];
   let bytes = 0;
   for await (const page of pages) {
     for (const wanted of page) {
       const size = wanted.key.length + wanted.value.length;
-      if (part.length === keysPerPart || (part.length > 0 && bytes + size > bytesPerPart)) {
+      if (part.length === keysPerBatch || (part.length > 0 && bytes + size > bytesPerBatch)) {
         yield part;
         part = [];
         bytes = 0;
@@ -82,7 +82,7 @@ async function readCurrent(gateway: Gateway, keys: readonly ByteText[], signal?:
 /** Yields the preview so far after each batch. */
 export async function* previewTransfer(
   gateway: Gateway,
-  pages: WantedPages,
+  pages: PendingPutPages,
   { signal }: TransferOptions,
 ): AsyncGenerator<Preview> {
   const examples: { key: ByteText; isNew: boolean }[] = [];
@@ -120,7 +120,7 @@ interface ApplyOptions extends TransferOptions {
 /** Yields the progress after each batch. */
 export async function* applyTransfer(
   gateway: Gateway,
-  pages: WantedPages,
+  pages: PendingPutPages,
   { signal, revision, overwrites }: ApplyOptions,
 ): AsyncGenerator<Progress> {
   let progress: Progress = { written: 0, same: 0, kept: 0, conflicts: [] };
@@ -133,7 +133,7 @@ export async function* applyTransfer(
         part.map(({ key }) => key),
         signal,
       );
-      const plan = planPart(part, { entries, revision, overwrites });
+      const plan = planBatch(part, { entries, revision, overwrites });
       const outcome = plan.changes.length === 0 ? undefined : await change(gateway, plan.changes);
       // A concurrent write won. The retry reports its keys as conflicts.
       if (outcome?.kind === "conflict") continue;
@@ -149,17 +149,17 @@ export async function* applyTransfer(
   }
 }
 
-interface PartPlan {
+interface BatchPlan {
   readonly changes: readonly Change[];
   readonly conflicts: readonly ByteText[];
   readonly same: number;
   readonly kept: number;
 }
 
-function planPart(
-  part: readonly Wanted[],
+function planBatch(
+  part: readonly PendingPut[],
   { entries, revision, overwrites }: Pick<CurrentEntries, "entries"> & Omit<ApplyOptions, "signal">,
-): PartPlan {
+): BatchPlan {
   const changes: Change[] = [];
   const conflicts: ByteText[] = [];
   let same = 0;
@@ -184,7 +184,7 @@ interface CopyOptions {
 }
 
 /** The keys of a range as they were at a revision, under another prefix or the same one. */
-export function copyOf(gateway: Gateway, options: CopyOptions): WantedPages {
+export function copyPages(gateway: Gateway, options: CopyOptions): PendingPutPages {
   const { range, from, to, revision, keepsLeases = false } = options;
   return async function* (signal) {
     for await (const { entries } of readPages(gateway, { ...range, revision, signal })) {
@@ -213,5 +213,5 @@ export async function planMove(gateway: Gateway, options: CopyOptions): Promise<
       bytes += value.length;
     }
   }
-  return bytes > bytesPerPart ? undefined : changes;
+  return bytes > bytesPerBatch ? undefined : changes;
 }

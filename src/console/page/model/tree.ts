@@ -1,23 +1,23 @@
 // The rows of the key tree: the expanded prefixes and their children loaded so far.
 import type { ByteText } from "./bytes.ts";
-import { type Child, childPrefix, type Folder, folderOf, readChildren } from "./children.ts";
+import { type Child, childPrefix, type PrefixNode, createPrefixNode, readChildren } from "./children.ts";
 import type { Gateway } from "./gateway.ts";
 
 export type Row =
   | {
       readonly kind: "child";
       readonly child: Child;
-      readonly parent: Folder;
+      readonly parent: PrefixNode;
       readonly depth: number;
       readonly isOpen: boolean;
     }
   /** The prefix has more children, which load when this row scrolls into view. */
-  | { readonly kind: "more"; readonly folder: Folder; readonly depth: number }
-  | { readonly kind: "failure"; readonly folder: Folder; readonly depth: number; readonly error: unknown }
-  | { readonly kind: "empty"; readonly folder: Folder; readonly depth: number };
+  | { readonly kind: "more"; readonly node: PrefixNode; readonly depth: number }
+  | { readonly kind: "failure"; readonly node: PrefixNode; readonly depth: number; readonly error: unknown }
+  | { readonly kind: "empty"; readonly node: PrefixNode; readonly depth: number };
 
 interface Level {
-  readonly folder: Folder;
+  readonly node: PrefixNode;
   children: readonly Child[];
   next: ByteText | undefined;
   reading: AbortController | undefined;
@@ -26,7 +26,7 @@ interface Level {
 
 export interface TreeRoots {
   /** Shown as if it were open, without a row of its own. */
-  readonly top: Folder | undefined;
+  readonly top: PrefixNode | undefined;
   /** What this user may read, if that is not everything. */
   readonly places: readonly Child[];
 }
@@ -35,12 +35,12 @@ const childrenPerStep = 100;
 const refreshedMax = 1000;
 
 export function rowId(row: Row): string {
-  if (row.kind !== "child") return `${row.kind}:${folderId(row.folder)}`;
+  if (row.kind !== "child") return `${row.kind}:${nodeId(row.node)}`;
   const { child } = row;
-  return child.kind === "key" ? `key:${child.key}` : `prefix:${folderId(child)}`;
+  return child.kind === "key" ? `key:${child.key}` : `prefix:${nodeId(child)}`;
 }
 
-function folderId({ range }: Folder): string {
+function nodeId({ range }: PrefixNode): string {
   return `${range.key}\0\0${range.end}`;
 }
 
@@ -65,7 +65,7 @@ export class KeyTree {
     const rows: Row[] = [];
     const { top, places } = this.roots;
     if (top === undefined) {
-      for (const place of places) this.#addChild(rows, place, place as Folder, 0);
+      for (const place of places) this.#addChild(rows, place, place as PrefixNode, 0);
     } else {
       this.#addLevel(rows, top, 0);
     }
@@ -73,16 +73,16 @@ export class KeyTree {
     return rows;
   }
 
-  #addLevel(rows: Row[], folder: Folder, depth: number): void {
-    const level = this.#levels.get(folderId(folder));
-    for (const child of level?.children ?? []) this.#addChild(rows, child, folder, depth);
-    if (level?.error !== undefined) rows.push({ kind: "failure", folder, depth, error: level.error });
-    else if (level === undefined || level.next !== undefined) rows.push({ kind: "more", folder, depth });
-    else if (level.children.length === 0) rows.push({ kind: "empty", folder, depth });
+  #addLevel(rows: Row[], node: PrefixNode, depth: number): void {
+    const level = this.#levels.get(nodeId(node));
+    for (const child of level?.children ?? []) this.#addChild(rows, child, node, depth);
+    if (level?.error !== undefined) rows.push({ kind: "failure", node, depth, error: level.error });
+    else if (level === undefined || level.next !== undefined) rows.push({ kind: "more", node, depth });
+    else if (level.children.length === 0) rows.push({ kind: "empty", node, depth });
   }
 
-  #addChild(rows: Row[], child: Child, parent: Folder, depth: number): void {
-    const isOpen = child.kind === "prefix" && this.#open.has(folderId(child));
+  #addChild(rows: Row[], child: Child, parent: PrefixNode, depth: number): void {
+    const isOpen = child.kind === "prefix" && this.#open.has(nodeId(child));
     rows.push({ kind: "child", child, parent, depth, isOpen });
     if (isOpen) this.#addLevel(rows, child, depth + 1);
   }
@@ -92,9 +92,9 @@ export class KeyTree {
     this.#onChange();
   }
 
-  setOpen(folder: Folder, isOpen: boolean): void {
-    if (isOpen) this.#open.add(folderId(folder));
-    else this.#open.delete(folderId(folder));
+  setOpen(node: PrefixNode, isOpen: boolean): void {
+    if (isOpen) this.#open.add(nodeId(node));
+    else this.#open.delete(nodeId(node));
     this.#changed();
   }
 
@@ -102,17 +102,17 @@ export class KeyTree {
   reveal(key: ByteText): void {
     for (let prefix = this.roots.top?.prefix; prefix !== undefined; ) {
       prefix = childPrefix(key, { prefix, separator: this.#separator });
-      if (prefix !== undefined && prefix !== key) this.#open.add(folderId(folderOf(prefix)));
+      if (prefix !== undefined && prefix !== key) this.#open.add(nodeId(createPrefixNode(prefix)));
     }
     this.#changed();
   }
 
   /** Reads the next children of a prefix, unless a read is in progress. */
-  async extend(folder: Folder): Promise<void> {
-    const id = folderId(folder);
+  async extend(node: PrefixNode): Promise<void> {
+    const id = nodeId(node);
     const known = this.#levels.get(id);
     if (known?.reading !== undefined || (known !== undefined && known.next === undefined)) return;
-    const level = known ?? { folder, children: [], next: folder.range.key, reading: undefined };
+    const level = known ?? { node, children: [], next: node.range.key, reading: undefined };
     this.#levels.set(id, level);
     await this.#read(level, { from: level.next!, known: level.children, wanted: childrenPerStep });
   }
@@ -122,13 +122,13 @@ export class KeyTree {
     for (const [id, level] of [...this.#levels]) {
       level.reading?.abort();
       level.reading = undefined;
-      const isShown = level.folder === this.roots.top || this.#open.has(id);
+      const isShown = level.node === this.roots.top || this.#open.has(id);
       if (!isShown) {
         this.#levels.delete(id);
         continue;
       }
       const wanted = Math.min(Math.max(level.children.length, childrenPerStep), refreshedMax);
-      await this.#read(level, { from: level.folder.range.key, known: [], wanted });
+      await this.#read(level, { from: level.node.range.key, known: [], wanted });
     }
   }
 
@@ -141,7 +141,7 @@ export class KeyTree {
     level.reading = reading;
     try {
       const query = { separator: this.#separator, from, wanted, signal };
-      const { children, next } = await readChildren(this.#gateway, level.folder, query);
+      const { children, next } = await readChildren(this.#gateway, level.node, query);
       if (signal.aborted) return;
       level.children = [...known, ...children];
       level.next = next;
@@ -154,8 +154,8 @@ export class KeyTree {
     this.#changed();
   }
 
-  retry(folder: Folder): void {
-    const level = this.#levels.get(folderId(folder));
+  retry(node: PrefixNode): void {
+    const level = this.#levels.get(nodeId(node));
     if (level !== undefined) delete level.error;
     this.#changed();
   }

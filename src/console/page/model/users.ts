@@ -33,7 +33,7 @@ async function readRole(gateway: Gateway, name: string): Promise<Role> {
 }
 
 /** Limits concurrency: browsers open few connections, and servers have other work. */
-async function mapInTurn<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+async function mapSequentially<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
   for (const item of items) results.push(await work(item));
   return results;
@@ -63,13 +63,13 @@ export async function readAccounts(gateway: Gateway, own: string | undefined): P
     return {
       isAuthEnabled,
       isOwnOnly: false,
-      users: await mapInTurn(names.users ?? [], (name) => readUser(gateway, name)),
-      roles: await mapInTurn(roleNames.roles ?? [], (name) => readRole(gateway, name)),
+      users: await mapSequentially(names.users ?? [], (name) => readUser(gateway, name)),
+      roles: await mapSequentially(roleNames.roles ?? [], (name) => readRole(gateway, name)),
     };
   } catch (error) {
     if (own === undefined || !isDenied(error)) throw error;
     const user = await readUser(gateway, own);
-    const roles = await mapInTurn(user.roles, (name) => readRole(gateway, name));
+    const roles = await mapSequentially(user.roles, (name) => readRole(gateway, name));
     return { isAuthEnabled: true, isOwnOnly: true, users: [user], roles };
   }
 }

@@ -22,7 +22,7 @@ interface WatchOptions extends KeyRange {
   /** History before this revision is compacted. The watch resumes there. */
   readonly onCompacted?: (revision: bigint) => void;
   /** The server rejected the watch, which is now closed. */
-  readonly onRefused?: (error: RejectedError) => void;
+  readonly onRejected?: (error: RejectedError) => void;
 }
 
 interface JsonWatchResponse {
@@ -76,9 +76,9 @@ class RunningWatch {
       const request = { ...toJsonRange(this.#options), ...start, ...wanted };
       socket.send(JSON.stringify({ create_request: request }));
     };
-    socket.onmessage = ({ data }) => this.#take(JSON.parse(String(data)) as JsonWatchResponse);
+    socket.onmessage = ({ data }) => this.#onMessage(JSON.parse(String(data)) as JsonWatchResponse);
     socket.onclose = () => {
-      if (socket === this.#socket) this.#comeBack();
+      if (socket === this.#socket) this.#reconnect();
     };
   }
 
@@ -86,16 +86,16 @@ class RunningWatch {
    * A read of the same keys reveals why the watch ended, prompts for a login if needed, and waits while the server is
    * unreachable.
    */
-  #comeBack(): void {
+  #reconnect(): void {
     clearTimeout(this.#timer);
     if (this.#isClosed) return;
     readRange(this.#gateway, { ...this.#options, limit: 1, keysOnly: true }).then(
       () => this.#later(retryPauseMs, () => this.#open()),
       (error: unknown) => {
-        if (error instanceof RejectedError && this.#gateway.lostBecause === undefined) {
-          this.#refuse(error);
+        if (error instanceof RejectedError && this.#gateway.disconnectReason === undefined) {
+          this.#reject(error);
         } else {
-          this.#later(retryPauseMs, () => this.#comeBack());
+          this.#later(retryPauseMs, () => this.#reconnect());
         }
       },
     );
@@ -106,27 +106,27 @@ class RunningWatch {
     if (!this.#isClosed) this.#timer = setTimeout(action, pauseMs);
   }
 
-  #refuse(error: RejectedError): void {
+  #reject(error: RejectedError): void {
     this.close();
-    this.#options.onRefused?.(error);
+    this.#options.onRejected?.(error);
   }
 
-  #take({ result, error }: JsonWatchResponse): void {
+  #onMessage({ result, error }: JsonWatchResponse): void {
     if (this.#isClosed) return;
     if (result === undefined) {
       // The socket closes after an error, and `#reconnect` finds the reason.
-      if (error?.code === 7) this.#refuse(new RejectedError({ code: 7, message: error.message ?? "" }));
+      if (error?.code === 7) this.#reject(new RejectedError({ code: 7, message: error.message ?? "" }));
       return;
     }
     if (result.canceled) {
-      this.#takeCancelled(result);
+      this.#onCancelled(result);
       return;
     }
     const revision = BigInt(result.header?.revision ?? 0);
     if (result.created) {
       this.#next ??= revision + 1n;
       this.#options.onStart?.(this.#next);
-      if (this.#options.onProgress !== undefined) this.#askForProgress();
+      if (this.#options.onProgress !== undefined) this.#requestProgress();
       return;
     }
     const events = result.events ?? [];
@@ -138,11 +138,11 @@ class RunningWatch {
     this.#options.onEvents(events.map(toEvent));
   }
 
-  #takeCancelled(result: NonNullable<JsonWatchResponse["result"]>): void {
+  #onCancelled(result: NonNullable<JsonWatchResponse["result"]>): void {
     const compacted = BigInt(result.compact_revision ?? 0);
     if (compacted === 0n) {
       const message = result.cancel_reason ?? "";
-      this.#refuse(new RejectedError({ code: /permission/.test(message) ? 7 : 2, message }));
+      this.#reject(new RejectedError({ code: /permission/.test(message) ? 7 : 2, message }));
       return;
     }
     this.#next = compacted;
@@ -152,10 +152,10 @@ class RunningWatch {
     old?.close();
   }
 
-  #askForProgress(): void {
+  #requestProgress(): void {
     if (this.#socket?.readyState !== WebSocket.OPEN) return;
     this.#socket.send(JSON.stringify({ progress_request: {} }));
-    this.#later(progressPauseMs, () => this.#askForProgress());
+    this.#later(progressPauseMs, () => this.#requestProgress());
   }
 }
 

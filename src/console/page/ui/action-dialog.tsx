@@ -13,7 +13,7 @@ export interface Action {
   readonly command: string | undefined;
   readonly isDangerous: boolean;
   /** Why the server would currently reject it. */
-  readonly barredBecause?: string | undefined;
+  readonly disabledReason?: string | undefined;
   readonly run: (gateway: Gateway) => Promise<unknown>;
 }
 
@@ -33,8 +33,8 @@ export function ActionDialog({ action, onDone, onClose, ...rest }: ActionDialogP
   const { gateway, t, notify } = useApp();
   const [error, setError] = useState<unknown>();
   const [isRunning, setRunning] = useState(false);
-  const { title, explanation, label, command, isDangerous, barredBecause } = action;
-  const isBarred = !isReady || isRunning || barredBecause !== undefined;
+  const { title, explanation, label, command, isDangerous, disabledReason } = action;
+  const isDisabled = !isReady || isRunning || disabledReason !== undefined;
   const run = async () => {
     setRunning(true);
     setError(undefined);
@@ -54,16 +54,16 @@ export function ActionDialog({ action, onDone, onClose, ...rest }: ActionDialogP
       <form
         onSubmit={(event) => {
           event.preventDefault();
-          if (!isBarred) run();
+          if (!isDisabled) run();
         }}
       >
         {children}
         <p>{explanation}</p>
-        {barredBecause !== undefined && <Note kind="warning">{barredBecause}</Note>}
+        {disabledReason !== undefined && <Note kind="warning">{disabledReason}</Note>}
         {command === undefined ? <p class="faint">{t.noCommand}</p> : <Command>{command}</Command>}
         <Failure error={error} />
         <footer>
-          <Button type="submit" kind={isDangerous ? "danger" : "main"} disabled={isBarred}>
+          <Button type="submit" kind={isDangerous ? "danger" : "main"} disabled={isDisabled}>
             {label}
           </Button>
           <Button onClick={onClose}>{t.cancel}</Button>

@@ -41,7 +41,7 @@ export interface Loaded<T> {
 /** Loads on mount, when an input changes, and after a reconnect. */
 export function useLoad<T>(load: (signal: AbortSignal) => Promise<T>, inputs: readonly unknown[]): Loaded<T> {
   const { epoch } = useApp();
-  const [turn, setTurn] = useState(0);
+  const [reloadCount, setReloadCount] = useState(0);
   const [state, setState] = useState<Omit<Loaded<T>, "reload">>({
     value: undefined,
     error: undefined,
@@ -60,8 +60,8 @@ export function useLoad<T>(load: (signal: AbortSignal) => Promise<T>, inputs: re
       },
     );
     return () => reading.abort();
-  }, [...inputs, turn, epoch]);
-  return { ...state, reload: () => setTurn((turn) => turn + 1) };
+  }, [...inputs, reloadCount, epoch]);
+  return { ...state, reload: () => setReloadCount((reloadCount) => reloadCount + 1) };
 }
 
 /** A string persisted in localStorage. */

@@ -16,7 +16,7 @@ export interface Route {
   readonly target: Target | undefined;
 }
 
-export function addressOf(view: View, target?: Target): string {
+export function formatRoute(view: View, target?: Target): string {
   if (target === undefined) return `#/${view}`;
   return `#/${view}/${target.kind}/${encodeURIComponent(showBytes(target.bytes))}`;
 }
@@ -46,5 +46,5 @@ export function useRoute(): Route {
 }
 
 export function goTo(view: View, target?: Target): void {
-  location.hash = addressOf(view, target);
+  location.hash = formatRoute(view, target);
 }

@@ -36,7 +36,7 @@ export function describeError({ t }: App, error: unknown): string {
   if (!(error instanceof RejectedError)) return String((error as Error)?.message ?? error);
   if (error.isVisitorUnknown) return t.errorVisitor;
   if (error.code === code.denied) return t.errorDenied;
-  return t.errorRefused(error.message);
+  return t.errorRejected(error.message);
 }
 
 interface FailureProps {
@@ -110,7 +110,7 @@ interface FieldProps {
   readonly value: string;
   readonly onInput: (value: string) => void;
   readonly hint?: string | undefined;
-  readonly mistake?: string | undefined;
+  readonly error?: string | undefined;
   readonly type?: "text" | "password" | "search";
   readonly placeholder?: string;
   readonly autoComplete?: string;
@@ -118,14 +118,14 @@ interface FieldProps {
   readonly hasFocus?: boolean;
 }
 
-export function Field({ label, value, onInput, hint, mistake, ...rest }: FieldProps) {
+export function Field({ label, value, onInput, hint, error, ...rest }: FieldProps) {
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
   const { type = "text", placeholder, autoComplete = "off", isCode, hasFocus } = rest;
   useEffect(() => {
     if (hasFocus) input.current?.focus();
   }, []);
-  const note = mistake ?? hint;
+  const note = error ?? hint;
   return (
     <div class="field">
       <label for={id}>{label}</label>
@@ -140,11 +140,11 @@ export function Field({ label, value, onInput, hint, mistake, ...rest }: FieldPr
         autocomplete={autoComplete}
         spellcheck={false}
         onInput={(event) => onInput(event.currentTarget.value)}
-        aria-invalid={mistake !== undefined}
+        aria-invalid={error !== undefined}
         aria-describedby={note === undefined ? undefined : `${id}-note`}
       />
       {note !== undefined && (
-        <small id={`${id}-note`} class={mistake === undefined ? "" : "bad-text"}>
+        <small id={`${id}-note`} class={error === undefined ? "" : "bad-text"}>
           {note}
         </small>
       )}

@@ -34,13 +34,13 @@ export interface DiskOperation {
  * its bytes, a sync loses the data it should have written), "power-cut" stops the disk in the middle of it: this and
  * every later operation fail with code EPOWER, and `crashed` returns the disk after the restart.
  */
-export type DiskFate = "power-cut" | string | undefined;
+export type InjectedDiskFault = "power-cut" | string | undefined;
 
 export interface MemoryDiskOptions {
   /** Total size of all files, in pages of 4 KiB; beyond it writes fail with ENOSPC. @default unlimited */
   readonly capacityBytes?: number;
   /** Called before every operation; a promise makes it slow. */
-  readonly onOperation?: (operation: DiskOperation) => DiskFate | Promise<DiskFate>;
+  readonly onOperation?: (operation: DiskOperation) => InjectedDiskFault | Promise<InjectedDiskFault>;
 }
 
 export type CrashOptions =
@@ -217,16 +217,16 @@ export class MemoryDisk implements Disk {
   }
 
   /** Lets the operation succeed, or throws its error. `onFault` applies the side effects of a failing operation. */
-  async #begin(kind: DiskOperationKind, path: string, spoil?: (fate: DiskFate) => void): Promise<void> {
+  async #begin(kind: DiskOperationKind, path: string, onFault?: (fault: InjectedDiskFault) => void): Promise<void> {
     if (this.#powerCut) throw systemError("EPOWER", path);
     const number = this.#operations++;
-    const fate = await this.#options.onOperation?.({ kind, path, number });
+    const fault = await this.#options.onOperation?.({ kind, path, number });
     // Several operations may be in progress when the power fails, and each may be partly done.
-    if (fate === "power-cut") this.#powerCut = true;
+    if (fault === "power-cut") this.#powerCut = true;
     else if (this.#powerCut) throw systemError("EPOWER", path);
-    if (fate === undefined) return;
-    spoil?.(fate);
-    throw systemError(fate === "power-cut" ? "EPOWER" : fate, path);
+    if (fault === undefined) return;
+    onFault?.(fault);
+    throw systemError(fault === "power-cut" ? "EPOWER" : fault, path);
   }
 
   #write(file: MemoryFile, path: string, at: { bytes: Buffer; position: number }): void {
@@ -247,21 +247,21 @@ export class MemoryDisk implements Disk {
   #handle(path: string, file: MemoryFile): DiskFile {
     this.#openFiles++;
     let isOpen = true;
-    const begin = (kind: DiskOperationKind, spoil?: (fate: DiskFate) => void): Promise<void> => {
+    const begin = (kind: DiskOperationKind, onFault?: (fault: InjectedDiskFault) => void): Promise<void> => {
       assert(isOpen, "a closed file is not used");
-      return this.#begin(kind, path, spoil);
+      return this.#begin(kind, path, onFault);
     };
-    const spoilWrite = (bytes: Buffer, position: number) => (fate: DiskFate) => {
-      const length = fate === "power-cut" ? bytes.length : Math.floor(bytes.length / 2);
+    const partialWrite = (bytes: Buffer, position: number) => (fault: InjectedDiskFault) => {
+      const length = fault === "power-cut" ? bytes.length : Math.floor(bytes.length / 2);
       if (length > 0) file.write(bytes.subarray(0, length), position);
     };
     return {
       write: async (bytes, position) => {
-        await begin("write", spoilWrite(bytes, position));
+        await begin("write", partialWrite(bytes, position));
         this.#write(file, path, { bytes, position });
       },
       writeDurable: async (bytes, position) => {
-        await begin("writeDurable", spoilWrite(bytes, position));
+        await begin("writeDurable", partialWrite(bytes, position));
         this.#write(file, path, { bytes, position });
         file.syncRange(position, bytes.length);
       },
@@ -270,8 +270,8 @@ export class MemoryDisk implements Disk {
         return file.read(into, position);
       },
       sync: async () => {
-        await begin("sync", (fate) => {
-          if (fate !== "power-cut") file.loseUnsynced();
+        await begin("sync", (fault) => {
+          if (fault !== "power-cut") file.loseUnsynced();
         });
         file.sync();
       },

@@ -1,6 +1,6 @@
 import { ConfigError } from "../config-error.ts";
-import { shownText } from "../settings.ts";
-import { decodeFileText, type FileText, lostCharacter } from "./file-text.ts";
+import { redactValue } from "../settings.ts";
+import { decodeFileText, type FileText, replacementCharacter } from "./file-text.ts";
 import type { Given, ParsedSource } from "./parsed-source.ts";
 
 /** Largest configuration file, in bytes. Etcd's own sample with every setting is 6 KiB. */
@@ -29,11 +29,11 @@ export function configFileStyle(text: string): "yaml" | "environment" {
  */
 export async function readConfigFile(named: Given, readFile: ReadFile): Promise<ParsedSource> {
   const { text, isDamaged } = await readText(named, readFile);
-  const reading = await readStyle(text, named.text);
-  if (isDamaged) rejectLostCharacters(reading.givens);
-  if (reading.givens.length > 0) return reading;
+  const parsed = await readStyle(text, named.text);
+  if (isDamaged) rejectLostCharacters(parsed.givens);
+  if (parsed.givens.length > 0) return parsed;
   const empty = { message: "the configuration file has no settings", fields: { file: named.text } };
-  return { givens: [], warnings: [...reading.warnings, empty] };
+  return { givens: [], warnings: [...parsed.warnings, empty] };
 }
 
 async function readStyle(text: string, path: string): Promise<ParsedSource> {
@@ -47,11 +47,11 @@ async function readStyle(text: string, path: string): Promise<ParsedSource> {
 
 /** Invalid UTF-8 is tolerated in comments but rejected in values, which would be misread. */
 function rejectLostCharacters(givens: readonly Given[]): void {
-  const given = givens.find(({ text }) => text.includes(lostCharacter));
+  const given = givens.find(({ text }) => text.includes(replacementCharacter));
   if (given === undefined) return;
   throw new ConfigError({
     setting: given.flag,
-    given: shownText(given.setting, given.text),
+    given: redactValue(given.setting, given.text),
     source: given.source,
     reason: "the value is not UTF-8",
     allowed: "a value in UTF-8: save the file in that encoding",
@@ -60,7 +60,7 @@ function rejectLostCharacters(givens: readonly Given[]): void {
 }
 
 async function readText(named: Given, readFile: ReadFile): Promise<FileText> {
-  const refused = (reason: string, allowed: string) =>
+  const readError = (reason: string, allowed: string) =>
     new ConfigError({
       setting: "config-file",
       given: named.text,
@@ -74,10 +74,10 @@ async function readText(named: Given, readFile: ReadFile): Promise<FileText> {
     bytes = await readFile(named.text);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw refused(reason, "the path of a readable file");
+    throw readError(reason, "the path of a readable file");
   }
   if (bytes.length > configFileBytesMax) {
-    throw refused(`it has ${bytes.length} bytes`, `at most ${configFileBytesMax} bytes`);
+    throw readError(`it has ${bytes.length} bytes`, `at most ${configFileBytesMax} bytes`);
   }
   return decodeFileText(bytes);
 }

@@ -5,7 +5,7 @@ import { scanAssignments } from "./systemd-assignments.ts";
 import { readVariables, type Variable } from "./variables.ts";
 
 const validName = /^[A-Za-z_][A-Za-z0-9_]*$/;
-const noVariable = "ignored a line with an invalid variable name";
+const invalidNameWarning = "ignored a line with an invalid variable name";
 const byteOrderMark = "\ufeff";
 
 /** Whether systemd, which is stricter, or the program itself reads the lines. */
@@ -23,7 +23,7 @@ export function readEnvironmentFile(text: string, path: string, reader: LineRead
     const name = reader === "etcd" ? withoutExport(assignment.name) : assignment.name;
     const fields = { file: `${path}:${line}`, name };
     if (!validName.test(name)) {
-      warnings.push({ message: passedOverAdvice(name) ?? noVariable, fields });
+      warnings.push({ message: ignoredLineAdvice(name) ?? invalidNameWarning, fields });
       continue;
     }
     if (!assignment.closed) {
@@ -44,7 +44,7 @@ function withoutExport(name: string): string {
 }
 
 /** What to do about a line with a variable that systemd does not find. */
-export function passedOverAdvice(name: string): string | undefined {
+export function ignoredLineAdvice(name: string): string | undefined {
   if (validName.test(name)) return undefined;
   if (validName.test(withoutExport(name))) {
     return "systemd ignores a line that begins with export: remove the word export";

@@ -9,10 +9,10 @@ export interface FileText {
 }
 
 /** Replaces invalid UTF-8. */
-export const lostCharacter = "\ufffd";
+export const replacementCharacter = "\ufffd";
 
 export function decodeFileText(bytes: Uint8Array): FileText {
-  const encoding = encodingOf(bytes);
+  const encoding = detectEncoding(bytes);
   let text: string;
   let isDamaged = false;
   try {
@@ -25,7 +25,7 @@ export function decodeFileText(bytes: Uint8Array): FileText {
 }
 
 /** Detected by the BOM, or by the zero byte that UTF-16 has for each ASCII character; text in UTF-8 has no zeros. */
-function encodingOf([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
+function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== undefined)) {
     return "utf-16be";

@@ -1,10 +1,10 @@
 // The command line, by the rules of Go's flag package: -name and --name are the same, a value follows after "=" or as
 // the next argument, a switch takes a value only after "=", and flags end at "--" or at the first argument without a
 // dash.
-import { shownValue } from "../../base/index.ts";
-import { ConfigError, type ConfigErrorFacts } from "../config-error.ts";
+import { redactFlagValue } from "../../base/index.ts";
+import { ConfigError, type ConfigErrorDetails } from "../config-error.ts";
 import { nearestName } from "../nearest-name.ts";
-import { shownText } from "../settings.ts";
+import { redactValue } from "../settings.ts";
 import { ignoredFlags, rowOf, settingByFlag } from "../table/settings-table.ts";
 import type { ConfigWarning, Given, ParsedSource } from "./parsed-source.ts";
 
@@ -45,7 +45,7 @@ export function readCommandLine(argv: readonly string[]): CommandLine {
   if (leftover !== undefined) {
     // A stray word after a password may be the rest of a password that contains a space, so it is masked.
     const last = givens.at(-1);
-    throw leftoverWord(last === undefined ? leftover : shownText(last.setting, leftover));
+    throw leftoverWord(last === undefined ? leftover : redactValue(last.setting, leftover));
   }
   return { kind: "flags", givens, warnings };
 }
@@ -65,7 +65,7 @@ function splitFlag(argument: string): { flag: string; value: string | undefined 
   return { flag: body.slice(0, equals), value: body.slice(equals + 1) };
 }
 
-function commandLineError(facts: Omit<ConfigErrorFacts, "source" | "exitCode">): ConfigError {
+function commandLineError(facts: Omit<ConfigErrorDetails, "source" | "exitCode">): ConfigError {
   return new ConfigError({ ...facts, source: { kind: "argument" }, exitCode: 2 });
 }
 
@@ -74,7 +74,7 @@ function unknownFlag(flag: string, given: string): ConfigError {
   const meant = nearest === undefined ? undefined : settingByFlag.get(nearest)?.name;
   return commandLineError({
     setting: flag,
-    given: meant === undefined ? shownValue(flag, given) : shownText(meant, given),
+    given: meant === undefined ? redactFlagValue(flag, given) : redactValue(meant, given),
     reason: `flag provided but not defined: -${flag}`,
     allowed: nearest === undefined ? flagsAllowed : `${flagsAllowed}, the nearest is --${nearest}`,
   });

@@ -16,7 +16,7 @@ import {
 } from "yaml";
 import { ConfigError } from "../config-error.ts";
 import { nearestName } from "../nearest-name.ts";
-import { shownText } from "../settings.ts";
+import { redactValue } from "../settings.ts";
 import { type NamedSetting, rowOf, settingByYamlPath } from "../table/settings-table.ts";
 import type { ConfigWarning, Given, ParsedSource } from "./parsed-source.ts";
 
@@ -59,7 +59,7 @@ class YamlReader {
     const document = this.#parse();
     const top = this.#resolved(document.contents, document);
     if (top !== null) {
-      if (!isMap(top)) throw this.#refused("the file is not a map of settings", { line: 1, given: "" });
+      if (!isMap(top)) throw this.#syntaxError("the file is not a map of settings", { line: 1, given: "" });
       this.#readMap(top, { prefix: "", document });
     }
     return { givens: this.#givens, warnings: this.#warnings };
@@ -73,16 +73,16 @@ class YamlReader {
       document = parseDocument(this.#text, options);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      throw this.#refused(reason, { line: 1, given: "" });
+      throw this.#syntaxError(reason, { line: 1, given: "" });
     }
-    const mistake = document.errors[0];
-    if (mistake === undefined) return document;
-    const line = this.#lineAt(mistake.pos[0]);
-    const reason = mistake.message.split("\n")[0]!.replace(/ at line \d+, column \d+:$/, "");
+    const syntaxError = document.errors[0];
+    if (syntaxError === undefined) return document;
+    const line = this.#lineAt(syntaxError.pos[0]);
+    const reason = syntaxError.message.split("\n")[0]!.replace(/ at line \d+, column \d+:$/, "");
     const given = this.#text.split("\n")[line - 1]?.trim() ?? "";
-    if (!this.#mayHaveSecret(given)) throw this.#refused(reason, { line, given });
+    if (!this.#mayHaveSecret(given)) throw this.#syntaxError(reason, { line, given });
     // The parser's message quotes the unexpected text, which may be a secret.
-    throw this.#refused(reason.replace(/: ".*/, ""), { line, given: "***" });
+    throw this.#syntaxError(reason.replace(/: ".*/, ""), { line, given: "***" });
   }
 
   /** In a file with a password, any line that does not set another known setting may be part of the password. */
@@ -119,7 +119,7 @@ class YamlReader {
       const { flag, kind } = rowOf(named.name);
       throw new ConfigError({
         setting: flag,
-        given: shownText(named.name, this.#sourceText(node)),
+        given: redactValue(named.name, this.#sourceText(node)),
         source,
         reason: `${yamlPath} has a map or nested list as its value`,
         allowed: kind.allowed,
@@ -128,7 +128,7 @@ class YamlReader {
     }
     // In this case upstream etcd keeps its default, as for a key without a value.
     if (text === "" && rowOf(named.name).kind.name === "URL list") return;
-    this.#givens.push({ setting: named.name, flag: named.flag, text: asWrittenElsewhere(text, named, node), source });
+    this.#givens.push({ setting: named.name, flag: named.flag, text: normalizeScalar(text, named, node), source });
   }
 
   /** The text of a scalar or of a list of scalars; undefined for anything deeper. */
@@ -166,7 +166,7 @@ class YamlReader {
     return Math.max(1, this.#lines.linePos(offset).line);
   }
 
-  #refused(reason: string, at: { line: number; given: string }): ConfigError {
+  #syntaxError(reason: string, at: { line: number; given: string }): ConfigError {
     return new ConfigError({
       setting: "config-file",
       given: at.given,
@@ -197,7 +197,7 @@ function hasKeysBelow(yamlPath: string): boolean {
 const yamlSwitches: Readonly<Record<string, string>> = { yes: "true", on: "true", no: "false", off: "false" };
 
 /** Upstream etcd reads YAML 1.1, where yes and on mean true, and stores durations as nanoseconds. */
-function asWrittenElsewhere(text: string, named: NamedSetting, node: Node): string {
+function normalizeScalar(text: string, named: NamedSetting, node: Node): string {
   const kind = rowOf(named.name).kind;
   if (kind.isSwitch === true) return yamlSwitches[text.toLowerCase()] ?? text;
   if (!isScalar(node) || typeof node.value !== "number" || kind.name === "text") return text;

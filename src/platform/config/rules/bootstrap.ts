@@ -1,7 +1,7 @@
 // Rules for members without data: a member that restarts ignores how it was bootstrapped.
 import type { ConfigError } from "../config-error.ts";
 import type { EtcdUrl } from "../values/etcd-url.ts";
-import { breach, type Resolved } from "./rule.ts";
+import { ruleViolation, type Resolved } from "./rule.ts";
 
 /** The addresses of a host name; without any, it rejects or returns an empty list. */
 export type LookupHost = (host: string) => Promise<readonly string[]>;
@@ -16,13 +16,13 @@ export async function bootstrapError(resolved: Resolved, lookup: LookupHost): Pr
   const { name, initialCluster } = settings;
   if (initialCluster.length === 0) {
     const reason = "initial cluster unset and no discovery URL found";
-    return breach(resolved, ["initialCluster"], { reason });
+    return ruleViolation(resolved, ["initialCluster"], { reason });
   }
   const own = initialCluster.find((member) => member.name === name);
   if (own === undefined) {
     const reason = `couldn't find local name "${name}" in the initial cluster configuration`;
     const allowed = `one of ${initialCluster.map((member) => member.name).join(", ")}`;
-    return breach(resolved, ["name", "initialCluster"], { reason, allowed });
+    return ruleViolation(resolved, ["name", "initialCluster"], { reason, allowed });
   }
   if (settings.initialClusterState === "existing") return undefined;
   return advertisedMismatch(resolved, { own: own.peerUrls, lookup });
@@ -34,21 +34,21 @@ async function advertisedMismatch(
 ): Promise<ConfigError | undefined> {
   const advertised = resolved.settings.initialAdvertisePeerUrls;
   const { name } = resolved.settings;
-  const textOf = (urls: readonly EtcdUrl[]) => urls.map((url) => url.href).join(",");
-  if (textOf(own) === textOf(advertised)) return undefined;
+  const formatUrls = (urls: readonly EtcdUrl[]) => urls.map((url) => url.href).join(",");
+  if (formatUrls(own) === formatUrls(advertised)) return undefined;
   const ownKeys = await addressKeys(own, lookup);
   const advertisedKeys = await addressKeys(advertised, lookup);
   const missing = own.find((_, at) => !advertisedKeys.includes(ownKeys[at]!));
   if (missing !== undefined) {
-    const reason = `--initial-cluster has ${name}=${missing.href} but missing from --initial-advertise-peer-urls=${textOf(advertised)}`;
-    const allowed = `${textOf(own)}, as in initial-cluster`;
-    return breach(resolved, ["initialAdvertisePeerUrls", "initialCluster"], { reason, allowed });
+    const reason = `--initial-cluster has ${name}=${missing.href} but missing from --initial-advertise-peer-urls=${formatUrls(advertised)}`;
+    const allowed = `${formatUrls(own)}, as in initial-cluster`;
+    return ruleViolation(resolved, ["initialAdvertisePeerUrls", "initialCluster"], { reason, allowed });
   }
   const surplus = advertised.find((_, at) => !ownKeys.includes(advertisedKeys[at]!));
   if (surplus === undefined) return undefined;
-  const reason = `--initial-advertise-peer-urls has ${surplus.href} but missing from --initial-cluster=${name}=${textOf(own)}`;
-  const allowed = `${textOf(own)}, as in initial-cluster`;
-  return breach(resolved, ["initialAdvertisePeerUrls", "initialCluster"], { reason, allowed });
+  const reason = `--initial-advertise-peer-urls has ${surplus.href} but missing from --initial-cluster=${name}=${formatUrls(own)}`;
+  const allowed = `${formatUrls(own)}, as in initial-cluster`;
+  return ruleViolation(resolved, ["initialAdvertisePeerUrls", "initialCluster"], { reason, allowed });
 }
 
 /** URLs with each host replaced by its first address in order, so that a name and its address are equal. */

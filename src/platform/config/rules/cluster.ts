@@ -1,6 +1,6 @@
 // How a member finds its cluster, and settings that exclude each other.
 import type { SettingName } from "../table/settings-table.ts";
-import { breach, isSet, type Rule } from "./rule.ts";
+import { ruleViolation, isSet, type Rule } from "./rule.ts";
 
 const bootstrapNames = ["initialCluster", "discovery", "discoverySrv", "discoveryEndpoints"] as const;
 
@@ -11,7 +11,7 @@ const oneWayToBootstrap: Rule = (resolved) => {
     'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", "discovery" or "discovery-srv"';
   const names = [chosen[1]!, chosen[0]!] as const;
   const flags = chosen.map((name) => resolved.provenance[name].flag).join(", ");
-  return [breach(resolved, names, { reason, allowed: `one of ${flags}` })];
+  return [ruleViolation(resolved, names, { reason, allowed: `one of ${flags}` })];
 };
 
 function isFilled({ settings }: Parameters<Rule>[0], name: (typeof bootstrapNames)[number]): boolean {
@@ -23,7 +23,7 @@ const discoveryPair: Rule = (resolved) => {
   if ((discoveryToken === "") === (discoveryEndpoints.length === 0)) return [];
   const names: [SettingName, SettingName] = ["discoveryToken", "discoveryEndpoints"];
   const reason = "both --discovery-token and --discovery-endpoints must be set";
-  return [breach(resolved, names, { reason, allowed: "both or neither" })];
+  return [ruleViolation(resolved, names, { reason, allowed: "both or neither" })];
 };
 
 /** The proxy fallback belongs to v2 discovery; etcd 3.6, which has v3 discovery, no longer supports it. */
@@ -32,7 +32,7 @@ const fallbackOfV3Discovery: Rule = (resolved) => {
   if (discoveryEndpoints.length === 0 || discoveryFallback !== "proxy") return [];
   if (!isSet(resolved, "discoveryFallback")) return [];
   const reason = `v2 proxy is deprecated, and --discovery-fallback can't be configured as "proxy"`;
-  return [breach(resolved, ["discoveryFallback"], { reason, allowed: "exit" })];
+  return [ruleViolation(resolved, ["discoveryFallback"], { reason, allowed: "exit" })];
 };
 
 const existingWithoutDiscovery: Rule = (resolved) => {
@@ -40,7 +40,7 @@ const existingWithoutDiscovery: Rule = (resolved) => {
   const name = names.find((candidate) => isFilled(resolved, candidate));
   if (resolved.settings.initialClusterState !== "existing" || name === undefined) return [];
   const reason = "discovery URL should not be set when joining existing initial cluster";
-  return [breach(resolved, [name], { reason, allowed: '""' })];
+  return [ruleViolation(resolved, [name], { reason, allowed: '""' })];
 };
 
 const distinctPeerUrls: Rule = (resolved) => {
@@ -50,7 +50,7 @@ const distinctPeerUrls: Rule = (resolved) => {
     .flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url.href}`))
     .join(",");
   const reason = `initial cluster ${list} has duplicate url`;
-  return [breach(resolved, ["initialCluster"], { reason, allowed: "unique URLs" })];
+  return [ruleViolation(resolved, ["initialCluster"], { reason, allowed: "unique URLs" })];
 };
 
 const checkpointPersist: Rule = (resolved) => {
@@ -58,7 +58,7 @@ const checkpointPersist: Rule = (resolved) => {
   if (!enableLeaseCheckpointPersist || enableLeaseCheckpoint) return [];
   const reason = "setting experimental-enable-lease-checkpoint-persist requires experimental-enable-lease-checkpoint";
   const allowed = "false, or true with experimental-enable-lease-checkpoint";
-  return [breach(resolved, ["enableLeaseCheckpointPersist"], { reason, allowed })];
+  return [ruleViolation(resolved, ["enableLeaseCheckpointPersist"], { reason, allowed })];
 };
 
 export const clusterRules: readonly Rule[] = [

@@ -1,11 +1,11 @@
-import { breach, type Rule } from "./rule.ts";
+import { ruleViolation, type Rule } from "./rule.ts";
 
 const consoleWithGateway: Rule = (resolved) => {
   const { console, enableGrpcGateway } = resolved.settings;
   if (!console || enableGrpcGateway) return [];
   const reason = "--console requires --enable-grpc-gateway: the console uses the JSON API";
   const allowed = "true only with enable-grpc-gateway=true";
-  return [breach(resolved, ["console"], { reason, allowed })];
+  return [ruleViolation(resolved, ["console"], { reason, allowed })];
 };
 
 export const consoleRules: readonly Rule[] = [consoleWithGateway];

@@ -1,6 +1,6 @@
 // Limits for numbers, fixed or relative to each other.
 import { formatGoDuration } from "../../base/index.ts";
-import { breach, type Rule } from "./rule.ts";
+import { ruleViolation, type Rule } from "./rule.ts";
 
 const electionTimeoutMsMax = 50_000;
 const heartbeatsPerElectionMin = 5;
@@ -10,20 +10,20 @@ const timing: Rule = (resolved) => {
   const { heartbeatIntervalMs: heartbeat, electionTimeoutMs: election } = resolved.settings;
   if (heartbeat === 0) {
     const reason = "--heartbeat-interval must be >0 (set to 0ms)";
-    return [breach(resolved, ["heartbeatIntervalMs"], { reason })];
+    return [ruleViolation(resolved, ["heartbeatIntervalMs"], { reason })];
   }
   if (election === 0) {
     const reason = "--election-timeout must be >0 (set to 0ms)";
-    return [breach(resolved, ["electionTimeoutMs"], { reason })];
+    return [ruleViolation(resolved, ["electionTimeoutMs"], { reason })];
   }
   if (election < heartbeatsPerElectionMin * heartbeat) {
     const reason = `--election-timeout[${election}ms] should be at least as 5 times as --heartbeat-interval[${heartbeat}ms]`;
     const allowed = `election-timeout from ${heartbeatsPerElectionMin * heartbeat}, or a smaller heartbeat-interval`;
-    return [breach(resolved, ["electionTimeoutMs", "heartbeatIntervalMs"], { reason, allowed })];
+    return [ruleViolation(resolved, ["electionTimeoutMs", "heartbeatIntervalMs"], { reason, allowed })];
   }
   if (election > electionTimeoutMsMax) {
     const reason = `--election-timeout[${election}ms] is too long, and should be set less than 50000ms`;
-    return [breach(resolved, ["electionTimeoutMs"], { reason, allowed: "at most 50000" })];
+    return [ruleViolation(resolved, ["electionTimeoutMs"], { reason, allowed: "at most 50000" })];
   }
   return [];
 };
@@ -32,7 +32,7 @@ const compactHashCheckTime: Rule = (resolved) => {
   const period = resolved.settings.compactHashCheckTimeMs;
   if (period > 0) return [];
   const reason = `--${resolved.provenance.compactHashCheckTimeMs.flag} must be >0 (set to ${formatGoDuration(period)})`;
-  return [breach(resolved, ["compactHashCheckTimeMs"], { reason, allowed: "a duration longer than 0" })];
+  return [ruleViolation(resolved, ["compactHashCheckTimeMs"], { reason, allowed: "a duration longer than 0" })];
 };
 
 const tracingSamples: Rule = (resolved) => {
@@ -42,7 +42,7 @@ const tracingSamples: Rule = (resolved) => {
   // The spelling is etcd's own.
   const reason = `distributed tracing configurition is not valid: (the sampling rate must be between 0 and ${tracingSamplesMax}, is ${samples})`;
   const allowed = `0 to ${tracingSamplesMax}`;
-  return [breach(resolved, ["distributedTracingSamplesPerMillion"], { reason, allowed })];
+  return [ruleViolation(resolved, ["distributedTracingSamplesPerMillion"], { reason, allowed })];
 };
 
 export const limitRules: readonly Rule[] = [timing, compactHashCheckTime, tracingSamples];

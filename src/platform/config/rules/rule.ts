@@ -1,5 +1,5 @@
 import { ConfigError } from "../config-error.ts";
-import { leftoverIn } from "../leftovers.ts";
+import { findLeftoverSyntax } from "../leftovers.ts";
 import type { Provenance, Settings } from "../settings.ts";
 import { rowOf, type SettingName } from "../table/settings-table.ts";
 
@@ -18,7 +18,7 @@ export function isSet(resolved: Resolved, name: SettingName): boolean {
   return resolved.provenance[name].source.kind !== "default";
 }
 
-interface Breach {
+interface Violation {
   readonly reason: string;
   readonly allowed?: string;
 }
@@ -27,10 +27,10 @@ interface Breach {
  * The error of a rule. It names the first of its settings that was given, as a default is not what the operator has to
  * change.
  */
-export function breach(
+export function ruleViolation(
   resolved: Resolved,
   names: readonly [SettingName, ...SettingName[]],
-  { reason, allowed }: Breach,
+  { reason, allowed }: Violation,
 ): ConfigError {
   const name = names.find((candidate) => isSet(resolved, candidate)) ?? names[0];
   const { source, flag, given } = resolved.provenance[name];
@@ -48,7 +48,7 @@ export function breach(
 /** The odd value may belong to another setting than the one that is named. */
 function leftoverAmong({ provenance }: Resolved, names: readonly SettingName[]): string | undefined {
   for (const name of names) {
-    const hint = leftoverIn(provenance[name].given);
+    const hint = findLeftoverSyntax(provenance[name].given);
     if (hint !== undefined) return `in --${provenance[name].flag} ${hint}`;
   }
   return undefined;

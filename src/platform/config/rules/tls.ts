@@ -1,7 +1,7 @@
 // Keys, certificates and versions that must match.
 import type { SettingName } from "../table/settings-table.ts";
 import type { EtcdUrl } from "../values/etcd-url.ts";
-import { breach, type Resolved, type Rule } from "./rule.ts";
+import { ruleViolation, type Resolved, type Rule } from "./rule.ts";
 
 /** Settings of a certificate and its key. */
 export const tlsPairs = [
@@ -19,7 +19,7 @@ const keyWithCertificate: Rule = (resolved) =>
     const reason = `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`;
     const { flag: certFlag } = resolved.provenance[cert];
     const allowed = `${certFlag} and ${resolved.provenance[key].flag} together`;
-    return [breach(resolved, [cert, key], { reason, allowed })];
+    return [ruleViolation(resolved, [cert, key], { reason, allowed })];
   });
 
 function isTls(url: EtcdUrl): boolean {
@@ -42,7 +42,7 @@ function withoutCertificate(
   return resolved.settings[name].filter(isTls).map((url) => {
     const names: [SettingName] = [name];
     const allowed = "http URLs, or https URLs with a certificate and key";
-    return breach(resolved, names, { reason: reason(url), allowed });
+    return ruleViolation(resolved, names, { reason: reason(url), allowed });
   });
 }
 
@@ -74,7 +74,7 @@ const allowedNames: Rule = (resolved) => {
   if (cns.length === 0 || hostnames.length === 0) return [];
   const reason = `AllowedCNs and AllowedHostnames are mutually exclusive (cns=${listed(cns)}, hostnames=${listed(hostnames)})`;
   const allowed = "one of peer-cert-allowed-cn and peer-cert-allowed-hostname";
-  return [breach(resolved, ["peerCertAllowedCn", "peerCertAllowedHostname"], { reason, allowed })];
+  return [ruleViolation(resolved, ["peerCertAllowedCn", "peerCertAllowedHostname"], { reason, allowed })];
 };
 
 /** As Go prints a list with %q. */
@@ -87,11 +87,11 @@ const versions: Rule = (resolved) => {
   if (max !== "" && min > max) {
     const reason = `min version (${min}) is greater than max version (${max})`;
     const allowed = "tls-min-version not newer than tls-max-version";
-    return [breach(resolved, ["tlsMinVersion", "tlsMaxVersion"], { reason, allowed })];
+    return [ruleViolation(resolved, ["tlsMinVersion", "tlsMaxVersion"], { reason, allowed })];
   }
   if (min === "TLS1.3" && cipherSuites.length > 0) {
     const reason = "cipher suites cannot be configured when only TLS1.3 is enabled";
-    return [breach(resolved, ["cipherSuites"], { reason, allowed: '"" or tls-min-version TLS1.2' })];
+    return [ruleViolation(resolved, ["cipherSuites"], { reason, allowed: '"" or tls-min-version TLS1.2' })];
   }
   return [];
 };
@@ -101,7 +101,7 @@ const selfSignedValidity: Rule = (resolved) => {
   const { autoTls, peerAutoTls, selfSignedCertValidityYears } = resolved.settings;
   if (selfSignedCertValidityYears > 0 || !(autoTls || peerAutoTls)) return [];
   const reason = "selfSignedCertValidity is invalid,it should be greater than 0";
-  return [breach(resolved, ["selfSignedCertValidityYears"], { reason, allowed: "at least 1" })];
+  return [ruleViolation(resolved, ["selfSignedCertValidityYears"], { reason, allowed: "at least 1" })];
 };
 
 export const tlsRules: readonly Rule[] = [

@@ -10,33 +10,33 @@ import type { Resolved } from "./rule.ts";
  */
 export function unsupported(resolved: Resolved, use: "start" | "discovery" = "start"): ConfigError[] {
   return settingNames.flatMap((name) => {
-    if ((rowOf(name).later?.onlyFor ?? "start") !== use) return [];
-    const error = rejectionOf(resolved, name);
+    if ((rowOf(name).unsupported?.onlyFor ?? "start") !== use) return [];
+    const error = findUnsupportedError(resolved, name);
     return error === undefined ? [] : [error];
   });
 }
 
 /** One warning for each setting that is accepted without effect. */
-export function idleSettings({ settings, provenance }: Resolved): ConfigWarning[] {
+export function noEffectWarnings({ settings, provenance }: Resolved): ConfigWarning[] {
   return settingNames.flatMap((name) => {
-    const { idle } = rowOf(name);
-    if (idle === undefined || !idle.asks(settings[name])) return [];
+    const { noEffect } = rowOf(name);
+    if (noEffect === undefined || !noEffect.isRequested(settings[name])) return [];
     const { flag, given, source } = provenance[name];
     const fields = { setting: flag, given, from: describeSource(source) };
-    return [{ message: `a setting has no effect here: ${idle.consequence}`, fields }];
+    return [{ message: `a setting has no effect here: ${noEffect.consequence}`, fields }];
   });
 }
 
-function rejectionOf(resolved: Resolved, name: SettingName): ConfigError | undefined {
-  const { later } = rowOf(name);
-  if (later === undefined || !later.refuses(resolved.settings[name])) return undefined;
+function findUnsupportedError(resolved: Resolved, name: SettingName): ConfigError | undefined {
+  const { unsupported: restriction } = rowOf(name);
+  if (restriction === undefined || !restriction.rejects(resolved.settings[name])) return undefined;
   const { source, flag, given } = resolved.provenance[name];
   return new ConfigError({
     setting: flag,
     given,
     source,
-    reason: `--${flag}: ${later.feature} is not supported yet`,
-    allowed: later.accepted,
+    reason: `--${flag}: ${restriction.feature} is not supported yet`,
+    allowed: restriction.accepted,
     exitCode: 1,
   });
 }

@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import type { SettingName } from "../table/settings-table.ts";
 import type { EtcdUrl } from "../values/etcd-url.ts";
-import { breach, isSet, type Rule } from "./rule.ts";
+import { ruleViolation, isSet, type Rule } from "./rule.ts";
 
 const listenNames = ["listenPeerUrls", "listenClientUrls", "listenClientHttpUrls", "listenMetricsUrls"] as const;
 
@@ -15,7 +15,7 @@ const bindable: Rule = (resolved) =>
     resolved.settings[name]
       .filter((url) => !canBind(url))
       .map((url) =>
-        breach(resolved, [name], {
+        ruleViolation(resolved, [name], {
           reason: `expected IP in URL for binding (${url.href})`,
           allowed: "URLs whose host is an IP address or localhost",
         }),
@@ -29,7 +29,7 @@ const advertisedWithHost: Rule = (resolved) =>
     if (hostless === undefined) return [];
     const list = urls.map((url) => url.href).join(",");
     const reason = `--${resolved.provenance[name].flag} "${list}" must be "host:port" (unexpected empty host (${hostless.href}))`;
-    return [breach(resolved, [name], { reason, allowed: "URLs that name a host" })];
+    return [ruleViolation(resolved, [name], { reason, allowed: "URLs that name a host" })];
   });
 
 /** Upstream etcd does not require this for URLs in a YAML file, and many such files rely on it. */
@@ -40,7 +40,7 @@ const advertiseRequired: Rule = (resolved) => {
   if (resolved.settings.proxy !== "off") return [];
   const reason = "--advertise-client-urls is required when --listen-client-urls is set explicitly";
   return [
-    breach(resolved, ["listenClientUrls"], {
+    ruleViolation(resolved, ["listenClientUrls"], {
       reason,
       allowed: "listen-client-urls together with advertise-client-urls",
     }),
@@ -55,7 +55,7 @@ const clientUrlsApart: Rule = (resolved) => {
     .map((url) => {
       const names: [SettingName] = ["listenClientHttpUrls"];
       const reason = `cannot bind both --client-listen-urls and --client-listen-http-urls on the same url ${url.href}`;
-      return breach(resolved, names, { reason, allowed: "URLs that are not in listen-client-urls" });
+      return ruleViolation(resolved, names, { reason, allowed: "URLs that are not in listen-client-urls" });
     });
 };
 

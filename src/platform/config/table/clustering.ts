@@ -4,7 +4,7 @@ import { featureGates } from "../values/feature-gates.ts";
 import { initialCluster } from "../values/initial-cluster.ts";
 import { int } from "../values/numbers.ts";
 import { bool, choice, text } from "../values/texts.ts";
-import { idle, setting } from "./setting.ts";
+import { noEffectSetting, setting } from "./setting.ts";
 
 /** How members find each other, agree and change. */
 export const clusteringSettings = {
@@ -96,7 +96,7 @@ export const clusteringSettings = {
     group: "clustering",
     help: "Serves the v2 API, which etcd had until 3.5",
   }),
-  enableV2v3: idle(
+  enableV2v3: noEffectSetting(
     setting({
       flag: "experimental-enable-v2v3",
       kind: text,
@@ -121,10 +121,10 @@ export const clusteringSettings = {
     default: "",
     group: "clustering",
     help: "Feature gates of etcd 3.6, as Name=true or Name=false",
-    idle: {
+    noEffect: {
       part: "SetMemberLocalAddr",
       consequence: "SetMemberLocalAddr is not supported, so the system chooses the local address of peer connections",
-      asks: (gates) => gates.SetMemberLocalAddr ?? gates.AllAlpha ?? false,
+      isRequested: (gates) => gates.SetMemberLocalAddr ?? gates.AllAlpha ?? false,
     },
   }),
 };

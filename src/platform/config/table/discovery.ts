@@ -1,6 +1,6 @@
 import { durationMs } from "../values/duration.ts";
 import { bool, choice, text, textList } from "../values/texts.ts";
-import { laterInDiscovery, setting } from "./setting.ts";
+import { unsupportedInDiscovery, setting } from "./setting.ts";
 
 /** Finding the other members through a service: v2 URL, DNS, or (etcd 3.6) another etcd cluster. */
 export const discoverySettings = {
@@ -19,7 +19,7 @@ export const discoverySettings = {
     group: "discovery",
     help: "What to do when v2 discovery finds the cluster full: become a proxy, or exit",
   }),
-  discoveryProxy: laterInDiscovery(
+  discoveryProxy: unsupportedInDiscovery(
     setting({
       flag: "discovery-proxy",
       kind: text,

@@ -3,7 +3,7 @@ import { durationMs } from "../values/duration.ts";
 import { urlList, urlListOrEmpty } from "../values/etcd-url.ts";
 import { int, milliseconds, uint } from "../values/numbers.ts";
 import { bool, text, textSuchAs } from "../values/texts.ts";
-import { idle, setting } from "./setting.ts";
+import { noEffectSetting, setting } from "./setting.ts";
 
 /** This program and this member: files, timing, listeners, storage. */
 export const memberSettings = {
@@ -160,7 +160,7 @@ export const memberSettings = {
     aliases: [{ flag: "experimental-backend-bbolt-freelist-type" }],
     help: "Accepted for compatibility, without effect: the live database here is not a bbolt file",
   }),
-  memoryMlock: idle(
+  memoryMlock: noEffectSetting(
     setting({
       flag: "memory-mlock",
       kind: bool,
@@ -171,7 +171,7 @@ export const memberSettings = {
     }),
     "the database is not locked in memory",
   ),
-  bootstrapDefragThresholdMegabytes: idle(
+  bootstrapDefragThresholdMegabytes: noEffectSetting(
     setting({
       flag: "bootstrap-defrag-threshold-megabytes",
       kind: uint,
@@ -190,7 +190,7 @@ export const memberSettings = {
     feature: "TxnModeWriteWithSharedBuffer",
     help: "Accepted for compatibility, without effect: transactions here always share the read buffer",
   }),
-  stopGrpcServiceOnDefrag: idle(
+  stopGrpcServiceOnDefrag: noEffectSetting(
     setting({
       flag: "experimental-stop-grpc-service-on-defrag",
       kind: bool,

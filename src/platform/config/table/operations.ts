@@ -2,10 +2,10 @@ import { durationMs } from "../values/duration.ts";
 import { urlListOrEmpty } from "../values/etcd-url.ts";
 import { int, millisecondsOrOff } from "../values/numbers.ts";
 import { bool, choice, text, textList } from "../values/texts.ts";
-import { idle, setting } from "./setting.ts";
+import { noEffectSetting, setting } from "./setting.ts";
 
 const loggingSettings = {
-  logger: idle(
+  logger: noEffectSetting(
     setting({
       flag: "logger",
       kind: choice(["zap", "capnslog"], { unknown: (given) => `unknown logger option ${JSON.stringify(given)}` }),
@@ -183,7 +183,7 @@ const unsafeSettings = {
     group: "unsafe",
     help: "Starts a new single-member cluster from the data of a lost cluster",
   }),
-  importOfficialData: setting({
+  importUpstreamData: setting({
     flag: "import-official-data",
     kind: bool,
     default: "false",

@@ -28,23 +28,23 @@ interface Alias {
 }
 
 /** A setting for an unsupported feature. Only values that do not need the feature are accepted. */
-interface Later<T> {
+interface UnsupportedFeature<T> {
   /** What is missing, as the subject of "is not supported yet". */
   readonly feature: string;
   /** Ends the error line: "allowed: …". */
   readonly accepted: string;
-  refuses(value: T): boolean;
+  rejects(value: T): boolean;
   /** Rejected only if a member without data needs it to find its cluster. */
   readonly onlyFor?: "discovery";
 }
 
 /** A setting for tuning, or for an extra feature, that this version lacks: it is accepted with a warning. */
-interface Idle<T> {
+interface NoEffect<T> {
   /** What is missing, as a whole sentence without its full stop. */
   readonly consequence: string;
   /** The part of the setting that is concerned, if not all of it. */
   readonly part?: string;
-  asks(value: T): boolean;
+  isRequested(value: T): boolean;
 }
 
 /** One row of the table of settings, the source of flags, variables, file keys, help, docs and types. */
@@ -69,8 +69,8 @@ export interface Setting<T> {
   readonly feature?: Feature;
   /** Never shown in a log line or message. */
   readonly secret?: true;
-  readonly later?: Later<T>;
-  readonly idle?: Idle<T>;
+  readonly unsupported?: UnsupportedFeature<T>;
+  readonly noEffect?: NoEffect<T>;
 }
 
 /** Infers `T` of a row from its kind. */
@@ -79,28 +79,28 @@ export function setting<T>(row: Setting<T>): Setting<T> {
 }
 
 /** Accepts only the default until the feature is supported. */
-function later<T>(row: Setting<T>, feature: string): Setting<T> {
+function unsupportedSetting<T>(row: Setting<T>, feature: string): Setting<T> {
   const defaultText = row.kind.format(row.kind.parse(row.default));
   return {
     ...row,
-    later: {
+    unsupported: {
       feature,
       accepted: `${defaultText === "" ? '""' : defaultText} (the default)`,
-      refuses: (value) => row.kind.format(value) !== defaultText,
+      rejects: (value) => row.kind.format(value) !== defaultText,
     },
   };
 }
 
 /** Like `unsupportedSetting`, for settings that a member with data does not need. */
-export function laterInDiscovery<T>(row: Setting<T>, feature: string): Setting<T> {
-  const refused = later(row, feature);
-  return { ...refused, later: { ...refused.later!, onlyFor: "discovery" } };
+export function unsupportedInDiscovery<T>(row: Setting<T>, feature: string): Setting<T> {
+  const restricted = unsupportedSetting(row, feature);
+  return { ...restricted, unsupported: { ...restricted.unsupported!, onlyFor: "discovery" } };
 }
 
 /** Accepts every value, with a warning that all but the default have no effect. */
-export function idle<T>(row: Setting<T>, consequence: string): Setting<T> {
+export function noEffectSetting<T>(row: Setting<T>, consequence: string): Setting<T> {
   const defaultText = row.kind.format(row.kind.parse(row.default));
-  return { ...row, idle: { consequence, asks: (value) => row.kind.format(value) !== defaultText } };
+  return { ...row, noEffect: { consequence, isRequested: (value) => row.kind.format(value) !== defaultText } };
 }
 
 /** ETCD_ and the flag's name in capitals, with underscores for dashes. */

@@ -69,9 +69,9 @@ test("defaults are etcd's", () => {
   for (const fact of facts.flags) {
     const named = settingByFlag.get(fact.name);
     assert.ok(named !== undefined);
-    const { kind, default: ours } = rowOf(named.name);
+    const { kind, default: appliance } = rowOf(named.name);
     const theirs = fact.default;
-    assert.equal(kind.format(kind.parse(ours)), kind.format(kind.parse(theirs)), fact.name);
+    assert.equal(kind.format(kind.parse(appliance)), kind.format(kind.parse(theirs)), fact.name);
   }
 });
 
@@ -104,8 +104,8 @@ test("a row is complete: its default is valid, its group exists, its sentence ha
 
 test("no default is rejected as unsupported", () => {
   for (const name of settingNames) {
-    const { later, kind, default: text } = rowOf(name);
-    assert.ok(later === undefined || !later.refuses(kind.parse(text)), name);
+    const { unsupported, kind, default: text } = rowOf(name);
+    assert.ok(unsupported === undefined || !unsupported.rejects(kind.parse(text)), name);
   }
 });
 

@@ -69,7 +69,7 @@ function index(keysOf: (name: SettingName) => readonly (readonly [string, string
     }
   }
   for (const [key, named] of [...found]) {
-    const twin = twinOf(key);
+    const twin = toggleExperimentalPrefix(key);
     if (!found.has(twin)) found.set(twin, named);
   }
   return found as ReadonlyMap<string, NamedSetting>;
@@ -79,7 +79,7 @@ function index(keysOf: (name: SettingName) => readonly (readonly [string, string
  * Settings lost `experimental-` in different versions, and some never had it in builds of distributions. So a name
  * means the same with or without it.
  */
-function twinOf(key: string): string {
+function toggleExperimentalPrefix(key: string): string {
   const [, variable = "", experimental, rest] = /^(ETCD_)?(experimental[-_])?(.*)$/i.exec(key)!;
   if (experimental !== undefined) return variable + rest;
   return variable === "" ? `experimental-${rest}` : `${variable}EXPERIMENTAL_${rest}`;

@@ -27,13 +27,13 @@ export function parseRetention(given: string, mode: AutoCompactionMode): AutoCom
       : { kind: "periodic", periodMs: count * hourMs };
   }
   const duration = parseGoDuration(given);
-  if ("reason" in duration) throw refused(duration.reason);
-  if (duration.ms < 0) throw refused("the duration is negative");
+  if ("reason" in duration) throw retentionError(duration.reason);
+  if (duration.ms < 0) throw retentionError("the duration is negative");
   if (duration.ms === 0) return { kind: "off" };
-  if (mode === "revision") throw refused("a duration has no meaning in mode revision");
+  if (mode === "revision") throw retentionError("a duration has no meaning in mode revision");
   return { kind: "periodic", periodMs: duration.ms };
 }
 
-function refused(reason: string): ValueError {
+function retentionError(reason: string): ValueError {
   return new ValueError(`error parsing CompactionRetention: ${reason}`, "afterwards");
 }

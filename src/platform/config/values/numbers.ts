@@ -11,7 +11,7 @@ interface Range {
 /** Longest number that is parsed, so that a megabyte of digits costs nothing. */
 const literalCharsMax = 100;
 
-function parseWhole(text: string, range: Range): number {
+function parseInteger(text: string, range: Range): number {
   const match = text.length <= literalCharsMax ? literal.exec(text) : null;
   if (match === null || (range.min === 0n && match[1] !== "")) {
     throw new ValueError(range.min === 0n ? "not a non-negative integer" : "not an integer");
@@ -33,33 +33,33 @@ function saturated(value: bigint): number {
   return value < -max ? Number.MIN_SAFE_INTEGER : Number(value);
 }
 
-function whole(name: string, allowed: string, range: Range): Kind<number> {
-  return { name, allowed, parse: (text) => parseWhole(text, range), format: String };
+function integerKind(name: string, allowed: string, range: Range): Kind<number> {
+  return { name, allowed, parse: (text) => parseInteger(text, range), format: String };
 }
 
 const uint64Max = 2n ** 64n - 1n;
 const int64Max = 2n ** 63n - 1n;
 
-export const uint: Kind<number> = whole("unsigned integer", "a non-negative integer", { min: 0n, max: uint64Max });
+export const uint: Kind<number> = integerKind("unsigned integer", "a non-negative integer", { min: 0n, max: uint64Max });
 
-export const uint32: Kind<number> = whole("unsigned integer", "an integer from 0 to 4294967295", {
+export const uint32: Kind<number> = integerKind("unsigned integer", "an integer from 0 to 4294967295", {
   min: 0n,
   max: 2n ** 32n - 1n,
 });
 
-export const int: Kind<number> = whole("integer", "an integer", {
+export const int: Kind<number> = integerKind("integer", "an integer", {
   min: -int64Max - 1n,
   max: int64Max,
 });
 
 /** A number of milliseconds without a unit, as in etcd's oldest settings. */
-export const milliseconds: Kind<number> = whole("milliseconds", "a positive integer (milliseconds)", {
+export const milliseconds: Kind<number> = integerKind("milliseconds", "a positive integer (milliseconds)", {
   min: 0n,
   max: uint64Max,
 });
 
 /** Like `milliseconds`, but 0 means off. */
-export const millisecondsOrOff: Kind<number> = whole("milliseconds", "a whole number of milliseconds, 0 for off", {
+export const millisecondsOrOff: Kind<number> = integerKind("milliseconds", "a whole number of milliseconds, 0 for off", {
   min: 0n,
   max: uint64Max,
 });

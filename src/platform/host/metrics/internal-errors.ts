@@ -20,12 +20,12 @@ type Report = (error: unknown, path?: string) => void;
  * interval.
  */
 export function internalErrorReporter({ clock, logger, metrics }: InternalErrorDeps): Report {
-  const guard = new LogRateLimiter(clock);
+  const limiter = new LogRateLimiter(clock);
   return (error, path) => {
     metrics?.etcd_server_internal_errors_total.inc();
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
     const frames = text.split("\n").filter((line) => line.startsWith("    at "));
-    const suppressed = guard.admit(frames.slice(0, 2).join().slice(0, stackCharsMax));
+    const suppressed = limiter.admit(frames.slice(0, 2).join().slice(0, stackCharsMax));
     if (suppressed === undefined) return;
     logger.error("internal error", {
       ...(path !== undefined && { path: path.slice(0, pathCharsMax) }),

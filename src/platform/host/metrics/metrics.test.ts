@@ -70,12 +70,12 @@ test("every family of upstream etcd exists with the same type, labels and bucket
       (family.labels as (...values: string[]) => unknown).apply(family, values);
     }
   }
-  const ours = parsePage((await metrics.scrape()).text);
+  const appliance = parsePage((await metrics.scrape()).text);
 
   assert.ok(theirs.size > 80, "the upstream page was read");
   for (const [name, family] of theirs) {
     if (name.startsWith("go_")) continue;
-    assert.deepEqual(ours.get(name), family, name);
+    assert.deepEqual(appliance.get(name), family, name);
   }
 });
 
@@ -93,8 +93,8 @@ test("every RPC of upstream etcd has the same series at 0", async (t) => {
     for (const method of Object.values(service)) metrics.grpc.method(method);
   }
   const theirs = series(await (await fetch(`${upstream.clientUrl}/metrics`)).text());
-  const ours = series((await metrics.scrape()).text);
-  const missing = [...theirs].filter((line) => !ours.has(line));
+  const appliance = series((await metrics.scrape()).text);
+  const missing = [...theirs].filter((line) => !appliance.has(line));
   assert.ok(theirs.size > 700);
   assert.deepEqual(missing, []);
 });

@@ -66,16 +66,16 @@ export class PowerCut {
   }
 
   /** Calls `check` with what would remain after every change of a name and every sync. */
-  atEveryStep(look: (left: Left) => void): void {
+  atEveryStep(check: (left: Left) => void): void {
     this.#onStep = () => {
       // The test's end removes the directory.
-      if (isThere(this.#directory)) look(this.left());
+      if (pathExists(this.#directory)) check(this.left());
     };
   }
 
   /** An error thrown by `hook` makes the sync fail. */
-  refuseSync(refuse: (path: string) => void): void {
-    this.#beforeSync = refuse;
+  onBeforeSync(hook: (path: string) => void): void {
+    this.#beforeSync = hook;
   }
 
   left(): Left {
@@ -91,7 +91,7 @@ export class PowerCut {
       const place = places.get(entry.id);
       const names = typeof content === "object" ? [...content] : [];
       const kept = names.filter(([name, { id }]) => {
-        const isNamed = place !== undefined && isThere(join(place, name));
+        const isNamed = place !== undefined && pathExists(join(place, name));
         return isNamed || (places.has(id) && !settled.has(id));
       });
       if (kept.length === 0 && path !== "") left[`${path}/`] = "";
@@ -109,7 +109,7 @@ export class PowerCut {
       if (typeof content !== "object") continue;
       for (const [name, { id }] of content) {
         const path = join(place, name);
-        if (isThere(path) && entryAt(path).id === id) settled.add(id);
+        if (pathExists(path) && entryAt(path).id === id) settled.add(id);
       }
     }
     return settled;
@@ -145,7 +145,7 @@ function entryAt(path: string): Entry {
   return { id: `${found.ino}-${found.birthtimeNs}`, isDirectory: found.isDirectory() };
 }
 
-function isThere(path: string): boolean {
+function pathExists(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }
 
@@ -154,7 +154,7 @@ function placesIn(directory: string): ReadonlyMap<string, string> {
   const places = new Map([[entryAt(directory).id, directory]]);
   for (const name of readdirSync(directory, { recursive: true, encoding: "utf8" })) {
     const path = join(directory, name);
-    if (isThere(path)) places.set(entryAt(path).id, path);
+    if (pathExists(path)) places.set(entryAt(path).id, path);
   }
   return places;
 }

@@ -37,24 +37,24 @@ export class LogLines implements Logger {
 
 const protocol = protocolOptions({ minVersion: "TLS1.2", maxVersion: "", cipherSuites: [] });
 
-export async function openKeeper(
+export async function openReloader(
   t: TestContext,
   paths: { readonly [name in keyof TlsFiles]: string },
-  options: { readonly asksForCertificate?: boolean; readonly logger?: Logger; readonly clock?: Clock } = {},
+  options: { readonly requiresClientCert?: boolean; readonly logger?: Logger; readonly clock?: Clock } = {},
 ): Promise<CertReloader> {
   const files = Object.entries(paths).map(([name, path]) => [name, { setting: `--${name}`, path }]);
-  const keeper = await CertReloader.open({
+  const reloader = await CertReloader.open({
     side: "client",
     files: Object.fromEntries(files),
     protocol,
-    asksForCertificate: false,
+    requiresClientCert: false,
     clock: new RealClock(),
     logger: new LogLines(),
     readFile: (path) => readFile(path),
     ...options,
   });
-  t.after(() => keeper.stop());
-  return keeper;
+  t.after(() => reloader.stop());
+  return reloader;
 }
 
 interface TlsPort {
@@ -68,15 +68,15 @@ interface TlsPort {
 /** A port that sends `hello` to the clients that it accepts. */
 export async function openTlsPort(
   t: TestContext,
-  keeper: CertReloader,
+  reloader: CertReloader,
   options: Partial<AcceptorOptions> = {},
 ): Promise<TlsPort> {
   const log = new LogLines();
   const accepted: TLSSocket[] = [];
   const acceptor = new TlsAcceptor({
-    keeper,
+    reloader,
     side: "client",
-    asksForCertificate: false,
+    requiresClientCert: false,
     allowed: { commonNames: [], hostnames: [] },
     caBundle: "ca.pem (--trusted-ca-file)",
     protocols: ["h2", "http/1.1"],
@@ -103,7 +103,7 @@ export async function openTlsPort(
 }
 
 /** What a client receives: `hello`, the error code, or `nothing` if the connection just ends. */
-export async function heard(port: number, options: ConnectionOptions): Promise<string> {
+export async function readGreeting(port: number, options: ConnectionOptions): Promise<string> {
   const socket = connect({ port, host: "127.0.0.1", servername: "localhost", ...options });
   const text = await new Promise<string>((resolve) => {
     socket.on("data", (chunk) => resolve(chunk.toString()));

@@ -2,7 +2,7 @@ import type { ClientDeps } from "../../../client/light/index.ts";
 import type { Clock } from "../../../platform/base/index.ts";
 
 /** For clients in a server, which keeps the process alive itself. */
-export function depsOf(clock: Clock): ClientDeps {
+export function createClientDeps(clock: Clock): ClientDeps {
   return {
     monotonicMs: () => clock.monotonicMs(),
     after: (delayMs, run) => clock.after(delayMs, run),

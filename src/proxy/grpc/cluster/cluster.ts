@@ -4,7 +4,7 @@ import {
   ClientError,
   type ClientOptions,
   LightClient,
-  settingsOf,
+  resolveClientSettings,
   type TlsMaterial,
 } from "../../../client/light/index.ts";
 import type { Clock, Logger } from "../../../platform/base/index.ts";
@@ -12,7 +12,7 @@ import { LogRateLimiter } from "../../../platform/host/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../../wire/protobuf/index.ts";
 import { proxyLimits } from "../limits.ts";
-import { LatestHeader, revisionIn } from "./latest-header.ts";
+import { LatestHeader, readRevision } from "./latest-header.ts";
 
 const { Range } = services["etcdserverpb.KV"];
 
@@ -23,7 +23,7 @@ interface ClusterDeps {
    * Report why no member is reachable to the caller instead of the log. Upstream clients would not retry on such an
    * error.
    */
-  readonly givesReasons?: boolean;
+  readonly reportsDialErrors?: boolean;
   /** Members must not treat the CN of this process's certificate as the user of a call. */
   readonly hidesCertificate?: boolean;
 }
@@ -105,17 +105,17 @@ export class Cluster {
     connections.calls += 1;
     try {
       const response = await light.call(path, this.callOptions(options), async (connection, metadata, limit) => {
-        const answered = connection.send({ path, message, metadata }, limit);
-        if (slowMethods.has(path)) return answered;
+        const pending = connection.send({ path, message, metadata }, limit);
+        if (slowMethods.has(path)) return pending;
         const avoid = () => light.avoid(connection);
-        const impatience = this.#deps.clock.after(proxyLimits.slowMemberMs, avoid);
+        const slowTimer = this.#deps.clock.after(proxyLimits.slowMemberMs, avoid);
         try {
-          return await answered;
+          return await pending;
         } finally {
-          impatience.cancel();
+          slowTimer.cancel();
         }
       });
-      this.latest.noteRevision(revisionIn(response));
+      this.latest.noteRevision(readRevision(response));
       return response;
     } catch (error) {
       throw this.statusOf(error);
@@ -132,7 +132,7 @@ export class Cluster {
   }
 
   /** For the proxy's own calls. @throws {StatusError} */
-  async ask<Request, Response>(
+  async call<Request, Response>(
     { path, request, response }: MethodDescriptor<Request, Response>,
     message: Request,
     options?: CallOptions,
@@ -179,7 +179,7 @@ export class Cluster {
   statusOf(error: unknown): unknown {
     if (!(error instanceof ClientError)) return error;
     if (!error.isUnsent) return new StatusError(error.code as StatusCode, error.message);
-    if (this.#deps.givesReasons === true) {
+    if (this.#deps.reportsDialErrors === true) {
       const text = `cannot reach ${this.endpoints.join(", ")}: ${reasonOf(error)}`;
       return new StatusError(StatusCode.unavailable, text);
     }
@@ -203,7 +203,7 @@ export class Cluster {
     const options = { ...this.#options, endpoints };
     return {
       endpoints,
-      tls: settingsOf(options).tls,
+      tls: resolveClientSettings(options).tls,
       light: new LightClient({ ...options, whenUnreachable: "fail", pingsSilentServers: true }),
       streams: new Client(options),
       calls: 0,

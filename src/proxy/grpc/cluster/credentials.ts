@@ -15,7 +15,7 @@ export interface Caller {
 
 const anybody: Caller = { key: "", metadata: [], requiresLeader: false };
 
-export function callerOf(metadata: Metadata): Caller {
+export function parseCaller(metadata: Metadata): Caller {
   const requiresLeader = metadata.get("hasleader") === "true";
   const pairs = credentialNames.flatMap((name) => {
     const value = metadata.get(name);
@@ -26,8 +26,8 @@ export function callerOf(metadata: Metadata): Caller {
 }
 
 /** The client's credentials, deadline and cancellation, for the call to the cluster. */
-export function optionsOf(call: ServerCall, nowMs: number): CallOptions {
-  const { metadata, requiresLeader } = callerOf(call.metadata);
+export function buildCallOptions(call: ServerCall, nowMs: number): CallOptions {
+  const { metadata, requiresLeader } = parseCaller(call.metadata);
   return {
     metadata,
     requiresLeader,

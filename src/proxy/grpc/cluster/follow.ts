@@ -53,7 +53,7 @@ export function followMembers(
   const poll = async (): Promise<void> => {
     try {
       const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
-      const { members } = await own.ask(MemberList, request, { timeoutMs: intervalMs + 5_000 });
+      const { members } = await own.call(MemberList, request, { timeoutMs: intervalMs + 5_000 });
       const endpoints = members.flatMap(({ isLearner, clientUrls }) => (isLearner ? [] : clientUrls));
       const isSame = String(endpoints.toSorted()) === String([...cluster.endpoints].sort());
       if (endpoints.length > 0 && !isSame) {

@@ -8,7 +8,7 @@ const headerTag = (1 << 3) | 2;
 const revisionTag = 3 << 3;
 
 /** The revision in the header of an encoded response, without reading the rest; 0 if there is none. */
-export function revisionIn(response: Buffer): number {
+export function readRevision(response: Buffer): number {
   if (response[0] !== headerTag) return 0;
   try {
     const reader = new Reader(response);

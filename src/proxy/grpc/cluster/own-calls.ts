@@ -23,7 +23,7 @@ export class OwnCalls {
   }
 
   /** @throws {StatusError} */
-  async ask<Request, Response>(
+  async call<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     message: Request,
     options: CallOptions = {},
@@ -32,7 +32,7 @@ export class OwnCalls {
       const token = await this.#login(options);
       const metadata = token === "" ? [] : [["token", token] as const];
       try {
-        return await this.#cluster.ask(method, message, { ...options, metadata });
+        return await this.#cluster.call(method, message, { ...options, metadata });
       } catch (error) {
         // Without a token, authentication may have been enabled since.
         const { message: reason } = error as Error;
@@ -48,7 +48,7 @@ export class OwnCalls {
     if (this.#credentials === undefined) return "";
     const { user: name, password } = this.#credentials;
     const request = etcdserverpb.AuthenticateRequest.create({ name, password });
-    this.#token ??= this.#cluster.ask(Authenticate, request, options).then(({ token }) => token);
+    this.#token ??= this.#cluster.call(Authenticate, request, options).then(({ token }) => token);
     try {
       return await this.#token;
     } catch (error) {
@@ -60,7 +60,7 @@ export class OwnCalls {
 }
 
 /** @param file - holds the password @throws {Error} */
-export async function credentialsIn(user: string, file: string): Promise<Credentials | undefined> {
+export async function loadCredentials(user: string, file: string): Promise<Credentials | undefined> {
   if ((user === "") !== (file === "")) {
     const [missing, given] = user === "" ? ["user", "password-file"] : ["password-file", "user"];
     throw new Error(`invalid ${missing} "": required when --${given} is set`);

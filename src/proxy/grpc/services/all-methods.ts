@@ -10,7 +10,7 @@ import { WatchHubs } from "../watch/watch-hubs.ts";
 import { converting, forwarded, relayed } from "./forwarding.ts";
 import { KeyValue } from "./key-value.ts";
 import { keepAliveMethod, LeaseRenewals } from "./lease-renewals.ts";
-import { respectingOwners } from "./leased-keys.ts";
+import { withOwnershipCheck } from "./leased-keys.ts";
 import type { MessageLog } from "./message-log.ts";
 import type { OwnedKeys } from "./owned-keys.ts";
 import { watchMethod } from "./watch-method.ts";
@@ -68,7 +68,7 @@ export function allMethods(deps: ServiceDeps): ServerMethod[] {
   const conversions = conversionsTo(namespace);
   const named = converting(keyValue.forward, conversions);
   const forward =
-    leasing === undefined ? named : respectingOwners(leasing.prefix, { clock, forward: named, owned: leasing.owned });
+    leasing === undefined ? named : withOwnershipCheck(leasing.prefix, { clock, forward: named, owned: leasing.owned });
   const special = new Map<string, ServerMethod>([
     [LeaseKeepAlive.path, keepAliveMethod(new LeaseRenewals(deps), messages?.of(LeaseKeepAlive))],
     [MemberList.path, memberList(keyValue.forward)],

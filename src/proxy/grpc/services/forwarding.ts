@@ -9,9 +9,9 @@ import {
   serverStreaming,
   unary,
 } from "../../../wire/grpc/index.ts";
-import { goWords, type MethodDescriptor, ProtobufError } from "../../../wire/protobuf/index.ts";
+import { formatGoError, type MethodDescriptor, ProtobufError } from "../../../wire/protobuf/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { optionsOf } from "../cluster/credentials.ts";
+import { buildCallOptions } from "../cluster/credentials.ts";
 import type { Conversion } from "../namespace/conversions.ts";
 import type { MethodLog } from "./message-log.ts";
 
@@ -44,7 +44,7 @@ export function forwarded({ path }: MethodDescriptor, forward: Forward, log?: Me
   return unary(shape, async (message, call) => {
     log.request(message);
     const response = await forward(path, message, call);
-    log.answer(response);
+    log.response(response);
     return response;
   });
 }
@@ -74,11 +74,11 @@ export function relayed(
     call.onOver(() => wake?.());
     const hold = cluster.hold();
     try {
-      const options = cluster.callOptions(optionsOf(call, clock.monotonicMs()));
+      const options = cluster.callOptions(buildCallOptions(call, clock.monotonicMs()));
       for await (const response of hold.client.serverStream(opaque, sent, options)) {
         if (call.isCancelled) return;
         const shown = conversion?.response(response) ?? response;
-        log?.answer(shown);
+        log?.response(shown);
         if (call.send(shown)) continue;
         await new Promise<void>((resolve) => {
           wake = resolve;
@@ -102,7 +102,7 @@ function converted(message: Buffer, conversion: Conversion): Buffer {
     return conversion.request(message);
   } catch (error) {
     if (!(error instanceof ProtobufError)) throw error;
-    const text = `grpc: error unmarshalling request: ${goWords(error)}`;
+    const text = `grpc: error unmarshalling request: ${formatGoError(error)}`;
     throw new StatusError(StatusCode.internal, text);
   }
 }

@@ -5,8 +5,8 @@ import type { CallOptions } from "../../../client/light/index.ts";
 import type { Clock } from "../../../platform/base/index.ts";
 import { etcdserverpb, type mvccpb, ProtobufError, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { optionsOf } from "../cluster/credentials.ts";
-import { revisionIn } from "../cluster/latest-header.ts";
+import { buildCallOptions } from "../cluster/credentials.ts";
+import { readRevision } from "../cluster/latest-header.ts";
 import type { Forward } from "./forwarding.ts";
 import { RangeCache } from "./range-cache.ts";
 
@@ -49,7 +49,7 @@ export class KeyValue {
   }
 
   readonly forward: Forward = async (path, message, call) => {
-    const options = optionsOf(call, this.#deps.clock.monotonicMs());
+    const options = buildCallOptions(call, this.#deps.clock.monotonicMs());
     const send = () => this.#deps.cluster.forward(path, message, options);
     if (path === Range.path) return this.#range(message, options);
     if (!changing.has(path)) return send();
@@ -79,7 +79,7 @@ export class KeyValue {
     if (this.#isOutdated(response)) return this.#newer(request, options);
     if (id !== undefined) {
       metrics.missed();
-      this.#cache.add(id, { ...request, answer: response, changes });
+      this.#cache.add(id, { ...request, response, changes });
       metrics.holds(this.#cache.size);
     }
     return response;
@@ -92,7 +92,7 @@ export class KeyValue {
   }
 
   #isOutdated(response: Buffer): boolean {
-    return this.#deps.isOrdered && revisionIn(response) < this.#deps.cluster.latest.revision;
+    return this.#deps.isOrdered && readRevision(response) < this.#deps.cluster.latest.revision;
   }
 
   /** To be called before and after a request that changes keys, as a read may overlap it. */

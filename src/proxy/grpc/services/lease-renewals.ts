@@ -3,7 +3,7 @@ import type { Clock } from "../../../platform/base/index.ts";
 import { type BidiCall, type ServerMethod, streaming } from "../../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { type Caller, callerOf } from "../cluster/credentials.ts";
+import { type Caller, parseCaller } from "../cluster/credentials.ts";
 import { proxyLimits } from "../limits.ts";
 import { encoded } from "./forwarding.ts";
 import type { MethodLog } from "./message-log.ts";
@@ -46,7 +46,7 @@ export class LeaseRenewals {
     if (lease.next !== undefined) return lease.next;
     const isDue = this.#waitMs(lease) <= 0;
     if (isDue && lease.running === undefined) return begin();
-    lease.next = this.#turnOf(lease).then(begin);
+    lease.next = this.#waitUntilDue(lease).then(begin);
     return lease.next;
   }
 
@@ -54,7 +54,7 @@ export class LeaseRenewals {
     return sentMs + proxyLimits.renewalIntervalMs - this.#deps.clock.monotonicMs();
   }
 
-  async #turnOf(lease: Lease): Promise<void> {
+  async #waitUntilDue(lease: Lease): Promise<void> {
     await lease.running?.catch(() => {});
     const waitMs = this.#waitMs(lease);
     if (waitMs <= 0) return;
@@ -109,7 +109,7 @@ class KeepAliveStream {
     log: MethodLog | undefined,
   ) {
     this.#call = call;
-    const caller = callerOf(call.metadata);
+    const caller = parseCaller(call.metadata);
     call.sendHead();
     call.onMessage(({ id }) => {
       log?.request(LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ id })));
@@ -117,7 +117,7 @@ class KeepAliveStream {
       if (this.#pending >= proxyLimits.renewalsPerStreamMax) call.pause();
       renewals.renew(id, caller).then(
         (response) => {
-          log?.answer(response);
+          log?.response(response);
           if (!call.send(response)) {
             this.#isFull = true;
             call.pause();

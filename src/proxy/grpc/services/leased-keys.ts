@@ -27,13 +27,13 @@ interface LeasedKeysDeps {
   readonly owned: OwnedKeys;
 }
 
-export function respectingOwners(prefix: string, deps: LeasedKeysDeps): Forward {
+export function withOwnershipCheck(prefix: string, deps: LeasedKeysDeps): Forward {
   const owners = new Namespace(prefix);
   const { forward, owned } = deps;
   return async (path, message, call) => {
     if (path === Range.path) {
       const request = decoded(message, Range.request.decode);
-      const known = request && (await owned.answer(request, call));
+      const known = request && (await owned.serveRead(request, call));
       return known ?? forward(path, message, call);
     }
     const operation = operationOf(path, message);
@@ -48,11 +48,11 @@ export function respectingOwners(prefix: string, deps: LeasedKeysDeps): Forward 
       }),
     );
     for (;;) {
-      await Promise.all(written.map((keys) => owned.giveUp(keys)));
+      await Promise.all(written.map((keys) => owned.releaseKeys(keys)));
       const response = TxnResponse.decode(await forward(Txn.path, guarded, call));
       if (response.succeeded) return responseOf(response);
       const others = response.responses.flatMap(({ responseRange }) => responseRange?.kvs ?? []);
-      await Promise.all(others.map((owner) => takeFrom(owner, deps, call)));
+      await Promise.all(others.map((owner) => revokeOwnership(owner, deps, call)));
     }
   };
 }
@@ -94,7 +94,7 @@ function responseOf({ header, responses }: etcdserverpb.TxnResponse): Buffer {
 }
 
 /** Resolves when the owner has released the key, or its lease has expired. */
-async function takeFrom(
+async function revokeOwnership(
   { key, createRevision }: mvccpb.KeyValue,
   { clock, forward }: LeasedKeysDeps,
   call: Call,
@@ -109,12 +109,12 @@ async function takeFrom(
   const request = TxnRequest.create({ compare: [isOwned], success: [RequestOp.create({ requestPut })] });
   const response = TxnResponse.decode(await forward(Txn.path, TxnRequest.encode(request), call));
   if (!response.succeeded) return;
-  const look = Range.request.encode(RangeRequest.create({ key }));
+  const rangeRequest = Range.request.encode(RangeRequest.create({ key }));
   while (!call.isCancelled) {
-    const { kvs } = Range.response.decode(await forward(Range.path, look, call));
+    const { kvs } = Range.response.decode(await forward(Range.path, rangeRequest, call));
     if (kvs[0]?.createRevision !== createRevision) return;
     await new Promise<void>((resolve) => {
-      clock.after(proxyLimits.ownerLookMs, resolve);
+      clock.after(proxyLimits.ownerPollIntervalMs, resolve);
     });
   }
 }

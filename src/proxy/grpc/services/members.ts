@@ -60,10 +60,10 @@ async function registeredMembers(
   const [key, rangeEnd] = [Buffer.from(`${prefix}/`), Buffer.from(`${prefix}0`)];
   try {
     const request = RangeRequest.create(namespace.range({ key, rangeEnd }));
-    const { kvs } = await own.ask(Range, request);
+    const { kvs } = await own.call(Range, request);
     return kvs.flatMap(({ value }) => registeredIn(value.toString()));
   } catch (error) {
-    logger.warn("cannot read the registered proxies", { prefix, error: textOf(error) });
+    logger.warn("cannot read the registered proxies", { prefix, error: formatError(error) });
     return [];
   }
 }
@@ -102,7 +102,7 @@ export class Registration {
       logger.info("registered session with lease", { addr: advertised, "lease-ttl": ttlSeconds });
       this.#later((ttlSeconds * 1_000) / 3, () => this.#renew());
     } catch (error) {
-      logger.warn("failed to create a session", { addr: advertised, error: textOf(error) });
+      logger.warn("failed to create a session", { addr: advertised, error: formatError(error) });
       this.#later(proxyLimits.registerPauseMs, () => this.start());
     }
   }
@@ -114,21 +114,21 @@ export class Registration {
     if (this.#leaseId === undefined) return;
     const request = LeaseRevokeRequest.create({ id: this.#leaseId });
     const options = { timeoutMs: proxyLimits.stopGraceMs };
-    await this.#deps.own.ask(LeaseRevoke, request, options).catch(() => {});
+    await this.#deps.own.call(LeaseRevoke, request, options).catch(() => {});
   }
 
   async #register(): Promise<bigint> {
     const { own, namespace } = this.#deps;
     const { advertised, host, prefix, ttlSeconds } = this.#group;
     const grant = LeaseGrantRequest.create({ ttl: BigInt(ttlSeconds) });
-    const { id: lease } = await own.ask(LeaseGrant, grant);
+    const { id: lease } = await own.call(LeaseGrant, grant);
     const entry = { Op: 0, Addr: advertised, Metadata: JSON.stringify({ name: host }) };
     const key = namespace.key(Buffer.from(`${prefix}/${advertised}`));
     const value = Buffer.from(JSON.stringify(entry));
     try {
-      await own.ask(Put, PutRequest.create({ key, value, lease }));
+      await own.call(Put, PutRequest.create({ key, value, lease }));
     } catch (error) {
-      await own.ask(LeaseRevoke, LeaseRevokeRequest.create({ id: lease })).catch(() => {});
+      await own.call(LeaseRevoke, LeaseRevokeRequest.create({ id: lease })).catch(() => {});
       throw error;
     }
     return lease;
@@ -139,7 +139,7 @@ export class Registration {
     const { ttlSeconds } = this.#group;
     try {
       const request = LeaseKeepAliveRequest.create({ id: this.#leaseId! });
-      const { ttl } = await own.ask(LeaseKeepAlive, request);
+      const { ttl } = await own.call(LeaseKeepAlive, request);
       if (ttl > 0n) this.#later((ttlSeconds * 1_000) / 3, () => this.#renew());
       else {
         logger.warn("session expired; registering again", { addr: this.#group.advertised });
@@ -155,6 +155,6 @@ export class Registration {
   }
 }
 
-function textOf(error: unknown): string {
+function formatError(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

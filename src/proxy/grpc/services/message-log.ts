@@ -18,19 +18,19 @@ export class MessageLog {
   /** For the messages of one method, encoded. */
   of(method: MethodDescriptor): MethodLog {
     const log = (message: string, codec: AnyCodec) => (bytes: Buffer) => {
-      const content = secretServices.has(method.service) ? "not shown" : textOf(codec, bytes);
+      const content = secretServices.has(method.service) ? "not shown" : formatMessage(codec, bytes);
       this.#logger.info(message, { method: method.path, bytes: bytes.length, content });
     };
-    return { request: log("client request", method.request), answer: log("response to client", method.response) };
+    return { request: log("client request", method.request), response: log("response to client", method.response) };
   }
 }
 
 export interface MethodLog {
   readonly request: (bytes: Buffer) => void;
-  readonly answer: (bytes: Buffer) => void;
+  readonly response: (bytes: Buffer) => void;
 }
 
-function textOf(codec: AnyCodec, bytes: Buffer): string {
+function formatMessage(codec: AnyCodec, bytes: Buffer): string {
   let text = "";
   try {
     for (const piece of writeMessage(codec, bytes)) {

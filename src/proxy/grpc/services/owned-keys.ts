@@ -4,7 +4,7 @@
 import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster, Hold } from "../cluster/cluster.ts";
-import { callerOf, optionsOf } from "../cluster/credentials.ts";
+import { parseCaller, buildCallOptions } from "../cluster/credentials.ts";
 import { proxyLimits } from "../limits.ts";
 import { Namespace } from "../namespace/namespace.ts";
 import type { Forward } from "./forwarding.ts";
@@ -63,7 +63,7 @@ export class OwnedKeys {
   /** By key, with one char per byte; the oldest first. */
   readonly #keys = new Map<string, OwnedKey>();
   /** Keys being acquired, and whether their release has already been requested. */
-  readonly #taking = new Map<string, boolean>();
+  readonly #acquiring = new Map<string, boolean>();
   /** When keys were released; the oldest first. */
   readonly #freedAtMs = new Map<string, MonotonicMs>();
   #session: Session | undefined;
@@ -82,7 +82,7 @@ export class OwnedKeys {
     try {
       await this.#checkAccess();
       const ttl = BigInt(proxyLimits.ownerTtlSeconds);
-      const { id, header } = await cluster.ask(LeaseGrant, LeaseGrantRequest.create({ ttl }));
+      const { id, header } = await cluster.call(LeaseGrant, LeaseGrantRequest.create({ ttl }));
       const session = {
         leaseId: id,
         hold: cluster.hold(),
@@ -106,25 +106,25 @@ export class OwnedKeys {
   }
 
   /** Serves a read; undefined if it must go to a member. */
-  async answer(request: RangeRequest, call: Call): Promise<Buffer | undefined> {
+  async serveRead(request: RangeRequest, call: Call): Promise<Buffer | undefined> {
     const { clock, cluster } = this.#deps;
     const session = this.#session;
     if (session === undefined || clock.monotonicMs() >= session.validUntilMs) return undefined;
     // Members check what a user may read.
-    if (!isPlain(request) || callerOf(call.metadata).metadata.length > 0) return undefined;
+    if (!isPlain(request) || parseCaller(call.metadata).metadata.length > 0) return undefined;
     const id = idOf(request.key);
     const owned = this.#keys.get(id);
     if (owned !== undefined) {
       if (owned.kvs === undefined) return undefined;
       this.#deps.onHit();
-      return answerWith(cluster.latest.header, owned.kvs);
+      return encodeRangeResponse(cluster.latest.header, owned.kvs);
     }
-    const isRejected = request.serializable || this.#taking.has(id) || this.#wasFreed(id);
-    return isRejected ? undefined : this.#take(request.key, session, call);
+    const isRejected = request.serializable || this.#acquiring.has(id) || this.#wasFreed(id);
+    return isRejected ? undefined : this.#acquire(request.key, session, call);
   }
 
   /** To be called before keys are written. */
-  async giveUp({ key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">): Promise<void> {
+  async releaseKeys({ key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">): Promise<void> {
     const first = idOf(key);
     const isWithin = (id: string): boolean => id >= first && (rangeEnd.equals(openEnd) || id < idOf(rangeEnd));
     const ids = rangeEnd.length === 0 ? [first] : [...this.#keys.keys()].filter(isWithin);
@@ -136,13 +136,13 @@ export class OwnedKeys {
     );
   }
 
-  async #take(key: Buffer, session: Session, call: Call): Promise<Buffer | undefined> {
+  async #acquire(key: Buffer, session: Session, call: Call): Promise<Buffer | undefined> {
     const { clock, cluster } = this.#deps;
     const id = idOf(key);
-    this.#taking.set(id, false);
+    this.#acquiring.set(id, false);
     try {
-      const options = optionsOf(call, clock.monotonicMs());
-      const { header, responses, succeeded } = await cluster.ask(Txn, this.#takeRequest(key, session), options);
+      const options = buildCallOptions(call, clock.monotonicMs());
+      const { header, responses, succeeded } = await cluster.call(Txn, this.#acquireRequest(key, session), options);
       cluster.latest.noteHeader(header);
       const [read = [], owner = []] = responses.map(({ responseRange }) => responseRange?.kvs);
       const kvs = read.map((kv) => ({ ...kv, key }));
@@ -150,12 +150,12 @@ export class OwnedKeys {
       else this.#noteFreed(id);
       // The response to an earlier attempt was lost.
       if (owner[0]?.lease === session.leaseId) void this.#free(id, owner[0].createRevision);
-      return answerWith(header, kvs);
+      return encodeRangeResponse(header, kvs);
     } catch {
       // A plain read can be retried on another member.
       return undefined;
     } finally {
-      this.#taking.delete(id);
+      this.#acquiring.delete(id);
     }
   }
 
@@ -163,8 +163,8 @@ export class OwnedKeys {
    * Acquires only existing keys without a lease: lock and election keys are created and deleted without revoking
    * ownership.
    */
-  #takeRequest(clientKey: Buffer, { leaseId: lease }: Session): etcdserverpb.TxnRequest {
-    const place = this.#placeOf(idOf(clientKey));
+  #acquireRequest(clientKey: Buffer, { leaseId: lease }: Session): etcdserverpb.TxnRequest {
+    const place = this.#ownerKey(idOf(clientKey));
     const key = this.#deps.namespace.key(clientKey);
     const read = RequestOp.create({ requestRange: RangeRequest.create({ key }) });
     const { GREATER: result } = CompareResult;
@@ -184,7 +184,7 @@ export class OwnedKeys {
     { revision, kvs }: { readonly revision: number; readonly kvs: readonly KeyValue[] },
     session: Session,
   ): void {
-    if (this.#taking.get(id) === true || this.#session !== session) return;
+    if (this.#acquiring.get(id) === true || this.#session !== session) return;
     const isShort = (kvs[0]?.value.length ?? 0) <= proxyLimits.ownedValueBytesMax;
     this.#keys.set(id, { revision, kvs: isShort ? kvs : undefined });
     if (this.#keys.size <= proxyLimits.ownedKeysMax) return;
@@ -197,8 +197,8 @@ export class OwnedKeys {
     const { cluster, clock } = this.#deps;
     this.#keys.delete(id);
     this.#noteFreed(id);
-    if (this.#taking.has(id)) this.#taking.set(id, true);
-    const key = this.#placeOf(id);
+    if (this.#acquiring.has(id)) this.#acquiring.set(id, true);
+    const key = this.#ownerKey(id);
     const requestDeleteRange = DeleteRangeRequest.create({ key });
     const request = TxnRequest.create({
       compare: [isCreatedAt(key, revision)],
@@ -206,7 +206,7 @@ export class OwnedKeys {
     });
     const session = this.#session;
     while (session !== undefined && session === this.#session) {
-      const isDone = await cluster.ask(Txn, request).then(
+      const isDone = await cluster.call(Txn, request).then(
         () => true,
         () => false,
       );
@@ -244,7 +244,7 @@ export class OwnedKeys {
     try {
       await this.#checkAccess();
       const request = LeaseKeepAliveRequest.create({ id: session.leaseId });
-      const { ttl } = await cluster.ask(LeaseKeepAlive, request, { timeoutMs: ownedMs });
+      const { ttl } = await cluster.call(LeaseKeepAlive, request, { timeoutMs: ownedMs });
       if (ttl > 0n && cluster.isCurrent(session.hold)) session.validUntilMs = sentMs + ownedMs;
       else await this.#end(session);
     } catch {
@@ -262,18 +262,18 @@ export class OwnedKeys {
     session.hold.release();
     const request = LeaseRevokeRequest.create({ id: session.leaseId });
     const options = { timeoutMs: proxyLimits.stopGraceMs };
-    await cluster.ask(LeaseRevoke, request, options).catch(() => {});
+    await cluster.call(LeaseRevoke, request, options).catch(() => {});
     if (!this.#isStopped) clock.after(renewalMs, () => void this.start());
   }
 
   /** @throws {StatusError} once authentication is enabled: only members know what each user may read */
   async #checkAccess(): Promise<void> {
-    const request = RangeRequest.create({ key: this.#placeOf(""), countOnly: true });
-    await this.#deps.cluster.ask(Range, request, { timeoutMs: ownedMs });
+    const request = RangeRequest.create({ key: this.#ownerKey(""), countOnly: true });
+    await this.#deps.cluster.call(Range, request, { timeoutMs: ownedMs });
   }
 
   /** The owner's key. */
-  #placeOf(id: string): Buffer {
+  #ownerKey(id: string): Buffer {
     return this.#deps.namespace.key(Buffer.from(`${this.#prefix}${id}`, "latin1"));
   }
 
@@ -309,7 +309,7 @@ function isCreatedAt(key: Buffer, revision: number): etcdserverpb.Compare {
   return Compare.create({ ...facts, key, createRevision: BigInt(revision) });
 }
 
-function answerWith(header: etcdserverpb.ResponseHeader | undefined, kvs: readonly KeyValue[]): Buffer {
+function encodeRangeResponse(header: etcdserverpb.ResponseHeader | undefined, kvs: readonly KeyValue[]): Buffer {
   const response = { header, kvs: [...kvs], count: kvs.length };
   return RangeResponse.encode(RangeResponse.create(response));
 }

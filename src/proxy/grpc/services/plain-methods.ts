@@ -1,9 +1,9 @@
 import type { Clock } from "../../../platform/base/index.ts";
 import type { ServerMethod } from "../../../wire/grpc/index.ts";
 import { services } from "../../../wire/protobuf/index.ts";
-import { depsOf } from "../cluster/client-deps.ts";
+import { createClientDeps } from "../cluster/client-deps.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { optionsOf } from "../cluster/credentials.ts";
+import { buildCallOptions } from "../cluster/credentials.ts";
 import { Namespace } from "../namespace/namespace.ts";
 import { WatchHubs } from "../watch/watch-hubs.ts";
 import { servedMethods } from "./all-methods.ts";
@@ -26,10 +26,10 @@ interface PlainDeps {
 export function plainMethods(deps: PlainDeps): ServerMethod[] {
   const { cluster, clock } = deps;
   const forward: Forward = (path, message, call) =>
-    cluster.forward(path, message, optionsOf(call, clock.monotonicMs()));
+    cluster.forward(path, message, buildCallOptions(call, clock.monotonicMs()));
   const namespace = new Namespace("");
   const metrics = { shared() {}, repeated() {} };
-  const hubs = new WatchHubs({ cluster, clock, namespace, metrics, deps: depsOf(clock), onEvents() {} });
+  const hubs = new WatchHubs({ cluster, clock, namespace, metrics, deps: createClientDeps(clock), onEvents() {} });
   return servedMethods.map((method) => {
     if (method.path === Watch.path) return watchMethod({ cluster, namespace, hubs, log: undefined });
     if (method.path === LeaseKeepAlive.path) return keepAliveMethod(new LeaseRenewals(deps));

@@ -7,7 +7,7 @@ interface Entry {
   readonly key: string;
   /** undefined: only the key */
   readonly end: string | undefined;
-  readonly answer: Buffer;
+  readonly response: Buffer;
   readonly atMs: MonotonicMs;
 }
 
@@ -50,13 +50,13 @@ export class RangeCache {
   get(id: string): Buffer | undefined {
     const entry = this.#entries.get(id);
     if (entry === undefined) return undefined;
-    if (this.#clock.monotonicMs() - entry.atMs <= proxyLimits.cachedAgeMaxMs) return entry.answer;
+    if (this.#clock.monotonicMs() - entry.atMs <= proxyLimits.cachedAgeMaxMs) return entry.response;
     this.#drop(entry);
     return undefined;
   }
 
-  add(id: string, read: Keys & { readonly answer: Buffer; readonly changes: number }): void {
-    const { answer: response, changes, key, rangeEnd } = read;
+  add(id: string, read: Keys & { readonly response: Buffer; readonly changes: number }): void {
+    const { response, changes, key, rangeEnd } = read;
     if (changes !== this.#changes || response.length > proxyLimits.cachedResponseBytesMax) return;
     const known = this.#entries.get(id);
     if (known !== undefined) this.#drop(known);
@@ -65,7 +65,7 @@ export class RangeCache {
       key: key.toString("latin1"),
       end: rangeEnd.length === 0 ? undefined : rangeEnd.toString("latin1"),
       // The response may be a small part of a large buffer.
-      answer: Buffer.from(response),
+      response: Buffer.from(response),
       atMs: this.#clock.monotonicMs(),
     };
     this.#entries.set(id, entry);
@@ -120,7 +120,7 @@ export class RangeCache {
 
   #drop(entry: Entry): void {
     this.#entries.delete(entry.id);
-    this.#bytes -= entry.answer.length;
+    this.#bytes -= entry.response.length;
     if (entry.end !== undefined) {
       this.#intervals.delete(entry);
       return;

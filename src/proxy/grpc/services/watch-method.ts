@@ -1,7 +1,7 @@
 import { type ServerMethod, streaming } from "../../../wire/grpc/index.ts";
 import { services } from "../../../wire/protobuf/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { callerOf } from "../cluster/credentials.ts";
+import { parseCaller } from "../cluster/credentials.ts";
 import type { Namespace } from "../namespace/namespace.ts";
 import { ClientWatches } from "../watch/client-watches.ts";
 import type { WatchHubs } from "../watch/watch-hubs.ts";
@@ -20,7 +20,7 @@ interface WatchDeps {
 /** etcdserverpb.Watch/Watch */
 export function watchMethod({ cluster, namespace, hubs, log }: WatchDeps): ServerMethod {
   return streaming({ ...Watch, response: encoded }, (call) => {
-    const caller = callerOf(call.metadata);
+    const caller = parseCaller(call.metadata);
     const header = () => cluster.latest.header;
     new ClientWatches(call, {
       hub: () => hubs.of(caller),

@@ -15,7 +15,7 @@ type Call = BidiCall<etcdserverpb.WatchRequest, Buffer>;
 /** A watch not yet confirmed to the client. */
 interface Creating {
   readonly watcher: ClientWatcher | undefined;
-  answer: Response | undefined;
+  response: Response | undefined;
   /** The client has cancelled it already. */
   isCanceled: boolean;
 }
@@ -29,7 +29,7 @@ interface ClientWatchesOptions {
   /** The header for responses that the proxy builds itself. */
   readonly header: () => etcdserverpb.ResponseHeader;
   /** Receives encoded messages. */
-  readonly log: { readonly request: (bytes: Buffer) => void; readonly answer: (bytes: Buffer) => void } | undefined;
+  readonly log: { readonly request: (bytes: Buffer) => void; readonly response: (bytes: Buffer) => void } | undefined;
 }
 
 /** One Watch call of a client, with its watchers. */
@@ -46,7 +46,7 @@ export class ClientWatches {
   /** IDs of watches that a compaction has ended: at a member they stay taken until the client cancels them too. */
   readonly #spentIds = new Set<bigint>();
   /** The hub that got this client's last progress request. */
-  #askedHub: WatchHub | undefined;
+  #progressHub: WatchHub | undefined;
   #isolatedHub: WatchHub | undefined;
   #nextId = 0n;
   #isFull = false;
@@ -71,7 +71,7 @@ export class ClientWatches {
   /** Responds to the client's progress request, unless it is behind. */
   onStreamProgress(response: Response): void {
     const revision = response.header?.revision ?? 0;
-    const hub = this.#askedHub;
+    const hub = this.#progressHub;
     const isBehind =
       this.#isFull ||
       this.#parked.size > 0 ||
@@ -84,7 +84,7 @@ export class ClientWatches {
     const place = this.#creating.find((creating) => creating.watcher === watcher);
     // A resumed watcher has no pending create request.
     if (place === undefined) return;
-    place.answer = response.canceled ? response : this.#admit(watcher, response);
+    place.response = response.canceled ? response : this.#admit(watcher, response);
     this.#sendCreated();
   }
 
@@ -94,7 +94,7 @@ export class ClientWatches {
       return false;
     }
     for (const pieces of delivery.responsesFor(watcher)) {
-      this.#options.log?.answer(Buffer.concat(pieces));
+      this.#options.log?.response(Buffer.concat(pieces));
       this.#sent(this.#call.sendEncoded(pieces));
     }
     return true;
@@ -108,7 +108,7 @@ export class ClientWatches {
 
   send(response: Response): void {
     const encoded = WatchResponse.encode(response);
-    this.#options.log?.answer(encoded);
+    this.#options.log?.response(encoded);
     this.#sent(this.#call.send(encoded));
   }
 
@@ -123,12 +123,12 @@ export class ClientWatches {
   #create(request: CreateRequest): void {
     if (this.#size >= proxyLimits.watchersPerStreamMax) {
       const response = this.#rejection(etcdErrors.RequestTooManyRequests.message);
-      this.#creating.push({ watcher: undefined, answer: response, isCanceled: false });
+      this.#creating.push({ watcher: undefined, response, isCanceled: false });
       this.#sendCreated();
       return;
     }
     const watcher = new ClientWatcher(this, request, this.#options.namespace);
-    this.#creating.push({ watcher, answer: undefined, isCanceled: false });
+    this.#creating.push({ watcher, response: undefined, isCanceled: false });
     this.#join(watcher);
   }
 
@@ -146,8 +146,8 @@ export class ClientWatches {
   #requestProgress(): void {
     const [first] = this.#watchers.values();
     if (first === undefined) return;
-    this.#askedHub?.forget(this);
-    this.#askedHub = first.hub;
+    this.#progressHub?.forget(this);
+    this.#progressHub = first.hub;
     first.hub?.requestProgress(this);
   }
 
@@ -179,10 +179,10 @@ export class ClientWatches {
   }
 
   #sendCreated(): void {
-    for (let next = this.#creating[0]; next?.answer !== undefined; next = this.#creating[0]) {
+    for (let next = this.#creating[0]; next?.response !== undefined; next = this.#creating[0]) {
       this.#creating.shift();
-      this.send(next.answer);
-      if (next.isCanceled && !next.answer.canceled) this.#cancel(next.answer.watchId);
+      this.send(next.response);
+      if (next.isCanceled && !next.response.canceled) this.#cancel(next.response.watchId);
     }
   }
 
@@ -224,7 +224,7 @@ export class ClientWatches {
     this.#creating.length = 0;
     this.#watchers.clear();
     this.#parked.clear();
-    this.#askedHub?.forget(this);
+    this.#progressHub?.forget(this);
     for (const watcher of all) watcher?.hub?.remove(watcher);
   }
 }

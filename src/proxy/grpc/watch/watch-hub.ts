@@ -66,7 +66,7 @@ export class WatchHub {
   /** In the order in which their watches are requested. */
   readonly #watches = new Set<ClusterWatch>();
   readonly #loop: StreamLoop<Stream>;
-  readonly #askers = new Set<Progress>();
+  readonly #progressRequesters = new Set<Progress>();
   #hold: Hold | undefined;
   #open: OpenStream | undefined;
   #pauseMs: number = pauseMs.first;
@@ -120,13 +120,13 @@ export class WatchHub {
   }
 
   /** Requests the revision up to which all watches of the stream have their events. */
-  requestProgress(asker: Progress): void {
-    this.#askers.add(asker);
+  requestProgress(requester: Progress): void {
+    this.#progressRequesters.add(requester);
     this.#sendProgressRequest();
   }
 
-  forget(asker: Progress): void {
-    this.#askers.delete(asker);
+  forget(requester: Progress): void {
+    this.#progressRequesters.delete(requester);
   }
 
   async #openStream(signal: AbortSignal): Promise<Stream> {
@@ -175,8 +175,8 @@ export class WatchHub {
   #fail(error: Error): void {
     this.#loop.stop();
     this.#leaderless = 0;
-    const told = this.#deps.cluster.statusOf(error);
-    for (const watch of [...this.#watches]) this.#lose(watch, told);
+    const status = this.#deps.cluster.statusOf(error);
+    for (const watch of [...this.#watches]) this.#lose(watch, status);
   }
 
   #lose(watch: ClusterWatch, error: unknown): void {
@@ -290,9 +290,9 @@ export class WatchHub {
   }
 
   #onStreamProgress(response: WatchResponse): void {
-    const askers = [...this.#askers];
-    this.#askers.clear();
-    for (const asker of askers) asker.onStreamProgress(response);
+    const requesters = [...this.#progressRequesters];
+    this.#progressRequesters.clear();
+    for (const requester of requesters) requester.onStreamProgress(response);
   }
 
   #create(watch: ClusterWatch): void {
@@ -369,7 +369,7 @@ export class WatchHub {
   }
 
   #sendProgressRequest(): void {
-    if (this.#open === undefined || this.#askers.size === 0) return;
+    if (this.#open === undefined || this.#progressRequesters.size === 0) return;
     const progressRequest = WatchProgressRequest.create();
     this.#open.stream.send(WatchRequest.create({ progressRequest }));
   }

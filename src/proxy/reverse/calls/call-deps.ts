@@ -46,11 +46,11 @@ export class MemberWait {
   /** Calls `tryAgain` once there may be a member, or `onTimeout` after `leftMs`. */
   constructor(
     { clock, pool }: CallDeps,
-    { tryAgain, giveUp, leftMs }: { tryAgain(): void; giveUp(): void; leftMs: number },
+    { tryAgain, onTimeout, leftMs }: { tryAgain(): void; onTimeout(): void; leftMs: number },
   ) {
     this.#timer = clock.after(leftMs, () => {
       this.#stopWaiting();
-      giveUp();
+      onTimeout();
     });
     this.#stopWaiting = pool.wait(() => {
       this.#timer.cancel();
@@ -65,18 +65,18 @@ export class MemberWait {
 }
 
 /** The error message for clients when no member is available. */
-export function nobodyText({ pool }: CallDeps): string {
-  const members = pool.upstreams.map(({ url, failure, fitness }) => {
-    return `${url}: ${failure === "" ? fitness : failure}`;
+export function formatNoMemberError({ pool }: CallDeps): string {
+  const members = pool.upstreams.map(({ url, failure, health }) => {
+    return `${url}: ${failure === "" ? health : failure}`;
   });
   return `etcdproxy: no member can be reached (${members.length === 0 ? "none is known" : members.join("; ")})`;
 }
 
-export function isCrowded({ pool }: CallDeps): boolean {
+export function isWaitQueueFull({ pool }: CallDeps): boolean {
   return pool.waitingCount >= callLimits.waitingMax;
 }
 
-export const crowdedText = "etcdproxy: too many requests are waiting for a member";
+export const waitQueueFullText = "etcdproxy: too many requests are waiting for a member";
 export const lostText = "etcdproxy: the connection to the member was lost";
 export const unfinishedText = "etcdproxy: too many unfinished messages on this connection";
 export const heldText = "etcdproxy: too many clients are not reading their responses";

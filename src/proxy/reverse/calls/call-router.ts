@@ -27,17 +27,17 @@ interface RouterOptions extends CallDeps {
 }
 
 const grpcContentType = /^application\/grpc(?:[+;].*)?$/i;
-const deaf: StreamReceiver = { onData() {}, onTrailers() {}, onReset() {}, onDrain() {} };
+const discardingReceiver: StreamReceiver = { onData() {}, onTrailers() {}, onReset() {}, onDrain() {} };
 
-type Reading =
+type ParsedHeaders =
   | { readonly kind: "plain" }
   | { readonly kind: "refused"; readonly code: StatusCode; readonly message: string }
   | { readonly kind: "call"; readonly request: CallRequest; readonly isChecked: boolean };
 
-class ReadHead {
-  readonly reading: Reading;
+class CachedHead {
+  readonly reading: ParsedHeaders;
 
-  constructor(reading: Reading) {
+  constructor(reading: ParsedHeaders) {
     this.reading = reading;
   }
 }
@@ -52,13 +52,13 @@ export class CallRouter implements RequestHandler {
   }
 
   onRequest(stream: Http2Stream, head: RequestHead, isLast: boolean): StreamReceiver {
-    if (!(head.reading instanceof ReadHead)) head.reading = new ReadHead(this.#read(head));
-    const { reading } = head.reading as ReadHead;
+    if (!(head.reading instanceof CachedHead)) head.reading = new CachedHead(this.#read(head));
+    const { reading } = head.reading as CachedHead;
     if (reading.kind === "plain") return this.#options.onPlainRequest(stream, head, isLast);
     if (reading.kind === "refused") {
       endCall(stream, { ...reading, hasHead: false });
       this.#options.ended(reading.code);
-      return deaf;
+      return discardingReceiver;
     }
     const start = { client: stream, request: reading.request, session: this.#sessionOf(stream) };
     if (reading.isChecked) return new ReadCheck(start, this.#options, isLast);
@@ -81,7 +81,7 @@ export class CallRouter implements RequestHandler {
     return session;
   }
 
-  #read(head: RequestHead): Reading {
+  #read(head: RequestHead): ParsedHeaders {
     const { headers, isReadonly } = this.#options;
     if (!grpcContentType.test(head.contentType)) return { kind: "plain" };
     if (headers.isLoop(head.get(viaField))) {
@@ -100,7 +100,7 @@ export class CallRouter implements RequestHandler {
     const timeout = head.get("grpc-timeout");
     return {
       kind: "call",
-      request: new ReadRequest(head, method, {
+      request: new ParsedRequest(head, method, {
         timeoutMs: timeout === undefined ? undefined : parseTimeoutMs(timeout),
         headers,
       }),
@@ -109,7 +109,7 @@ export class CallRouter implements RequestHandler {
   }
 }
 
-class ReadRequest implements CallRequest {
+class ParsedRequest implements CallRequest {
   readonly head: RequestHead;
   readonly method: ProxiedMethod;
   readonly timeoutMs: number | undefined;

@@ -5,7 +5,7 @@ import type { Upstream } from "../upstream/upstream.ts";
 import { type CallDeps, type CallStart, lostText } from "./call-deps.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { responseHeaders, withTimeout } from "./headers.ts";
-import { MemberStay, Relay } from "./relay.ts";
+import { MemberAttempt, Relay } from "./relay.ts";
 
 /**
  * A call of any kind, streamed in both directions. The request is buffered until a member responds. It is retried only
@@ -31,7 +31,7 @@ export class ForwardedCall extends Relay<Attempt> {
     const length = end - start;
     this.#isWhole = isLast;
     if (this.#kept !== undefined) this.#keep(bytes, start, end);
-    const member = this.stay?.member;
+    const member = this.attempt?.member;
     if (member === undefined) {
       this.owedBytes += length;
       return;
@@ -61,13 +61,13 @@ export class ForwardedCall extends Relay<Attempt> {
 
   /** @param isUntouched - The member cannot have executed anything. */
   lost(isUntouched: boolean): void {
-    this.stay = undefined;
+    this.attempt = undefined;
     if ((isUntouched || this.#isRead) && this.#isRepeatable) this.send();
     else this.fail(StatusCode.unavailable, lostText);
   }
 
   /** Whether to retry a read: this member is unavailable and another one is available. */
-  mayAskAnother(upstream: Upstream): boolean {
+  canRetryElsewhere(upstream: Upstream): boolean {
     return this.#isRead && this.#isRepeatable && this.deps.pool.hasBetterThan(upstream);
   }
 
@@ -82,7 +82,7 @@ export class ForwardedCall extends Relay<Attempt> {
   #keep(bytes: Buffer, start: number, end: number): void {
     this.#keptBytes += end - start;
     // Without a member this is the only copy.
-    const isKept = this.#keptBytes <= callLimits.keptBytesMax || this.stay === undefined;
+    const isKept = this.#keptBytes <= callLimits.keptBytesMax || this.attempt === undefined;
     if (isKept) this.#kept!.push(bytes.subarray(start, end));
     else this.#kept = undefined;
   }
@@ -103,7 +103,7 @@ export class ForwardedCall extends Relay<Attempt> {
     const headers = this.#deadlineMs === undefined ? all : withTimeout(all, this.#leftMs());
     const attempt = new Attempt(this, upstream, this.deps);
     attempt.member = connection.request(headers, attempt, isBodyless);
-    this.stay = attempt;
+    this.attempt = attempt;
     if (this.#keptBytes === 0) return;
     const { member } = attempt;
     if (member.sendPieces(this.#kept ?? [])) this.memberDrained();
@@ -116,7 +116,7 @@ export class ForwardedCall extends Relay<Attempt> {
   }
 }
 
-class Attempt extends MemberStay<ForwardedCall> {
+class Attempt extends MemberAttempt<ForwardedCall> {
   #hasHead = false;
 
   onHead(head: ResponseHead, isLast: boolean): void {
@@ -127,7 +127,7 @@ class Attempt extends MemberStay<ForwardedCall> {
     }
     const isRejection = !this.#hasHead && head.get("grpc-status") === "14";
     this.end();
-    if (isRejection && this.relay.mayAskAnother(this.upstream)) this.relay.lost(false);
+    if (isRejection && this.relay.canRetryElsewhere(this.upstream)) this.relay.lost(false);
     else this.relay.ended(head);
   }
 

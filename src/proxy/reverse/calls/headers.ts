@@ -94,7 +94,7 @@ function areCommon(fields: readonly HeaderField[]): boolean {
   return fields.every(({ name }) => commonNames.has(name));
 }
 
-class ReadResponse {
+class CachedResponse {
   readonly headers: OutgoingHeaders;
 
   constructor(headers: OutgoingHeaders) {
@@ -104,8 +104,8 @@ class ReadResponse {
 
 /** A response's head or trailers. Equal ones are interpreted once. */
 export function responseHeaders(head: ResponseHead): OutgoingHeaders {
-  if (!(head.reading instanceof ReadResponse)) head.reading = new ReadResponse(read(head));
-  return (head.reading as ReadResponse).headers;
+  if (!(head.reading instanceof CachedResponse)) head.reading = new CachedResponse(read(head));
+  return (head.reading as CachedResponse).headers;
 }
 
 function read({ status, fields }: ResponseHead): OutgoingHeaders {

@@ -26,7 +26,7 @@ export class ReadCheck implements StreamReceiver {
     this.#chunks.push(bytes.subarray(start, end));
     this.#bytes += end - start;
     // Its window stays closed until a member has the request.
-    if (this.#bytes > callLimits.checkedBytesMax) this.#refuse();
+    if (this.#bytes > callLimits.checkedBytesMax) this.#reject();
     else if (isLast) this.#decide();
   }
 
@@ -45,7 +45,7 @@ export class ReadCheck implements StreamReceiver {
   #decide(): void {
     const body = Buffer.concat(this.#chunks);
     if (!this.#isRead(body)) {
-      this.#refuse();
+      this.#reject();
       return;
     }
     this.#call = new ForwardedCall(this.#start, this.#deps, false);
@@ -64,7 +64,7 @@ export class ReadCheck implements StreamReceiver {
     }
   }
 
-  #refuse(): void {
+  #reject(): void {
     this.#isRejected = true;
     const code = StatusCode.unimplemented;
     endCall(this.#start.client, { code, message: readonlyText, hasHead: false });

@@ -13,25 +13,25 @@ import type { Upstream } from "../upstream/upstream.ts";
 import {
   type CallDeps,
   type CallStart,
-  crowdedText,
+  waitQueueFullText,
   endCall,
   heldText,
-  isCrowded,
+  isWaitQueueFull,
   MemberWait,
-  nobodyText,
+  formatNoMemberError,
   unfinishedText,
 } from "./call-deps.ts";
 import { responseHeaders } from "./headers.ts";
 import { RequestBuffer, type RequestSink } from "./request-buffer.ts";
 
 /** A client's request, which may be sent to several members in turn. */
-export abstract class Relay<Stay extends MemberStay<ClientSide>> implements StreamReceiver, RequestSink {
+export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> implements StreamReceiver, RequestSink {
   protected readonly start: CallStart;
   protected readonly client: Http2Stream;
   protected readonly deps: CallDeps;
   protected readonly requestBuffer: RequestBuffer;
   /** The request's stream to the current member. */
-  protected stay: Stay | undefined;
+  protected attempt: AttemptType | undefined;
   /** Members that were tried. */
   protected attempts = 0;
   /** The client has the head of the response. */
@@ -67,12 +67,12 @@ export abstract class Relay<Stay extends MemberStay<ClientSide>> implements Stre
   onReset(): void {
     this.isOver = true;
     this.#wait?.cancel();
-    this.stay?.cancel();
+    this.attempt?.cancel();
     this.deps.ended(undefined);
   }
 
   onDrain(): void {
-    this.stay?.returnOwed();
+    this.attempt?.returnOwed();
   }
 
   /** Such a client is served even when others have used up `HeldBytes`. */
@@ -96,7 +96,7 @@ export abstract class Relay<Stay extends MemberStay<ClientSide>> implements Stre
   fail(code: StatusCode, message: string): void {
     if (this.isOver) return;
     this.isOver = true;
-    this.stay?.cancel();
+    this.attempt?.cancel();
     endCall(this.client, { code, message, hasHead: this.hasHead });
     this.deps.ended(code);
   }
@@ -106,13 +106,13 @@ export abstract class Relay<Stay extends MemberStay<ClientSide>> implements Stre
 
   /** After this time the client gets UNAVAILABLE, and retries on its own. */
   protected waitForMember(leftMs: number): void {
-    if (isCrowded(this.deps)) {
-      this.fail(StatusCode.resourceExhausted, crowdedText);
+    if (isWaitQueueFull(this.deps)) {
+      this.fail(StatusCode.resourceExhausted, waitQueueFullText);
       return;
     }
     this.#wait = new MemberWait(this.deps, {
       tryAgain: () => this.send(),
-      giveUp: () => this.fail(StatusCode.unavailable, nobodyText(this.deps)),
+      onTimeout: () => this.fail(StatusCode.unavailable, formatNoMemberError(this.deps)),
       leftMs,
     });
   }
@@ -126,7 +126,7 @@ interface ClientSide {
 }
 
 /** One attempt of a request: its stream to one member. */
-export abstract class MemberStay<Owner extends ClientSide> implements ResponseReceiver {
+export abstract class MemberAttempt<Owner extends ClientSide> implements ResponseReceiver {
   member!: Http2Stream;
   readonly upstream: Upstream;
   protected readonly relay: Owner;

@@ -1,23 +1,23 @@
 import { callLimits } from "../limits.ts";
 import type { CallDeps, CallStart } from "./call-deps.ts";
 import { prefixBytes } from "./message-splitter.ts";
-import { type StreamFollower, StreamRelay } from "./stream-relay.ts";
+import { type StreamTracker, StreamRelay } from "./stream-relay.ts";
 
 /**
  * Members respond to lease renewals in order, and renewals are idempotent: pending ones are resent to the next
  * member.
  */
-class Renewals implements StreamFollower {
-  #unanswered: Buffer[] = [];
+class Renewals implements StreamTracker {
+  #pending: Buffer[] = [];
   #isFollowed = true;
 
-  asked(bytes: Buffer, start: number, end: number): void {
-    if (this.#unanswered.length >= callLimits.renewalsMax) this.#isFollowed = false;
-    else this.#unanswered.push(Buffer.from(bytes.subarray(start - prefixBytes, end)));
+  onClientMessage(bytes: Buffer, start: number, end: number): void {
+    if (this.#pending.length >= callLimits.renewalsMax) this.#isFollowed = false;
+    else this.#pending.push(Buffer.from(bytes.subarray(start - prefixBytes, end)));
   }
 
-  answered(): "pass" {
-    this.#unanswered.shift();
+  onMemberMessage(): "pass" {
+    this.#pending.shift();
     return "pass";
   }
 
@@ -25,10 +25,10 @@ class Renewals implements StreamFollower {
     this.#isFollowed = false;
   }
 
-  askProgress(): undefined {}
+  requestProgress(): undefined {}
 
   restore(): readonly Buffer[] | undefined {
-    return this.#isFollowed ? [...this.#unanswered] : undefined;
+    return this.#isFollowed ? [...this.#pending] : undefined;
   }
 }
 

@@ -6,28 +6,28 @@ import { type CallDeps, type CallStart, lostText } from "./call-deps.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { responseHeaders } from "./headers.ts";
 import { type MessageSink, MessageSplitter, prefixBytes } from "./message-splitter.ts";
-import { MemberStay, Relay } from "./relay.ts";
+import { MemberAttempt, Relay } from "./relay.ts";
 
 /** Tracks enough of a stream to resume it on another member. Messages are `bytes[start..end)`, without their prefix. */
-export interface StreamFollower {
+export interface StreamTracker {
   /** Called for each message from the client. */
-  asked(bytes: Buffer, start: number, end: number): void;
+  onClientMessage(bytes: Buffer, start: number, end: number): void;
   /**
    * Called for each message from the member. "drop": do not forward it. "broken": the stream cannot continue on this
    * member.
    */
-  answered(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken";
+  onMemberMessage(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken";
   /** Part of a message that is too long to be tracked. */
   missed(): void;
   /** Messages, with prefixes, that bring another member to the same point; undefined if that is impossible. */
   restore(): readonly Buffer[] | undefined;
   /** A progress request, with its prefix; undefined if none is needed. */
-  askProgress(): Buffer | undefined;
+  requestProgress(): Buffer | undefined;
 }
 
 /** A stream that resumes on another member when its member fails, leaves, or loses contact with the cluster. */
-export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
-  readonly #follower: StreamFollower;
+export class StreamRelay extends Relay<UpstreamStream> implements Movable, MessageSink {
+  readonly #follower: StreamTracker;
   readonly #fromClient = new MessageSplitter(this);
   #isWhole: boolean;
   #waitEndMs: MonotonicMs | undefined;
@@ -35,7 +35,7 @@ export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
   constructor(
     start: CallStart,
     deps: CallDeps,
-    { follower, isWhole }: { readonly follower: StreamFollower; readonly isWhole: boolean },
+    { follower, isWhole }: { readonly follower: StreamTracker; readonly isWhole: boolean },
   ) {
     super(start, deps);
     this.#follower = follower;
@@ -49,12 +49,12 @@ export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
     this.#isWhole = isLast;
     this.owedBytes += end - start;
     this.#fromClient.push(bytes, start, end);
-    if (this.stay?.isDrained === true) this.memberDrained();
-    if (isLast) this.stay?.member.finish();
+    if (this.attempt?.isDrained === true) this.memberDrained();
+    if (isLast) this.attempt?.member.finish();
   }
 
   onMessage(bytes: Buffer, start: number, end: number): void {
-    this.#follower.asked(bytes, start + prefixBytes, end);
+    this.#follower.onClientMessage(bytes, start + prefixBytes, end);
     this.#toMember(bytes, start, end);
   }
 
@@ -66,18 +66,18 @@ export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
   // Movable
 
   move(): void {
-    const leg = this.stay;
-    if (leg === undefined || leg.isMidPiece) return;
-    if (this.isOver || !this.deps.pool.hasBetterThan(leg.upstream)) return;
-    leg.cancel();
+    const upstreamStream = this.attempt;
+    if (upstreamStream === undefined || upstreamStream.isMidPiece) return;
+    if (this.isOver || !this.deps.pool.hasBetterThan(upstreamStream.upstream)) return;
+    upstreamStream.cancel();
     this.lost();
   }
 
-  keepUp(): void {
-    const leg = this.stay;
-    if (leg === undefined || !leg.isDrained || this.#fromClient.isMidPiece) return;
-    const question = this.#follower.askProgress();
-    if (question !== undefined) leg.isDrained = leg.member.sendPieces([question]);
+  refreshPosition(): void {
+    const upstreamStream = this.attempt;
+    if (upstreamStream === undefined || !upstreamStream.isDrained || this.#fromClient.isMidPiece) return;
+    const progressRequest = this.#follower.requestProgress();
+    if (progressRequest !== undefined) upstreamStream.isDrained = upstreamStream.member.sendPieces([progressRequest]);
   }
 
   // From the member
@@ -85,7 +85,7 @@ export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
   /** @returns false if the client's queue is long */
   message(bytes: Buffer, start: number, end: number): boolean {
     this.attempts = 0;
-    const verdict = this.#follower.answered(bytes, start + prefixBytes, end);
+    const verdict = this.#follower.onMemberMessage(bytes, start + prefixBytes, end);
     if (verdict === "pass") return copyBytes(this.client, bytes, start, end);
     if (verdict === "broken") this.fail(StatusCode.unavailable, lostText);
     return true;
@@ -115,7 +115,7 @@ export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
 
   /** The stream has left its member. */
   lost(): void {
-    this.stay = undefined;
+    this.attempt = undefined;
     if (this.isOver) return;
     if (this.#fromClient.isMidPiece || this.attempts >= callLimits.attemptsMax) {
       this.fail(StatusCode.unavailable, lostText);
@@ -127,8 +127,8 @@ export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
   }
 
   #toMember(bytes: Buffer, start: number, end: number): void {
-    const leg = this.stay;
-    if (leg !== undefined) leg.isDrained = copyBytes(leg.member, bytes, start, end);
+    const upstreamStream = this.attempt;
+    if (upstreamStream !== undefined) upstreamStream.isDrained = copyBytes(upstreamStream.member, bytes, start, end);
   }
 
   protected send(): void {
@@ -147,18 +147,18 @@ export class StreamRelay extends Relay<Leg> implements Movable, MessageSink {
     }
     this.attempts++;
     this.#waitEndMs = undefined;
-    const leg = new Leg(this, upstream, this.deps);
+    const upstreamStream = new UpstreamStream(this, upstream, this.deps);
     const headers = this.start.request.headers(connection.peer.isEncrypted);
-    leg.member = connection.request(headers, leg, false);
-    this.stay = leg;
+    upstreamStream.member = connection.request(headers, upstreamStream, false);
+    this.attempt = upstreamStream;
     upstream.movables.add(this);
-    if (restored.length > 0) leg.isDrained = leg.member.sendPieces(restored);
-    if (leg.isDrained) this.memberDrained();
-    if (this.#isWhole) leg.member.finish();
+    if (restored.length > 0) upstreamStream.isDrained = upstreamStream.member.sendPieces(restored);
+    if (upstreamStream.isDrained) this.memberDrained();
+    if (this.#isWhole) upstreamStream.member.finish();
   }
 }
 
-class Leg extends MemberStay<StreamRelay> implements MessageSink {
+class UpstreamStream extends MemberAttempt<StreamRelay> implements MessageSink {
   /** Whether the member's queue is short. */
   isDrained = true;
   readonly #splitter = new MessageSplitter(this);

@@ -3,7 +3,7 @@
 // decoded, except for the revision of the last one.
 import { Reader, sizeVarint, writeVarint } from "../../../wire/protobuf/index.ts";
 
-type WatchQuestion =
+type ParsedWatchRequest =
   /** `body`: the WatchCreateRequest. */
   | { readonly kind: "create"; readonly body: Buffer; readonly startRevision: number }
   | { readonly kind: "cancel"; readonly watchId: number }
@@ -29,33 +29,33 @@ const tagOf = (number: number, wireType: number): number => (number << 3) | wire
 /** Skips a field's value. */
 function skip(reader: Reader, tag: number): void {
   if ((tag & 7) === varint) reader.uint64(where);
-  else if ((tag & 7) === delimited) reader.leave(passOver(reader));
+  else if ((tag & 7) === delimited) reader.leave(skipDelimited(reader));
   else reader.skip(tag, undefined, { name: where, fields: [] });
 }
 
-function passOver(reader: Reader): number {
+function skipDelimited(reader: Reader): number {
   const outer = reader.enter(where);
   reader.at = reader.end;
   return outer;
 }
 
 /** @throws {ProtobufError} */
-export function readWatchQuestion(bytes: Buffer, start: number, end: number): WatchQuestion {
+export function readWatchRequest(bytes: Buffer, start: number, end: number): ParsedWatchRequest {
   const reader = new Reader(bytes, start, end);
-  let question: WatchQuestion = { kind: "unknown" };
+  let request: ParsedWatchRequest = { kind: "unknown" };
   while (reader.at < reader.end) {
     const tag = reader.tag(where);
     if (tag === tagOf(1, delimited)) {
       const body = Buffer.from(reader.bytes(where));
-      question = { kind: "create", body, startRevision: numberIn(body, 3) };
+      request = { kind: "create", body, startRevision: numberIn(body, 3) };
     } else if (tag === tagOf(2, delimited)) {
-      question = { kind: "cancel", watchId: numberIn(reader.bytes(where), 1) };
+      request = { kind: "cancel", watchId: numberIn(reader.bytes(where), 1) };
     } else if (tag === tagOf(3, delimited)) {
       reader.bytes(where);
-      question = { kind: "progress" };
+      request = { kind: "progress" };
     } else skip(reader, tag);
   }
-  return question;
+  return request;
 }
 
 /** The value of a varint field; the last occurrence wins. */
@@ -109,7 +109,7 @@ function revisionOfEvent(reader: Reader): number {
 }
 
 /** A message with its prefix that holds `body` as field `number`. */
-function question(number: number, body: Buffer): Buffer {
+function request(number: number, body: Buffer): Buffer {
   const length = 1 + sizeVarint(body.length) + body.length;
   const framed = Buffer.alloc(5 + length);
   framed.writeUInt32BE(length, 1);
@@ -126,17 +126,17 @@ function field(number: number, value: number): Buffer {
 }
 
 /** The same watch from `startRevision` on, with its ID. In protobuf the last value of a field wins. */
-export function createAgain(body: Buffer, startRevision: number, watchId: number): Buffer {
-  return question(1, Buffer.concat([body, field(3, startRevision), field(7, watchId)]));
+export function encodeResumeRequest(body: Buffer, startRevision: number, watchId: number): Buffer {
+  return request(1, Buffer.concat([body, field(3, startRevision), field(7, watchId)]));
 }
 
 /** The same request once more. */
-export function createFirst(body: Buffer): Buffer {
-  return question(1, body);
+export function encodeCreateRequest(body: Buffer): Buffer {
+  return request(1, body);
 }
 
-export function cancelAgain(watchId: number): Buffer {
-  return question(2, field(1, watchId));
+export function encodeCancelRequest(watchId: number): Buffer {
+  return request(2, field(1, watchId));
 }
 
-export const progressAgain: Buffer = question(3, Buffer.alloc(0));
+export const encodedProgressRequest: Buffer = request(3, Buffer.alloc(0));

@@ -13,18 +13,18 @@ class Stream {
 
   create(fields: Partial<etcdserverpb.WatchCreateRequest> = {}): void {
     const createRequest = WatchCreateRequest.create({ key: Buffer.from("k"), ...fields });
-    this.ask(WatchRequest.create({ createRequest }));
+    this.send(WatchRequest.create({ createRequest }));
   }
 
-  ask(request: etcdserverpb.WatchRequest): void {
+  send(request: etcdserverpb.WatchRequest): void {
     const bytes = WatchRequest.encode(request);
-    this.watchers.asked(bytes, 0, bytes.length);
+    this.watchers.onClientMessage(bytes, 0, bytes.length);
   }
 
-  answer(fields: Partial<etcdserverpb.WatchResponse>, revision = 10): string {
+  respond(fields: Partial<etcdserverpb.WatchResponse>, revision = 10): string {
     const header = ResponseHeader.create({ revision });
     const bytes = WatchResponse.encode(WatchResponse.create({ header, ...fields }));
-    return this.watchers.answered(bytes, 0, bytes.length);
+    return this.watchers.onMemberMessage(bytes, 0, bytes.length);
   }
 
   /** The requests sent to the next member; undefined: the stream cannot resume. */
@@ -40,9 +40,9 @@ test("a watcher resumes after its last event, with its options and its ID", () =
   const stream = new Stream();
   stream.create({ prevKv: true });
   stream.create({ key: Buffer.from("other"), startRevision: 4n });
-  assert.equal(stream.answer({ created: true }), "pass");
-  assert.equal(stream.answer({ created: true, watchId: 1n }), "pass");
-  assert.equal(stream.answer({ watchId: 1n, events: [eventAt(7), eventAt(8)] }), "pass");
+  assert.equal(stream.respond({ created: true }), "pass");
+  assert.equal(stream.respond({ created: true, watchId: 1n }), "pass");
+  assert.equal(stream.respond({ watchId: 1n, events: [eventAt(7), eventAt(8)] }), "pass");
   const [first, second] = stream.restored()!.map(({ createRequest }) => createRequest!);
   assert.deepEqual([first!.watchId, first!.startRevision, first!.prevKv, first!.key.toString()], [0n, 11n, true, "k"]);
   assert.deepEqual([second!.watchId, second!.startRevision, second!.key.toString()], [1n, 9n, "other"]);
@@ -51,11 +51,11 @@ test("a watcher resumes after its last event, with its options and its ID", () =
 test("recreating watchers is invisible to the client", () => {
   const stream = new Stream();
   stream.create();
-  stream.answer({ created: true });
+  stream.respond({ created: true });
   stream.create({ key: Buffer.from("new") });
   assert.equal(stream.restored()!.length, 2);
-  assert.equal(stream.answer({ created: true }), "drop");
-  assert.equal(stream.answer({ created: true, watchId: 1n }), "pass");
+  assert.equal(stream.respond({ created: true }), "drop");
+  assert.equal(stream.respond({ created: true, watchId: 1n }), "pass");
   assert.equal(stream.restored()!.length, 2);
 });
 
@@ -63,19 +63,19 @@ test("a member that gives a watcher another ID, or rejects it, ends the stream",
   for (const fields of [{ watchId: 5n }, { canceled: true }]) {
     const stream = new Stream();
     stream.create();
-    stream.answer({ created: true });
+    stream.respond({ created: true });
     stream.restored();
-    assert.equal(stream.answer({ created: true, ...fields }), "broken");
+    assert.equal(stream.respond({ created: true, ...fields }), "broken");
   }
 });
 
 test("a stream does not resume in the middle of a fragmented response", () => {
   const stream = new Stream();
   stream.create({ fragment: true });
-  stream.answer({ created: true });
-  stream.answer({ fragment: true, events: [eventAt(11)] });
+  stream.respond({ created: true });
+  stream.respond({ fragment: true, events: [eventAt(11)] });
   assert.equal(stream.restored(), undefined);
-  stream.answer({ events: [eventAt(11)] });
+  stream.respond({ events: [eventAt(11)] });
   assert.equal(stream.restored()?.[0]?.createRequest?.startRevision, 12n);
 });
 
@@ -83,12 +83,12 @@ test("canceled watchers are not recreated, and an unconfirmed cancellation is re
   const stream = new Stream();
   for (const watchId of [0n, 1n]) {
     stream.create();
-    stream.answer({ created: true, watchId });
+    stream.respond({ created: true, watchId });
   }
   const cancel = (watchId: bigint) =>
-    stream.ask(WatchRequest.create({ cancelRequest: WatchCancelRequest.create({ watchId }) }));
+    stream.send(WatchRequest.create({ cancelRequest: WatchCancelRequest.create({ watchId }) }));
   cancel(0n);
-  stream.answer({ canceled: true });
+  stream.respond({ canceled: true });
   cancel(1n);
   const restored = stream.restored()!;
   assert.equal(restored.length, 2);
@@ -98,18 +98,18 @@ test("canceled watchers are not recreated, and an unconfirmed cancellation is re
 
 test("an idle watcher's position advances without notifying the client", () => {
   const stream = new Stream();
-  assert.equal(stream.watchers.askProgress(), undefined);
+  assert.equal(stream.watchers.requestProgress(), undefined);
   stream.create();
-  stream.answer({ created: true });
+  stream.respond({ created: true });
   const progress = (revision: number) => {
-    assert.notEqual(stream.watchers.askProgress(), undefined);
-    return stream.answer({ watchId: -1n }, revision);
+    assert.notEqual(stream.watchers.requestProgress(), undefined);
+    return stream.respond({ watchId: -1n }, revision);
   };
   assert.equal(progress(100), "drop");
   // The second notification confirms the first.
   assert.equal(progress(200), "drop");
   assert.equal(stream.restored()?.[0]?.createRequest?.startRevision, 101n);
-  stream.answer({ created: true });
+  stream.respond({ created: true });
   // Confirmation starts over on another member.
   assert.equal(progress(150), "drop");
   assert.equal(stream.restored()?.[0]?.createRequest?.startRevision, 101n);
@@ -118,21 +118,21 @@ test("an idle watcher's position advances without notifying the client", () => {
 test("a client's progress request gets one response, even if the proxy sent its own", () => {
   const stream = new Stream();
   stream.create();
-  stream.answer({ created: true });
-  stream.watchers.askProgress();
-  stream.ask(WatchRequest.create({ progressRequest: WatchProgressRequest.create() }));
-  assert.equal(stream.answer({ watchId: -1n }), "pass");
-  assert.equal(stream.answer({ watchId: -1n }), "drop");
+  stream.respond({ created: true });
+  stream.watchers.requestProgress();
+  stream.send(WatchRequest.create({ progressRequest: WatchProgressRequest.create() }));
+  assert.equal(stream.respond({ watchId: -1n }), "pass");
+  assert.equal(stream.respond({ watchId: -1n }), "drop");
 });
 
 test("progress moves a watcher forward, and a request for it is sent again", () => {
   const stream = new Stream();
   stream.create();
-  stream.answer({ created: true });
-  stream.answer({}, 50);
+  stream.respond({ created: true });
+  stream.respond({}, 50);
   assert.equal(stream.restored()?.[0]?.createRequest?.startRevision, 51n);
-  stream.ask(WatchRequest.create({ progressRequest: WatchProgressRequest.create() }));
+  stream.send(WatchRequest.create({ progressRequest: WatchProgressRequest.create() }));
   assert.notEqual(stream.restored()?.[1]?.progressRequest, undefined);
-  stream.answer({ watchId: -1n }, 60);
+  stream.respond({ watchId: -1n }, 60);
   assert.equal(stream.restored()!.length, 1);
 });

@@ -1,12 +1,12 @@
 import { ProtobufError } from "../../../wire/protobuf/index.ts";
 import type { CallDeps, CallStart } from "./call-deps.ts";
-import { type StreamFollower, StreamRelay } from "./stream-relay.ts";
+import { type StreamTracker, StreamRelay } from "./stream-relay.ts";
 import {
-  cancelAgain,
-  createAgain,
-  createFirst,
-  progressAgain,
-  readWatchQuestion,
+  encodeCancelRequest,
+  encodeResumeRequest,
+  encodeCreateRequest,
+  encodedProgressRequest,
+  readWatchRequest,
   readWatchResponse,
   type WatchResponse,
 } from "./watch-position.ts";
@@ -20,7 +20,7 @@ interface Watcher {
   nextRevision: number;
   /** The client has only a part of a response. */
   isMidResponse: boolean;
-  isCancelAsked: boolean;
+  isCancelRequested: boolean;
   /** The watcher existed at the last stream-wide progress notification. */
   hasSeenProgress: boolean;
 }
@@ -32,33 +32,33 @@ type Creation =
   | { readonly kind: "again"; readonly watchId: number };
 
 /** The watchers of a stream and their positions. */
-export class Watchers implements StreamFollower {
+export class Watchers implements StreamTracker {
   readonly #watchers = new Map<number, Watcher>();
   #creations: Creation[] = [];
   /** The client's pending progress requests. */
-  #progressAsked = 0;
+  #pendingProgressRequests = 0;
   /** The proxy's own progress request is pending. */
-  #isOwnAsked = false;
+  #isOwnProgressPending = false;
   /** Revision of this member's last stream-wide progress notification. */
   #progressRevision = 0;
   #isFollowed = true;
 
-  asked(bytes: Buffer, start: number, end: number): void {
+  onClientMessage(bytes: Buffer, start: number, end: number): void {
     try {
-      const question = readWatchQuestion(bytes, start, end);
-      if (question.kind === "create") {
-        const { body, startRevision } = question;
+      const request = readWatchRequest(bytes, start, end);
+      if (request.kind === "create") {
+        const { body, startRevision } = request;
         this.#creations.push({ kind: "new", body, startRevision });
-      } else if (question.kind === "cancel") {
-        const watcher = this.#watchers.get(question.watchId);
-        if (watcher !== undefined) watcher.isCancelAsked = true;
-      } else if (question.kind === "progress") this.#progressAsked++;
+      } else if (request.kind === "cancel") {
+        const watcher = this.#watchers.get(request.watchId);
+        if (watcher !== undefined) watcher.isCancelRequested = true;
+      } else if (request.kind === "progress") this.#pendingProgressRequests++;
     } catch (error) {
       this.#lose(error);
     }
   }
 
-  answered(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken" {
+  onMemberMessage(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken" {
     if (!this.#isFollowed) return "pass";
     try {
       const response = readWatchResponse(bytes, start, end);
@@ -75,10 +75,10 @@ export class Watchers implements StreamFollower {
     this.#isFollowed = false;
   }
 
-  askProgress(): Buffer | undefined {
+  requestProgress(): Buffer | undefined {
     if (this.#watchers.size === 0 || !this.#isFollowed) return undefined;
-    this.#isOwnAsked = true;
-    return progressAgain;
+    this.#isOwnProgressPending = true;
+    return encodedProgressRequest;
   }
 
   restore(): readonly Buffer[] | undefined {
@@ -86,19 +86,19 @@ export class Watchers implements StreamFollower {
     const watchers = [...this.#watchers].sort(([one], [other]) => one - other);
     if (watchers.some(([, { isMidResponse }]) => isMidResponse)) return undefined;
     // One response satisfies all pending progress requests.
-    this.#progressAsked = Math.min(this.#progressAsked, 1);
+    this.#pendingProgressRequests = Math.min(this.#pendingProgressRequests, 1);
     this.#progressRevision = 0;
-    this.#isOwnAsked = false;
+    this.#isOwnProgressPending = false;
     for (const [, watcher] of watchers) watcher.hasSeenProgress = false;
-    const unanswered = this.#creations.filter((creation) => creation.kind === "new");
+    const pending = this.#creations.filter((creation) => creation.kind === "new");
     const again = watchers.map(([watchId]) => ({ kind: "again", watchId }) as const);
-    this.#creations = [...again, ...unanswered];
+    this.#creations = [...again, ...pending];
     return [
       // Watcher 0 comes first: a request without an ID gets the first free one.
-      ...watchers.map(([id, { body, nextRevision }]) => createAgain(body, nextRevision, id)),
-      ...watchers.filter(([, { isCancelAsked }]) => isCancelAsked).map(([id]) => cancelAgain(id)),
-      ...unanswered.map(({ body }) => createFirst(body)),
-      ...(this.#progressAsked > 0 ? [progressAgain] : []),
+      ...watchers.map(([id, { body, nextRevision }]) => encodeResumeRequest(body, nextRevision, id)),
+      ...watchers.filter(([, { isCancelRequested }]) => isCancelRequested).map(([id]) => encodeCancelRequest(id)),
+      ...pending.map(({ body }) => encodeCreateRequest(body)),
+      ...(this.#pendingProgressRequests > 0 ? [encodedProgressRequest] : []),
     ];
   }
 
@@ -113,7 +113,7 @@ export class Watchers implements StreamFollower {
         body: creation.body,
         nextRevision: creation.startRevision > 0 ? creation.startRevision : response.revision + 1,
         isMidResponse: false,
-        isCancelAsked: false,
+        isCancelRequested: false,
         hasSeenProgress: false,
       });
     }
@@ -132,9 +132,9 @@ export class Watchers implements StreamFollower {
       if (watcher.hasSeenProgress) watcher.nextRevision = Math.max(watcher.nextRevision, before + 1);
       watcher.hasSeenProgress = true;
     }
-    if (this.#progressAsked > 0) this.#progressAsked--;
-    else if (this.#isOwnAsked) {
-      this.#isOwnAsked = false;
+    if (this.#pendingProgressRequests > 0) this.#pendingProgressRequests--;
+    else if (this.#isOwnProgressPending) {
+      this.#isOwnProgressPending = false;
       return "drop";
     }
     return "pass";

@@ -41,14 +41,14 @@ async function serve(t: TestContext, ...members: RequestListener[]): Promise<num
     pool,
     headers: new HeaderForwarder("test"),
     isReadonly: false,
-    answered() {},
+    onResponse() {},
     access: { hosts: ["*"], corsOrigins: undefined },
     metrics: async () => "",
     forwarder: new HttpForwarder({
       pool,
       clock: new ManualClock(),
       readTimeoutMs: 0,
-      wayTo: () => ({ agent, host: undefined }),
+      transportFor: () => ({ agent, host: undefined }),
     }),
   });
   const front = new Http1Proxy(proxy, assert.ifError);

@@ -29,7 +29,7 @@ interface ForwardedRequest {
 }
 
 /** How a member is reached over HTTP/1.1. */
-export interface WayToMember {
+export interface MemberTransport {
   readonly agent: Agent;
   /** Overrides the Host header. undefined: keep the client's. */
   readonly host: string | undefined;
@@ -38,7 +38,7 @@ export interface WayToMember {
 interface HttpForwarderOptions {
   readonly pool: MemberPool;
   readonly clock: Clock;
-  wayTo(url: URL): WayToMember;
+  transportFor(url: URL): MemberTransport;
   /** How long a member may take for a response, or for the next part of it; 0: no timeout. */
   readonly readTimeoutMs: number;
 }
@@ -90,7 +90,7 @@ export class HttpForwarder {
     const place: RequestOptions = url.protocol.startsWith("unix")
       ? { socketPath: `${url.host}${url.pathname}` }
       : { host: url.hostname.replace(/^\[|\]$/g, ""), port: url.port };
-    const { agent, host } = this.#options.wayTo(url);
+    const { agent, host } = this.#options.transportFor(url);
     const outgoing = openRequest({
       ...place,
       method,

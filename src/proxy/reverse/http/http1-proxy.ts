@@ -1,6 +1,6 @@
 import { type IncomingMessage, Server, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
-import { type HttpResponse, isWebsocket, onClientGone, oneAtATime, parseTarget } from "../../../wire/http/index.ts";
+import { type HttpResponse, isWebsocket, onClientGone, serializePipelined, parseTarget } from "../../../wire/http/index.ts";
 import type { OnInternalError } from "../../../wire/http2/index.ts";
 import type { ClientSession } from "../members/member-pool.ts";
 import { pairsOf } from "./forwarded-headers.ts";
@@ -32,7 +32,7 @@ export class Http1Proxy extends Server {
     this.#proxy = proxy;
     this.on(
       "request",
-      oneAtATime((incoming, outgoing) => {
+      serializePipelined((incoming, outgoing) => {
         this.#serve(incoming, outgoing).catch((error: unknown) => {
           onInternalError(error);
           outgoing.destroy();
@@ -57,13 +57,13 @@ export class Http1Proxy extends Server {
   }
 
   async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
-    const answer = await this.#proxy.answer({ ...this.#request(incoming), onGone: onClientGone(incoming, outgoing) });
-    if (answer.kind === "own") {
-      sendOwn(outgoing, answer.answer);
+    const result = await this.#proxy.reply({ ...this.#request(incoming), onGone: onClientGone(incoming, outgoing) });
+    if (result.kind === "own") {
+      sendOwn(outgoing, result.reply);
       incoming.resume();
       return;
     }
-    const { response, fields } = answer;
+    const { response, fields } = result;
     outgoing.writeHead(
       response.statusCode ?? 502,
       response.statusMessage,

@@ -1,4 +1,4 @@
-import { Http2Body, Http2Outlet, type HttpResponse, parseTarget } from "../../../wire/http/index.ts";
+import { Http2Body, Http2ResponseWriter, type HttpResponse, parseTarget } from "../../../wire/http/index.ts";
 import {
   ErrorCode,
   type HeaderPair,
@@ -13,7 +13,7 @@ import type { PlainProxy } from "./plain-proxy.ts";
 export function http2Proxy(proxy: PlainProxy, onInternalError: OnInternalError): RequestHandler["onRequest"] {
   return (stream, head, isLast) => {
     const body = new Http2Body(stream, isLast);
-    const outlet = new Http2Outlet(stream);
+    const outlet = new Http2ResponseWriter(stream);
     serve({ proxy, stream, head, isLast, body, outlet }).catch((error: unknown) => {
       onInternalError(error);
       stream.reset(ErrorCode.internalError);
@@ -36,11 +36,11 @@ interface Exchange {
   readonly head: RequestHead;
   readonly isLast: boolean;
   readonly body: Http2Body;
-  readonly outlet: Http2Outlet;
+  readonly outlet: Http2ResponseWriter;
 }
 
 async function serve({ proxy, stream, head, isLast, body, outlet }: Exchange): Promise<void> {
-  const answer = await proxy.answer({
+  const result = await proxy.reply({
     method: head.method,
     target: parseTarget(head.path),
     fields: head.fields.map(({ name, value }) => [name, value] as const),
@@ -53,12 +53,12 @@ async function serve({ proxy, stream, head, isLast, body, outlet }: Exchange): P
     onGone: (listener) => outlet.onGone(listener),
   });
   body.resume();
-  if (answer.kind === "own") {
-    sendOwn(outlet, answer.answer);
+  if (result.kind === "own") {
+    sendOwn(outlet, result.reply);
     return;
   }
-  const { response } = answer;
-  const fields = [...answer.fields].flatMap(([name, values]) => values.map((value): HeaderPair => [name, value]));
+  const { response } = result;
+  const fields = [...result.fields].flatMap(([name, values]) => values.map((value): HeaderPair => [name, value]));
   outlet.begin(response.statusCode ?? 502, fields);
   try {
     for await (const piece of response) {
@@ -73,7 +73,7 @@ async function serve({ proxy, stream, head, isLast, body, outlet }: Exchange): P
   }
 }
 
-function sendOwn(outlet: Http2Outlet, { status, headers, body }: HttpResponse): void {
+function sendOwn(outlet: Http2ResponseWriter, { status, headers, body }: HttpResponse): void {
   const fields = Object.entries(headers).map(([name, value]): HeaderPair => [name.toLowerCase(), value]);
   outlet.begin(status, fields);
   void outlet.write(Buffer.from(typeof body === "string" || Buffer.isBuffer(body) ? body : ""));

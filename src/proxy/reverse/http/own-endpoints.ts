@@ -16,14 +16,14 @@ export interface OwnSource {
   metrics(): Promise<string>;
 }
 
-type Asked = Pick<HttpRequest, "method" | "path" | "query">;
+type OwnRequest = Pick<HttpRequest, "method" | "path" | "query">;
 
 export function isOwnPath(path: string): boolean {
   return Object.hasOwn(endpoints, path);
 }
 
 /** The response for one of the proxy's own paths. */
-export async function ownResponse(request: Asked, source: OwnSource): Promise<HttpResponse> {
+export async function ownResponse(request: OwnRequest, source: OwnSource): Promise<HttpResponse> {
   if (request.method !== "GET" && request.method !== "HEAD") return methodNotAllowed("GET");
   return endpoints[request.path as keyof typeof endpoints](source, request);
 }
@@ -32,7 +32,7 @@ export async function ownResponse(request: Asked, source: OwnSource): Promise<Ht
 export function ownEndpoints(source: OwnSource): HttpEndpoints {
   return {
     answer: (request) => (isOwnPath(request.path) ? ownResponse(request, source) : notFound),
-    takesWebsocket: () => false,
+    acceptsWebsocket: () => false,
   };
 }
 
@@ -42,28 +42,28 @@ const endpoints = {
     headers: { "Content-Type": "text/plain; version=0.0.4; charset=utf-8" },
     body: await source.metrics(),
   }),
-  "/health": (source: OwnSource, { query }: Asked): HttpResponse => {
-    const reason = troubleOf(source.pool, query.get("serializable") === "true");
+  "/health": (source: OwnSource, { query }: OwnRequest): HttpResponse => {
+    const reason = findHealthProblem(source.pool, query.get("serializable") === "true");
     const body = JSON.stringify({ health: reason === "" ? "true" : "false", reason });
     if (reason !== "") return textResponse(503, `${body}\n`);
     return { status: 200, headers: { "Content-Type": "text/plain; charset=utf-8" }, body };
   },
   "/livez": (): HttpResponse => textResponse(200, "ok\n"),
   "/readyz": ({ pool }: OwnSource): HttpResponse => {
-    const reason = troubleOf(pool, false);
+    const reason = findHealthProblem(pool, false);
     return reason === "" ? textResponse(200, "ok\n") : textResponse(503, `[-]members: ${reason}\n`);
   },
   /** As in etcd's v2 proxy. */
   "/v2/config/local/proxy": ({ pool }: OwnSource): HttpResponse => {
-    const used = pool.upstreams.filter(({ fitness }) => fitness !== "unfit");
+    const used = pool.upstreams.filter(({ health }) => health !== "unfit");
     const body = `${JSON.stringify({ endpoints: used.map(({ url }) => url) })}\n`;
     return { status: 200, headers: { "Content-Type": "text/plain; charset=utf-8" }, body };
   },
 } as const;
 
 /** Empty: requests can be served. */
-function troubleOf(pool: MemberPool, isSerializable: boolean): string {
-  const states = pool.upstreams.map(({ fitness }) => fitness);
-  if (states.every((fitness) => fitness === "unfit")) return "NO MEMBER CAN BE REACHED";
-  return isSerializable || states.some((fitness) => fitness === "fit" || fitness === "behind") ? "" : "RAFT NO LEADER";
+function findHealthProblem(pool: MemberPool, isSerializable: boolean): string {
+  const states = pool.upstreams.map(({ health }) => health);
+  if (states.every((health) => health === "unfit")) return "NO MEMBER CAN BE REACHED";
+  return isSerializable || states.some((health) => health === "fit" || health === "behind") ? "" : "RAFT NO LEADER";
 }

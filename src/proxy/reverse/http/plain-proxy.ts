@@ -2,7 +2,7 @@ import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:h
 import type { Readable } from "node:stream";
 import {
   type AccessRules,
-  allowedResponse,
+  preflightResponse,
   corsHeaders,
   type HttpResponse,
   hostRejection,
@@ -44,11 +44,11 @@ interface PlainProxyOptions extends OwnSource {
   readonly headers: HeaderForwarder;
   readonly isReadonly: boolean;
   readonly access: ProxyAccess;
-  answered(method: string, status: number): void;
+  onResponse(method: string, status: number): void;
 }
 
 type PlainResponse =
-  | { readonly kind: "own"; readonly answer: HttpResponse }
+  | { readonly kind: "own"; readonly reply: HttpResponse }
   | {
       readonly kind: "forwarded";
       readonly response: IncomingMessage;
@@ -64,10 +64,10 @@ export class PlainProxy {
     this.#options = options;
   }
 
-  async answer(request: PlainRequest): Promise<PlainResponse> {
-    const response = await this.#answer(request);
-    const status = response.kind === "own" ? response.answer.status : (response.response.statusCode ?? 0);
-    this.#options.answered(request.method, status);
+  async reply(request: PlainRequest): Promise<PlainResponse> {
+    const response = await this.#route(request);
+    const status = response.kind === "own" ? response.reply.status : (response.response.statusCode ?? 0);
+    this.#options.onResponse(request.method, status);
     return response;
   }
 
@@ -85,10 +85,10 @@ export class PlainProxy {
     return forwarder.open(upstream, { method: "GET", target: request.target.originForm, headers });
   }
 
-  async #answer(request: PlainRequest): Promise<PlainResponse> {
+  async #route(request: PlainRequest): Promise<PlainResponse> {
     const own = (response: HttpResponse): PlainResponse => {
       const headers = { ...response.headers, ...this.#cors(request) };
-      return { kind: "own", answer: { ...response, headers } };
+      return { kind: "own", reply: { ...response, headers } };
     };
     const rejection = this.#rejection(request, { isWebsocket: false });
     if (rejection !== undefined) return own(rejection);
@@ -134,7 +134,7 @@ export class PlainProxy {
     const { method, target, fields } = request;
     const rejection = hostRejection(access, request);
     if (rejection !== undefined) return rejection;
-    if (access.corsOrigins !== undefined && method === "OPTIONS") return allowedResponse;
+    if (access.corsOrigins !== undefined && method === "OPTIONS") return preflightResponse;
     const via = fields.find(([name]) => name.toLowerCase() === viaField)?.[1];
     if (headers.isLoop(via)) return textResponse(508, `${loopText}\n`);
     // The response of etcd's v2 proxy, which has no body.

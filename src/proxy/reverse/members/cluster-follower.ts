@@ -1,6 +1,6 @@
-import { type Clock, idText, type Logger, type Timer } from "../../../platform/base/index.ts";
+import { type Clock, formatHexId, type Logger, type Timer } from "../../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
-import { ask } from "../upstream/own-call.ts";
+import { callMember } from "../upstream/own-call.ts";
 import { type KnownCluster, knownFrom, type ListedCluster } from "./known-cluster.ts";
 import type { MemberPool } from "./member-pool.ts";
 
@@ -20,7 +20,7 @@ interface FollowerDeps {
   /** @throws {Error} while DNS or the discovery service is unavailable */
   findSeeds(): Promise<Seeds>;
   /** Requests the member list from a peer URL. */
-  askPeer(url: string): Promise<ListedCluster>;
+  queryPeer(url: string): Promise<ListedCluster>;
   save(known: KnownCluster): Promise<void>;
   readonly refreshIntervalMs: number;
 }
@@ -60,7 +60,7 @@ export class ClusterFollower {
   }
 
   /** A member failed or came back: the list may have changed. */
-  lookSoon(): void {
+  refreshSoon(): void {
     if (this.#isSearching) return;
     const isFirst = this.#known.peerUrls.length === 0 && this.#pool.fit.length > 0;
     this.#later(isFirst ? 0 : searchMs);
@@ -76,7 +76,7 @@ export class ClusterFollower {
     const own = this.#known.clusterId;
     if (own !== undefined || clusterId === 0n) return own === undefined || own === clusterId;
     this.#known = { ...this.#known, clusterId };
-    this.#deps.logger.info("found the cluster", { "cluster-id": idText(clusterId) });
+    this.#deps.logger.info("found the cluster", { "cluster-id": formatHexId(clusterId) });
     return true;
   }
 
@@ -88,13 +88,13 @@ export class ClusterFollower {
     this.#dueMs = dueMs;
     this.#timer = clock.after(delayMs, () => {
       this.#timer = undefined;
-      void this.#look();
+      void this.#refresh();
     });
   }
 
-  async #look(): Promise<void> {
+  async #refresh(): Promise<void> {
     this.#isSearching = true;
-    const cluster = (await this.#askMembers()) ?? (await this.#search());
+    const cluster = (await this.#fetchMembers()) ?? (await this.#search());
     this.#isSearching = false;
     if (this.#isStopped) return;
     if (cluster !== undefined) await this.#adopt(cluster);
@@ -103,14 +103,14 @@ export class ClusterFollower {
   }
 
   /** Fetches the member list from a member that has a leader. */
-  async #askMembers(): Promise<ListedCluster | undefined> {
+  async #fetchMembers(): Promise<ListedCluster | undefined> {
     for (const upstream of this.#pool.fit) {
       const connection = upstream.connection();
       if (connection === undefined) continue;
-      const question = { ...this.#deps, authority: new URL(upstream.url).host };
+      const callOptions = { ...this.#deps, authority: new URL(upstream.url).host };
       try {
-        const response = await ask(connection, {
-          ...question,
+        const response = await callMember(connection, {
+          ...callOptions,
           method: MemberList,
           request: MemberListRequest.create(),
         });
@@ -119,7 +119,7 @@ export class ClusterFollower {
           return { clusterId, members: response.members };
         }
       } catch (error) {
-        this.#tell(upstream.url, error);
+        this.#logFailure(upstream.url, error);
       }
     }
     return undefined;
@@ -130,12 +130,12 @@ export class ClusterFollower {
     try {
       this.#seeds = await this.#deps.findSeeds();
     } catch (error) {
-      this.#tell("the settings", error);
+      this.#logFailure("the settings", error);
     }
     const urls = new Set([...this.#known.peerUrls, ...this.#seeds.peerUrls]);
-    const responses = await Promise.allSettled([...urls].map((url) => this.#deps.askPeer(url)));
+    const responses = await Promise.allSettled([...urls].map((url) => this.#deps.queryPeer(url)));
     for (const response of responses) {
-      if (response.status === "rejected") this.#tell("the peer URLs", response.reason);
+      if (response.status === "rejected") this.#logFailure("the peer URLs", response.reason);
       else if (response.value.members.length > 0 && this.accepts(response.value.clusterId)) {
         return response.value;
       }
@@ -155,7 +155,7 @@ export class ClusterFollower {
     if (isSame(known, this.#known)) return;
     this.#known = known;
     this.#deps.logger.info("updated the member list", {
-      "cluster-id": idText(cluster.clusterId),
+      "cluster-id": formatHexId(cluster.clusterId),
       "client-urls": known.clientUrls,
       "peer-urls": known.peerUrls,
     });
@@ -178,7 +178,7 @@ export class ClusterFollower {
   }
 
   /** Logs a repeated failure only once. */
-  #tell(where: string, error: unknown): void {
+  #logFailure(where: string, error: unknown): void {
     const text = error instanceof Error ? error.message : String(error);
     if (text === this.#failure) return;
     this.#failure = text;

@@ -3,7 +3,7 @@
 //   {"PeerURLs":["http://10.0.0.1:2380"],"ClientURLs":["http://10.0.0.1:2379"],"ClusterID":"cdf818194e3a8c32"}
 //
 // Upstream etcd 3.4 writes and reads the first field only.
-import { idFromText, idText } from "../../../platform/base/index.ts";
+import { parseHexId, formatHexId } from "../../../platform/base/index.ts";
 
 interface ListedMember {
   readonly peerUrls: readonly string[];
@@ -34,7 +34,7 @@ export function knownFrom({ clusterId, members }: ListedCluster): KnownCluster {
 }
 
 export function encodeKnownCluster({ clusterId, peerUrls, clientUrls }: KnownCluster): string {
-  const id = clusterId === undefined ? {} : { ClusterID: idText(clusterId) };
+  const id = clusterId === undefined ? {} : { ClusterID: formatHexId(clusterId) };
   return JSON.stringify({ PeerURLs: peerUrls, ClientURLs: clientUrls, ...id });
 }
 
@@ -43,7 +43,7 @@ export function decodeKnownCluster(text: string): KnownCluster {
   const parsed: unknown = JSON.parse(text);
   if (typeof parsed !== "object" || parsed === null) throw new Error("expected a JSON object");
   const id: unknown = Reflect.get(parsed, "ClusterID");
-  const clusterId = typeof id === "string" ? idFromText(id) : undefined;
+  const clusterId = typeof id === "string" ? parseHexId(id) : undefined;
   if (id !== undefined && clusterId === undefined) throw new Error("ClusterID is not a hexadecimal number");
   return { clusterId, peerUrls: urls(parsed, "PeerURLs"), clientUrls: urls(parsed, "ClientURLs") };
 }

@@ -21,7 +21,7 @@ export class MemberPool {
   readonly #options: PoolOptions;
   #upstreams: readonly Upstream[] = [];
   readonly #waiting = new Set<() => void>();
-  #turn = 0;
+  #roundRobin = 0;
   /** The highest log index reported, and the one before the current round of probes. */
   #reachedIndex = 0;
   #roundStartMs = 0;
@@ -39,7 +39,7 @@ export class MemberPool {
 
   /** Members that serve everything. */
   get fit(): readonly Upstream[] {
-    return this.#upstreams.filter(({ fitness }) => fitness === "fit");
+    return this.#upstreams.filter(({ health }) => health === "fit");
   }
 
   /** Requests that wait for a member. */
@@ -62,20 +62,20 @@ export class MemberPool {
   /** The member for a client's next request; undefined if none can serve. */
   upstreamFor(session: ClientSession): Upstream | undefined {
     const { upstream } = session;
-    if (upstream?.fitness === "fit") return upstream;
-    session.upstream = choose(this.#upstreams, this.#turn++);
+    if (upstream?.health === "fit") return upstream;
+    session.upstream = choose(this.#upstreams, this.#roundRobin++);
     return session.upstream;
   }
 
   /** Whether a healthy member other than this one is available. */
   hasBetterThan(upstream: Upstream): boolean {
-    return this.#upstreams.some((other) => other !== upstream && other.fitness === "fit");
+    return this.#upstreams.some((other) => other !== upstream && other.health === "fit");
   }
 
   /** Calls `tryAgain` once when there may be a member. @returns a function to stop waiting */
   wait(tryAgain: () => void): () => void {
     this.#waiting.add(tryAgain);
-    for (const upstream of this.#upstreams) upstream.hurry();
+    for (const upstream of this.#upstreams) upstream.redialSoon();
     return () => this.#waiting.delete(tryAgain);
   }
 
@@ -109,14 +109,14 @@ export class MemberPool {
   }
 
   #changed(): void {
-    const states = this.#upstreams.map(({ fitness }) => fitness).join();
+    const states = this.#upstreams.map(({ health }) => health).join();
     if (states !== this.#states) {
       this.#states = states;
       this.#options.changed();
     }
     if (!this.#upstreams.some(({ isConnected }) => isConnected)) {
-      for (const upstream of this.#upstreams) upstream.hurry();
-    } else if (this.#upstreams.some(({ fitness }) => fitness !== "unfit")) {
+      for (const upstream of this.#upstreams) upstream.redialSoon();
+    } else if (this.#upstreams.some(({ health }) => health !== "unfit")) {
       const waiting = [...this.#waiting];
       this.#waiting.clear();
       for (const tryAgain of waiting) tryAgain();

@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { choose, type Health, judge } from "./classify-health.ts";
+import { choose, type Health, classifyHealth } from "./classify-health.ts";
 
 const report = { leader: 1n, memberId: 2n, isLearner: false, committed: 100, applied: 100 };
 
 test("a member's health depends on its leader and its progress", () => {
-  assert.equal(judge(report, 100), "fit");
-  assert.equal(judge({ ...report, leader: 0n }, 100), "leaderless");
-  assert.equal(judge({ ...report, isLearner: true }, 100), "unfit");
-  assert.equal(judge({ ...report, committed: 5_200 }, 100), "behind");
-  assert.equal(judge(report, 5_100), "fit");
-  assert.equal(judge(report, 5_101), "behind");
+  assert.equal(classifyHealth(report, 100), "fit");
+  assert.equal(classifyHealth({ ...report, leader: 0n }, 100), "leaderless");
+  assert.equal(classifyHealth({ ...report, isLearner: true }, 100), "unfit");
+  assert.equal(classifyHealth({ ...report, committed: 5_200 }, 100), "behind");
+  assert.equal(classifyHealth(report, 5_100), "fit");
+  assert.equal(classifyHealth(report, 5_101), "behind");
 });
 
-const member = (fitness: Health, openStreams = 0) => ({ fitness, openStreams });
+const member = (health: Health, openStreams = 0) => ({ health, openStreams });
 
 test("the healthiest member with the fewest streams is chosen", () => {
   const members = [member("leaderless"), member("fit", 3), member("fit", 2), member("behind")];

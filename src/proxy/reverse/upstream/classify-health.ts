@@ -19,7 +19,7 @@ interface MemberReport {
 export type Health = "fit" | "behind" | "leaderless" | "unfit";
 
 /** @param expected - Log index that the cluster had reached before the member was probed. */
-export function judge(report: MemberReport, expected: number): Health {
+export function classifyHealth(report: MemberReport, expected: number): Health {
   if (report.isLearner) return "unfit";
   if (report.leader === 0n) return "leaderless";
   const reached = report.applied + upstreamLimits.behindEntriesMax;
@@ -29,7 +29,7 @@ export function judge(report: MemberReport, expected: number): Health {
 const order: readonly Health[] = ["fit", "behind", "leaderless"];
 
 interface Candidate {
-  readonly fitness: Health;
+  readonly health: Health;
   readonly openStreams: number;
 }
 
@@ -38,13 +38,13 @@ export function choose<C extends Candidate>(candidates: readonly C[], turn: numb
   let best: C | undefined;
   for (let n = 0; n < candidates.length; n++) {
     const candidate = candidates[(turn + n) % candidates.length]!;
-    if (candidate.fitness === "unfit") continue;
+    if (candidate.health === "unfit") continue;
     if (best === undefined || isBetter(candidate, best)) best = candidate;
   }
   return best;
 }
 
 function isBetter(one: Candidate, other: Candidate): boolean {
-  const difference = order.indexOf(one.fitness) - order.indexOf(other.fitness);
+  const difference = order.indexOf(one.health) - order.indexOf(other.health);
   return difference < 0 || (difference === 0 && one.openStreams < other.openStreams);
 }

@@ -2,7 +2,7 @@ import type { MonotonicMs } from "../../../platform/base/index.ts";
 import type { Http2ClientConnection } from "../../../wire/http2/index.ts";
 import { upstreamLimits } from "../limits.ts";
 
-interface Patience {
+interface LivenessTimeouts {
   /** How long a member may accept no data; 0: no timeout. */
   readonly writeTimeoutMs: number;
   /** How long a member may send nothing, although it is probed every second; 0: the default. */
@@ -15,18 +15,18 @@ interface Patience {
  */
 export class LivenessCheck {
   readonly #connection: Pick<Http2ClientConnection, "receivedChunks" | "acceptedBytes">;
-  readonly #patience: Patience;
+  readonly #timeouts: LivenessTimeouts;
   #received = { chunks: -1, sinceMs: 0 };
   #accepted: { readonly bytes: number; readonly sinceMs: MonotonicMs } | undefined;
 
-  constructor(connection: Pick<Http2ClientConnection, "receivedChunks" | "acceptedBytes">, patience: Patience) {
+  constructor(connection: Pick<Http2ClientConnection, "receivedChunks" | "acceptedBytes">, timeouts: LivenessTimeouts) {
     this.#connection = connection;
-    this.#patience = patience;
+    this.#timeouts = timeouts;
   }
 
   /** Why the connection must be closed; undefined if it is alive. Call this before each probe. */
   check(nowMs: MonotonicMs): string | undefined {
-    const { readTimeoutMs, writeTimeoutMs } = this.#patience;
+    const { readTimeoutMs, writeTimeoutMs } = this.#timeouts;
     const { receivedChunks: chunks, acceptedBytes: bytes } = this.#connection;
     if (chunks !== this.#received.chunks) this.#received = { chunks, sinceMs: nowMs };
     if (bytes === undefined) this.#accepted = undefined;

@@ -27,7 +27,7 @@ interface OwnCall<Request, Response> {
 }
 
 /** @throws {RejectionError} @throws {Error} without a valid response in time */
-export async function ask<Request, Response>(
+export async function callMember<Request, Response>(
   connection: Http2ClientConnection,
   { method, request, via, authority, clock }: OwnCall<Request, Response>,
 ): Promise<Response> {

@@ -52,7 +52,7 @@ test("it is redialled sooner if no other member is left, however often that is r
   const { clock, dials, upstream } = setUp();
   await settled();
   for (let ms = 0; ms < upstreamLimits.redialMs; ms += 10) {
-    upstream.hurry();
+    upstream.redialSoon();
     clock.advance(10);
   }
   await settled();
@@ -85,7 +85,7 @@ test("every open stream refreshes its position once in thirty probes, and not al
   const { progressProbes, probeMs } = upstreamLimits;
   const refreshed: number[] = [];
   const streams = Array.from({ length: 2 * progressProbes }, (_, n) => n);
-  for (const n of streams) upstream.movables.add({ move() {}, keepUp: () => void refreshed.push(n) });
+  for (const n of streams) upstream.movables.add({ move() {}, refreshPosition: () => void refreshed.push(n) });
   for (let probe = 1; probe <= 3 * progressProbes; probe++) {
     await clock.advance(probeMs);
     assert.equal(refreshed.length, 2 * probe);

@@ -3,9 +3,9 @@ import { type Clock, type Logger, type MonotonicMs, StatusCode, type Timer } fro
 import { Http2ClientConnection, type OnInternalError } from "../../../wire/http2/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { memberHttp2Limits, upstreamLimits } from "../limits.ts";
-import { type Health, judge } from "./classify-health.ts";
+import { type Health, classifyHealth } from "./classify-health.ts";
 import { LivenessCheck } from "./liveness-check.ts";
-import { ask, RejectionError } from "./own-call.ts";
+import { callMember, RejectionError } from "./own-call.ts";
 
 const { Status } = services["etcdserverpb.Maintenance"];
 const { StatusRequest } = etcdserverpb;
@@ -18,7 +18,7 @@ export interface Movable {
   /** Leaves this member, if there is another one that can serve. */
   move(): void;
   /** Refreshes the stream's position, so that it can resume even after a long idle period. */
-  keepUp(): void;
+  refreshPosition(): void;
 }
 
 export interface UpstreamDeps {
@@ -65,19 +65,19 @@ export class Upstream {
   readonly #deps: UpstreamDeps;
   readonly #events: UpstreamEvents;
   readonly #connections: Http2ClientConnection[] = [];
-  #fitness: Health = "unfit";
+  #health: Health = "unfit";
   #memberId = 0n;
-  #urlTurn = 0;
+  #urlIndex = 0;
   #isDialling = false;
   #isStopped = false;
   #failure = "";
   #badReports = 0;
   #dueStreams = 0;
-  #turns: Iterator<Movable, undefined> = this.movables.values();
+  #refreshCursor: Iterator<Movable, undefined> = this.movables.values();
   #dialTimer: Timer | undefined;
   #probeTimer: Timer | undefined;
   #redialAtMs: MonotonicMs = 0;
-  readonly #vitals = new WeakMap<Http2ClientConnection, LivenessCheck>();
+  readonly #liveness = new WeakMap<Http2ClientConnection, LivenessCheck>();
 
   constructor(urls: readonly string[], deps: UpstreamDeps, events: UpstreamEvents) {
     this.urls = urls;
@@ -88,7 +88,7 @@ export class Upstream {
 
   /** The address in use. */
   get url(): string {
-    return this.urls[this.#urlTurn % this.urls.length]!;
+    return this.urls[this.#urlIndex % this.urls.length]!;
   }
 
   /** 0 as long as it is unknown. */
@@ -100,8 +100,8 @@ export class Upstream {
     return this.#connections.length > 0;
   }
 
-  get fitness(): Health {
-    return this.isConnected && !this.#isStopped ? this.#fitness : "unfit";
+  get health(): Health {
+    return this.isConnected && !this.#isStopped ? this.#health : "unfit";
   }
 
   get openStreams(): number {
@@ -124,7 +124,7 @@ export class Upstream {
   }
 
   /** Redials a failed member early. Called when no other member is available. */
-  hurry(): void {
+  redialSoon(): void {
     if (this.isConnected || this.#isDialling || this.#isStopped) return;
     // Every waiting request calls this, so it must not postpone the redial.
     const soonMs = this.#deps.clock.monotonicMs() + upstreamLimits.redialMs;
@@ -174,14 +174,14 @@ export class Upstream {
     this.#deps.dial(this.url).then(
       (socket) => {
         if (attempt.isOver || this.#isStopped) socket.on("error", () => undefined).destroy();
-        else this.#greet(socket, attempt);
+        else this.#handshake(socket, attempt);
       },
       (error: unknown) => this.#dialFailed(attempt, error instanceof Error ? error.message : String(error)),
     );
   }
 
   /** The kernel accepts connections even for a process that hangs, so wait for the server's SETTINGS frame. */
-  #greet(socket: Duplex, attempt: DialAttempt): void {
+  #handshake(socket: Duplex, attempt: DialAttempt): void {
     const connection: Http2ClientConnection = new Http2ClientConnection(socket, {
       clock: this.#deps.clock,
       limits: memberHttp2Limits,
@@ -192,7 +192,7 @@ export class Upstream {
         attempt.timer?.cancel();
         this.#isDialling = false;
         this.#connections.push(connection);
-        this.#vitals.set(connection, new LivenessCheck(connection, this.#deps));
+        this.#liveness.set(connection, new LivenessCheck(connection, this.#deps));
         if (this.#connections.length === 1) void this.#probe();
         else this.#events.changed();
       },
@@ -216,21 +216,21 @@ export class Upstream {
       this.#redialAtMs = this.#deps.clock.monotonicMs() + upstreamLimits.redialMs;
       return;
     }
-    this.#urlTurn++;
-    this.#out(reason);
+    this.#urlIndex++;
+    this.#markUnreachable(reason);
   }
 
   #lose(connection: Http2ClientConnection, reason: string): void {
     this.#connections.splice(this.#connections.indexOf(connection), 1);
     if (this.isConnected) return;
-    this.#fitness = "unfit";
+    this.#health = "unfit";
     this.#probeTimer?.cancel();
-    this.#out(reason);
+    this.#markUnreachable(reason);
     // A member that is going away still serves its streams briefly.
     for (const movable of [...this.movables]) movable.move();
   }
 
-  #out(reason: string): void {
+  #markUnreachable(reason: string): void {
     if (this.#isStopped) return;
     const { logger, failureWaitMs } = this.#deps;
     if (reason !== this.#failure) {
@@ -244,62 +244,62 @@ export class Upstream {
   /** Polls the member's status while it is connected. */
   async #probe(): Promise<void> {
     const { clock } = this.#deps;
-    for (const one of [...this.#connections]) this.#checkVitals(one);
+    for (const one of [...this.#connections]) this.#checkLiveness(one);
     const [connection, ...others] = this.#connections;
     if (connection === undefined || this.#isStopped) return;
     this.#probeTimer = clock.after(upstreamLimits.probeMs, () => void this.#probe());
-    this.#keepUp();
+    this.#refreshPositions();
     const expected = this.#events.expectedIndex();
     const authority = new URL(this.url).host;
-    const question = { ...this.#deps, authority, method: Status, request: StatusRequest.create() };
+    const probeRequest = { ...this.#deps, authority, method: Status, request: StatusRequest.create() };
     // The other connections only need a liveness check.
-    for (const other of others) ask(other, question).catch(() => undefined);
+    for (const other of others) callMember(other, probeRequest).catch(() => undefined);
     try {
-      const response = await ask(connection, question);
+      const response = await callMember(connection, probeRequest);
       if (!this.#events.isOfCluster(response.header?.clusterId ?? 0n)) {
-        this.#foreign();
+        this.#rejectForeignMember();
         return;
       }
       this.#memberId = response.header?.memberId ?? 0n;
       this.#events.reached(response.raftIndex);
       const report = { ...response, memberId: this.#memberId };
       const facts = { committed: response.raftIndex, applied: response.raftAppliedIndex };
-      this.#judged(judge({ ...report, ...facts }, expected));
+      this.#setHealth(classifyHealth({ ...report, ...facts }, expected));
     } catch (error) {
       // An error response shows that the member is alive, although it withholds its status.
       if (!(error instanceof RejectionError)) return;
       if (error.message === loopText) this.failed("it leads back to this proxy");
-      else this.#judged(error.code === StatusCode.unavailable ? "leaderless" : "fit");
+      else this.#setHealth(error.code === StatusCode.unavailable ? "leaderless" : "fit");
     }
   }
 
-  #checkVitals(connection: Http2ClientConnection): void {
-    const reason = this.#vitals.get(connection)?.check(this.#deps.clock.monotonicMs());
+  #checkLiveness(connection: Http2ClientConnection): void {
+    const reason = this.#liveness.get(connection)?.check(this.#deps.clock.monotonicMs());
     if (reason === undefined) return;
     if (this.#connections.length === 1) this.failed(reason);
     else connection.destroy(reason);
   }
 
   /** Refreshes the positions of an equal share of the streams on each probe. */
-  #keepUp(): void {
+  #refreshPositions(): void {
     this.#dueStreams += this.movables.size / upstreamLimits.progressProbes;
     for (; this.#dueStreams >= 1; this.#dueStreams--) {
-      let next = this.#turns.next();
+      let next = this.#refreshCursor.next();
       if (next.done) {
-        this.#turns = this.movables.values();
-        next = this.#turns.next();
+        this.#refreshCursor = this.movables.values();
+        next = this.#refreshCursor.next();
       }
-      next.value?.keepUp();
+      next.value?.refreshPosition();
     }
   }
 
-  #judged(fitness: Health): void {
-    const before = this.#fitness;
-    this.#fitness = fitness;
+  #setHealth(health: Health): void {
+    const before = this.#health;
+    this.#health = health;
     this.#failure = "";
-    this.#badReports = fitness === "fit" ? 0 : this.#badReports + 1;
-    if (before !== fitness) {
-      const fields = { address: this.url, state: fitness };
+    this.#badReports = health === "fit" ? 0 : this.#badReports + 1;
+    if (before !== health) {
+      const fields = { address: this.url, state: health };
       this.#deps.logger.info("a member's state has changed", fields);
     }
     this.#events.changed();
@@ -307,9 +307,9 @@ export class Upstream {
     for (const movable of [...this.movables]) movable.move();
   }
 
-  #foreign(): void {
+  #rejectForeignMember(): void {
     this.#deps.logger.error("a member of another cluster is not used", { address: this.url });
-    this.#fitness = "unfit";
+    this.#health = "unfit";
     this.failed("it belongs to another cluster");
   }
 }

@@ -128,7 +128,7 @@ test("a listed origin is echoed, another one gets no header", async () => {
 
 test("the gateway serves /v3/ and its former paths, and nothing if it is disabled", async () => {
   const gateway = ({ path }: HttpRequest) => ({ status: 200, headers: {}, body: path });
-  const { answer, takesWebsocket } = clientEndpoints({ ...source(), gateway }, openRules);
+  const { answer, acceptsWebsocket } = clientEndpoints({ ...source(), gateway }, openRules);
   const ask = async (path: string) => {
     const { status, headers, body } = await answer(get(path, { method: "POST", path }));
     return [status, headers.Location ?? body];
@@ -138,10 +138,10 @@ test("the gateway serves /v3/ and its former paths, and nothing if it is disable
   assert.deepEqual(await ask("/v3alpha/kv/put"), [404, "404 page not found\n"]);
   assert.deepEqual(await ask("/v3"), [307, "/v3/"]);
   assert.deepEqual(await ask("//v3/./kv//put"), [307, "/v3/kv/put"]);
-  assert.deepEqual([get("/v3/watch"), get("/health")].map(takesWebsocket), [true, false]);
+  assert.deepEqual([get("/v3/watch"), get("/health")].map(acceptsWebsocket), [true, false]);
   const off = clientEndpoints(source(), openRules);
   assert.equal((await off.answer(get("/v3/kv/put"))).status, 404);
-  assert.ok(!off.takesWebsocket(get("/v3/watch")));
+  assert.ok(!off.acceptsWebsocket(get("/v3/watch")));
   const strict = clientEndpoints({ ...source(), gateway }, { ...openRules, hosts: ["other"] });
-  assert.ok(!strict.takesWebsocket(get("/v3/watch")));
+  assert.ok(!strict.acceptsWebsocket(get("/v3/watch")));
 });

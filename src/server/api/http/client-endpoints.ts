@@ -57,20 +57,20 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
   const isForGateway = ({ path }: HttpRequest): boolean => gateway !== undefined && path.startsWith("/v3/");
   const routed: HttpHandler = (request) => {
     if (v2 !== undefined && request.path.startsWith("/v2/")) return v2(request);
-    const path = tidyPath(request.path);
+    const path = normalizePath(request.path);
     if (path !== request.path) return redirect(request, path);
     if (profiles !== undefined && path.startsWith("/debug/pprof/")) return profiles(request);
     if (gateway === undefined || !isForGateway(request)) return others(request);
     return gateway(request);
   };
-  const open = withAccessRules(rules, (request) => routed(withPathOfToday(request)));
+  const open = withAccessRules(rules, (request) => routed(rewriteLegacyPath(request)));
   return {
     answer(request) {
       // The console serves only its own page, so --cors does not apply.
       if (console === undefined || !/^\/console(\/|$)/.test(request.path)) return open(request);
       return hostRejection(rules, request) ?? console(request);
     },
-    takesWebsocket: (request) => hostRejection(rules, request) === undefined && isForGateway(withPathOfToday(request)),
+    acceptsWebsocket: (request) => hostRejection(rules, request) === undefined && isForGateway(rewriteLegacyPath(request)),
   };
 }
 
@@ -85,13 +85,13 @@ function variables(values: Record<string, unknown>): HttpResponse {
 }
 
 /** Clients for etcd 3.3 use `/v3beta/`. */
-function withPathOfToday(request: HttpRequest): HttpRequest {
+function rewriteLegacyPath(request: HttpRequest): HttpRequest {
   if (!request.path.startsWith("/v3beta/")) return request;
   return { ...request, path: request.path.replace("/v3beta/", "/v3/") };
 }
 
 /** Removes doubled slashes and dots, like Go's ServeMux. */
-function tidyPath(path: string): string {
+function normalizePath(path: string): string {
   return path === "/v3" ? "/v3/" : posix.normalize(path);
 }
 
@@ -111,7 +111,7 @@ function redirect({ method, query }: HttpRequest, path: string): HttpResponse {
  * The endpoints of `--listen-metrics-urls`: metrics and health, without access rules, as only operators can reach them.
  */
 export function metricsEndpoints(source: MonitoringSource): HttpEndpoints {
-  return { answer: route(monitoringRoutes(source)), takesWebsocket: () => false };
+  return { answer: route(monitoringRoutes(source)), acceptsWebsocket: () => false };
 }
 
 type MonitoringSource = Pick<EndpointSource, "health" | "metrics">;

@@ -59,7 +59,7 @@ async function findReason(
     await source.checkRead({ serializable });
     return "";
   } catch (error) {
-    return `RANGE ERROR:${textOf(error)}`;
+    return `RANGE ERROR:${errorMessage(error)}`;
   }
 }
 
@@ -68,7 +68,7 @@ function nameOfAlarm(alarm: number): string {
   return alarm === AlarmType.CORRUPT ? "CORRUPT" : "UNKNOWN";
 }
 
-function textOf(error: unknown): string {
+function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
@@ -117,10 +117,10 @@ const checks = {
 export function checksHandler(type: "livez" | "readyz", source: HealthSource): HttpHandler {
   const all: Readonly<Record<string, Check>> = checks[type];
   return async (request) => {
-    const asked = request.path.slice(`/${type}`.length).replace(/^\//, "");
-    if (asked !== "" && !Object.hasOwn(all, asked)) return textResponse(404, "404 page not found\n");
+    const requested = request.path.slice(`/${type}`.length).replace(/^\//, "");
+    if (requested !== "" && !Object.hasOwn(all, requested)) return textResponse(404, "404 page not found\n");
     const excluded = new Set(request.query.getAll("exclude"));
-    const names = asked === "" ? Object.keys(all).filter((name) => !excluded.has(name)) : [asked];
+    const names = requested === "" ? Object.keys(all).filter((name) => !excluded.has(name)) : [requested];
     return runChecks(request, { type, names, source });
   };
 }
@@ -138,15 +138,15 @@ async function runChecks(
       (error: unknown) => error,
     );
     source.checked(type, name, failure === undefined);
-    lines += lineOf(name, failure);
+    lines += formatCheckLine(name, failure);
     healthy &&= failure === undefined || failure instanceof Degraded;
   }
   if (!healthy) return textResponse(503, lines);
   return textResponse(200, request.query.has("verbose") ? `${lines}ok\n` : "ok\n");
 }
 
-function lineOf(name: string, failure: unknown): string {
+function formatCheckLine(name: string, failure: unknown): string {
   if (failure === undefined) return `[+]${name} ok\n`;
   if (failure instanceof Degraded) return `[!]${name} degraded: ${failure.message}\n`;
-  return `[-]${name} failed: ${textOf(failure)}\n`;
+  return `[-]${name} failed: ${errorMessage(failure)}\n`;
 }

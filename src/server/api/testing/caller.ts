@@ -1,4 +1,4 @@
-import { nobody } from "../../../store/auth/index.ts";
+import { anonymous } from "../../../store/auth/index.ts";
 import { type CancelReason, Metadata, type ServerCall } from "../../../wire/grpc/index.ts";
 import type { Caller } from "../method.ts";
 
@@ -30,7 +30,7 @@ export function openCall(headers: Readonly<Record<string, string>> = {}) {
     certificate: () => undefined,
   };
   const caller = {
-    who: nobody,
+    who: anonymous,
     metadata: { get: (name: string): string | undefined => headers[name] },
     peer,
     requestBytes: 0,

@@ -5,7 +5,7 @@ import type { Member } from "../../core/index.ts";
 import { type Caller, type Method, serverStreaming, unary } from "../method.ts";
 import { putsIn } from "../requested-puts.ts";
 import { largeResponseBytes } from "../response-source.ts";
-import { commonNameOf, shownBy } from "../shown-identity.ts";
+import { commonNameOf, extractCredentials } from "../call-credentials.ts";
 import { limitResponses } from "./limited-responses.ts";
 import type { Limits, LimitsTable } from "./limits-table.ts";
 import { PrefixQuota } from "./prefix-quota.ts";
@@ -168,7 +168,7 @@ export class UserLimits {
       // A gateway or proxy hides the name, and so can any client. That must not bypass the limits that the file gives
       // this name.
       const name = commonNameOf(caller.peer) ?? "";
-      return this.#table.users.has(name) ? name : (shownBy(caller).commonName() ?? "");
+      return this.#table.users.has(name) ? name : (extractCredentials(caller).commonName() ?? "");
     }
     try {
       return caller.who.user;

@@ -13,7 +13,7 @@ export interface User {
 /** @throws {StatusError} */
 export function countRequest({ name, limits, load }: User): void {
   const { requestsPerSecond } = limits;
-  if (requestsPerSecond === undefined || load.takesRequest(requestsPerSecond)) return;
+  if (requestsPerSecond === undefined || load.tryAcquire(requestsPerSecond)) return;
   throw limitExceeded(name, "requests-per-second", requestsPerSecond);
 }
 
@@ -77,7 +77,7 @@ export class UserLoad {
   }
 
   /** Counts a request. False if it exceeds the limit. */
-  takesRequest(perSecond: number): boolean {
+  tryAcquire(perSecond: number): boolean {
     const nowMs = this.#clock.monotonicMs();
     const since = ((nowMs - this.#countedMs) * perSecond) / 1_000;
     this.#left = Math.min(perSecond, this.#left + since);

@@ -27,14 +27,14 @@ export function fakeDeps(options: FakeDepsOptions): FakeDeps {
   const complaints: string[] = [];
   const complain = (message: string): void => void complaints.push(message);
   const logger: Logger = { debug() {}, info() {}, warn: complain, error: complain };
-  const at = (peerUrl: string): RunningCluster => answerAt(options.clusters, peerUrl, "connect ECONNREFUSED");
+  const at = (peerUrl: string): RunningCluster => lookUpResponse(options.clusters, peerUrl, "connect ECONNREFUSED");
   return {
     clock: new ManualClock(),
     logger,
     complaints,
     sha1: (bytes) => createHash("sha1").update(bytes).digest(),
-    lookupHost: async (host) => answerAt(options.hosts, host, "getaddrinfo ENOTFOUND"),
-    lookupSrv: async (name) => answerAt(options.records, name, "querySrv ENOTFOUND"),
+    lookupHost: async (host) => lookUpResponse(options.hosts, host, "getaddrinfo ENOTFOUND"),
+    lookupSrv: async (name) => lookUpResponse(options.records, name, "querySrv ENOTFOUND"),
     peers: {
       members: async (peerUrl) => at(peerUrl),
       clusterVersion: async (peerUrl) => at(peerUrl) && (options.clusterVersion ?? "3.4.0"),
@@ -42,7 +42,7 @@ export function fakeDeps(options: FakeDepsOptions): FakeDeps {
   };
 }
 
-function answerAt<T>(responses: Readonly<Record<string, T>> | undefined, name: string, failure: string): T {
+function lookUpResponse<T>(responses: Readonly<Record<string, T>> | undefined, name: string, failure: string): T {
   const response = responses?.[name];
   if (response === undefined) throw new Error(`${failure} ${name}`);
   return response;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdError, type Logger } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
-import { LeaderClient, type Question } from "./leader-client.ts";
+import { LeaderClient, type LeaderCall } from "./leader-client.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 
 const ownId = 1n;
@@ -14,10 +14,10 @@ function startQuestions(leader = 0n) {
   const leaderWatch = new LeaderWatch(() => raft.leader, clock);
   const asked: bigint[] = [];
   const responses: (string | Error)[] = [];
-  const question: Question<string> = {
+  const leaderCall: LeaderCall<string> = {
     what: "the time of day",
-    here: async () => (raft.leader === ownId ? "own answer" : undefined),
-    there: async (member) => {
+    runLocally: async () => (raft.leader === ownId ? "own answer" : undefined),
+    forwardTo: async (member) => {
       asked.push(member);
       const response = responses.shift() ?? new Error("no response");
       if (response instanceof Error) throw response;
@@ -25,12 +25,12 @@ function startQuestions(leader = 0n) {
     },
     isFinal: ({ kind }) => kind === "LearnerNotReady",
   };
-  const questions = new LeaderClient({ ownId, leaderWatch, clock, logger: quiet, timeoutMs: 7_000 });
+  const leaderClient = new LeaderClient({ ownId, leaderWatch, clock, logger: quiet, timeoutMs: 7_000 });
   const elect = (to: bigint): void => {
     raft.leader = to;
     leaderWatch.changed();
   };
-  return { clock, asked, answers: responses, elect, ask: () => questions.ask(question) };
+  return { clock, asked, answers: responses, elect, ask: () => leaderClient.ask(leaderCall) };
 }
 
 test("the leader serves its own requests locally", async () => {

@@ -2,12 +2,12 @@ import { type Clock, EtcdError, etcdError, type Logger, type MonotonicMs } from 
 import type { LeaderWatch } from "./leader-watch.ts";
 
 /** A request that only the leader can serve. */
-export interface Question<Response> {
+export interface LeaderCall<Response> {
   /** Describes the request, for messages. */
   readonly what: string;
   /** Serves the request locally if this member is the leader; otherwise returns undefined. */
-  here(): Promise<Response | undefined>;
-  there(leader: bigint): Promise<Response>;
+  runLocally(): Promise<Response | undefined>;
+  forwardTo(leader: bigint): Promise<Response>;
   /** Whether the error is the leader's response. Other errors are retried. */
   isFinal(error: EtcdError): boolean;
 }
@@ -33,14 +33,14 @@ export class LeaderClient {
   }
 
   /** @throws {EtcdError} the leader's error; NoLeader, Timeout, Stopped. */
-  async ask<Response>(question: Question<Response>): Promise<Response> {
+  async ask<Response>(call: LeaderCall<Response>): Promise<Response> {
     const { clock, ownId, timeoutMs } = this.#deps;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     for (;;) {
-      const own = await question.here();
+      const own = await call.runLocally();
       if (own !== undefined) return own;
       const leader = await this.#leaderBefore(deadlineMs);
-      const response = leader === ownId ? undefined : await this.#tryOnce(question, leader);
+      const response = leader === ownId ? undefined : await this.#tryOnce(call, leader);
       if (response !== undefined) return response;
       if (clock.monotonicMs() >= deadlineMs) throw etcdError("Timeout");
       await new Promise<void>((resolve) => clock.after(retryMs, resolve));
@@ -54,13 +54,13 @@ export class LeaderClient {
     return leaderWatch.leader;
   }
 
-  async #tryOnce<Response>(question: Question<Response>, leader: bigint): Promise<Response | undefined> {
+  async #tryOnce<Response>(call: LeaderCall<Response>, leader: bigint): Promise<Response | undefined> {
     try {
-      return await question.there(leader);
+      return await call.forwardTo(leader);
     } catch (error) {
-      if (error instanceof EtcdError && question.isFinal(error)) throw error;
+      if (error instanceof EtcdError && call.isFinal(error)) throw error;
       this.#deps.logger.debug("the leader did not respond; retrying", {
-        what: question.what,
+        what: call.what,
         leader: leader.toString(16),
         error: error instanceof Error ? error.message : String(error),
       });

@@ -1,7 +1,7 @@
 import { type Clock, etcdError, type Timer } from "../../../platform/base/index.ts";
 
 interface Waiter {
-  look(): void;
+  check(): void;
   stop(): void;
 }
 
@@ -24,7 +24,7 @@ export class LeaderWatch {
 
   /** Call this when the leader may have changed or been lost. */
   changed(): void {
-    for (const waiter of [...this.#waiting]) waiter.look();
+    for (const waiter of [...this.#waiting]) waiter.check();
   }
 
   stop(): void {
@@ -44,7 +44,7 @@ export class LeaderWatch {
         then();
       };
       const waiter: Waiter = {
-        look: () => {
+        check: () => {
           if (isWanted(this.leader)) end(() => resolve(true));
         },
         stop: () => end(() => reject(etcdError("Stopped"))),

@@ -1,5 +1,5 @@
 import type { Clock, MonotonicMs, Timer } from "../../../platform/base/index.ts";
-import { BriefMap, type EtcdError, etcdError } from "../../../platform/base/index.ts";
+import { TransientMap, type EtcdError, etcdError } from "../../../platform/base/index.ts";
 import type { RaftNode } from "../../../raft/index.ts";
 import { leaderlessRequestsMax, pendingProposalBytesMax, pendingProposalsMax } from "../options/limits.ts";
 
@@ -43,8 +43,8 @@ const deadlineCheckMs = 250;
  */
 export class Proposals {
   readonly #options: ProposalsOptions;
-  readonly #byIndex = new BriefMap<number, Logged>();
-  readonly #byId = new BriefMap<bigint, Proposal>();
+  readonly #byIndex = new TransientMap<number, Logged>();
+  readonly #byId = new TransientMap<bigint, Proposal>();
   /** Proposals forwarded to the leader of `term`, which has since been lost. */
   #orphans: { readonly term: number; readonly proposals: ReadonlySet<Proposal> } | undefined;
   /** Not sent to any leader yet. */

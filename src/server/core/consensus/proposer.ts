@@ -1,7 +1,7 @@
 import { type Clock, type EtcdError, etcdError } from "../../../platform/base/index.ts";
 import type { DropReason, RaftNode } from "../../../raft/index.ts";
 import type { RequestKind, ResultOf } from "../../../store/apply/index.ts";
-import { type Identity, nobody } from "../../../store/auth/index.ts";
+import { type Identity, anonymous } from "../../../store/auth/index.ts";
 import { encodeEntry, etcdserverpb, ProtobufError, raftpb } from "../../../wire/protobuf/index.ts";
 import { applyLagEntriesMax } from "../options/limits.ts";
 import { guardRaft } from "./guard-raft.ts";
@@ -43,7 +43,7 @@ export class Proposer {
    * @param who - the identity whose permissions are checked when the request is applied
    * @throws {EtcdError} the client's error if the request is not accepted, rejected when applied, or times out.
    */
-  request<Asked extends Fields>(fields: Asked, who: Identity = nobody): Promise<ResultOf<keyof Asked & RequestKind>> {
+  request<Requested extends Fields>(fields: Requested, who: Identity = anonymous): Promise<ResultOf<keyof Requested & RequestKind>> {
     return this.#request(fields, { asLeader: false, who });
   }
 
@@ -52,17 +52,17 @@ export class Proposer {
    * never committed, while another leader would accept it like a client's request.
    * @throws {EtcdError} also NotLeader
    */
-  requestAsLeader<Asked extends Fields>(
-    fields: Asked,
-    who: Identity = nobody,
-  ): Promise<ResultOf<keyof Asked & RequestKind>> {
+  requestAsLeader<Requested extends Fields>(
+    fields: Requested,
+    who: Identity = anonymous,
+  ): Promise<ResultOf<keyof Requested & RequestKind>> {
     return this.#request(fields, { asLeader: true, who });
   }
 
-  #request<Asked extends Fields>(
-    fields: Asked,
+  #request<Requested extends Fields>(
+    fields: Requested,
     { asLeader, who }: Pick<Proposal, "asLeader"> & { readonly who: Identity },
-  ): Promise<ResultOf<keyof Asked & RequestKind>> {
+  ): Promise<ResultOf<keyof Requested & RequestKind>> {
     const { ids, requestBytesMax } = this.#deps;
     if (!this.#deps.isKnownToAll(fields)) return Promise.reject(etcdError("NotCapable"));
     const id = ids.next();
@@ -77,7 +77,7 @@ export class Proposer {
     if (data.length > requestBytesMax) return Promise.reject(etcdError("RequestTooLarge"));
     const propose = (raft: RaftNode) => raft.propose(data);
     // Resolves with the result of `applyRequest` for this request.
-    return this.#start({ id, data, asLeader, propose }) as Promise<ResultOf<keyof Asked & RequestKind>>;
+    return this.#start({ id, data, asLeader, propose }) as Promise<ResultOf<keyof Requested & RequestKind>>;
   }
 
   /** Proposes a request in the v2 encoding; its id is generated here. */

@@ -11,9 +11,9 @@ import {
   MessageType,
   RaftNode,
 } from "../../../raft/index.ts";
-import { messageInTest } from "../../../raft/testing/message-in-test.ts";
+import { testMessage } from "../../../raft/testing/test-message.ts";
 import { type Wal, WalError } from "../../../store/wal/index.ts";
-import { commitNewsMaxMs } from "../options/limits.ts";
+import { commitBroadcastMaxMs } from "../options/limits.ts";
 import { RaftLoop } from "./raft-loop.ts";
 
 const nobody = (): void => undefined;
@@ -235,7 +235,7 @@ test("a write that fails while the loop stops is not reported", async () => {
 
 /** From member 2, which leads in term 3. */
 function fromLeader(fields: Partial<Message>): Message {
-  return messageInTest({ type: MessageType.app, to: 1n, from: 2n, term: 3, ...fields });
+  return testMessage({ type: MessageType.app, to: 1n, from: 2n, term: 3, ...fields });
 }
 
 const metadata = { index: 10, term: 2, confState: { ...emptyConfState, voters: [1n, 2n, 3n] } };
@@ -314,7 +314,7 @@ async function startLeaderOfThree() {
   const deps = startLoop([1n, 2n, 3n]);
   const { clock, raft, log, loop, tellings } = deps;
   const hear = async (fields: Partial<Message>): Promise<void> => {
-    raft.step(messageInTest({ to: 1n, from: 2n, term: 1, ...fields }));
+    raft.step(testMessage({ to: 1n, from: 2n, term: 1, ...fields }));
     loop.poke();
     await turn();
   };
@@ -335,7 +335,7 @@ async function startLeaderOfThree() {
   await finishWrites();
   await hear({ type: MessageType.voteResp });
   await store(1);
-  await clock.advance(commitNewsMaxMs);
+  await clock.advance(commitBroadcastMaxMs);
   tellings.length = 0;
   return { ...deps, hear, store };
 }
@@ -355,7 +355,7 @@ test("under load, followers that do not wait for a commit index learn it a littl
   propose();
   await store(2);
   assert.deepEqual(tellings, []);
-  await clock.advance(commitNewsMaxMs);
+  await clock.advance(commitBroadcastMaxMs);
   assert.deepEqual(tellings, ["2: 2", "3: 2"]);
   assert.equal(clock.pendingTimers, 0);
 });
@@ -370,7 +370,7 @@ test("an append carries the commit index, and no separate message follows", asyn
   propose();
   await turn();
   assert.equal(clock.pendingTimers, 0, "nothing is owed any more");
-  await clock.advance(commitNewsMaxMs);
+  await clock.advance(commitBroadcastMaxMs);
   assert.deepEqual(tellings, []);
   await store(4);
   assert.deepEqual(tellings, ["2: 4", "3: 4"]);
@@ -396,7 +396,7 @@ test("a deposed or stopped leader leaves no timer", async () => {
     if (end === "deposed") await hear({ type: MessageType.heartbeat, term: 2 });
     else await loop.stop();
     assert.equal(clock.pendingTimers, 0, end);
-    await clock.advance(commitNewsMaxMs);
+    await clock.advance(commitBroadcastMaxMs);
     assert.deepEqual(tellings, []);
   }
 });

@@ -9,7 +9,7 @@ import {
   type SoftState,
 } from "../../../raft/index.ts";
 import type { Wal } from "../../../store/wal/index.ts";
-import { commitNewsMaxMs } from "../options/limits.ts";
+import { commitBroadcastMaxMs } from "../options/limits.ts";
 import { isNoSpace } from "./full-disk.ts";
 
 /** The loop's outputs. */
@@ -62,7 +62,7 @@ type State =
 export class RaftLoop {
   readonly #deps: RaftLoopDeps;
   #outputs!: RaftLoopOutputs;
-  #turnDue = false;
+  #iterationDue = false;
   #state: State = { kind: "running" };
   #writing: Promise<void> | undefined;
   #writingSinceMs: MonotonicMs | undefined;
@@ -71,7 +71,7 @@ export class RaftLoop {
   /** Runs while some followers have not been sent the commit index. */
   #commitTimer: Timer | undefined;
   /** All followers have been sent this commit index. */
-  #toldIndex = 0;
+  #broadcastIndex = 0;
 
   constructor(deps: RaftLoopDeps) {
     this.#deps = deps;
@@ -97,24 +97,24 @@ export class RaftLoop {
 
   /** Call this after any input to the raft node. All input of one event loop tick is handled together. */
   poke(): void {
-    if (this.#turnDue || !this.#isAlive()) return;
-    this.#turnDue = true;
+    if (this.#iterationDue || !this.#isAlive()) return;
+    this.#iterationDue = true;
     this.#deps.clock.soon(() => {
-      this.#turnDue = false;
-      this.#turn();
+      this.#iterationDue = false;
+      this.#iterate();
     });
   }
 
   /** Like `poke`, but within this call: for input that a reader in the same event loop tick must not miss. */
   run(): void {
-    if (this.#isAlive()) this.#turn();
+    if (this.#isAlive()) this.#iterate();
   }
 
   /** Runs no more iterations; resolves once the write in flight is done. */
   async stop(): Promise<void> {
     if (this.#state.kind === "full") this.#state.retry.cancel();
     this.#state = { kind: "stopped" };
-    this.#mindCommit();
+    this.#scheduleCommitBroadcast();
     await this.#writing;
   }
 
@@ -122,21 +122,21 @@ export class RaftLoop {
     return this.#state.kind === "running" || this.#state.kind === "full";
   }
 
-  #turn(): void {
+  #iterate(): void {
     const { raft } = this.#deps;
     const { committedIndex } = raft;
     // If nothing more is in progress there may be no append for long, and followers' readers would miss the last write.
     // All followers are notified at once: a client that gets its response from one member may then read from another.
-    if (committedIndex === raft.lastIndex && committedIndex > this.#toldIndex) {
-      this.#toldIndex = committedIndex;
-      raft.tellCommit();
+    if (committedIndex === raft.lastIndex && committedIndex > this.#broadcastIndex) {
+      this.#broadcastIndex = committedIndex;
+      raft.sendCommit();
     }
     this.#handleAll();
     if (raft.owesCommit && raft.committedIndex === raft.lastIndex) {
-      raft.tellCommit();
+      raft.sendCommit();
       this.#handleAll();
     }
-    this.#mindCommit();
+    this.#scheduleCommitBroadcast();
   }
 
   #handleAll(): void {
@@ -145,18 +145,18 @@ export class RaftLoop {
   }
 
   /** Sends the commit index soon to followers that lack it, unless an append carries it first. */
-  #mindCommit(): void {
+  #scheduleCommitBroadcast(): void {
     const { raft, clock } = this.#deps;
     const isOwed = this.#isAlive() && raft.owesCommit;
     if (isOwed === (this.#commitTimer !== undefined)) return;
     this.#commitTimer?.cancel();
-    this.#commitTimer = isOwed ? clock.after(commitNewsMaxMs, () => this.#tellCommit()) : undefined;
+    this.#commitTimer = isOwed ? clock.after(commitBroadcastMaxMs, () => this.#broadcastCommit()) : undefined;
   }
 
-  #tellCommit(): void {
+  #broadcastCommit(): void {
     this.#commitTimer = undefined;
-    this.#deps.raft.tellCommit();
-    this.#turn();
+    this.#deps.raft.sendCommit();
+    this.#iterate();
   }
 
   #handle(ready: Ready): void {
@@ -248,7 +248,7 @@ export class RaftLoop {
     raft.persisted(ready);
     this.#send(ready.messages);
     // Continue in the tick in which the write completed: waiting for another one would only add latency.
-    this.#turn();
+    this.#iterate();
   }
 }
 

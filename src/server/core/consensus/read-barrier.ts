@@ -88,7 +88,7 @@ export class ReadBarrier {
       if (leadsAlone) this.#await(committed, [waiter]);
       else this.#next.push(waiter);
     });
-    if (this.#round === undefined && this.#next.length > 0) this.#ask();
+    if (this.#round === undefined && this.#next.length > 0) this.#startRound();
     this.#arm();
     return response.finally(() => {
       this.#waiting--;
@@ -101,7 +101,7 @@ export class ReadBarrier {
     if (round === undefined || !round.context.equals(context)) return;
     this.#round = undefined;
     this.#await(index, round.waiters);
-    if (this.#next.length > 0) this.#ask();
+    if (this.#next.length > 0) this.#startRound();
   }
 
   applied(index: number): void {
@@ -119,7 +119,7 @@ export class ReadBarrier {
   leaderChanged(): void {
     this.#next = [...(this.#round?.waiters ?? []), ...this.#next];
     this.#round = undefined;
-    if (this.#next.length > 0) this.#ask();
+    if (this.#next.length > 0) this.#startRound();
   }
 
   stop(): void {
@@ -136,7 +136,7 @@ export class ReadBarrier {
     else for (const waiter of waiters) waiter.resolve();
   }
 
-  #ask(): void {
+  #startRound(): void {
     const context = Buffer.alloc(8);
     context.writeBigUInt64BE(this.#nextId());
     this.#round = { context, waiters: this.#next };

@@ -1,6 +1,6 @@
-import { idText, type Logger } from "../../../platform/base/index.ts";
+import { formatHexId, type Logger } from "../../../platform/base/index.ts";
 import type { KeyValueHash } from "../../../store/mvcc/index.ts";
-import { type HashSources, hashesOfPeers, type PeerHashResponse } from "./peer-hashes.ts";
+import { type HashSources, fetchPeerHashes, type PeerHashResponse } from "./peer-hashes.ts";
 
 export interface CompactionCheckDeps extends HashSources {
   /** Hashes of this member's last compactions, newest first. */
@@ -31,7 +31,7 @@ export class CompactionCheck {
     let verdict: Verdict = "unknown";
     let checked = 0;
     for (const own of hashes) {
-      const peers = await hashesOfPeers(this.#deps, own.hashRevision);
+      const peers = await fetchPeerHashes(this.#deps, own.hashRevision);
       if (peers.length === 0) continue;
       checked++;
       verdict = this.#compare(own, peers);
@@ -44,7 +44,7 @@ export class CompactionCheck {
   #compare(own: KeyValueHash, peers: readonly PeerHashResponse[]): Verdict {
     const { logger } = this.#deps;
     let agreed = 0;
-    for (const { id, answer: response } of peers) {
+    for (const { id, response } of peers) {
       if (response instanceof Error || response.compactRevision !== own.compactRevision) continue;
       if (response.hash !== own.hash) {
         logger.error("failed compaction hash check", {
@@ -53,7 +53,7 @@ export class CompactionCheck {
           "leader-hash": own.hash,
           "follower-compact-revision": response.compactRevision,
           "follower-hash": response.hash,
-          "follower-peer-id": idText(id),
+          "follower-peer-id": formatHexId(id),
         });
         return "corrupt";
       }

@@ -71,15 +71,15 @@ test("at startup, members that cannot be compared are skipped", async () => {
   await checkInitially(unreachable.deps);
 });
 
-for (const { name, answer: response, own = [], corrupt } of [
-  { name: "equal hashes", answer: peerHash(), corrupt: false },
-  { name: "a silent member", answer: new Error("refused"), corrupt: false },
-  { name: "another hash", answer: peerHash({ hash: 8 }), corrupt: true },
-  { name: "another hash at another compaction", answer: peerHash({ hash: 8, compactRevision: 4 }), corrupt: false },
-  { name: "a follower ahead", answer: peerHash({ revision: 21 }), corrupt: true },
-  { name: "a follower compacted further", answer: peerHash({ compactRevision: 6 }), corrupt: true },
-  { name: "an own hash that changed", answer: peerHash(), own: [hashAt(20), hashAt(20, { hash: 9 })], corrupt: true },
-  { name: "a local hash of more data", answer: peerHash(), own: [hashAt(20), hashAt(21, { hash: 9 })], corrupt: false },
+for (const { name, response, own = [], corrupt } of [
+  { name: "equal hashes", response: peerHash(), corrupt: false },
+  { name: "a silent member", response: new Error("refused"), corrupt: false },
+  { name: "another hash", response: peerHash({ hash: 8 }), corrupt: true },
+  { name: "another hash at another compaction", response: peerHash({ hash: 8, compactRevision: 4 }), corrupt: false },
+  { name: "a follower ahead", response: peerHash({ revision: 21 }), corrupt: true },
+  { name: "a follower compacted further", response: peerHash({ compactRevision: 6 }), corrupt: true },
+  { name: "an own hash that changed", response: peerHash(), own: [hashAt(20), hashAt(20, { hash: 9 })], corrupt: true },
+  { name: "a local hash of more data", response: peerHash(), own: [hashAt(20), hashAt(21, { hash: 9 })], corrupt: false },
 ]) {
   test(`the periodic check treats ${name} as ${corrupt ? "corruption" : "health"}`, async () => {
     const { deps, own: hashes } = startSources({ 2: response });

@@ -1,6 +1,6 @@
-import { EtcdError, idText, type Logger } from "../../../platform/base/index.ts";
+import { EtcdError, formatHexId, type Logger } from "../../../platform/base/index.ts";
 import type { KeyValueHash } from "../../../store/mvcc/index.ts";
-import { type HashSources, hashesOfPeers } from "./peer-hashes.ts";
+import { type HashSources, fetchPeerHashes } from "./peer-hashes.ts";
 
 interface InitialCheckDeps extends HashSources {
   /** Hash of this member's data at its current revision. */
@@ -21,17 +21,17 @@ const reasons: Partial<Record<EtcdError["kind"], string>> = {
  */
 export async function checkInitially(deps: InitialCheckDeps): Promise<void> {
   const { ownId, logger, hashNow } = deps;
-  const localId = { "local-member-id": idText(ownId) };
+  const localId = { "local-member-id": formatHexId(ownId) };
   logger.info("starting initial corruption check", localId);
   const own = await hashNow();
   let mismatches = 0;
-  for (const { id, answer: response } of await hashesOfPeers(deps, own.hashRevision)) {
+  for (const { id, response } of await fetchPeerHashes(deps, own.hashRevision)) {
     const fields = {
       ...localId,
       "local-member-revision": own.hashRevision,
       "local-member-compact-revision": own.compactRevision,
       "local-member-hash": own.hash,
-      "remote-peer-id": idText(id),
+      "remote-peer-id": formatHexId(id),
     };
     if (response instanceof Error) {
       const reason = response instanceof EtcdError ? reasons[response.kind] : undefined;
@@ -48,6 +48,6 @@ export async function checkInitially(deps: InitialCheckDeps): Promise<void> {
       "remote-peer-hash": response.hash,
     });
   }
-  if (mismatches > 0) throw new Error(`${idText(ownId)} found data inconsistency with peers`);
+  if (mismatches > 0) throw new Error(`${formatHexId(ownId)} found data inconsistency with peers`);
   logger.info("initial corruption checking passed; no corruption", localId);
 }

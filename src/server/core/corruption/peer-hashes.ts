@@ -9,11 +9,11 @@ export interface HashSources {
 /** The hash of another member's data at some revision, or why there is none. */
 export interface PeerHashResponse {
   readonly id: bigint;
-  readonly answer: PeerHash | Error;
+  readonly response: PeerHash | Error;
 }
 
 /** Queries all other members concurrently. */
-export function hashesOfPeers(
+export function fetchPeerHashes(
   { ownId, cluster, queries }: HashSources,
   revision: number,
 ): Promise<readonly PeerHashResponse[]> {
@@ -21,9 +21,9 @@ export function hashesOfPeers(
   return Promise.all(
     others.map(async ({ id }): Promise<PeerHashResponse> => {
       try {
-        return { id, answer: await queries.hashKv(id, revision) };
+        return { id, response: await queries.hashKv(id, revision) };
       } catch (error) {
-        return { id, answer: error instanceof Error ? error : new Error(String(error)) };
+        return { id, response: error instanceof Error ? error : new Error(String(error)) };
       }
     }),
   );

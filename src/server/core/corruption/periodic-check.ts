@@ -1,6 +1,6 @@
-import { idText, type Logger } from "../../../platform/base/index.ts";
+import { formatHexId, type Logger } from "../../../platform/base/index.ts";
 import type { KeyValueHash } from "../../../store/mvcc/index.ts";
-import { type HashSources, hashesOfPeers } from "./peer-hashes.ts";
+import { type HashSources, fetchPeerHashes } from "./peer-hashes.ts";
 
 export interface PeriodicCheckDeps extends HashSources {
   /** Hash of this member's data at its current revision. */
@@ -18,14 +18,14 @@ export interface PeriodicCheckDeps extends HashSources {
 export async function checkPeriodically(deps: PeriodicCheckDeps): Promise<boolean> {
   const { ownId, logger, hashNow, catchUp } = deps;
   const before = await hashNow();
-  const peers = await hashesOfPeers(deps, before.hashRevision);
+  const peers = await fetchPeerHashes(deps, before.hashRevision);
   await catchUp();
   const after = await hashNow();
   let isCorrupt = false;
   if (isSameState(before, after) && before.hash !== after.hash) {
     isCorrupt = true;
     logger.warn("found hash mismatch", {
-      "local-member-id": idText(ownId),
+      "local-member-id": formatHexId(ownId),
       revision: before.hashRevision,
       "compact-revision": before.compactRevision,
       "hash-1": before.hash,
@@ -33,10 +33,10 @@ export async function checkPeriodically(deps: PeriodicCheckDeps): Promise<boolea
     });
   }
   let checked = 0;
-  for (const { id, answer: response } of peers) {
+  for (const { id, response } of peers) {
     if (response instanceof Error) continue;
     checked++;
-    const peer = { "follower-peer-id": idText(id) };
+    const peer = { "follower-peer-id": formatHexId(id) };
     if (response.revision > after.currentRevision) {
       isCorrupt = true;
       logger.warn("revision from follower must be less than or equal to leader's", {

@@ -3,7 +3,7 @@ import type { Logger } from "../../../platform/base/index.ts";
 /** Why writes cannot be persisted, by the component that detected it. */
 export class DiskState {
   readonly #logger: Logger;
-  readonly #troubles = new Map<"log" | "store" | "state", string>();
+  readonly #errors = new Map<"log" | "store" | "state", string>();
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -11,22 +11,22 @@ export class DiskState {
 
   /** Why writes cannot be persisted right now; undefined if they can. */
   get trouble(): string | undefined {
-    return this.#troubles.values().next().value;
+    return this.#errors.values().next().value;
   }
 
   /** The disk used by this component is full or, without an error, has free space again. */
   full(part: "log" | "store", error: Error | undefined): void {
     if (error === undefined) {
-      this.#troubles.delete(part);
+      this.#errors.delete(part);
       this.#logger.warn("the disk has free space again: writes are accepted", { part });
       return;
     }
-    this.#troubles.set(part, error.message);
+    this.#errors.set(part, error.message);
     this.#logger.error("the disk is full: writes are rejected until space is freed", { part, error: error.message });
   }
 
   /** State or disk cannot be trusted any more. Permanent. */
   failed(error: unknown): void {
-    this.#troubles.set("state", error instanceof Error ? error.message : String(error));
+    this.#errors.set("state", error instanceof Error ? error.message : String(error));
   }
 }

@@ -26,34 +26,34 @@ function patient() {
     handOver: (to: bigint): void => void handedTo.push(to),
     steppedAside: (cause: string): void => void causes.push(cause),
   };
-  const care = new StallDetector(deps);
+  const detector = new StallDetector(deps);
   /** Ticks on time for this long. */
   const live = async (ms: number): Promise<void> => {
     for (let passedMs = 0; passedMs < ms; passedMs += tickMs) {
       await clock.advance(tickMs);
-      care.check(tickMs);
+      detector.check(tickMs);
     }
   };
-  return { clock, deps, care, live, told, handedTo, causes };
+  return { clock, deps, care: detector, live, told, handedTo, causes };
 }
 
 test("a healthy leader stays leader", async () => {
-  const { care, live, told, handedTo } = patient();
+  const { care: detector, live, told, handedTo } = patient();
   await live(60_000);
-  assert.equal(care.trouble, undefined);
+  assert.equal(detector.trouble, undefined);
   assert.deepEqual(handedTo, []);
   assert.deepEqual(told, []);
 });
 
 test("a write that takes half an election timeout makes the leader transfer leadership, once", async () => {
-  const { clock, deps, care, live, told, handedTo, causes } = patient();
+  const { clock, deps, care: detector, live, told, handedTo, causes } = patient();
   await live(1_000);
   deps.writingSinceMs = clock.monotonicMs();
   await live(electionTimeoutMs / 2 - tickMs);
   assert.deepEqual(handedTo, []);
   await live(tickMs);
   assert.deepEqual(handedTo, [2n]);
-  assert.match(care.trouble ?? "", /a WAL write has been pending for 500 ms/);
+  assert.match(detector.trouble ?? "", /a WAL write has been pending for 500 ms/);
   await live(5_000);
   assert.deepEqual(handedTo, [2n]);
   assert.deepEqual(causes, ["disk"]);
@@ -61,42 +61,42 @@ test("a write that takes half an election timeout makes the leader transfer lead
 });
 
 test("an event loop blocked for half an election timeout makes the leader transfer leadership", async () => {
-  const { clock, care, live, handedTo, causes } = patient();
+  const { clock, care: detector, live, handedTo, causes } = patient();
   await live(1_000);
   await clock.advance(tickMs + electionTimeoutMs / 2);
-  care.check(tickMs);
+  detector.check(tickMs);
   assert.deepEqual(handedTo, [2n]);
   assert.deepEqual(causes, ["event-loop"]);
 });
 
 test("a full disk makes the leader transfer leadership", async () => {
-  const { deps, care, live, handedTo } = patient();
+  const { deps, care: detector, live, handedTo } = patient();
   deps.diskTrouble = "no space left on device";
   await live(tickMs);
   assert.deepEqual(handedTo, [2n]);
-  assert.equal(care.trouble, "no space left on device");
+  assert.equal(detector.trouble, "no space left on device");
 });
 
 test("when the symptom has been gone for long enough the member may lead again", async () => {
-  const { clock, deps, care, live, told } = patient();
+  const { clock, deps, care: detector, live, told } = patient();
   await live(1_000);
   deps.writingSinceMs = clock.monotonicMs();
   await live(1_000);
   deps.writingSinceMs = undefined;
   await live(recoveryMs - tickMs);
-  assert.notEqual(care.trouble, undefined);
+  assert.notEqual(detector.trouble, undefined);
   await live(tickMs);
-  assert.equal(care.trouble, undefined);
+  assert.equal(detector.trouble, undefined);
   assert.equal(told.at(-1), "member is fast enough to lead again");
 });
 
 test("a slow follower logs it and has no leadership to transfer", async () => {
-  const { deps, care, live, handedTo } = patient();
+  const { deps, care: detector, live, handedTo } = patient();
   deps.isLeader = false;
   deps.diskTrouble = "no space left on device";
   await live(1_000);
   assert.deepEqual(handedTo, []);
-  assert.notEqual(care.trouble, undefined);
+  assert.notEqual(detector.trouble, undefined);
 });
 
 test("a leader without a successor stays until there is one", async () => {

@@ -41,7 +41,7 @@ export class StallDetector {
   #state: State = { kind: "well" };
   #dueMs: MonotonicMs | undefined;
   #pauseMs = pauseMinMs;
-  #handedOverMs: MonotonicMs | undefined;
+  #transferredMs: MonotonicMs | undefined;
 
   constructor(deps: StallDetectorDeps) {
     this.#deps = deps;
@@ -61,13 +61,13 @@ export class StallDetector {
     const nowMs = this.#deps.clock.monotonicMs();
     const lateMs = this.#dueMs === undefined ? 0 : nowMs - this.#dueMs;
     this.#dueMs = nowMs + nextInMs;
-    const found = this.#examine(nowMs, lateMs);
-    if (found !== undefined) this.#fallIll({ ...found, lastSeenMs: nowMs });
+    const found = this.#detect(nowMs, lateMs);
+    if (found !== undefined) this.#markStalled({ ...found, lastSeenMs: nowMs });
     else this.#recover(nowMs);
-    if (this.#state.kind === "unwell") this.#stepAside(nowMs, this.#state);
+    if (this.#state.kind === "unwell") this.#transferLeadership(nowMs, this.#state);
   }
 
-  #examine(nowMs: MonotonicMs, lateMs: number): { readonly cause: Cause; readonly symptom: string } | undefined {
+  #detect(nowMs: MonotonicMs, lateMs: number): { readonly cause: Cause; readonly symptom: string } | undefined {
     const { diskTrouble, writingSinceMs } = this.#deps;
     if (diskTrouble !== undefined) return { cause: "disk", symptom: diskTrouble };
     const writingMs = writingSinceMs === undefined ? 0 : nowMs - writingSinceMs;
@@ -78,7 +78,7 @@ export class StallDetector {
     return { cause: "event-loop", symptom: `the event loop was blocked for ${Math.round(lateMs)} ms` };
   }
 
-  #fallIll(found: Omit<State & { kind: "unwell" }, "kind">): void {
+  #markStalled(found: Omit<State & { kind: "unwell" }, "kind">): void {
     if (this.#state.kind === "well") {
       this.#deps.logger.warn("member is too slow to lead", {
         cause: found.cause,
@@ -95,23 +95,23 @@ export class StallDetector {
     this.#state = { kind: "well" };
   }
 
-  #stepAside(nowMs: MonotonicMs, { cause, symptom, lastSeenMs }: State & { kind: "unwell" }): void {
+  #transferLeadership(nowMs: MonotonicMs, { cause, symptom, lastSeenMs }: State & { kind: "unwell" }): void {
     const { isLeader, successor, logger } = this.#deps;
     // Act only on a current symptom. Earlier ones were handled when they were seen.
     if (!isLeader || lastSeenMs !== nowMs || successor === undefined) return;
-    if (!this.#mayHandOver(nowMs)) return;
+    if (!this.#mayTransfer(nowMs)) return;
     logger.warn("slow leader is transferring leadership", { cause, symptom, to: successor.toString(16) });
     this.#deps.steppedAside(cause);
     this.#deps.handOver(successor);
   }
 
-  #mayHandOver(nowMs: MonotonicMs): boolean {
-    const sinceMs = this.#handedOverMs === undefined ? pauseMaxMs * 2 : nowMs - this.#handedOverMs;
+  #mayTransfer(nowMs: MonotonicMs): boolean {
+    const sinceMs = this.#transferredMs === undefined ? pauseMaxMs * 2 : nowMs - this.#transferredMs;
     if (sinceMs < this.#pauseMs) return false;
     // The backoff resets after twice the pause without a transfer.
     const isFirst = sinceMs >= 2 * this.#pauseMs;
     this.#pauseMs = isFirst ? pauseMinMs : Math.min(pauseMaxMs, this.#pauseMs * 2);
-    this.#handedOverMs = nowMs;
+    this.#transferredMs = nowMs;
     return true;
   }
 }

@@ -60,9 +60,9 @@ export class RangeParts {
     this.#leftCount -= payloads.length;
     this.#last = payloads.at(-1);
     const isLast = this.#leftCount === 0 || payloads.length === 0;
-    const answered = this.#keysOnly ? payloads.map(withoutValue) : payloads;
+    const returned = this.#keysOnly ? payloads.map(withoutValue) : payloads;
     const totals = isLast ? this.#whole : { ...this.#whole, more: false, count: 0 };
-    return { part: { ...totals, payloads: answered }, isLast };
+    return { part: { ...totals, payloads: returned }, isLast };
   }
 
   async #read(): Promise<readonly Payload[]> {

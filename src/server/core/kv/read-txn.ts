@@ -6,7 +6,7 @@ import { sliceRecordsMax } from "./open-range.ts";
 import { type OpenTxn, openTxn } from "./open-txn.ts";
 import type { ReadDeps } from "./read.ts";
 
-interface TxnReading extends Omit<ReadDeps, "store"> {
+interface ReadTxnDeps extends Omit<ReadDeps, "store"> {
   readonly state: Pick<ReplicatedState, "store" | "metrics" | "readLimits">;
 }
 
@@ -16,7 +16,7 @@ interface TxnReading extends Omit<ReadDeps, "store"> {
  * @throws {EtcdError | CompactedError | FutureRevisionError}
  */
 export async function readTxn(
-  { state, clock, largeReads, caller }: TxnReading,
+  { state, clock, largeReads, caller }: ReadTxnDeps,
   request: etcdserverpb.TxnRequest,
 ): Promise<TxnResult> {
   const { store, metrics, readLimits } = state;

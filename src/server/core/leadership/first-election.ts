@@ -11,8 +11,8 @@ interface FirstElectionDeps {
 }
 
 /** Interval and duration of the search for other members (etcd: adjustTicks). */
-const lookEveryMs = 50;
-const lookMaxMs = 5_000;
+const pollIntervalMs = 50;
+const pollMaxMs = 5_000;
 /** Reachable members needed for an election. */
 const activePeersMin = 2;
 /** Ticks left for a leader to send a message. */
@@ -24,7 +24,7 @@ const ticksLeft = 2;
  */
 export class FirstElection {
   readonly #deps: FirstElectionDeps;
-  #leftMs = lookMaxMs;
+  #leftMs = pollMaxMs;
   #timer: Timer | undefined;
 
   constructor(deps: FirstElectionDeps) {
@@ -37,9 +37,9 @@ export class FirstElection {
   }
 
   #arm(): void {
-    this.#timer = this.#deps.clock.after(lookEveryMs, () => {
+    this.#timer = this.#deps.clock.after(pollIntervalMs, () => {
       const { leader, activePeers, electionTicks, tick } = this.#deps;
-      this.#leftMs -= lookEveryMs;
+      this.#leftMs -= pollIntervalMs;
       if (leader() !== 0n) return;
       if (activePeers() >= activePeersMin) {
         for (let n = 0; n < electionTicks - ticksLeft; n++) tick();

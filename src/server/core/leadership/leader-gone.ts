@@ -15,14 +15,14 @@ interface LeaderGoneDeps {
 /**
  * Attempts in a member's first time slot, with exponential backoff: the others may learn of the loss a little later.
  */
-const firstAsks = 4;
+const firstSlotAttempts = 4;
 /**
  * The first delay as a fraction of a time slot: all attempts are in its first half, so that the responses arrive before
  * its end.
  */
 const firstPause = 1 / 16;
 
-interface Turns {
+interface CampaignSchedule {
   /** This member's position in the order of time slots, from 0. */
   readonly rank: number;
   readonly members: number;
@@ -71,26 +71,26 @@ export class LeaderGone {
     const lastMs = electionTimeoutMs + left.length * turnMs;
     this.stop();
     this.#attempt = { kind: "waiting", untilMs: 0 };
-    this.#askNext(asksOf({ rank, members: left.length, turnMs, lastMs }), raft.term);
+    this.#scheduleCampaign(campaignTimes({ rank, members: left.length, turnMs, lastMs }), raft.term);
   }
 
   stop(): void {
     this.#timer?.cancel();
   }
 
-  #askNext(asks: Iterator<number>, term: number, nowMs = 0): void {
-    const { value: nextMs, done } = asks.next();
+  #scheduleCampaign(times: Iterator<number>, term: number, nowMs = 0): void {
+    const { value: nextMs, done } = times.next();
     if (done === true) return;
     const { raft, clock } = this.#deps;
     this.#timer = clock.after(nextMs - nowMs, () => {
-      const mayAsk = raft.role === "follower" || raft.role === "preCandidate";
-      if (!mayAsk || raft.leader !== 0n || raft.term !== term) return;
-      this.#ask(nextMs);
-      this.#askNext(asks, term, nextMs);
+      const mayCampaign = raft.role === "follower" || raft.role === "preCandidate";
+      if (!mayCampaign || raft.leader !== 0n || raft.term !== term) return;
+      this.#campaign(nextMs);
+      this.#scheduleCampaign(times, term, nextMs);
     });
   }
 
-  #ask(nowMs: number): void {
+  #campaign(nowMs: number): void {
     const { raft, poke, heartbeatIntervalMs: turnMs } = this.#deps;
     // It has withdrawn for another member. Responses to its earlier requests may still arrive, and would make both of
     // them candidates.
@@ -105,9 +105,9 @@ export class LeaderGone {
 }
 
 /** When a member campaigns, in milliseconds after it learned of the loss. */
-function* asksOf({ rank, members, turnMs, lastMs }: Turns): Generator<number, undefined> {
+function* campaignTimes({ rank, members, turnMs, lastMs }: CampaignSchedule): Generator<number, undefined> {
   const firstMs = rank * turnMs;
-  for (let ask = 0; ask < firstAsks; ask++) yield firstMs + (2 ** ask - 1) * firstPause * turnMs;
+  for (let attempt = 0; attempt < firstSlotAttempts; attempt++) yield firstMs + (2 ** attempt - 1) * firstPause * turnMs;
   const roundMs = members * turnMs;
   for (let ms = firstMs + roundMs; ms <= lastMs; ms += roundMs) yield ms;
 }

@@ -39,7 +39,7 @@ export class Leadership {
   readonly loss: LeaderLoss;
   readonly #deps: LeadershipDeps;
   readonly #options: MemberOptions;
-  readonly #care: StallDetector;
+  readonly #stallDetector: StallDetector;
   readonly #gone: LeaderGone;
   #firstElection: FirstElection | undefined;
   /** When a leader last became known. */
@@ -53,11 +53,11 @@ export class Leadership {
     this.#options = options;
     this.watch = new LeaderWatch(leader, clock);
     this.loss = new LeaderLoss({ clock, electionTimeoutMs, leader });
-    this.#care = this.#createCare();
+    this.#stallDetector = this.#createStallDetector();
     this.#gone = new LeaderGone({ ...options, ...deps });
   }
 
-  #createCare(): StallDetector {
+  #createStallDetector(): StallDetector {
     const { raft, clock, logger, metrics, writingSinceMs, diskTrouble } = this.#deps;
     const successor = (): bigint | undefined => this.successor;
     return new StallDetector({
@@ -83,12 +83,12 @@ export class Leadership {
 
   /** Called at every tick. */
   tick(): void {
-    this.#care.check(this.#options.heartbeatIntervalMs);
+    this.#stallDetector.check(this.#options.heartbeatIntervalMs);
   }
 
   /** Why this member should not lead at the moment; undefined for a healthy one. */
   get slowness(): string | undefined {
-    return this.#care.trouble;
+    return this.#stallDetector.trouble;
   }
 
   start(): void {

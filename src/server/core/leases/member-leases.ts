@@ -1,6 +1,6 @@
 import { type Clock, EtcdError, etcdError } from "../../../platform/base/index.ts";
 import type { LeaseGranted, ReplicatedState, RequestKind, ResultOf } from "../../../store/apply/index.ts";
-import { type Identity, nobody } from "../../../store/auth/index.ts";
+import { type Identity, anonymous } from "../../../store/auth/index.ts";
 import type { Checkpoint, LeaseLeft, Lessor } from "../../../store/lease/index.ts";
 import { Slicer } from "../../../store/mvcc/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
@@ -56,7 +56,7 @@ export class MemberLeases {
     this.#deps = deps;
   }
 
-  async grant(request: etcdserverpb.LeaseGrantRequest, who: Identity = nobody): Promise<LeaseGranted> {
+  async grant(request: etcdserverpb.LeaseGrantRequest, who: Identity = anonymous): Promise<LeaseGranted> {
     this.#deps.state.auth.check(who, { to: "enter" });
     const id = request.id === 0n ? this.#freshId() : request.id;
     const ttlMin = BigInt(this.#deps.state.lessor.minTtlSeconds);
@@ -81,7 +81,7 @@ export class MemberLeases {
   }
 
   /** Returns the revision at which the lease and its keys were deleted. */
-  async revoke(id: bigint, who: Identity = nobody): Promise<number> {
+  async revoke(id: bigint, who: Identity = anonymous): Promise<number> {
     this.#deps.state.auth.check(who, { to: "enter" });
     const leaseRevoke = LeaseRevokeRequest.create({ id });
     return this.#deps.write({ leaseRevoke }, who);
@@ -132,14 +132,14 @@ export class MemberLeases {
   }
 
   /** The lease's full TTL in seconds; 0 if it does not exist. Renewing an expired lease waits for its revocation. */
-  async renew(id: bigint, who: Identity = nobody): Promise<bigint> {
+  async renew(id: bigint, who: Identity = anonymous): Promise<bigint> {
     const { leaderClient, queries, state } = this.#deps;
     state.auth.check(who, { to: "enter" });
     state.auth.check(who, { to: "write all", keys: state.lessor.keysOf(id) });
     return leaderClient.ask({
       what: "renewal of a lease",
-      here: () => this.#renewHere(id),
-      there: (member) => queries.renewLease(member, id).catch(zeroIfGone),
+      runLocally: () => this.#renewHere(id),
+      forwardTo: (member) => queries.renewLease(member, id).catch(zeroIfGone),
       isFinal: () => false,
     });
   }
@@ -188,17 +188,17 @@ export class MemberLeases {
   }
 
   /** Also works for a lease granted a moment ago: the leader first applies its log. */
-  async timeToLive(query: LeaseQuery, who: Identity = nobody): Promise<PeerLease> {
+  async timeToLive(query: LeaseQuery, who: Identity = anonymous): Promise<PeerLease> {
     const { leaderClient, queries, barrier, state } = this.#deps;
     state.auth.check(who, { to: "enter" });
     const response = await leaderClient.ask({
       what: "time to live of a lease",
-      here: async () => {
+      runLocally: async () => {
         if (!state.lessor.isPrimary) return undefined;
         await barrier.wait();
         return this.#timeToLiveHere(query);
       },
-      there: (member) => queries.leaseTimeToLive(member, query),
+      forwardTo: (member) => queries.leaseTimeToLive(member, query),
       isFinal: () => false,
     });
     if (query.keys) await this.#checkRead(who, response.keys);
@@ -209,7 +209,7 @@ export class MemberLeases {
   async #checkRead(who: Identity, keys: readonly string[]): Promise<void> {
     const { state, clock } = this.#deps;
     const { revision } = state.auth;
-    if (keys.length === 0 || state.auth.refusal(who, { to: "administer" }) === undefined) return;
+    if (keys.length === 0 || state.auth.findRejection(who, { to: "administer" }) === undefined) return;
     const slicer = new Slicer(clock);
     for (const key of keys) {
       state.auth.check(who, { to: "read", key, end: "" });

@@ -49,7 +49,7 @@ export class Maintenance {
     this.#committer = this.#createCommitter();
     this.#pump = new WatchPump({ hub, state, clock, failed, progressNotifyMs: options.watchProgressNotifyMs });
     this.#compactions = new CompactionRunner(deps);
-    this.#leases = this.#createLeaseKeeper();
+    this.#leases = this.#createLeaseExpirer();
   }
 
   start(): void {
@@ -108,7 +108,7 @@ export class Maintenance {
     return new BackendCommitter({ state, clock, committed, failed }, { intervalMs, entriesMax });
   }
 
-  #createLeaseKeeper(): LeaseExpirer {
+  #createLeaseExpirer(): LeaseExpirer {
     const { state, clock, logger, metrics, member } = this.#deps;
     return new LeaseExpirer({
       state,

@@ -39,14 +39,14 @@ export class WatchPump {
     this.#timer?.cancel();
   }
 
-  #keepTime(): void {
+  #scheduleTick(): void {
     const { hub, clock, progressNotifyMs } = this.#deps;
     if (this.#timer !== undefined || this.#stopped || hub.metrics.streams === 0) return;
     const tickMs = Math.min(tickMsMax, Math.max(tickMsMin, Math.floor(progressNotifyMs / 10)));
     this.#timer = clock.after(tickMs, () => {
       this.#timer = undefined;
       hub.tick(clock.monotonicMs());
-      this.#keepTime();
+      this.#scheduleTick();
     });
   }
 
@@ -78,7 +78,7 @@ export class WatchPump {
     // In the same tick as the hub's "idle": a watcher that lags from now on wakes the pump again.
     this.#running = false;
     lease?.release();
-    this.#keepTime();
+    this.#scheduleTick();
   }
 }
 

@@ -45,8 +45,8 @@ export class MemberAlarms {
   active(): Alarms {
     const { state, id, diskTrouble } = this.#deps;
     const alarms = state.alarms.list(AlarmType.NONE);
-    const told = alarms.some((a) => a.alarm === AlarmType.NOSPACE && a.memberId === id);
-    if (diskTrouble() === undefined || told) return alarms;
+    const isRaised = alarms.some((a) => a.alarm === AlarmType.NOSPACE && a.memberId === id);
+    if (diskTrouble() === undefined || isRaised) return alarms;
     return [...alarms, AlarmMember.create({ memberId: id, alarm: AlarmType.NOSPACE })];
   }
 

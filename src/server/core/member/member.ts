@@ -24,7 +24,7 @@ import {
   type ResultOf,
   type TxnResult,
 } from "../../../store/apply/index.ts";
-import { type Identity, type Need, nobody } from "../../../store/auth/index.ts";
+import { type Identity, type Need, anonymous } from "../../../store/auth/index.ts";
 import { type Downgrade, hasReachedTarget, type Sha1, storageVersionOf } from "../../../store/membership/index.ts";
 import type { KeyState, KeyValueHash } from "../../../store/mvcc/index.ts";
 import type { WatchHub, WatchSink, WatchStream } from "../../../store/watch/index.ts";
@@ -169,7 +169,7 @@ export class Member {
   /** Returns synchronously if possible, and returns a promise only if it must wait. */
   range(
     request: etcdserverpb.RangeRequest,
-    who: Identity = nobody,
+    who: Identity = anonymous,
     caller: Cancellable = neverCancelled,
   ): RangeResult | Promise<RangeResult> {
     const ready = request.serializable ? undefined : this.#deps.barrier.wait();
@@ -229,7 +229,7 @@ export class Member {
   }
 
   /** The response in parts, for a request that neither sorts nor filters. The caller must release it. */
-  async rangeParts(request: etcdserverpb.RangeRequest, who: Identity = nobody): Promise<RangeParts> {
+  async rangeParts(request: etcdserverpb.RangeRequest, who: Identity = anonymous): Promise<RangeParts> {
     const { barrier, state } = this.#deps;
     if (!request.serializable) await barrier.wait();
     const checkAccess = (): void => state.auth.check(who, needOfRange(request));
@@ -249,7 +249,7 @@ export class Member {
   /** A transaction with only ranges does not need the log. */
   async txn(
     request: etcdserverpb.TxnRequest,
-    who: Identity = nobody,
+    who: Identity = anonymous,
     caller: Cancellable = neverCancelled,
   ): Promise<TxnResult> {
     if (!isReadOnly(request)) return withRevisionChecks(request, (txn) => this.#write({ txn }, who));
@@ -315,7 +315,7 @@ export class Member {
   /** Rejects requests that would grow a full store before they cost anything, and raises the alarm. */
   async #write<Fields extends Partial<etcdserverpb.InternalRaftRequest>>(
     fields: Fields,
-    who: Identity = nobody,
+    who: Identity = anonymous,
   ): Promise<ResultOf<keyof Fields & RequestKind>> {
     const { state, proposer } = this.#deps;
     const late = this.users.confirm(who, fields);

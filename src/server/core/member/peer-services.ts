@@ -1,4 +1,4 @@
-import { etcdError, idText } from "../../../platform/base/index.ts";
+import { etcdError, formatHexId } from "../../../platform/base/index.ts";
 import { encodeMembers } from "../../../store/membership/index.ts";
 import { V2Error } from "../../../store/v2store/index.ts";
 import type { PeerCaller } from "../../peer/index.ts";
@@ -29,7 +29,7 @@ export function peerServices({ member, cluster }: { member(): Member; readonly c
       const { id, raft } = member();
       const { leader, lastTerm, lastIndex } = raft;
       const { revision } = member().header();
-      return { member: idText(id), leader: idText(leader), lastTerm, lastIndex, revision };
+      return { member: formatHexId(id), leader: formatHexId(leader), lastTerm, lastIndex, revision };
     },
     copyStore: (caller) => {
       requireAdministrator(member(), caller);

@@ -1,4 +1,4 @@
-import { idText, type Logger } from "../../../platform/base/index.ts";
+import { formatHexId, type Logger } from "../../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../../platform/host/index.ts";
 import {
   type ConfChange,
@@ -20,9 +20,9 @@ import {
   encodeV2State,
   isNewer,
   type MembershipStore,
-  minorText,
-  rejectionOfVersion,
-  type StatedChange,
+  formatMinorVersion,
+  checkOwnVersion,
+  type PublishedChange,
 } from "../../../store/membership/index.ts";
 import { type etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
@@ -33,7 +33,7 @@ export type { ClusterMember };
 /** How a change is encoded in the log. "new": in the fields of InternalRaftRequest that 3.5 introduced. */
 export type ChangeForm = V2Form | "new";
 
-type StatementListener = (change: StatedChange, form: ChangeForm) => void;
+type PublicationListener = (change: PublishedChange, form: ChangeForm) => void;
 
 /** What has changed; "replaced": everything, by a snapshot. */
 export type ClusterEvent = "version" | "publication" | "downgrade" | "replaced";
@@ -53,20 +53,20 @@ interface ClusterDeps {
 export class Cluster {
   #deps: ClusterDeps;
   #onVersionLowered: () => void = () => undefined;
-  #onStated: StatementListener = () => undefined;
+  #onStated: PublicationListener = () => undefined;
   readonly #listeners = new Set<(event: ClusterEvent) => void>();
 
   constructor(deps: ClusterDeps) {
     this.#deps = deps;
-    this.#showVersion(undefined);
+    this.#updateVersionMetric(undefined);
   }
 
   /** A leader's snapshot has replaced the membership. @throws {Error} if this program is too old for it */
   replaceMembership(membership: MembershipStore): void {
     const before = this.version;
     this.#deps = { ...this.#deps, membership };
-    this.#showVersion(before);
-    this.#tell("replaced");
+    this.#updateVersionMetric(before);
+    this.#emit("replaced");
     this.checkOwnVersion();
   }
 
@@ -99,7 +99,7 @@ export class Cluster {
   }
 
   /** Calls back after each published change. */
-  onStated(listener: StatementListener): void {
+  onStated(listener: PublicationListener): void {
     this.#onStated = listener;
   }
 
@@ -120,7 +120,7 @@ export class Cluster {
   /** @throws {Error} if this program is too old for the cluster */
   checkOwnVersion(): void {
     const { membership, ownVersion } = this.#deps;
-    const rejection = rejectionOfVersion(ownVersion, membership);
+    const rejection = checkOwnVersion(ownVersion, membership);
     if (rejection !== undefined) throw new Error(rejection);
   }
 
@@ -172,7 +172,7 @@ export class Cluster {
     const change = decodeConfChange(decoded);
     membership.validate(change);
     membership.applyConfiguration(change);
-    logger.info("applied a configuration change", { kind: change.kind, "member-id": idText(decoded.nodeId) });
+    logger.info("applied a configuration change", { kind: change.kind, "member-id": formatHexId(decoded.nodeId) });
   }
 
   /** The form in which 3.4 and 3.5 members publish attributes and the cluster's version. Anything else is ignored. */
@@ -199,30 +199,30 @@ export class Cluster {
     membership.applyCluster(change, { isHidden: form === "hidden" });
     if (change.kind !== "downgrade") this.#onStated(change, form);
     if (change.kind !== "version") {
-      this.#tell(change.kind === "attributes" ? "publication" : "downgrade");
+      this.#emit(change.kind === "attributes" ? "publication" : "downgrade");
       return;
     }
-    this.#showVersion(before);
-    this.#tell("version");
-    if (change.version !== before) this.#tellVersion(before, change.version);
+    this.#updateVersionMetric(before);
+    this.#emit("version");
+    if (change.version !== before) this.#logVersionChange(before, change.version);
     this.checkOwnVersion();
     if (before !== undefined && isNewer(before, change.version)) this.#onVersionLowered();
   }
 
-  #tell(event: ClusterEvent): void {
+  #emit(event: ClusterEvent): void {
     for (const listener of this.#listeners) listener(event);
   }
 
-  #showVersion(before: string | undefined): void {
+  #updateVersionMetric(before: string | undefined): void {
     const gauge = this.#deps.metrics.etcd_cluster_version;
     const { version } = this;
-    if (before !== undefined) gauge.labels(minorText(before)).set(0);
-    if (version !== undefined) gauge.labels(minorText(version)).set(1);
+    if (before !== undefined) gauge.labels(formatMinorVersion(before)).set(0);
+    if (version !== undefined) gauge.labels(formatMinorVersion(version)).set(1);
   }
 
-  #tellVersion(from: string | undefined, to: string): void {
+  #logVersionChange(from: string | undefined, to: string): void {
     const { identity, logger } = this.#deps;
-    const ids = { "cluster-id": idText(identity.clusterId), "local-member-id": idText(identity.memberId) };
+    const ids = { "cluster-id": formatHexId(identity.clusterId), "local-member-id": formatHexId(identity.memberId) };
     if (from === undefined) {
       logger.info("set initial cluster version", { ...ids, "cluster-version": to });
     } else {

@@ -1,18 +1,18 @@
 import { etcdError, type Logger } from "../../../platform/base/index.ts";
 import { isKnownToAll } from "../../../store/apply/index.ts";
 import {
-  canAllFollow,
+  allMembersSupport,
   checkDowngrade,
   checkDowngradeCancel,
   type Downgrade,
   hasReachedTarget,
-  minorText,
+  formatMinorVersion,
   nextClusterVersion,
 } from "../../../store/membership/index.ts";
 import { membershippb } from "../../../wire/protobuf/index.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { Cluster } from "./cluster.ts";
-import { type VersionSources, versionsOfMembers } from "./member-versions.ts";
+import { type VersionSources, fetchMemberVersions } from "./member-versions.ts";
 import { type ChangeProposer, proposeChange } from "./propose-change.ts";
 
 const { DowngradeInfoSetRequest } = membershippb;
@@ -60,7 +60,7 @@ export class Downgrades {
     await barrier.wait();
     const version = checkDowngrade(cluster.versions, target);
     const isNext = cluster.versions.downgrade.enabled;
-    if (isNext && !canAllFollow(await versionsOfMembers(this.#deps), version)) {
+    if (isNext && !allMembersSupport(await fetchMemberVersions(this.#deps), version)) {
       throw etcdError("DowngradeInProcess");
     }
     return version;
@@ -86,7 +86,7 @@ export class Downgrades {
     const { clusterVersion } = cluster.versions;
     checkDowngradeCancel(cluster.versions);
     const downgradeInfoSet = DowngradeInfoSetRequest.create();
-    if (!isKnownToAll({ downgradeInfoSet }, clusterVersion)) await this.#riseAgain();
+    if (!isKnownToAll({ downgradeInfoSet }, clusterVersion)) await this.#restoreVersion();
     await proposer.request({ downgradeInfoSet });
     return this.#version();
   }
@@ -95,10 +95,10 @@ export class Downgrades {
    * The version was already lowered, so there may be older members: only raising it signals the cancellation to all of
    * them.
    */
-  async #riseAgain(): Promise<void> {
+  async #restoreVersion(): Promise<void> {
     const { cluster, proposer } = this.#deps;
     const { clusterVersion } = cluster.versions;
-    const members = await versionsOfMembers(this.#deps);
+    const members = await fetchMemberVersions(this.#deps);
     const servers = members.map((member) => member?.server);
     const next = nextClusterVersion({ clusterVersion, downgrade: notEnabled, servers });
     if (next === undefined) throw etcdError("NotCapable");
@@ -108,7 +108,7 @@ export class Downgrades {
   #version(): string {
     const { version } = this.#deps.cluster;
     if (version === undefined) throw etcdError("ClusterVersionUnavailable");
-    return minorText(version);
+    return formatMinorVersion(version);
   }
 }
 

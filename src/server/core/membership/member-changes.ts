@@ -46,7 +46,7 @@ interface ChangeDeps {
 }
 
 /** After this time a leader is removed even if it has not transferred leadership. */
-const relieveMs = 1_000;
+const transferTimeoutMs = 1_000;
 
 type Members = readonly ClusterMember[];
 
@@ -91,12 +91,12 @@ export class MemberChanges {
     const { cluster, strictReconfigCheck } = this.#deps;
     if (strictReconfigCheck) checkRemoval(cluster.members(), { id, reach: this.#reach() });
     checkNotLastVoter(cluster.members(), id);
-    await this.#relieve(id);
+    await this.#transferBeforeRemoval(id);
     return this.#propose({ kind: "remove", id });
   }
 
   /** A leader transfers leadership before it is removed: otherwise the others would wait for an election timeout. */
-  async #relieve(id: bigint): Promise<void> {
+  async #transferBeforeRemoval(id: bigint): Promise<void> {
     const { ownId, cluster, leaderWatch, transfer, activeSinceMs } = this.#deps;
     if (leaderWatch.leader !== id) return;
     const members = (): Members => cluster.members().filter((member) => member.id !== id);
@@ -104,7 +104,7 @@ export class MemberChanges {
     const successor = isOwnFit ? ownId : longestConnected({ ownId, members, activeSinceMs });
     if (successor === undefined) return;
     transfer(successor);
-    await leaderWatch.until((leader) => leader !== id && leader !== 0n, relieveMs);
+    await leaderWatch.until((leader) => leader !== id && leader !== 0n, transferTimeoutMs);
   }
 
   /** The URLs are kept in the given order. (etcd does not check them, and crashes on an invalid one.) */
@@ -121,8 +121,8 @@ export class MemberChanges {
     const { leaderClient, queries, barrier } = this.#deps;
     return leaderClient.ask({
       what: "promotion of a learner",
-      here: () => this.#promoteHere(id),
-      there: async (member) => {
+      runLocally: () => this.#promoteHere(id),
+      forwardTo: async (member) => {
         await queries.promote(member, id, token);
         await barrier.wait();
         return this.#deps.cluster.members();

@@ -1,5 +1,5 @@
 import { etcdError, type MonotonicMs } from "../../../platform/base/index.ts";
-import { isDecided, isNewer, type MemberVersion } from "../../../store/membership/index.ts";
+import { isVersionDecided, isNewer, type MemberVersion } from "../../../store/membership/index.ts";
 import type { PeerQueries } from "../../peer/index.ts";
 import type { Cluster } from "./cluster.ts";
 
@@ -12,7 +12,7 @@ export interface VersionSources {
 }
 
 /** The version of each member; undefined for one that does not respond. */
-export function versionsOfMembers({
+export function fetchMemberVersions({
   ownId,
   ownVersion,
   cluster,
@@ -44,7 +44,7 @@ export async function findOldestVersion({
   queries,
   activeSinceMs,
 }: OldestVersionSources): Promise<string | undefined> {
-  if (isDecided(cluster.version)) return cluster.version;
+  if (isVersionDecided(cluster.version)) return cluster.version;
   const connected = cluster.members().filter(({ id }) => activeSinceMs(id) !== undefined);
   const versions = await Promise.all(connected.map(({ id }) => queries.version(id))).catch((cause: unknown) => {
     throw etcdError("Unhealthy", { cause });

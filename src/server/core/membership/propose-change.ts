@@ -1,9 +1,9 @@
 import {
   encodeClusterChange,
   encodeV2Change,
-  has34,
-  isDecided,
-  type StatedChange,
+  hasV34Members,
+  isVersionDecided,
+  type PublishedChange,
 } from "../../../store/membership/index.ts";
 import { proposeHidden, type V2Proposer } from "../consensus/hidden-v2.ts";
 import type { ChangeForm } from "./cluster.ts";
@@ -15,10 +15,10 @@ export type ChangeProposer = V2Proposer;
  * started yet may be either, so the change is visible only to appliances; `Republisher` republishes it for the others
  * later. For a version change, the new version decides the form: all members run at least that.
  */
-export function formFor(change: StatedChange, clusterVersion: string | undefined): ChangeForm {
+export function formFor(change: PublishedChange, clusterVersion: string | undefined): ChangeForm {
   const version = change.kind === "version" ? change.version : clusterVersion;
-  if (!isDecided(version)) return "hidden";
-  return has34(version) ? "old" : "new";
+  if (!isVersionDecided(version)) return "hidden";
+  return hasV34Members(version) ? "old" : "new";
 }
 
 /**
@@ -27,7 +27,7 @@ export function formFor(change: StatedChange, clusterVersion: string | undefined
  */
 export function proposeChange(
   proposer: ChangeProposer,
-  change: StatedChange,
+  change: PublishedChange,
   clusterVersion: string | undefined,
 ): Promise<unknown> {
   switch (formFor(change, clusterVersion)) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
-import { decodeV2Request, type StatedChange } from "../../../store/membership/index.ts";
+import { decodeV2Request, type PublishedChange } from "../../../store/membership/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { ChangeForm, Cluster } from "./cluster.ts";
 import type { ChangeProposer } from "./propose-change.ts";
@@ -9,12 +9,12 @@ import { Republisher } from "./republisher.ts";
 
 const silent = () => undefined;
 const logger = { debug: silent, info: silent, warn: silent, error: silent };
-const published = (id: bigint): StatedChange => ({
+const published = (id: bigint): PublishedChange => ({
   kind: "attributes",
   id,
   attributes: { name: `m${id}`, clientUrls: [] },
 });
-const versionSet = (version: string): StatedChange => ({ kind: "version", version });
+const versionSet = (version: string): PublishedChange => ({ kind: "version", version });
 
 /** Member `ownId` of 1, 2 and 3, in a cluster with this version. */
 function start(version: string | undefined, ownId = 1n) {
@@ -40,13 +40,13 @@ function start(version: string | undefined, ownId = 1n) {
     },
     v2Request: async (request: etcdserverpb.Request) => {
       proposed.push(request.path);
-      state(decodeV2Request(request) as StatedChange, "old");
+      state(decodeV2Request(request) as PublishedChange, "old");
     },
   } as unknown as ChangeProposer;
   const barrier = { wait: (): Promise<void> | undefined => undefined };
   const deps = { ownId, cluster: cluster as unknown as Cluster, proposer, barrier, clock, logger };
   const restating = new Republisher(deps);
-  const say = (change: StatedChange, form: ChangeForm): void => {
+  const say = (change: PublishedChange, form: ChangeForm): void => {
     if (change.kind === "version") cluster.version = change.version;
     state(change, form);
   };

@@ -1,5 +1,5 @@
 import type { Clock, Logger, Timer } from "../../../platform/base/index.ts";
-import type { StatedChange } from "../../../store/membership/index.ts";
+import type { PublishedChange } from "../../../store/membership/index.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { ChangeForm, Cluster } from "./cluster.ts";
 import { type ChangeProposer, formFor, proposeChange } from "./propose-change.ts";
@@ -16,7 +16,7 @@ interface RepublisherDeps {
 /**
  * Delay between members' time slots. A member republishes a change only if the previous one has not done so by then.
  */
-const turnMs = 500;
+const slotMs = 500;
 
 /** A change is republished when a later form becomes possible. */
 const forms: readonly ChangeForm[] = ["hidden", "old", "new"];
@@ -28,8 +28,8 @@ const forms: readonly ChangeForm[] = ["hidden", "old", "new"];
 export class Republisher {
   readonly #deps: RepublisherDeps;
   /** Changes not published in the new form: by member, and the version under 0. */
-  readonly #left = new Map<bigint, { readonly change: StatedChange; readonly form: ChangeForm }>();
-  #turn: Timer | undefined;
+  readonly #left = new Map<bigint, { readonly change: PublishedChange; readonly form: ChangeForm }>();
+  #timer: Timer | undefined;
 
   constructor(deps: RepublisherDeps) {
     this.#deps = deps;
@@ -43,17 +43,17 @@ export class Republisher {
 
   stop(): void {
     this.#left.clear();
-    this.#turn?.cancel();
+    this.#timer?.cancel();
   }
 
   #plan(): void {
     const { ownId, cluster, clock } = this.#deps;
-    if (this.#turn !== undefined || this.#readable().length === 0) return;
+    if (this.#timer !== undefined || this.#readable().length === 0) return;
     const place = cluster.members().findIndex(({ id }) => id === ownId);
-    this.#turn = clock.after(Math.max(place, 0) * turnMs, () => void this.#restate());
+    this.#timer = clock.after(Math.max(place, 0) * slotMs, () => void this.#republish());
   }
 
-  #readable(): readonly StatedChange[] {
+  #readable(): readonly PublishedChange[] {
     const { version } = this.#deps.cluster;
     const due = [...this.#left.values()].filter(({ change, form }) => {
       const isTrue = change.kind !== "version" || change.version === version;
@@ -62,7 +62,7 @@ export class Republisher {
     return due.map(({ change }) => change);
   }
 
-  async #restate(): Promise<void> {
+  async #republish(): Promise<void> {
     const { barrier, cluster, proposer, logger } = this.#deps;
     try {
       // This member may be replaying old entries.
@@ -73,6 +73,6 @@ export class Republisher {
       const reason = error instanceof Error ? error.message : String(error);
       logger.warn("failed to republish attributes or the cluster version for upstream members", { error: reason });
     }
-    this.#turn = undefined;
+    this.#timer = undefined;
   }
 }

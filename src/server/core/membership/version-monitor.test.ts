@@ -85,7 +85,7 @@ function startMonitor() {
 
 test("a new leader sets a cluster version at once, and the right one when all members have responded", async () => {
   const { clock, servers, versions, forms, monitor, pass } = startMonitor();
-  monitor.lookNow();
+  monitor.checkNow();
   await clock.yield();
   assert.equal(versions.clusterVersion, "3.0.0");
   await pass();
@@ -110,7 +110,7 @@ test("a new leader does not set a version before it has applied the one in its l
   const { clock, barrier, versions, forms, monitor } = startMonitor();
   const caughtUp = Promise.withResolvers<void>();
   barrier.wait = () => caughtUp.promise;
-  monitor.lookNow();
+  monitor.checkNow();
   await clock.yield();
   versions.clusterVersion = "3.5.0";
   caughtUp.resolve();
@@ -122,7 +122,7 @@ test("a new leader does not set a version before it has applied the one in its l
 test("a former leader leaves it to the next leader", async () => {
   const { clock, raft, versions, monitor, pass } = startMonitor();
   raft.isLeader = false;
-  monitor.lookNow();
+  monitor.checkNow();
   await pass();
   assert.equal(versions.clusterVersion, undefined);
   assert.equal(clock.pendingTimers, 0);
@@ -131,7 +131,7 @@ test("a former leader leaves it to the next leader", async () => {
 test("a version that could not be set is set at the next check", async () => {
   const { clock, versions, warnings, outcomes, monitor, pass } = startMonitor();
   outcomes.push(etcdError("Timeout"));
-  monitor.lookNow();
+  monitor.checkNow();
   await clock.yield();
   assert.deepEqual(warnings, ["failed to update cluster version"]);
   await pass();
@@ -144,7 +144,7 @@ test("a downgrade ends when all members run its target version", async () => {
   servers.set(3n, "3.5.1");
   versions.clusterVersion = "3.5.0";
   versions.downgrade = { enabled: true, targetVersion: "3.5.0" };
-  monitor.lookNow();
+  monitor.checkNow();
   await clock.yield();
   assert.equal(cancelled(), 1);
   monitor.stop();
@@ -152,7 +152,7 @@ test("a downgrade ends when all members run its target version", async () => {
 
 test("a member with a new version is noticed when it publishes its attributes, also during a check", async () => {
   const { clock, servers, versions, monitor, tell } = startMonitor();
-  monitor.lookNow();
+  monitor.checkNow();
   servers.set(3n, "3.4.23");
   tell("publication");
   for (let turn = 0; turn < 5; turn++) await clock.yield();

@@ -5,7 +5,7 @@ import { membershippb } from "../../../wire/protobuf/index.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Downgrades } from "./downgrades.ts";
-import { type VersionSources, versionsOfMembers } from "./member-versions.ts";
+import { type VersionSources, fetchMemberVersions } from "./member-versions.ts";
 import { type ChangeProposer, proposeChange } from "./propose-change.ts";
 
 const { DowngradeInfoSetRequest } = membershippb;
@@ -27,24 +27,24 @@ export const versionIntervalMs = 4_000;
 export class VersionMonitor {
   readonly #deps: MonitorDeps;
   #timer: Timer | undefined;
-  #looking = false;
+  #checking = false;
   #checkedTerm = 0;
-  #isNewsSince = false;
+  #isRecheckDue = false;
   #stopped = false;
 
   constructor(deps: MonitorDeps) {
     this.#deps = deps;
     // A member may have started another version, or is about to.
     deps.cluster.onChange((event) => {
-      const isNews = event === "publication" || event === "downgrade";
-      if (isNews && deps.raft.isLeader) this.lookNow();
+      const isRelevant = event === "publication" || event === "downgrade";
+      if (isRelevant && deps.raft.isLeader) this.checkNow();
     });
   }
 
   /** Call this when this member becomes the leader. */
-  lookNow(): void {
+  checkNow(): void {
     this.#timer?.cancel();
-    void this.#look().then(() => this.#arm());
+    void this.#check().then(() => this.#arm());
   }
 
   stop(): void {
@@ -55,16 +55,16 @@ export class VersionMonitor {
   #arm(): void {
     this.#timer?.cancel();
     if (this.#stopped || !this.#deps.raft.isLeader) return;
-    this.#timer = this.#deps.clock.after(versionIntervalMs, () => this.lookNow());
+    this.#timer = this.#deps.clock.after(versionIntervalMs, () => this.checkNow());
   }
 
-  async #look(): Promise<void> {
-    this.#isNewsSince = this.#looking;
-    if (this.#looking) return;
-    this.#looking = true;
+  async #check(): Promise<void> {
+    this.#isRecheckDue = this.#checking;
+    if (this.#checking) return;
+    this.#checking = true;
     try {
       await this.#catchUp();
-      const members = await versionsOfMembers(this.#deps);
+      const members = await fetchMemberVersions(this.#deps);
       const servers = members.map((member) => member?.server);
       if (this.#stopped || !this.#deps.raft.isLeader) return;
       await this.#setVersion(servers);
@@ -74,9 +74,9 @@ export class VersionMonitor {
       const reason = error instanceof Error ? error.message : String(error);
       this.#deps.logger.warn("failed to update cluster version", { error: reason });
     } finally {
-      this.#looking = false;
+      this.#checking = false;
     }
-    if (this.#isNewsSince && !this.#stopped) await this.#look();
+    if (this.#isRecheckDue && !this.#stopped) await this.#check();
   }
 
   /** A new leader may not have applied the entries that set the version or added a member. */

@@ -65,13 +65,13 @@ export const clientSnapshotsMax = 4;
 /** How long preparing a client's snapshot may block the event loop at a time. */
 export const clientSnapshotSliceMs = 1;
 /** Pause between two chunks while there are writes: 1 GB then takes some 27 s, and 4 s without writes. */
-export const clientSnapshotRestMs = 4;
+export const clientSnapshotPauseMs = 4;
 
 /**
  * Under load, a follower whose own clients do not wait for a commit index learns it at the latest after this time, if
  * no append carries it before. Its watchers and serializable readers may be behind by as much.
  */
-export const commitNewsMaxMs = 2;
+export const commitBroadcastMaxMs = 2;
 
 /** Interval for checking leases, and maximum number revoked per pass (etcd: lessor). */
 export const leaseExpiryIntervalMs = 500;

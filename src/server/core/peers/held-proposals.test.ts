@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { MessageType, type ReceivedMessage } from "../../../raft/index.ts";
-import { messageInTest } from "../../../raft/testing/message-in-test.ts";
+import { testMessage } from "../../../raft/testing/test-message.ts";
 import { heldProposalBytesMax, heldProposalMaxMs } from "../options/limits.ts";
 import { HeldProposals } from "./held-proposals.ts";
 
 function proposal(data: Buffer): ReceivedMessage {
   const entries = [{ term: 0, index: 0, type: 0, data }] as const;
-  return messageInTest({ type: MessageType.prop, to: 1n, from: 2n, term: 0, entries });
+  return testMessage({ type: MessageType.prop, to: 1n, from: 2n, term: 0, entries });
 }
 
 function start() {

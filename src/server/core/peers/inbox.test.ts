@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { MessageType, RaftError, type ReceivedMessage } from "../../../raft/index.ts";
-import { messageInTest } from "../../../raft/testing/message-in-test.ts";
+import { testMessage } from "../../../raft/testing/test-message.ts";
 import { unwrittenBytesMax } from "../options/limits.ts";
 import { Inbox } from "./inbox.ts";
 
@@ -13,7 +13,7 @@ function append(bytes: number): ReceivedMessage {
 
 const block = Buffer.alloc(unwrittenBytesMax + 1);
 const zeros = (bytes: number): Buffer => block.subarray(0, bytes);
-const empty: ReceivedMessage = messageInTest({ to: 1n, from: 2n });
+const empty: ReceivedMessage = testMessage({ to: 1n, from: 2n });
 
 function startInbox() {
   const stepped: ReceivedMessage[] = [];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { MessageType, RaftError, type RaftNode, type ReceivedMessage } from "../../../raft/index.ts";
-import { messageInTest } from "../../../raft/testing/message-in-test.ts";
+import { testMessage } from "../../../raft/testing/test-message.ts";
 import type { PeerHandler, PeerTransport } from "../../peer/index.ts";
 import type { RaftLoop } from "../consensus/raft-loop.ts";
 import type { Cluster } from "../membership/cluster.ts";
@@ -62,7 +62,7 @@ function startPeers() {
   return { peers, handler, transport, raft, said };
 }
 
-const append = messageInTest({ type: MessageType.app, from: 2n, to: 1n });
+const append = testMessage({ type: MessageType.app, from: 2n, to: 1n });
 
 test("messages of other members are passed to the raft node, and the loop runs", () => {
   const { peers, handler, said } = startPeers();
@@ -94,7 +94,7 @@ test("this member's messages are passed to the transport, which knows the other 
   peers.membersChanged();
   peers.send([append, append]);
   const body = { format: "bolt" as const, sizeBytes: 0, chunks: async function* () {}, close() {} };
-  peers.sendSnapshot(messageInTest({ type: MessageType.snap, to: 2n }), body);
+  peers.sendSnapshot(testMessage({ type: MessageType.snap, to: 2n }), body);
   assert.deepEqual(said(), ["set 2 http://b", "send 2", "send snapshot to 2"]);
   assert.deepEqual([peers.activeSinceMs(2n), peers.activeSinceMs(3n)], [17, undefined]);
   assert.equal(peers.queries, transport.queries);
@@ -104,7 +104,7 @@ test("a proposal waits for a leader", () => {
   const { peers, handler, raft, said } = startPeers();
   raft.canPropose = false;
   const entries = [{ term: 0, index: 0, type: 0, data: Buffer.from("x") }] as const;
-  handler.receive(messageInTest({ type: MessageType.prop, from: 2n, to: 1n, term: 0, entries }));
+  handler.receive(testMessage({ type: MessageType.prop, from: 2n, to: 1n, term: 0, entries }));
   peers.retryHeld();
   assert.deepEqual(said(), []);
   raft.canPropose = true;

@@ -6,7 +6,7 @@ import type { Cluster } from "../membership/cluster.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
 import { AppendStats } from "./append-stats.ts";
 import { Inbox } from "./inbox.ts";
-import { Roster } from "./roster.ts";
+import { PeerRegistry } from "./peer-registry.ts";
 
 /** Requests of other members besides consensus messages. */
 export type PeerServices = Pick<
@@ -46,7 +46,7 @@ export class Peers {
   readonly #deps: PeersDeps;
   readonly #inbox: Inbox;
   readonly #transport: PeerTransport;
-  readonly #roster: Roster;
+  readonly #registry: PeerRegistry;
 
   constructor(deps: PeersDeps) {
     this.#deps = deps;
@@ -54,7 +54,7 @@ export class Peers {
     const { identity, cluster } = deps;
     this.#inbox = new Inbox(deps);
     this.#transport = deps.connect(identity, this.#handler());
-    this.#roster = new Roster({ transport: this.#transport, cluster, ownId: identity.memberId });
+    this.#registry = new PeerRegistry({ transport: this.#transport, cluster, ownId: identity.memberId });
   }
 
   get queries(): PeerQueries {
@@ -90,7 +90,7 @@ export class Peers {
 
   /** Call this at startup and whenever the configuration may have changed. */
   membersChanged(): void {
-    this.#roster.update();
+    this.#registry.update();
   }
 
   async stop(): Promise<void> {

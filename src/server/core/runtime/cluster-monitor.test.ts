@@ -67,34 +67,34 @@ function startCare(options: Partial<MemberOptions> = {}) {
     await clock.advance(ms);
     for (let turn = 0; turn < 5; turn++) await clock.yield();
   };
-  return { clock, told, peer, raft, versions, care, pass };
+  return { clock, told, peer, raft, versions, monitor: care, pass };
 }
 
 test("a new leader sets the cluster's version, and monitors it until it stops", async () => {
-  const { told, versions, care, pass } = startCare();
-  care.start();
-  care.lead();
+  const { told, versions, monitor, pass } = startCare();
+  monitor.start();
+  monitor.lead();
   await pass(0);
   assert.deepEqual(told, ["barrier", "version 3.5.0"]);
   versions.clusterVersion = "3.4.0";
   await pass(versionIntervalMs);
   assert.deepEqual(told, ["barrier", "version 3.5.0", "version 3.5.0"]);
-  care.stop();
+  monitor.stop();
   versions.clusterVersion = "3.4.0";
   await pass(versionIntervalMs);
   assert.equal(told.length, 3);
 });
 
 test("a member with different data than another one does not start", async () => {
-  const { peer, care } = startCare();
-  await care.checkData();
+  const { peer, monitor } = startCare();
+  await monitor.checkData();
   peer.hash = 12;
-  await assert.rejects(care.checkData(), /found data inconsistency with peers/);
+  await assert.rejects(monitor.checkData(), /found data inconsistency with peers/);
 });
 
 test("the leader compares data at the configured interval, and raises an alarm for a corrupt cluster", async () => {
-  const { clock, told, peer, raft, care, pass } = startCare({ corruptCheckMs: 1_000 });
-  care.start();
+  const { clock, told, peer, raft, monitor, pass } = startCare({ corruptCheckMs: 1_000 });
+  monitor.start();
   await pass(1_000);
   assert.ok(told.length > 0 && told.every((line) => line === "barrier"), told.join());
   peer.hash = 12;
@@ -108,13 +108,13 @@ test("the leader compares data at the configured interval, and raises an alarm f
     told.filter((line) => line !== "barrier"),
     [`alarm ${etcdserverpb.AlarmType.CORRUPT} of 0`],
   );
-  care.stop();
+  monitor.stop();
   assert.equal(clock.pendingTimers, 0);
 });
 
 test("without the settings nothing is compared", async () => {
-  const { clock, care } = startCare();
-  care.start();
+  const { clock, monitor } = startCare();
+  monitor.start();
   assert.equal(clock.pendingTimers, 0);
-  care.stop();
+  monitor.stop();
 });

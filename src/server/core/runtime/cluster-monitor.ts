@@ -32,7 +32,7 @@ export class ClusterMonitor {
   readonly #deps: ClusterMonitorDeps;
   readonly #options: MemberOptions;
   readonly #versions: VersionMonitor;
-  readonly #restating: Republisher;
+  readonly #republisher: Republisher;
   #corruption: CorruptionMonitor | undefined;
 
   constructor(options: MemberOptions, deps: ClusterMonitorDeps) {
@@ -44,7 +44,7 @@ export class ClusterMonitor {
       raft: deps.member.raft,
       downgrades: deps.member.downgrades,
     });
-    this.#restating = new Republisher(deps);
+    this.#republisher = new Republisher(deps);
   }
 
   /** Call this before `start`. @throws {Error} if another member has different data */
@@ -61,12 +61,12 @@ export class ClusterMonitor {
 
   /** This member has become the leader. */
   lead(): void {
-    this.#versions.lookNow();
+    this.#versions.checkNow();
   }
 
   stop(): void {
     this.#versions.stop();
-    this.#restating.stop();
+    this.#republisher.stop();
     this.#corruption?.stop();
   }
 

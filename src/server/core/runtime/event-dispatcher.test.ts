@@ -64,7 +64,7 @@ function follow({ voters = [1n, 2n, 3n] as readonly bigint[] } = {}) {
         void told.push(`snapshots applied ${index}@${term} by ${confState.voters}`),
       replaced: (index) => void told.push(`snapshots replaced ${index}`),
     },
-    upkeep: {
+    maintenance: {
       applied: (index) => void told.push(`upkeep applied ${index}`),
       compact: () => void told.push("compact"),
       spaceExhausted: () => void told.push("no space"),
@@ -77,7 +77,7 @@ function follow({ voters = [1n, 2n, 3n] as readonly bigint[] } = {}) {
       retryHeld: () => void told.push("held again"),
       stats: { leaderChanged: () => undefined },
     },
-    care: { lead: () => void told.push("care leads") },
+    monitor: { lead: () => void told.push("care leads") },
     removal: { begin: () => void told.push("removal") },
     v2Expiry: { applied: () => void told.push("v2 keys expire") },
   });

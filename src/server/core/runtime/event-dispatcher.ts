@@ -9,7 +9,7 @@ import type { Maintenance } from "../maintenance/maintenance.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { Removal } from "../membership/removal.ts";
 import type { Peers } from "../peers/peers.ts";
-import type { SnapshotTraffic } from "../snapshots/snapshot-traffic.ts";
+import type { SnapshotManager } from "../snapshots/snapshot-manager.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
 import type { EntryApplier } from "../state-machine/entry-applier.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
@@ -27,14 +27,14 @@ interface EventDispatcherDeps {
   readonly barrier: Pick<ReadBarrier, "applied" | "leaderChanged">;
   readonly proposals: Pick<Proposals, "leaderGone">;
   readonly proposer: Pick<Proposer, "lost" | "retryLeaderless">;
-  readonly snapshots: Pick<SnapshotTraffic, "applied" | "replaced">;
-  readonly upkeep: Pick<Maintenance, "applied" | "compact" | "spaceExhausted" | "watchersLag">;
+  readonly snapshots: Pick<SnapshotManager, "applied" | "replaced">;
+  readonly maintenance: Pick<Maintenance, "applied" | "compact" | "spaceExhausted" | "watchersLag">;
   readonly leadership: Pick<Leadership, "applied" | "changed" | "gone" | "handOver" | "successor">;
   readonly appliedWait: Pick<AppliedWait, "applied">;
   readonly peers: Pick<Peers, "membersChanged" | "retryHeld"> & {
     readonly stats: Pick<Peers["stats"], "leaderChanged">;
   };
-  readonly care: Pick<ClusterMonitor, "lead">;
+  readonly monitor: Pick<ClusterMonitor, "lead">;
   readonly removal: Pick<Removal, "begin">;
   readonly v2Expiry: Pick<V2Expiry, "applied">;
 }
@@ -94,25 +94,25 @@ export class EventDispatcher {
 
   /** Another state replaces the running one: all components that use the old one switch to the new one. */
   stateReplaced(loaded: LoadedState): void {
-    const { cluster, state, leadership, snapshots, upkeep } = this.#deps;
+    const { cluster, state, leadership, snapshots, maintenance } = this.#deps;
     cluster.replaceMembership(loaded.membership);
     state.replace(loaded);
     const { index } = loaded.backend.consistentIndex;
     leadership.applied(index);
     this.#configurationChanged();
     snapshots.replaced(index);
-    upkeep.compact();
+    maintenance.compact();
   }
 
   /** Entries up to `index` are applied. */
   applied(index: number): void {
-    const { raft, barrier, appliedWait, leadership, upkeep, v2Expiry } = this.#deps;
+    const { raft, barrier, appliedWait, leadership, maintenance, v2Expiry } = this.#deps;
     const { applier, snapshots, loop } = this.#deps;
     raft.applied(index);
     barrier.applied(index);
     appliedWait.applied(index);
     leadership.applied(index);
-    upkeep.applied(index);
+    maintenance.applied(index);
     v2Expiry.applied();
     snapshots.applied({ index, term: applier.appliedTerm, confState: raft.confState() });
     if (index >= raft.committedIndex) this.#caughtUp();
@@ -121,17 +121,17 @@ export class EventDispatcher {
 
   /** A compaction is applied: its revisions must be removed. */
   compacted(): void {
-    this.#deps.upkeep.compact();
+    this.#deps.maintenance.compact();
   }
 
   /** A request was rejected because the store is full. */
   spaceExhausted(): void {
-    this.#deps.upkeep.spaceExhausted();
+    this.#deps.maintenance.spaceExhausted();
   }
 
   /** A watcher has fallen behind. */
   watchersLag(): void {
-    this.#deps.upkeep.watchersLag();
+    this.#deps.maintenance.watchersLag();
   }
 
   /** Another entry was committed in place of the proposal's. */
@@ -140,10 +140,10 @@ export class EventDispatcher {
   }
 
   roleChanged(role: SoftState): void {
-    const { leadership, care, barrier, peers } = this.#deps;
+    const { leadership, monitor, barrier, peers } = this.#deps;
     leadership.changed(role);
     peers.stats.leaderChanged(role.leader);
-    if (role.role === "leader") care.lead();
+    if (role.role === "leader") monitor.lead();
     if (role.leader === 0n) return;
     barrier.leaderChanged();
     this.retryProposals();

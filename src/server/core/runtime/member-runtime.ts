@@ -15,12 +15,12 @@ import { Maintenance } from "../maintenance/maintenance.ts";
 import type { Member } from "../member/member.ts";
 import { peerServices } from "../member/peer-services.ts";
 import { findOldestVersion } from "../membership/member-versions.ts";
-import { Publishing } from "../membership/publishing.ts";
+import { Publisher } from "../membership/publisher.ts";
 import { Removal } from "../membership/removal.ts";
 import { requestTimeoutBaseMs } from "../options/limits.ts";
 import type { MemberOptions } from "../options/member-options.ts";
 import { Peers } from "../peers/peers.ts";
-import { SnapshotTraffic } from "../snapshots/snapshot-traffic.ts";
+import { SnapshotManager } from "../snapshots/snapshot-manager.ts";
 import { AppliedWait } from "../state-machine/applied-wait.ts";
 import { ApplyMeter } from "../state-machine/apply-meter.ts";
 import { EntryApplier } from "../state-machine/entry-applier.ts";
@@ -56,14 +56,14 @@ export class MemberRuntime {
   readonly #barrier: ReadBarrier;
   readonly #proposer: Proposer;
   readonly #proposals: Proposals;
-  readonly #snapshots: SnapshotTraffic;
+  readonly #snapshots: SnapshotManager;
   readonly #hub: WatchHub;
-  readonly #upkeep: Maintenance;
+  readonly #maintenance: Maintenance;
   readonly #leadership: Leadership;
   readonly #member: Member;
   readonly #peers: Peers;
   readonly #appliedWait: AppliedWait;
-  readonly #care: ClusterMonitor;
+  readonly #monitor: ClusterMonitor;
   readonly #ticker: Ticker;
   readonly #removal: Removal;
   readonly #v2Expiry: V2Expiry;
@@ -114,7 +114,7 @@ export class MemberRuntime {
       disk: this.#disk,
       timeoutMs: this.#timeoutMs,
     });
-    this.#upkeep = new Maintenance(options, {
+    this.#maintenance = new Maintenance(options, {
       state,
       hub: this.#hub,
       clock,
@@ -123,7 +123,7 @@ export class MemberRuntime {
       member: this.#member,
       failed: this.#fail,
     });
-    this.#care = new ClusterMonitor(options, {
+    this.#monitor = new ClusterMonitor(options, {
       ...deps,
       ownId,
       member: this.#member,
@@ -173,11 +173,11 @@ export class MemberRuntime {
       proposals: this.#proposals,
       proposer: this.#proposer,
       snapshots: this.#snapshots,
-      upkeep: this.#upkeep,
+      maintenance: this.#maintenance,
       leadership: this.#leadership,
       appliedWait: this.#appliedWait,
       peers: this.#peers,
-      care: this.#care,
+      monitor: this.#monitor,
       removal: this.#removal,
       v2Expiry: this.#v2Expiry,
     });
@@ -277,8 +277,8 @@ export class MemberRuntime {
     });
   }
 
-  #createSnapshots(): SnapshotTraffic {
-    return new SnapshotTraffic(this.#options, {
+  #createSnapshots(): SnapshotManager {
+    return new SnapshotManager(this.#options, {
       ...this.#deps,
       raft: this.#raft,
       applier: this.#applier,
@@ -307,7 +307,7 @@ export class MemberRuntime {
   /** Call this before `start`. @throws {Error} if another member has different data */
   async checkData(): Promise<void> {
     this.#peers.membersChanged();
-    await this.#care.checkData();
+    await this.#monitor.checkData();
   }
 
   start(): RunningMember {
@@ -317,8 +317,8 @@ export class MemberRuntime {
     this.#leadership.start();
     this.#dispatcher.checkReplayed();
     this.#loop.poke();
-    this.#upkeep.start();
-    this.#care.start();
+    this.#maintenance.start();
+    this.#monitor.start();
     const { name, advertiseClientUrls: clientUrls } = this.#options;
     const { identity } = log;
     const catchUp = async (): Promise<void> => {
@@ -328,8 +328,8 @@ export class MemberRuntime {
       await this.#barrier.wait();
     };
     const deps = { cluster, identity, proposer: this.#proposer, catchUp, clock, logger };
-    const publishing = new Publishing(deps, { name, clientUrls });
-    const ready = this.#dispatcher.replayed.then(() => publishing.publish());
+    const publisher = new Publisher(deps, { name, clientUrls });
+    const ready = this.#dispatcher.replayed.then(() => publisher.publish());
     const { due: removed } = this.#removal;
     return { member: this.#member, ready, removed, stop: () => this.#stop() };
   }
@@ -345,8 +345,8 @@ export class MemberRuntime {
     const { log, state, indexFile } = this.#deps;
     this.#ticker.stop();
     this.#removal.stop();
-    this.#upkeep.stop();
-    this.#care.stop();
+    this.#maintenance.stop();
+    this.#monitor.stop();
     this.#v2Expiry.stop();
     this.#leadership.stop();
     this.#proposer.stop();
@@ -357,7 +357,7 @@ export class MemberRuntime {
     await this.#peers.stop();
     await applied;
     await this.#snapshots.stopReceiving();
-    this.#upkeep.stopCommits();
+    this.#maintenance.stopCommits();
     const { backend, store } = state;
     // Otherwise this would wait forever for space on a full disk. The WAL has everything that the store lacks.
     const wasFull = this.#disk.trouble !== undefined;

@@ -3,7 +3,7 @@ import type { ConfState } from "../../../raft/index.ts";
 import { clientError } from "../../../store/apply/index.ts";
 import type { BackendSnapshot, BucketEntry } from "../../../store/backend/index.ts";
 import { planStoreImage, type StoreImage } from "../../../store/snapshot/index.ts";
-import { clientSnapshotRestMs, clientSnapshotSliceMs, clientSnapshotsMax } from "../options/limits.ts";
+import { clientSnapshotPauseMs, clientSnapshotSliceMs, clientSnapshotsMax } from "../options/limits.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 
 interface ClientSnapshotsDeps {
@@ -121,7 +121,7 @@ class OpenSnapshot implements ClientSnapshot {
     await clock.yield();
     if (raft.lastIndex === this.#lastIndex) return;
     this.#lastIndex = raft.lastIndex;
-    await new Promise<void>((resolve) => clock.after(clientSnapshotRestMs, resolve));
+    await new Promise<void>((resolve) => clock.after(clientSnapshotPauseMs, resolve));
   }
 
   close(): void {

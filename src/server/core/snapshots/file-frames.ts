@@ -13,7 +13,7 @@
 import type { Snapshot } from "../../../raft/index.ts";
 import { encodeSnapshot, readSnapshot } from "../../../store/wal/index.ts";
 
-export const frameKinds = { end: 0, file: 1, index: 2, moment: 3 } as const;
+export const frameKinds = { end: 0, file: 1, index: 2, manifest: 3 } as const;
 export const sumBytes = 4;
 export const lengthBytes = 4;
 export const endBytes = 1 + 4 + sumBytes;
@@ -22,13 +22,13 @@ export const fileHeadBytes = 2 + 8;
 export const nameBytesMax = 255;
 
 /** The metadata that turns the files into a snapshot. */
-export interface Moment {
+export interface SnapshotManifest {
   readonly snapshot: Snapshot;
   /** Names of earlier files that belong to the snapshot. */
   readonly stays: readonly string[];
 }
 
-export function encodeMoment({ snapshot, stays }: Moment): Buffer {
+export function encodeManifest({ snapshot, stays }: SnapshotManifest): Buffer {
   const encoded = encodeSnapshot(snapshot);
   const length = Buffer.alloc(lengthBytes);
   length.writeUInt32BE(encoded.length);
@@ -37,7 +37,7 @@ export function encodeMoment({ snapshot, stays }: Moment): Buffer {
 }
 
 /** @throws {RangeError | ProtobufError} if it is invalid */
-export function decodeMoment(bytes: Buffer): Moment {
+export function decodeManifest(bytes: Buffer): SnapshotManifest {
   const snapshotEnd = lengthBytes + bytes.readUInt32BE(0);
   if (snapshotEnd > bytes.length) throw new RangeError("its snapshot is truncated");
   const snapshot = readSnapshot(bytes.subarray(lengthBytes, snapshotEnd));

@@ -209,7 +209,7 @@ test("a file that has become shorter ends the stream, and is closed", async () =
 test("all blocks but the last are full, and at most two are in memory", async () => {
   const random = new SeededRandom(6);
   const files = shared(new Map([["000001.ldb", random.bytes(3 * fileStreamBlockBytes + 17)]]));
-  const source = { ahead: async function* () {}, moment: async () => ({ snapshot, files }) };
+  const source = { ahead: async function* () {}, manifest: async () => ({ snapshot, files }) };
   const memories = new Set<ArrayBufferLike>();
   const sizes: number[] = [];
   for await (const block of writeFileStream(source)) {

@@ -3,7 +3,7 @@ import type { Backend, ConsistentIndex, SharedFile, SharedFiles } from "../../..
 import type { IndexImage, Store } from "../../../store/mvcc/index.ts";
 import type { SnapshotBody } from "../../peer/index.ts";
 import { aheadAgainBytesMin, aheadRoundsMax, indexImageBytesMax } from "./limits.ts";
-import { type SourceMoment, writeFileStream } from "./write-file-stream.ts";
+import { type SourceManifest, writeFileStream } from "./write-file-stream.ts";
 
 interface FilesBodyDeps {
   readonly backend: Pick<Backend, "tables" | "checkpoint">;
@@ -56,7 +56,7 @@ class SharedStore {
     }
   }
 
-  async moment(): Promise<SourceMoment> {
+  async manifest(): Promise<SourceManifest> {
     const { backend, snapshotAt } = this.#deps;
     const image = await this.#image;
     let snapshotOf: ReturnType<typeof snapshotAt> | undefined;

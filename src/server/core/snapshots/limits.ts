@@ -21,7 +21,7 @@ export const aheadRoundsMax = 4;
 /**
  * Size limit for the names of the files to keep and the members in the v2 store. Enough for a million files of 2 MiB.
  */
-export const momentBytesMax = 32 << 20;
+export const manifestBytesMax = 32 << 20;
 
 /**
  * How long raft log compaction is suspended after a snapshot has arrived, so that its receiver can continue from there

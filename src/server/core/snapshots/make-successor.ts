@@ -4,8 +4,8 @@ import type { Clock, Logger } from "../../../platform/base/index.ts";
 import type { Snapshot } from "../../../raft/index.ts";
 import type { Backend, BackendSuccessor } from "../../../store/backend/index.ts";
 import { decodeV2State, loadMembership } from "../../../store/membership/index.ts";
-import { adoptMembers, adoptV2, importStore, readPlace, SnapshotRejectedError } from "../../../store/snapshot/index.ts";
-import { hasV2Keys, loadV2Store, unixNs, v2IndexOf } from "../../../store/v2store/index.ts";
+import { adoptMembers, adoptV2, importStore, readStorePosition, SnapshotRejectedError } from "../../../store/snapshot/index.ts";
+import { hasV2Keys, loadV2Store, unixNs, parseV2Index } from "../../../store/v2store/index.ts";
 import { type FileStreamRead, readFileStream } from "./read-file-stream.ts";
 import type { StoreFiles } from "./store-files.ts";
 
@@ -51,7 +51,7 @@ async function takeV2Store(
   const nowNs = (): bigint => unixNs(clock);
   const old = (await hasV2Keys(from)) ? await loadV2Store({ backend: from, nowNs }) : undefined;
   const isWithoutKeys = snapshot.data.length > 0 && !decodeV2State(snapshot.data).hasCustomContent;
-  if (old !== undefined && isWithoutKeys && v2IndexOf(snapshot.data) < old.index) {
+  if (old !== undefined && isWithoutKeys && parseV2Index(snapshot.data) < old.index) {
     logger.warn("the leader has no v2 store: this member keeps its v2 keys");
     for await (const pairs of from.entries("v2store")) {
       for (const { key, value } of pairs) to.put("v2store", key, value);
@@ -103,7 +103,7 @@ export async function successorOfOtherMember(
   const successor = await backend.successor();
   const { file, close } = await storeFiles.open(begin);
   try {
-    const metadata = await readPlace(file);
+    const metadata = await readStorePosition(file);
     if (metadata.index < begin) {
       throw new SnapshotRejectedError(`its store ends at index ${metadata.index}, before ${begin}`);
     }

@@ -3,8 +3,8 @@ import { freeBuffer } from "../../../platform/base/index.ts";
 import type { Snapshot } from "../../../raft/index.ts";
 import type { FilesSink } from "../../../store/backend/index.ts";
 import { SnapshotRejectedError } from "../../../store/snapshot/index.ts";
-import { decodeMoment, frameKinds, lengthBytes, type Moment, sumBytes } from "./file-frames.ts";
-import { indexImageBytesMax, momentBytesMax } from "./limits.ts";
+import { decodeManifest, frameKinds, lengthBytes, type SnapshotManifest, sumBytes } from "./file-frames.ts";
+import { indexImageBytesMax, manifestBytesMax } from "./limits.ts";
 
 export interface FileStreamRead {
   /** Length of the stream. */
@@ -19,7 +19,7 @@ export interface FileStreamRead {
  */
 export async function readFileStream(chunks: AsyncIterable<Buffer>, files: FilesSink): Promise<FileStreamRead> {
   const bytes = new ByteReader(chunks);
-  let moment: Moment | undefined;
+  let manifest: SnapshotManifest | undefined;
   let indexImage: Buffer | undefined;
   try {
     for (let count = 0; ; ) {
@@ -29,20 +29,20 @@ export async function readFileStream(chunks: AsyncIterable<Buffer>, files: Files
           await readFile(bytes, { files, sum: crc32(kind) });
           count++;
           continue;
-        case frameKinds.moment:
-          if (moment !== undefined) throw damaged("duplicate manifest frame");
-          moment = asMoment(await readFrame(bytes, { kind, ...momentFrame }));
-          await files.keepOnly(moment.stays);
+        case frameKinds.manifest:
+          if (manifest !== undefined) throw damaged("duplicate manifest frame");
+          manifest = parseManifest(await readFrame(bytes, { kind, ...manifestFrame }));
+          await files.keepOnly(manifest.stays);
           continue;
         case frameKinds.index:
-          if (moment === undefined) throw damaged("the index frame precedes the manifest");
+          if (manifest === undefined) throw damaged("the index frame precedes the manifest");
           if (indexImage !== undefined) throw damaged("duplicate index frame");
           indexImage = await readFrame(bytes, { kind, ...indexFrame });
           continue;
         case frameKinds.end:
-          if (moment === undefined) throw damaged("missing manifest frame");
+          if (manifest === undefined) throw damaged("missing manifest frame");
           await readEnd(bytes, { count, sum: crc32(kind) });
-          return { bytes: bytes.count, snapshot: moment.snapshot, indexImage };
+          return { bytes: bytes.count, snapshot: manifest.snapshot, indexImage };
         default:
           throw damaged(`unknown frame type ${kind[0]}`);
       }
@@ -52,7 +52,7 @@ export async function readFileStream(chunks: AsyncIterable<Buffer>, files: Files
   }
 }
 
-const momentFrame = { what: "the manifest", bytesMax: momentBytesMax } as const;
+const manifestFrame = { what: "the manifest", bytesMax: manifestBytesMax } as const;
 const indexFrame = { what: "the index", bytesMax: indexImageBytesMax } as const;
 
 async function readFile(bytes: ByteReader, { files, sum }: { readonly files: FilesSink; sum: number }): Promise<void> {
@@ -94,9 +94,9 @@ async function readFrame(bytes: ByteReader, { kind, what, bytesMax }: Frame): Pr
 }
 
 /** The checksum is right, so the sender wrote something unexpected. */
-function asMoment(content: Buffer): Moment {
+function parseManifest(content: Buffer): SnapshotManifest {
   try {
-    return decodeMoment(content);
+    return decodeManifest(content);
   } catch (error) {
     throw damaged(`invalid manifest: ${(error as Error).message}`);
   }

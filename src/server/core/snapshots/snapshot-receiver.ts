@@ -96,7 +96,7 @@ export class SnapshotReceiver {
   }
 
   #requireNamed(confState: ConfState): void {
-    if (names(confState, this.#deps.ownId)) return;
+    if (includesMember(confState, this.#deps.ownId)) return;
     throw new SnapshotRejectedError("this member is not in its configuration");
   }
 
@@ -116,7 +116,7 @@ export class SnapshotReceiver {
         format: of.body.format,
         took: `${Math.round(clock.monotonicMs() - startMs)}ms`,
       });
-      if (!this.#isTaken(prepared, { ...of.message, snapshot: stored.snapshot })) {
+      if (!this.#isAccepted(prepared, { ...of.message, snapshot: stored.snapshot })) {
         await prepared.loaded.store.close();
         await successor.abandon();
         if (this.#isStopped()) throw new SnapshotRejectedError("the member is stopping");
@@ -166,7 +166,7 @@ export class SnapshotReceiver {
   }
 
   /** Whether the raft node replaces its log by the snapshot. */
-  #isTaken(prepared: Prepared, message: ReceivedMessage): boolean {
+  #isAccepted(prepared: Prepared, message: ReceivedMessage): boolean {
     if (this.#isStopped()) return false;
     const { raft, deliver } = this.#deps;
     const before = raft.firstIndex;
@@ -219,7 +219,7 @@ export class SnapshotReceiver {
   }
 }
 
-function names({ voters, learners, votersOutgoing }: ConfState, id: bigint): boolean {
+function includesMember({ voters, learners, votersOutgoing }: ConfState, id: bigint): boolean {
   return voters.includes(id) || learners.includes(id) || votersOutgoing.includes(id);
 }
 

@@ -1,8 +1,8 @@
-import { type Clock, idText, type Logger, type Timer } from "../../../platform/base/index.ts";
+import { type Clock, formatHexId, type Logger, type Timer } from "../../../platform/base/index.ts";
 import type { ConfState, Message, RaftNode, Snapshot } from "../../../raft/index.ts";
 import type { ConsistentIndex } from "../../../store/backend/index.ts";
 import type { Store } from "../../../store/mvcc/index.ts";
-import { planStoreImage, wholeV2State } from "../../../store/snapshot/index.ts";
+import { planStoreImage, serializeV2State } from "../../../store/snapshot/index.ts";
 import type { PeerTransport, SnapshotBody } from "../../peer/index.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 import { filesBody } from "./files-body.ts";
@@ -31,7 +31,7 @@ interface Outgoing {
 }
 
 /** The content of a snapshot at a point in time, besides the store. */
-interface Moment {
+interface CapturedState {
   readonly applied: number;
   readonly confState: ConfState;
   readonly v2State: Buffer;
@@ -69,7 +69,7 @@ export class SnapshotSender {
       if (this.#stopped) return;
       const reason = error instanceof Error ? error.message : String(error);
       this.#deps.logger.warn("failed to send database snapshot", {
-        "remote-peer-id": idText(message.to),
+        "remote-peer-id": formatHexId(message.to),
         error: reason,
       });
       this.#deps.failed(message.to);
@@ -87,7 +87,7 @@ export class SnapshotSender {
     const files = takesFiles(message.to) ? await this.#asFiles(message) : undefined;
     const { snapshot, body } = files ?? (await this.#asBolt(message));
     try {
-      this.#checkTimely(message);
+      this.#checkStillLeader(message);
     } catch (error) {
       body.close();
       throw error;
@@ -97,14 +97,14 @@ export class SnapshotSender {
 
   async #asBolt(message: Message): Promise<Outgoing> {
     const { state, clock, takesFiles } = this.#deps;
-    let moment: Moment | undefined;
+    let captured: CapturedState | undefined;
     const store = await state.backend.snapshot(() => {
-      moment = this.#moment(takesFiles(message.to));
+      captured = this.#capture(takesFiles(message.to));
     });
     try {
-      const clusterNode = moment!.v2Cluster;
-      const v2State = clusterNode === undefined ? moment!.v2State : await wholeV2State(store, { clusterNode, clock });
-      const snapshot = this.#snapshotOf(message, store.consistentIndex, { ...moment!, v2State });
+      const clusterNode = captured!.v2Cluster;
+      const v2State = clusterNode === undefined ? captured!.v2State : await serializeV2State(store, { clusterNode, clock });
+      const snapshot = this.#buildSnapshot(message, store.consistentIndex, { ...captured!, v2State });
       const { confState } = snapshot.metadata;
       return { snapshot, body: await planStoreImage({ snapshot: store, confState, clock }) };
     } catch (error) {
@@ -117,26 +117,26 @@ export class SnapshotSender {
   async #asFiles(message: Message): Promise<Outgoing | undefined> {
     const { state, logger } = this.#deps;
     const { backend, store } = state;
-    const snapshot = this.#snapshotOf(message, backend.consistentIndex, this.#moment());
+    const snapshot = this.#buildSnapshot(message, backend.consistentIndex, this.#capture());
     const snapshotAt = (): ((position: ConsistentIndex) => Snapshot) => {
-      const moment = this.#moment();
+      const captured = this.#capture();
       return (position) => {
-        this.#checkTimely(message);
-        return this.#snapshotOf(message, position, moment);
+        this.#checkStillLeader(message);
+        return this.#buildSnapshot(message, position, captured);
       };
     };
     try {
       return { snapshot, body: await filesBody({ backend, store, snapshotAt }) };
     } catch (error) {
       logger.warn("the store's files cannot be shared, so it is sent as a bbolt file", {
-        "remote-peer-id": idText(message.to),
+        "remote-peer-id": formatHexId(message.to),
         error: error instanceof Error ? error.message : String(error),
       });
       return undefined;
     }
   }
 
-  #moment(isAppliance = true): Moment {
+  #capture(isAppliance = true): CapturedState {
     const { raft, applied, v2State, v2Cluster } = this.#deps;
     return {
       applied: applied(),
@@ -146,8 +146,8 @@ export class SnapshotSender {
     };
   }
 
-  #snapshotOf({ to }: Message, { index, term }: ConsistentIndex, moment: Moment): Snapshot {
-    const { applied, confState, v2State } = moment;
+  #buildSnapshot({ to }: Message, { index, term }: ConsistentIndex, captured: CapturedState): Snapshot {
+    const { applied, confState, v2State } = captured;
     if (index !== applied) throw new Error("the member is still replaying its own log");
     if (![...confState.voters, ...confState.learners].includes(to)) {
       throw new Error("its receiver is not in the applied configuration yet");
@@ -156,7 +156,7 @@ export class SnapshotSender {
   }
 
   /** Reading the store has taken some time, so check again. */
-  #checkTimely({ term }: Message): void {
+  #checkStillLeader({ term }: Message): void {
     const { raft } = this.#deps;
     if (this.#stopped) throw new Error("the member is stopping");
     if (raft.role !== "leader" || raft.term !== term) throw new Error("this member is no longer the leader");

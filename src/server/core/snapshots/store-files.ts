@@ -108,8 +108,8 @@ export class StoreFiles {
     const removed: string[] = [];
     for (const { name } of await this.#disk.readDirectory(dir)) {
       const path = `${dir}/${name}`;
-      const isOurs = name.endsWith(suffix) || name.endsWith(unfinished);
-      if (!isOurs || path === kept) continue;
+      const isAppliance = name.endsWith(suffix) || name.endsWith(unfinished);
+      if (!isAppliance || path === kept) continue;
       await this.#disk.remove(path);
       removed.push(path);
     }

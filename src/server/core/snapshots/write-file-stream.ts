@@ -2,7 +2,7 @@ import { crc32 } from "node:zlib";
 import type { Snapshot } from "../../../raft/index.ts";
 import type { SharedFile, SharedFiles } from "../../../store/backend/index.ts";
 import {
-  encodeMoment,
+  encodeManifest,
   endBytes,
   fileHeadBytes,
   frameKinds,
@@ -16,10 +16,10 @@ interface FileStreamSource {
   /** Tables to send while the store stays in use: the current ones, then those created meanwhile. */
   ahead(): AsyncIterable<SharedFiles>;
   /** Called when the tables sent ahead are done. */
-  moment(): Promise<SourceMoment>;
+  manifest(): Promise<SourceManifest>;
 }
 
-export interface SourceMoment {
+export interface SourceManifest {
   readonly snapshot: Snapshot;
   readonly files: SharedFiles;
   /** @default the receiver reads all pages */
@@ -74,13 +74,13 @@ class FileStreamWriter {
         yield* this.#file(tables, table);
       }
     }
-    const { snapshot, files, indexImage } = await this.#source.moment();
+    const { snapshot, files, indexImage } = await this.#source.manifest();
     const isSent = ({ name, sizeBytes }: SharedFile): boolean => {
       const sent = this.#sent.get(name);
       return sent?.opening === files.opening && sent.sizeBytes === sizeBytes;
     };
     const stays = files.files.filter(isSent).map(({ name }) => name);
-    yield* this.#frame(frameKinds.moment, [encodeMoment({ snapshot, stays })]);
+    yield* this.#frame(frameKinds.manifest, [encodeManifest({ snapshot, stays })]);
     for (const file of files.files) if (!isSent(file)) yield* this.#file(files, file);
     if (indexImage !== undefined) yield* this.#frame(frameKinds.index, indexImage);
     yield* this.#end();

@@ -1,5 +1,5 @@
 // --force-new-cluster: the other members are permanently lost, and this one continues alone with all its data.
-import { assert, idText, type Logger } from "../../../platform/base/index.ts";
+import { assert, formatHexId, type Logger } from "../../../platform/base/index.ts";
 import {
   type ConfState,
   type Entry,
@@ -50,13 +50,13 @@ export async function forceNewCluster(log: OpenedLog, options: ForceOptions): Pr
   const changes = changesToAlone(memberId, confState, options);
   if (changes.length === 0) {
     options.logger.info("forcing a new cluster changes nothing: this member is alone", {
-      "local-member-id": idText(memberId),
+      "local-member-id": formatHexId(memberId),
     });
     return log;
   }
   if (options.isRemoved(memberId)) {
     throw new StartError(
-      `Cannot force a new cluster: member ${idText(memberId)} was removed from its cluster, and its ID cannot be reused; restore a snapshot into an empty directory instead`,
+      `Cannot force a new cluster: member ${formatHexId(memberId)} was removed from its cluster, and its ID cannot be reused; restore a snapshot into an empty directory instead`,
     );
   }
   const { term, vote, commit } = kept.hardState;
@@ -65,10 +65,10 @@ export async function forceNewCluster(log: OpenedLog, options: ForceOptions): Pr
     return { term, index: commit + 1 + n, type: EntryType.confChange, data };
   });
   options.logger.warn("forcing a new cluster with only this member", {
-    "local-member-id": idText(memberId),
+    "local-member-id": formatHexId(memberId),
     "commit-index": commit,
     "discarded-entries": persisted.entries.length - kept.entries.length,
-    "removed-member-ids": changes.flatMap((c) => (c.kind === "remove" ? [idText(c.id)] : [])),
+    "removed-member-ids": changes.flatMap((c) => (c.kind === "remove" ? [formatHexId(c.id)] : [])),
   });
   const hardState = { term, vote, commit: commit + added.length };
   await wal.append({ entries: added, hardState });

@@ -51,7 +51,7 @@ export async function reconcile(log: OpenedLog, store: StoreSide): Promise<Opene
     );
   }
   const end = begin + persisted.entries.length;
-  return index <= end ? withCommitOf(log, store.consistentIndex) : continueBehindStore(log, store);
+  return index <= end ? withCommitOf(log, store.consistentIndex) : continueAfterStore(log, store);
 }
 
 /**
@@ -66,7 +66,7 @@ function withCommitOf(log: OpenedLog, { index, term }: ConsistentIndex): OpenedL
   return { ...log, persisted: { ...persisted, hardState: { ...hardState, commit: index } } };
 }
 
-async function continueBehindStore(log: OpenedLog, store: StoreSide): Promise<OpenedLog> {
+async function continueAfterStore(log: OpenedLog, store: StoreSide): Promise<OpenedLog> {
   const { wal, files, persisted } = log;
   const { index, term } = store.consistentIndex;
   store.logger.warn("the WAL ends before the backend's consistent index; continuing the WAL from that index", {

@@ -1,5 +1,5 @@
 import { dirname, join } from "node:path";
-import { assert, type Clock, type Disk, idText, type Logger } from "../../../platform/base/index.ts";
+import { assert, type Clock, type Disk, formatHexId, type Logger } from "../../../platform/base/index.ts";
 import { makeNamesDurable } from "../../../platform/host/index.ts";
 import {
   type Entry,
@@ -75,8 +75,8 @@ export async function openMemberLog(
   await makeNamesDurable(disk, dirs.snap);
   if (beginsCluster(log.identity, options, sha1)) return beginLog(log, membersOf(options, sha1));
   logger.info("waiting for the cluster to bring this member up to date", {
-    "local-member-id": idText(log.identity.memberId),
-    "cluster-id": idText(log.identity.clusterId),
+    "local-member-id": formatHexId(log.identity.memberId),
+    "cluster-id": formatHexId(log.identity.clusterId),
   });
   return log;
 }
@@ -101,14 +101,14 @@ async function openOrCreate(
   { identity, storeIndex }: { identity(): MemberIdentity; readonly storeIndex: number },
 ): Promise<OpenedLog> {
   const { disk, walDir, snapDir } = place;
-  if (await holdsFiles(disk, walDir, ".wal")) {
+  if (await hasFiles(disk, walDir, ".wal")) {
     await rejectSecondLog(place);
     return reopenLog(place);
   }
   if (storeIndex > 0) {
     throw new WalMissingError(`Cannot start: ${walDir} contains no WAL, but the backend is at index ${storeIndex}`);
   }
-  if (await holdsFiles(disk, snapDir, ".snap")) {
+  if (await hasFiles(disk, snapDir, ".snap")) {
     throw new StartError(
       `Cannot start: ${snapDir} contains raft snapshots, but ${walDir} contains no WAL; put the WAL back, or restore a snapshot into an empty directory`,
     );
@@ -119,7 +119,7 @@ async function openOrCreate(
 /** A restored member has its WAL next to its backend, while an old one may still be in `--wal-dir`. */
 async function rejectSecondLog({ disk, walDir, snapDir }: LogPlace): Promise<void> {
   const beside = join(dirname(snapDir), "wal");
-  if (beside === walDir || !(await holdsFiles(disk, beside, ".wal"))) return;
+  if (beside === walDir || !(await hasFiles(disk, beside, ".wal"))) return;
   throw new StartError(
     `Cannot start: there is a WAL in ${walDir} (--wal-dir) and another one next to the backend, in ${beside}; after a restore the latter belongs to the backend: replace the files in ${walDir} with its files`,
   );
@@ -141,7 +141,7 @@ function identityOf(options: MemberOptions, sha1: Sha1): MemberIdentity {
   return { memberId: own.id, clusterId: computeClusterId(ids, sha1) };
 }
 
-async function holdsFiles(disk: Disk, dir: string, suffix: ".wal" | ".snap"): Promise<boolean> {
+async function hasFiles(disk: Disk, dir: string, suffix: ".wal" | ".snap"): Promise<boolean> {
   if (!(await disk.exists(dir))) return false;
   return (await disk.readDirectory(dir)).some(({ name }) => name.endsWith(suffix));
 }

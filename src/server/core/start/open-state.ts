@@ -2,7 +2,7 @@
 // one can be replaced: from the log, if that has every entry since the cluster's first, and otherwise from another
 // member's store.
 
-import { type Clock, idText, type Logger } from "../../../platform/base/index.ts";
+import { type Clock, formatHexId, type Logger } from "../../../platform/base/index.ts";
 import { type Backend, isDamage } from "../../../store/backend/index.ts";
 import { type ClusterMember, decodeV2State } from "../../../store/membership/index.ts";
 import { CorruptPageError } from "../../../store/mvcc/index.ts";
@@ -48,7 +48,7 @@ export async function openState(found: OpenedLog, parts: StateParts): Promise<Lo
   }
   if (begin === 0) return parts.load(empty);
   const { identity } = found;
-  return parts.load(await storeOfAnother(empty, { ...parts, identity, renewal, begin, others }));
+  return parts.load(await fetchStoreFromPeer(empty, { ...parts, identity, renewal, begin, others }));
 }
 
 function isStoreDamage(error: unknown): boolean {
@@ -70,12 +70,12 @@ interface OtherStores extends Omit<StateParts, "backend"> {
 }
 
 /** Replaces `empty` by the store of the first member that sends one. */
-async function storeOfAnother(empty: Backend, parts: OtherStores): Promise<Backend> {
+async function fetchStoreFromPeer(empty: Backend, parts: OtherStores): Promise<Backend> {
   const { identity, others, begin, renewal, storeFiles, clock, logger } = parts;
   let failure: unknown;
   for (let round = 1; round <= storeRoundsMax; round++) {
     for (const { id, peerUrls, clientUrls } of others) {
-      const from = { "remote-peer-id": idText(id), "peer-urls": peerUrls };
+      const from = { "remote-peer-id": formatHexId(id), "peer-urls": peerUrls };
       logger.info("the backend lacks entries that are no longer in the WAL; fetching a copy from another member", from);
       try {
         await storeFiles.receive(begin, renewal.fetch(identity, { id, peerUrls, clientUrls }));

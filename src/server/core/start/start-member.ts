@@ -1,4 +1,4 @@
-import { idText } from "../../../platform/base/index.ts";
+import { formatHexId } from "../../../platform/base/index.ts";
 import { SimpleTokens } from "../../../store/auth/index.ts";
 import { rebuildV2 } from "../../../store/snapshot/index.ts";
 import { Cluster } from "../membership/cluster.ts";
@@ -103,6 +103,6 @@ export async function startMember(options: MemberOptions, deps: MemberDeps, dirs
 function rejectRemoved(cluster: Cluster, id: bigint): void {
   if (!cluster.isRemoved(id)) return;
   throw new StartError(
-    `Cannot start: member ${idText(id)} has been permanently removed from its cluster; remove its data directory, and add it as a new member`,
+    `Cannot start: member ${formatHexId(id)} has been permanently removed from its cluster; remove its data directory, and add it as a new member`,
   );
 }

@@ -16,13 +16,13 @@ interface MeterDeps {
 /** Measures how long requests take to apply, and logs slow ones, once per burst. */
 export class ApplyMeter {
   readonly #deps: MeterDeps;
-  readonly #complaints: LogRateLimiter;
+  readonly #logLimiter: LogRateLimiter;
   readonly #succeeded = new Map<RequestKind | undefined, Histogram>();
   readonly #failed = new Map<RequestKind | undefined, Histogram>();
 
   constructor(deps: MeterDeps) {
     this.#deps = deps;
-    this.#complaints = new LogRateLimiter(deps.clock);
+    this.#logLimiter = new LogRateLimiter(deps.clock);
   }
 
   took(request: InternalRaftRequest, durationMs: number, rejection: EtcdError | undefined): void {
@@ -32,7 +32,7 @@ export class ApplyMeter {
     // As in etcd: a repeated compaction counts as a success.
     const isSuccess = rejection === undefined || rejection.kind === "Compacted";
     this.#histogram(kind, isSuccess).observe(durationMs / 1_000);
-    if (durationMs > this.#deps.warnApplyMs) this.#complain(kind, { durationMs, refusal: rejection });
+    if (durationMs > this.#deps.warnApplyMs) this.#logSlow(kind, { durationMs, rejection });
   }
 
   #histogram(kind: RequestKind | undefined, isSuccess: boolean): Histogram {
@@ -44,13 +44,13 @@ export class ApplyMeter {
     return made;
   }
 
-  #complain(
+  #logSlow(
     kind: RequestKind | undefined,
-    { durationMs, refusal: rejection }: { readonly durationMs: number; readonly refusal: EtcdError | undefined },
+    { durationMs, rejection }: { readonly durationMs: number; readonly rejection: EtcdError | undefined },
   ): void {
     const { metrics, logger, warnApplyMs } = this.#deps;
     metrics.etcd.etcd_server_slow_apply_total.inc();
-    const heldBack = this.#complaints.admit("slow apply");
+    const heldBack = this.#logLimiter.admit("slow apply");
     if (heldBack === undefined) return;
     logger.warn("apply request took too long", {
       took: `${Math.round(durationMs)}ms`,

@@ -3,7 +3,7 @@ import { type Entry, EntryType } from "../../../raft/index.ts";
 import {
   applyRequest,
   applyV2,
-  clearPasswordOf,
+  findPlaintextPassword,
   type ReplicatedState,
   Unfinished,
   withPasswordHash,
@@ -52,7 +52,7 @@ interface ApplierDeps {
 }
 
 /** An entry that is being applied. */
-interface Taken {
+interface PendingEntry {
   readonly entry: Entry;
   /** undefined for a configuration change, an empty entry, and one that the store already contains. */
   readonly content: EntryContent | undefined;
@@ -210,14 +210,14 @@ export class EntryApplier {
     this.#applied = index;
     this.#appliedTerm = term;
     this.#skipUntil = index;
-    this.#tellApplied();
+    this.#reportApplied();
     done.resolve();
   }
 
   /** Members of 3.4 send passwords in plaintext. @returns undefined if the entry has none */
   #hashPassword(content: EntryContent | undefined): Promise<EntryContent> | undefined {
     if (content?.kind !== "v3") return undefined;
-    const password = clearPasswordOf(content.request);
+    const password = findPlaintextPassword(content.request);
     if (password === undefined) return undefined;
     this.#endSlice();
     return this.#deps
@@ -239,7 +239,7 @@ export class EntryApplier {
   /**
    * The backend is held until the last step. If a step fails it stays held: the partial entry must not reach the disk.
    */
-  async #applyRest(taken: Taken, unfinished: Unfinished): Promise<void> {
+  async #applyRest(taken: PendingEntry, unfinished: Unfinished): Promise<void> {
     const { clock, logger, state } = this.#deps;
     const release = state.backend.hold();
     this.#isInEntry = true;
@@ -268,7 +268,7 @@ export class EntryApplier {
   }
 
   /** Completes an entry. @param result its result, or the rejection */
-  #settle({ entry, content, proposal }: Taken, result: unknown): void {
+  #settle({ entry, content, proposal }: PendingEntry, result: unknown): void {
     const { hooks, state } = this.#deps;
     const request = content?.kind === "v3" ? content.request : undefined;
     this.#applied = entry.index;
@@ -281,8 +281,8 @@ export class EntryApplier {
     }
     this.#countTime(request, result);
     // An alarm that is already raised is the reason for the rejection, and raises no other.
-    const isNews = !state.alarms.isActive(AlarmType.NOSPACE);
-    if (result.kind === "NoSpace" && isNews) hooks.spaceExhausted();
+    const isNewAlarm = !state.alarms.isActive(AlarmType.NOSPACE);
+    if (result.kind === "NoSpace" && isNewAlarm) hooks.spaceExhausted();
     proposal?.reject(result);
   }
 
@@ -295,10 +295,10 @@ export class EntryApplier {
     }
     this.#queue = this.#queue.slice(this.#at);
     this.#at = 0;
-    this.#tellApplied();
+    this.#reportApplied();
   }
 
-  #tellApplied(): void {
+  #reportApplied(): void {
     const { proposals, hooks } = this.#deps;
     proposals.appliedTerm(this.#appliedTerm);
     hooks.applied(this.#applied);
@@ -322,7 +322,7 @@ export class EntryApplier {
   }
 
   /** The result of an entry, or the rejection. */
-  #resultOf(taken: Taken): unknown {
+  #resultOf(taken: PendingEntry): unknown {
     try {
       return this.#effectOf(taken);
     } catch (error) {
@@ -330,7 +330,7 @@ export class EntryApplier {
     }
   }
 
-  #effectOf({ entry, content, proposal }: Taken): unknown {
+  #effectOf({ entry, content, proposal }: PendingEntry): unknown {
     const { hooks, state } = this.#deps;
     const { index } = entry;
     if (entry.type !== EntryType.normal) return hooks.confChange(entry, index > this.#skipUntil);

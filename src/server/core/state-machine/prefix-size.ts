@@ -69,7 +69,7 @@ export class PrefixSize {
 
   get #query() {
     const key = this.#prefix === "" ? "\0" : this.#prefix;
-    return { key, end: behind(this.#prefix), revision: 0, limit: 0, countOnly: false };
+    return { key, end: prefixEnd(this.#prefix), revision: 0, limit: 0, countOnly: false };
   }
 
   #recount(): void {
@@ -140,7 +140,7 @@ export class PrefixSize {
 }
 
 /** The end of the range with all keys below the prefix. */
-function behind(prefix: string): string {
+function prefixEnd(prefix: string): string {
   const significant = prefix.replace(/\xff+$/, "");
   if (significant === "") return openEnd;
   const last = significant.charCodeAt(significant.length - 1);

@@ -34,7 +34,7 @@ export class MemoryNetwork {
   };
 
   /** Reports member `gone` as gone to the given members, whether it is or not. */
-  tellGone(gone: bigint, told: readonly bigint[]): void {
+  reportGone(gone: bigint, told: readonly bigint[]): void {
     for (const id of told) this.#handlers.get(id)?.gone(gone);
   }
 

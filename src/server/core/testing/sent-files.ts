@@ -1,7 +1,7 @@
 import type { SharedFiles } from "../../../store/backend/index.ts";
-import { type SourceMoment, writeFileStream } from "../snapshots/write-file-stream.ts";
+import { type SourceManifest, writeFileStream } from "../snapshots/write-file-stream.ts";
 
-export interface SentFiles extends SourceMoment {
+export interface SentFiles extends SourceManifest {
   /** Tables sent ahead, in turn. @default none */
   readonly ahead?: readonly SharedFiles[];
 }
@@ -25,7 +25,7 @@ export async function sentFiles({ ahead = [], ...moment }: SentFiles): Promise<B
     ahead: async function* () {
       yield* ahead;
     },
-    moment: async () => moment,
+    manifest: async () => moment,
   };
   const blocks: Buffer[] = [];
   for await (const block of writeFileStream(source)) blocks.push(Buffer.from(block));

@@ -3,12 +3,12 @@ import { needsOf, type RequestKind } from "../../../store/apply/index.ts";
 import {
   type AuthStore,
   type Identity,
-  mistakeIn,
+  validateAuthChange,
   type Need,
-  nobody,
+  anonymous,
   parseSimpleToken,
 } from "../../../store/auth/index.ts";
-import { has34, isDecided } from "../../../store/membership/index.ts";
+import { hasV34Members, isVersionDecided } from "../../../store/membership/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { Proposer } from "../consensus/proposer.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
@@ -36,7 +36,7 @@ const parsedTokensMax = 10_000;
 type SimpleToken = NonNullable<ReturnType<typeof parseSimpleToken>>;
 
 /** The credentials that a caller presents. */
-interface Shown {
+interface PresentedCredentials {
   readonly token: string | undefined;
   /** The CN of the caller's verified certificate, if there is one. */
   commonName(): string | undefined;
@@ -104,11 +104,11 @@ export class MemberUsers {
   }
 
   /** Identifies a caller while authentication is enabled. @throws {EtcdError} InvalidAuthToken */
-  identify({ token, commonName }: Shown): Identity {
+  identify({ token, commonName }: PresentedCredentials): Identity {
     if (token !== undefined) return this.#ownerOf(token);
-    if (!this.#deps.credentials.areCertificatesUsers) return nobody;
+    if (!this.#deps.credentials.areCertificatesUsers) return anonymous;
     const name = commonName();
-    return name === undefined ? nobody : new CurrentUser(this.#deps.state, name);
+    return name === undefined ? anonymous : new CurrentUser(this.#deps.state, name);
   }
 
   /**
@@ -144,11 +144,11 @@ export class MemberUsers {
    * treat an empty one as an empty password. One that has not started yet gets random text: it must reject logins, and
    * the password is not exposed for its sake.
    */
-  async #clearPart(password: string, hashedPassword: string): Promise<string> {
+  async #plaintextPassword(password: string, hashedPassword: string): Promise<string> {
     const { cluster, oldestVersion } = this.#deps;
     if (hashedPassword === "") return "";
-    if (has34(await oldestVersion())) return password;
-    return isDecided(cluster.version) ? "" : this.#randomLetters();
+    if (hasV34Members(await oldestVersion())) return password;
+    return isVersionDecided(cluster.version) ? "" : this.#randomLetters();
   }
 
   /** While authentication is enabled. @throws {EtcdError} why it is rejected */
@@ -194,7 +194,7 @@ export class MemberUsers {
       if (revision !== state.auth.revision) continue;
       if (credentials.tokens === "simple") {
         // Members of 3.4 know it by the index of its entry, later ones by that of the entry before.
-        return `${simpleToken}.${has34(cluster.version) ? index : index - 1}`;
+        return `${simpleToken}.${hasV34Members(cluster.version) ? index : index - 1}`;
       }
       return credentials.tokens === "none" ? "" : credentials.tokens.sign({ user: name, revision });
     }
@@ -210,7 +210,7 @@ export class MemberUsers {
     await this.confirm(who, { authUserAdd: request });
     const isWanted = !request.options?.noPassword;
     const hashedPassword = isWanted ? await this.#hash(request.password) : "";
-    const password = await this.#clearPart(request.password, hashedPassword);
+    const password = await this.#plaintextPassword(request.password, hashedPassword);
     const authUserAdd = AuthUserAddRequest.create({ ...request, password, hashedPassword });
     await this.change({ authUserAdd }, who);
   }
@@ -219,7 +219,7 @@ export class MemberUsers {
     await this.confirm(who, { authUserChangePassword: request });
     const { name, password: given } = request;
     const hashedPassword = given === "" ? request.hashedPassword : await this.#hash(given);
-    const password = await this.#clearPart(given, hashedPassword);
+    const password = await this.#plaintextPassword(given, hashedPassword);
     const authUserChangePassword = AuthUserChangePasswordRequest.create({ name, password, hashedPassword });
     await this.change({ authUserChangePassword }, who);
   }
@@ -236,7 +236,7 @@ export class MemberUsers {
    */
   confirm(who: Identity, fields: Partial<etcdserverpb.InternalRaftRequest>): void | Promise<void> {
     const { state, barrier } = this.#deps;
-    const isRejected = (need: Need): boolean => state.auth.refusal(who, need) !== undefined;
+    const isRejected = (need: Need): boolean => state.auth.findRejection(who, need) !== undefined;
     if (!state.auth.isEnabled || !needsOf(fields, state.lessor).some(isRejected)) return;
     return Promise.resolve(barrier.wait()).then(() => {
       for (const need of needsOf(fields, state.lessor)) state.auth.check(who, need);
@@ -249,8 +249,8 @@ export class MemberUsers {
     // expire.
     if (who.expiresWithRevision) await this.#deps.barrier.wait();
     await this.confirm(who, fields);
-    const mistake = mistakeIn(fields);
-    if (mistake !== undefined) throw etcdError(mistake);
+    const errorKind = validateAuthChange(fields);
+    if (errorKind !== undefined) throw etcdError(errorKind);
     await this.#deps.proposer.request(fields, who);
   }
 
@@ -261,11 +261,11 @@ export class MemberUsers {
   }
 
   /** A linearizable read of users and roles, if the caller has the permission `need`. */
-  async ask<Response>(who: Identity, need: Need, answer: (auth: AuthStore) => Response): Promise<Response> {
+  async ask<Response>(who: Identity, need: Need, read: (auth: AuthStore) => Response): Promise<Response> {
     const { state, barrier } = this.#deps;
     await barrier.wait();
     state.auth.check(who, need);
-    return answer(state.auth);
+    return read(state.auth);
   }
 }
 

@@ -9,18 +9,18 @@ const passwordsWaitingMax = 1_000;
 /** Queues password hashing and checks for clients of both APIs. Rejections are those of `Semaphore`. */
 export class PasswordQueue {
   readonly #credentials: { readonly passwords: Passwords };
-  readonly #turns = new Semaphore(passwordsAtOnce, passwordsWaitingMax);
+  readonly #semaphore = new Semaphore(passwordsAtOnce, passwordsWaitingMax);
 
   constructor(credentials: { readonly passwords: Passwords }) {
     this.#credentials = credentials;
   }
 
   hash(password: string): Promise<string> {
-    return this.#turns.run(() => this.#credentials.passwords.hash(password));
+    return this.#semaphore.run(() => this.#credentials.passwords.hash(password));
   }
 
   /** See `Passwords.matches`. */
   matches(password: string, hash: string | undefined, caller?: Cancellable): Promise<boolean> {
-    return this.#turns.run(() => this.#credentials.passwords.matches(password, hash), caller);
+    return this.#semaphore.run(() => this.#credentials.passwords.matches(password, hash), caller);
   }
 }

@@ -16,7 +16,7 @@ interface ExpiryDeps extends V2ProposalDeps {
 /** Minimum time between two requests of a member (etcd: the same). */
 const intervalMs = 500;
 /** Upstream members from 3.6 on have no v2 store: if one leads, a follower proposes the expiry after this delay. */
-const followerPatienceMs = 3_000;
+const followerDelayMs = 3_000;
 const nsPerMs = 1_000_000n;
 
 /**
@@ -28,7 +28,7 @@ export class V2Expiry {
   #timer: Timer | undefined;
   /** The expiration that the timer is for. */
   #nextNs: bigint | undefined;
-  #isAsking = false;
+  #isProposing = false;
   #stopped = false;
 
   constructor(deps: ExpiryDeps) {
@@ -38,7 +38,7 @@ export class V2Expiry {
   /** Call this when entries were applied. */
   applied(): void {
     const next = this.#deps.state.v2.nextExpirationNs;
-    if (next === this.#nextNs || this.#isAsking || this.#stopped) return;
+    if (next === this.#nextNs || this.#isProposing || this.#stopped) return;
     this.#arm(0);
   }
 
@@ -55,22 +55,22 @@ export class V2Expiry {
     if (this.#nextNs === undefined || this.#stopped) return;
     const leftMs = Number((this.#nextNs - unixNs(clock)) / nsPerMs) + 1;
     const delayMs = Math.min(Math.max(leftMs, atLeastMs), timerMsMax);
-    this.#timer = clock.after(delayMs, () => void this.#look());
+    this.#timer = clock.after(delayMs, () => void this.#check());
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const { state, raft, clock, logger } = this.#deps;
     const next = state.v2.nextExpirationNs;
     const time = unixNs(clock);
-    const patienceNs = raft.isLeader ? 0n : BigInt(followerPatienceMs) * nsPerMs;
-    if (next !== undefined && next + patienceNs <= time) {
-      this.#isAsking = true;
+    const delayNs = raft.isLeader ? 0n : BigInt(followerDelayMs) * nsPerMs;
+    if (next !== undefined && next + delayNs <= time) {
+      this.#isProposing = true;
       try {
         await proposeV2(this.#deps, Request.create({ method: "SYNC", time }));
       } catch (error) {
         logger.warn("failed to expire keys of the v2 store", { error: String(error) });
       }
-      this.#isAsking = false;
+      this.#isProposing = false;
     }
     this.#arm(intervalMs);
   }

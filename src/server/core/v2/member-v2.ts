@@ -45,7 +45,7 @@ export class MemberV2 {
   }
 
   /** Reads through the log. @throws {V2Error | EtcdError} */
-  async readAgreed(request: etcdserverpb.Request): Promise<NodeSnapshot> {
+  async readQuorum(request: etcdserverpb.Request): Promise<NodeSnapshot> {
     const result = await this.#propose({ ...request, method: "QGET" });
     if (result instanceof NodeSnapshot) return result;
     throw new Error("Cannot read the v2 store: unexpected result type");

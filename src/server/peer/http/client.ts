@@ -155,22 +155,22 @@ export class UrlPicker {
   }
 }
 
-export interface AskOptions extends Omit<ExchangeOptions, "responseBytesMax"> {
+export interface QueryOptions extends Omit<ExchangeOptions, "responseBytesMax"> {
   readonly path: string;
   /** The member's name in errors. */
   readonly name: string;
 }
 
-export interface AskDeps {
+export interface QueryDeps {
   readonly clock: Clock;
   readonly dial: PeerDialer;
 }
 
 /** Tries one URL after another until one responds, whatever the response. */
-export async function askAny(
-  deps: AskDeps,
+export async function queryAny(
+  deps: QueryDeps,
   urls: readonly string[],
-  options: Partial<AskOptions> & Pick<AskOptions, "path" | "name">,
+  options: Partial<QueryOptions> & Pick<QueryOptions, "path" | "name">,
 ): Promise<PeerResponse> {
   const { path, name, method = "GET", headers = {}, timeoutMs = queryTimeoutMs, body } = options;
   let cause: unknown;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { IncomingHttpHeaders } from "node:http";
 import { test } from "node:test";
-import { idFromText, idText } from "../../../platform/base/index.ts";
-import { strangerUrlsMax } from "../limits.ts";
-import { headerOf, type PeerIdentity, rejectionOf, requestHeaders, senderUrls } from "./identity.ts";
+import { parseHexId, formatHexId } from "../../../platform/base/index.ts";
+import { remoteUrlsMax } from "../limits.ts";
+import { headerOf, type PeerIdentity, findRejection, requestHeaders, senderUrls } from "./identity.ts";
 
 const own: PeerIdentity = {
   memberId: 0xabcn,
@@ -19,7 +19,7 @@ function received(headers: NodeJS.Dict<number | string | string[]>): IncomingHtt
 
 test("two members of one cluster accept each other", () => {
   const headers = received(requestHeaders(own));
-  assert.equal(rejectionOf(headers, own), undefined);
+  assert.equal(findRejection(headers, own), undefined);
   assert.equal(headerOf(headers, "X-Server-From"), "abc");
   assert.equal(headerOf(headers, "X-Etcd-Cluster-ID"), "123456789abcdef");
   assert.deepEqual(senderUrls(headers), ["http://a:1", "http://[::1]:2"]);
@@ -32,7 +32,7 @@ test("versions are compared by major and minor, in both directions", () => {
     else headers["x-server-version"] = server;
     if (minimum === undefined) delete headers["x-min-cluster-version"];
     else headers["x-min-cluster-version"] = minimum;
-    return rejectionOf(headers, own);
+    return findRejection(headers, own);
   };
   const accepted = [
     ["3.0.0", "2.3.0"],
@@ -57,22 +57,22 @@ test("versions are compared by major and minor, in both directions", () => {
 
 test("a member of another cluster is rejected", () => {
   const theirs = received(requestHeaders({ ...own, clusterId: 1n }));
-  assert.equal(rejectionOf(theirs, own), "cluster ID mismatch");
+  assert.equal(findRejection(theirs, own), "cluster ID mismatch");
   delete theirs["x-etcd-cluster-id"];
-  assert.equal(rejectionOf(theirs, own), "cluster ID mismatch");
+  assert.equal(findRejection(theirs, own), "cluster ID mismatch");
 });
 
 test("a limited number of the sender's URLs is used, and only valid ones", () => {
   const urls = ["", "nonsense", ...Array.from({ length: 40 }, (_, i) => `http://h:${i + 1}`)];
   const taken = senderUrls({ "x-peerurls": urls.join(",") });
-  assert.deepEqual(taken, urls.slice(2, strangerUrlsMax));
+  assert.deepEqual(taken, urls.slice(2, remoteUrlsMax));
   assert.deepEqual(senderUrls({}), []);
 });
 
 test("IDs are written in hex without leading zeros, and read with or without", () => {
-  assert.equal(idText(2n ** 64n - 1n), "ffffffffffffffff");
-  assert.equal(idFromText("00FF"), 255n);
+  assert.equal(formatHexId(2n ** 64n - 1n), "ffffffffffffffff");
+  assert.equal(parseHexId("00FF"), 255n);
   for (const text of ["", "g", "-1", "0x1", "10000000000000000", undefined]) {
-    assert.equal(idFromText(text), undefined, `${text}`);
+    assert.equal(parseHexId(text), undefined, `${text}`);
   }
 });

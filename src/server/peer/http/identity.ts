@@ -4,8 +4,8 @@
 //   X-Etcd-Cluster-ID      cluster id, hex              X-Min-Cluster-Version   oldest version it works with
 //   X-PeerURLs             sender's URLs, by commas     X-Raft-To               receiver's id, hex (streams only)
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
-import { idText } from "../../../platform/base/index.ts";
-import { strangerUrlsMax } from "../limits.ts";
+import { formatHexId } from "../../../platform/base/index.ts";
+import { remoteUrlsMax } from "../limits.ts";
 import type { SnapshotFormat } from "../port.ts";
 
 /** This member, as the others see it. */
@@ -34,10 +34,10 @@ type Rejection = (typeof rejections)[keyof typeof rejections];
 
 export function requestHeaders(own: PeerIdentity): OutgoingHttpHeaders {
   return {
-    "X-Server-From": idText(own.memberId),
+    "X-Server-From": formatHexId(own.memberId),
     [serverVersionHeader]: own.serverVersion,
     "X-Min-Cluster-Version": minClusterVersion,
-    [clusterIdHeader]: idText(own.clusterId),
+    [clusterIdHeader]: formatHexId(own.clusterId),
     "X-PeerURLs": own.peerUrls().join(","),
   };
 }
@@ -50,36 +50,36 @@ export function headerOf(headers: IncomingHttpHeaders, name: string): string | u
 /** The sender's own URLs. */
 export function senderUrls(headers: IncomingHttpHeaders): readonly string[] {
   const text = headerOf(headers, "X-PeerURLs") ?? "";
-  const urls = text.split(",", strangerUrlsMax);
+  const urls = text.split(",", remoteUrlsMax);
   return urls.filter((url) => URL.canParse(url));
 }
 
 /** Major and minor as one comparable number; undefined if it is not a version. */
-function minorOf(version: string): number | undefined {
+function parseMinor(version: string): number | undefined {
   const parts = /^(\d{1,4})\.(\d{1,4})\.\d+/.exec(version);
   return parts === null ? undefined : Number(parts[1]) * 10_000 + Number(parts[2]);
 }
 
 /** Whether two members are compatible: neither is older than the oldest version that the other accepts. */
 function isCompatible(headers: IncomingHttpHeaders, serverVersion: string): boolean {
-  const remote = minorOf(headerOf(headers, serverVersionHeader) || unknownVersion);
-  const remoteMin = minorOf(headerOf(headers, "X-Min-Cluster-Version") || unknownVersion);
-  const local = minorOf(serverVersion);
-  const localMin = minorOf(minClusterVersion);
+  const remote = parseMinor(headerOf(headers, serverVersionHeader) || unknownVersion);
+  const remoteMin = parseMinor(headerOf(headers, "X-Min-Cluster-Version") || unknownVersion);
+  const local = parseMinor(serverVersion);
+  const localMin = parseMinor(minClusterVersion);
   if (remote === undefined || remoteMin === undefined) return false;
   return local !== undefined && localMin !== undefined && remote >= localMin && remoteMin <= local;
 }
 
 /** Why a request does not belong to this cluster; undefined if it does. */
-export function rejectionOf(headers: IncomingHttpHeaders, own: PeerIdentity): Rejection | undefined {
+export function findRejection(headers: IncomingHttpHeaders, own: PeerIdentity): Rejection | undefined {
   if (!isCompatible(headers, own.serverVersion)) return rejections.incompatibleVersion;
-  const isOurs = headerOf(headers, clusterIdHeader) === idText(own.clusterId);
-  return isOurs ? undefined : rejections.clusterIdMismatch;
+  const isAppliance = headerOf(headers, clusterIdHeader) === formatHexId(own.clusterId);
+  return isAppliance ? undefined : rejections.clusterIdMismatch;
 }
 
 /** Only a member of the same cluster can say that this one was removed from it. */
-export function speaksForCluster(headers: IncomingHttpHeaders, own: PeerIdentity): boolean {
-  return headerOf(headers, clusterIdHeader) === idText(own.clusterId);
+export function isSameCluster(headers: IncomingHttpHeaders, own: PeerIdentity): boolean {
+  return headerOf(headers, clusterIdHeader) === formatHexId(own.clusterId);
 }
 
 // The appliance's own header says that a member accepts a store as the files of its database. It is sent with requests
@@ -104,7 +104,7 @@ export function formatHeader(format: SnapshotFormat): Readonly<Record<string, st
 }
 
 /** undefined for an unknown format */
-export function formatOf(headers: IncomingHttpHeaders): SnapshotFormat | undefined {
+export function parseFormat(headers: IncomingHttpHeaders): SnapshotFormat | undefined {
   const text = headerOf(headers, snapshotFormatHeader);
   if (text === undefined) return "bolt";
   return text === filesVersion ? "files" : undefined;

@@ -2,8 +2,8 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from "node:net";
 import type { Clock, LogFields, Logger, MonotonicMs, Timer } from "../../../platform/base/index.ts";
 import {
-  complaintIntervalMs,
-  complaintSubjectsMax,
+  logIntervalMs,
+  logSubjectsMax,
   connectionsMax,
   requestBodiesBytesMax,
   requestBodyTimeoutMs,
@@ -26,16 +26,16 @@ interface Connection {
 export class HttpServer {
   readonly #server: Server;
   readonly #clock: Clock;
-  readonly #complaints: Complaints;
+  readonly #logLimiter: PeerLogLimiter;
   readonly #connections = new Map<Socket, Connection>();
   #sweep: Timer | undefined;
 
   constructor(
     listener: RequestListener,
-    { clock, complaints }: { readonly clock: Clock; readonly complaints: Complaints },
+    { clock, complaints }: { readonly clock: Clock; readonly complaints: PeerLogLimiter },
   ) {
     this.#clock = clock;
-    this.#complaints = complaints;
+    this.#logLimiter = complaints;
     // This class enforces the timeouts; a stream or a large snapshot may take longer than any of Node's.
     const times = { headersTimeout: 0, requestTimeout: 0, keepAliveTimeout: 0 };
     this.#server = createServer({ ...times, maxHeaderSize: requestHeadBytesMax }, (request, response) => {
@@ -46,7 +46,7 @@ export class HttpServer {
       // A broken connection says nothing about its requests; their handlers report the loss.
       const isMalformed = error.code?.startsWith("HPE_") === true;
       if (isMalformed) {
-        this.#complain("received a malformed HTTP request", socket, error.message);
+        this.#warn("received a malformed HTTP request", socket, error.message);
       }
       socket.destroy();
     });
@@ -86,7 +86,7 @@ export class HttpServer {
       victim = socket;
       sinceMs = idleSinceMs;
     }
-    this.#complain("too many peer connections", newcomer, `${connectionsMax} are open`);
+    this.#warn("too many peer connections", newcomer, `${connectionsMax} are open`);
     victim ??= this.#connections.keys().next().value;
     if (victim === undefined) return;
     this.#connections.delete(victim);
@@ -103,9 +103,9 @@ export class HttpServer {
     });
   }
 
-  #complain(message: string, socket: Socket, error: string): void {
+  #warn(message: string, socket: Socket, error: string): void {
     const remote = socket.remoteAddress ?? "unknown";
-    this.#complaints.warn(message, remote, { "remote-addr": remote, error });
+    this.#logLimiter.warn(message, remote, { "remote-addr": remote, error });
   }
 }
 
@@ -121,7 +121,7 @@ interface Subject {
  * Rate-limits logs of problems that remote peers can trigger: each cause once per interval, with the number of
  * suppressed lines.
  */
-export class Complaints {
+export class PeerLogLimiter {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #subjects = new Map<string, Subject>();
@@ -148,12 +148,12 @@ export class Complaints {
     const nowMs = this.#clock.monotonicMs();
     const subject = `${message} ${about.slice(0, aboutCharactersMax)}`;
     const known = this.#subjects.get(subject);
-    if (known !== undefined && nowMs - known.sinceMs < complaintIntervalMs) {
+    if (known !== undefined && nowMs - known.sinceMs < logIntervalMs) {
       known.heldBack++;
       return;
     }
     this.#subjects.delete(subject);
-    if (this.#subjects.size >= complaintSubjectsMax) this.#forgetOldest();
+    if (this.#subjects.size >= logSubjectsMax) this.#forgetOldest();
     this.#subjects.set(subject, { sinceMs: nowMs, heldBack: 0 });
     const heldBack = known?.heldBack ?? 0;
     this.#logger[level](message, heldBack === 0 ? fields : { ...fields, "held-back": heldBack });
@@ -185,21 +185,21 @@ export function notFound(): RequestError {
   return new RequestError(404, "404 page not found");
 }
 
-export function answer(response: ServerResponse, contentType: string, body: Buffer | string): void {
+export function respond(response: ServerResponse, contentType: string, body: Buffer | string): void {
   response.writeHead(200, { "Content-Type": contentType, "Content-Length": Buffer.byteLength(body) });
   response.end(body);
 }
 
-export function responseJson(response: ServerResponse, json: string): void {
-  answer(response, "application/json", `${json}\n`);
+export function respondJson(response: ServerResponse, json: string): void {
+  respond(response, "application/json", `${json}\n`);
 }
 
-export function answerNothing(response: ServerResponse): void {
+export function respondNoContent(response: ServerResponse): void {
   response.writeHead(204).end();
 }
 
 /** The rest of the request is not read: the connection ends with the response. */
-export function answerError(
+export function respondError(
   { complete }: IncomingMessage,
   response: ServerResponse,
   { status, message }: { readonly status: number; readonly message: string },

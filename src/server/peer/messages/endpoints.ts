@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { type Clock, idFromText, idText } from "../../../platform/base/index.ts";
+import { type Clock, parseHexId, formatHexId } from "../../../platform/base/index.ts";
 import { type Message, MessageType, type ReceivedMessage } from "../../../raft/index.ts";
 import { ProtobufError } from "../../../wire/protobuf/index.ts";
 import { decodeMessage } from "../codec/message.ts";
@@ -7,14 +7,14 @@ import {
   clusterIdHeader,
   headerOf,
   type PeerIdentity,
-  rejectionOf,
+  findRejection,
   senderUrls,
   serverVersionHeader,
   takesFiles,
   takesFilesHeader,
 } from "../http/identity.ts";
-import type { Complaints } from "../http/server.ts";
-import { answerNothing, type BodiesInMemory, RequestError, readBody, requireMethod } from "../http/server.ts";
+import type { PeerLogLimiter } from "../http/server.ts";
+import { respondNoContent, type BodiesInMemory, RequestError, readBody, requireMethod } from "../http/server.ts";
 import { messageBytesMax } from "../limits.ts";
 import type { PeerCandidate, PeerHandler, PeerMetrics } from "../port.ts";
 import type { StreamKind } from "./stream-reader.ts";
@@ -31,14 +31,14 @@ export interface PeerDirectory {
   /** Members that have requested votes. */
   candidates(): readonly PeerCandidate[];
   /** A sender that is not a member here, or not yet, expects responses at these URLs. */
-  addStranger(id: bigint, urls: readonly string[]): void;
+  addRemote(id: bigint, urls: readonly string[]): void;
 }
 
 export interface RaftEndpointOptions {
   readonly own: PeerIdentity;
   readonly handler: PeerHandler;
   readonly directory: PeerDirectory;
-  readonly complaints: Complaints;
+  readonly complaints: PeerLogLimiter;
   readonly clock: Clock;
   readonly bodies: BodiesInMemory;
   readonly metrics: PeerMetrics;
@@ -50,26 +50,26 @@ export function admit(
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
-  response.setHeader(clusterIdHeader, idText(own.clusterId));
-  const refusal = rejectionOf(request.headers, own);
-  if (refusal === undefined) return;
+  response.setHeader(clusterIdHeader, formatHexId(own.clusterId));
+  const rejection = findRejection(request.headers, own);
+  if (rejection === undefined) return;
   const from = headerOf(request.headers, "X-Server-From") ?? "unknown";
-  complaints.warn("rejected a request from another member", `${from} ${refusal}`, {
-    error: refusal,
-    "local-member-id": idText(own.memberId),
-    "local-member-cluster-id": idText(own.clusterId),
+  complaints.warn("rejected a request from another member", `${from} ${rejection}`, {
+    error: rejection,
+    "local-member-id": formatHexId(own.memberId),
+    "local-member-cluster-id": formatHexId(own.clusterId),
     "remote-peer-id": from,
     "remote-peer-cluster-id": headerOf(request.headers, clusterIdHeader) ?? "unknown",
     "remote-peer-server-version": headerOf(request.headers, serverVersionHeader) ?? "unknown",
   });
-  throw new RequestError(412, refusal);
+  throw new RequestError(412, rejection);
 }
 
 /** Remembers the URLs at which a sender expects responses. */
 export function rememberSender(directory: PeerDirectory, { headers }: IncomingMessage): void {
-  const from = idFromText(headerOf(headers, "X-Server-From"));
+  const from = parseHexId(headerOf(headers, "X-Server-From"));
   const urls = senderUrls(headers);
-  if (from !== undefined && urls.length > 0) directory.addStranger(from, urls);
+  if (from !== undefined && urls.length > 0) directory.addRemote(from, urls);
 }
 
 /** Requests that a member forwards for another one: they keep their first sender. */
@@ -95,23 +95,23 @@ export function serveStream(options: RaftEndpointOptions, request: IncomingMessa
   admit(options, request, response);
   const parts = /^\/raft\/stream\/(msgapp|message)\/([^/]*)$/.exec(request.url ?? "");
   if (parts === null) throw new RequestError(404, "invalid path");
-  const from = idFromText(parts[2]);
+  const from = parseHexId(parts[2]);
   if (from === undefined) throw new RequestError(404, "invalid from");
-  const fields = { "local-member-id": idText(own.memberId), "remote-peer-id": idText(from) };
+  const fields = { "local-member-id": formatHexId(own.memberId), "remote-peer-id": formatHexId(from) };
   if (handler.isRemoved(from)) {
-    complaints.warn("rejected stream from remote peer because it was removed", idText(from), fields);
+    complaints.warn("rejected stream from remote peer because it was removed", formatHexId(from), fields);
     throw new RequestError(410, "removed member");
   }
   if (!directory.isMember(from)) {
     const urls = senderUrls(request.headers);
-    if (urls.length > 0) directory.addStranger(from, urls);
-    complaints.warn("failed to find remote peer in cluster", idText(from), fields);
+    if (urls.length > 0) directory.addRemote(from, urls);
+    complaints.warn("failed to find remote peer in cluster", formatHexId(from), fields);
     throw new RequestError(404, "error sender not found");
   }
   const to = headerOf(request.headers, "X-Raft-To");
-  if (to !== idText(own.memberId)) {
+  if (to !== formatHexId(own.memberId)) {
     const wanted = { ...fields, "remote-peer-id-header": to ?? "unknown" };
-    complaints.warn("ignored streaming request; ID mismatch", idText(from), wanted);
+    complaints.warn("ignored streaming request; ID mismatch", formatHexId(from), wanted);
     throw new RequestError(412, "to field mismatch");
   }
   response.writeHead(200, takesFilesHeader);
@@ -132,19 +132,19 @@ export async function serveMessage(
   rememberSender(directory, request);
   const body = await readMessage(options, request);
   const message = decodeBody(options, request, body);
-  const from = idText(message.from);
+  const from = formatHexId(message.from);
   metrics.receivedBytes(from, body.length);
   if (handler.isRemoved(message.from)) {
     complaints.warn("rejected Raft message from removed member", from, {
-      "local-member-id": idText(own.memberId),
+      "local-member-id": formatHexId(own.memberId),
       "removed-member-id": from,
     });
     throw new RequestError(403, "cannot process message from removed member");
   }
   if (message.to !== own.memberId) {
     complaints.warn("rejected Raft message to mismatch member", from, {
-      "local-member-id": idText(own.memberId),
-      "mismatch-member-id": idText(message.to),
+      "local-member-id": formatHexId(own.memberId),
+      "mismatch-member-id": formatHexId(message.to),
     });
     // etcd 3.5 responds with 403 here, but its senders then assume that they were removed from the cluster, and stop.
     throw new RequestError(412, "to field mismatch");
@@ -152,10 +152,10 @@ export async function serveMessage(
   if (message.type === MessageType.snap) {
     throw new RequestError(400, "a snapshot message must be sent to /raft/snapshot, with its database");
   }
-  const sender = idFromText(headerOf(request.headers, "X-Server-From"));
+  const sender = parseHexId(headerOf(request.headers, "X-Server-From"));
   if (sender !== undefined) directory.saidTakesFiles(sender, takesFiles(request.headers));
   directory.receive(message);
-  answerNothing(response);
+  respondNoContent(response);
 }
 
 async function readMessage(

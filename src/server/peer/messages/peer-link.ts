@@ -2,7 +2,7 @@ import type { ServerResponse } from "node:http";
 import {
   assert,
   type Clock,
-  idText,
+  formatHexId,
   type LogFields,
   type Logger,
   type MonotonicMs,
@@ -18,8 +18,8 @@ import {
   type StreamEncoder,
 } from "../codec/msgapp.ts";
 import { exchange, type PeerDialer, peerUrl, UrlPicker } from "../http/client.ts";
-import { type PeerIdentity, requestHeaders, speaksForCluster, takesFilesHeader } from "../http/identity.ts";
-import type { Complaints } from "../http/server.ts";
+import { type PeerIdentity, requestHeaders, isSameCluster, takesFilesHeader } from "../http/identity.ts";
+import type { PeerLogLimiter } from "../http/server.ts";
 import { pipelineInFlightMax, pipelineQueueMessagesMax, pipelineTimeoutMs } from "../limits.ts";
 import type { PeerMetrics } from "../port.ts";
 import { Reachability } from "./reachability.ts";
@@ -31,7 +31,7 @@ export interface LinkDeps {
   readonly logger: Logger;
   readonly dial: PeerDialer;
   readonly metrics: PeerMetrics;
-  readonly complaints: Complaints;
+  readonly complaints: PeerLogLimiter;
 }
 
 interface LinkOptions {
@@ -59,11 +59,11 @@ export class PeerLink {
   /** Whether the member last reported that it accepts files: see `PeerTransport`. */
   takesFiles = false;
   /** When it last requested a vote, and where its log ended. */
-  asked: { readonly atMs: MonotonicMs; readonly index: number; readonly term: number } | undefined;
+  lastVoteRequest: { readonly atMs: MonotonicMs; readonly index: number; readonly term: number } | undefined;
 
   constructor(urls: readonly string[], options: LinkOptions) {
     const { deps, own, peerId, frames, onGone, onRemoved } = options;
-    const hex = idText(peerId);
+    const hex = formatHexId(peerId);
     this.#options = options;
     this.picker = new UrlPicker(urls);
     this.#reachability = new Reachability(hex, { ...deps, picker: this.picker, onGone });
@@ -106,7 +106,7 @@ export class PeerLink {
     const { deps, peerId } = this.#options;
     deps.complaints.info(
       "established TCP streaming connection with remote peer",
-      `${kind} ${idText(peerId)}`,
+      `${kind} ${formatHexId(peerId)}`,
       this.#writerFields(kind),
     );
   }
@@ -128,7 +128,7 @@ export class PeerLink {
   }
 
   #dropped(): void {
-    this.#options.deps.metrics.sendFailed(idText(this.#options.peerId));
+    this.#options.deps.metrics.sendFailed(formatHexId(this.#options.peerId));
     this.#options.onUnreachable();
   }
 
@@ -137,12 +137,12 @@ export class PeerLink {
     return new StreamWriter({
       encoder,
       clock: deps.clock,
-      onSent: (bytes) => deps.metrics.sentBytes(idText(peerId), bytes),
+      onSent: (bytes) => deps.metrics.sentBytes(formatHexId(peerId), bytes),
       onClosed: (reason, lost) => {
         // A close by this member is not a loss.
         deps.complaints[this.#isStopping ? "info" : "warn"](
           "lost TCP streaming connection with remote peer",
-          `${kind} ${idText(peerId)}`,
+          `${kind} ${formatHexId(peerId)}`,
           { ...this.#writerFields(kind), error: reason },
         );
         if (lost) this.#dropped();
@@ -153,8 +153,8 @@ export class PeerLink {
   #writerFields(kind: StreamKind): LogFields {
     return {
       "stream-writer-type": kind,
-      "local-member-id": idText(this.#options.own.memberId),
-      "remote-peer-id": idText(this.#options.peerId),
+      "local-member-id": formatHexId(this.#options.own.memberId),
+      "remote-peer-id": formatHexId(this.#options.peerId),
     };
   }
 
@@ -171,7 +171,7 @@ export class PeerLink {
       onTakesFiles: (takes) => {
         this.takesFiles = takes;
       },
-      onReceived: (bytes) => deps.metrics.receivedBytes(idText(peerId), bytes),
+      onReceived: (bytes) => deps.metrics.receivedBytes(formatHexId(peerId), bytes),
       onRemoved,
       deps,
     });
@@ -255,7 +255,7 @@ export class Pipeline {
       if (response.status === 204) return undefined;
       picker.failed(url);
       const reason = response.body.toString("latin1").trim();
-      if (isRemoval(response.status, reason) && speaksForCluster(response.headers, own)) onRemoved();
+      if (isRemoval(response.status, reason) && isSameCluster(response.headers, own)) onRemoved();
       return `responded with ${response.status}: ${reason}`;
     } catch (error) {
       picker.failed(url);

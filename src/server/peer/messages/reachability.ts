@@ -62,7 +62,7 @@ export class Reachability {
   dialFailed(url: string, cause: unknown): void {
     const refusing = this.#refusing;
     if (refusing === undefined) return;
-    if (!isRefusal(cause)) {
+    if (!isConnectionRefused(cause)) {
       refusing.delete(url);
       return;
     }
@@ -79,7 +79,7 @@ export class Reachability {
  * True if the other machine said that nobody listens there. A name with several addresses counts only if all of them
  * refuse; Node then returns an AggregateError with an error for each.
  */
-export function isRefusal(cause: unknown): boolean {
-  if (cause instanceof AggregateError) return cause.errors.length > 0 && cause.errors.every(isRefusal);
+export function isConnectionRefused(cause: unknown): boolean {
+  if (cause instanceof AggregateError) return cause.errors.length > 0 && cause.errors.every(isConnectionRefused);
   return cause instanceof Error && "code" in cause && cause.code === "ECONNREFUSED";
 }

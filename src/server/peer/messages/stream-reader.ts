@@ -1,7 +1,7 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import {
   type Clock,
-  idText,
+  formatHexId,
   type LogFields,
   type Logger,
   type MonotonicMs,
@@ -18,7 +18,7 @@ import {
   type PeerIdentity,
   rejections,
   requestHeaders,
-  speaksForCluster,
+  isSameCluster,
   takesFiles,
   takesFilesHeader,
 } from "../http/identity.ts";
@@ -31,7 +31,7 @@ import {
   silenceMaxMs,
 } from "../limits.ts";
 import type { Reachability } from "./reachability.ts";
-import { isRefusal } from "./reachability.ts";
+import { isConnectionRefused } from "./reachability.ts";
 
 /** The two streams, as named in their paths. */
 export type StreamKind = "msgapp" | "message";
@@ -72,7 +72,7 @@ type State =
   | { readonly kind: "stopped" };
 
 /** Maximum number of different reasons logged while a stream cannot be opened. */
-const complaintsPerOutageMax = 8;
+const warningsPerOutageMax = 8;
 
 /** A response that is not a stream is read up to this length, for its reason. */
 const reasonCharactersMax = 256;
@@ -87,9 +87,9 @@ export class StreamReader {
   #retryMs = dialRetryFirstMs;
   readonly #sinceMs: MonotonicMs;
   #wasOpen = false;
-  #isMentioned = false;
+  #hasLoggedWaiting = false;
   /** Reasons logged since the stream was last open. */
-  readonly #complained = new Set<string>();
+  readonly #loggedErrors = new Set<string>();
 
   constructor(options: StreamReaderOptions) {
     this.#options = options;
@@ -123,7 +123,7 @@ export class StreamReader {
     this.#state = { kind: "dialling", attempt, timer };
     request.on("error", (error) => this.#ended(attempt, error));
     request.on("close", () => this.#ended(attempt, "closed by the remote"));
-    request.on("response", (response) => this.#answered(attempt, response));
+    request.on("response", (response) => this.#onResponse(attempt, response));
     request.end();
   }
 
@@ -131,20 +131,20 @@ export class StreamReader {
   #request(url: string): ClientRequest | undefined {
     const { kind, own, peerId, picker, deps } = this.#options;
     try {
-      return deps.dial(peerUrl(url, `/raft/stream/${kind}/${idText(own.memberId)}`), {
+      return deps.dial(peerUrl(url, `/raft/stream/${kind}/${formatHexId(own.memberId)}`), {
         method: "GET",
-        headers: { ...requestHeaders(own), ...takesFilesHeader, "X-Raft-To": idText(peerId) },
+        headers: { ...requestHeaders(own), ...takesFilesHeader, "X-Raft-To": formatHexId(peerId) },
         pooled: false,
       });
     } catch (error) {
-      this.#complain(url, error instanceof Error ? error.message : String(error));
+      this.#warnOnce(url, error instanceof Error ? error.message : String(error));
       picker.failed(url);
       this.#retry(dialRetryLongestMs);
       return undefined;
     }
   }
 
-  #answered(attempt: Attempt, response: IncomingMessage): void {
+  #onResponse(attempt: Attempt, response: IncomingMessage): void {
     if (!this.#isCurrent(attempt)) return;
     if (response.statusCode === 200) {
       this.#opened(attempt, response);
@@ -162,7 +162,7 @@ export class StreamReader {
   #refused(attempt: Attempt, { statusCode, headers }: IncomingMessage, reason: string): void {
     if (!this.#isCurrent(attempt)) return;
     const { own, onRemoved } = this.#options;
-    if (statusCode === 410 && speaksForCluster(headers, own)) {
+    if (statusCode === 410 && isSameCluster(headers, own)) {
       this.#ended(attempt, "this member was removed from the cluster", dialRetryRefusedMs);
       onRemoved();
     } else if (reason === rejections.clusterIdMismatch) {
@@ -186,7 +186,7 @@ export class StreamReader {
       lastReadMs: deps.clock.monotonicMs(),
     };
     this.#state = reading;
-    this.#complained.clear();
+    this.#loggedErrors.clear();
     this.#wasOpen = true;
     deps.logger.info("established TCP streaming connection with remote peer", this.#fields());
     reachability.streamOpened();
@@ -215,10 +215,10 @@ export class StreamReader {
   /** If this process was suspended, whatever has arrived meanwhile is read before the stream counts as silent. */
   #silenceTimer(attempt: Attempt, waitMs: number): Timer {
     const { clock } = this.#options.deps;
-    return clock.after(waitMs, () => clock.soon(() => this.#judgeSilence(attempt)));
+    return clock.after(waitMs, () => clock.soon(() => this.#checkIdle(attempt)));
   }
 
-  #judgeSilence(attempt: Attempt): void {
+  #checkIdle(attempt: Attempt): void {
     const state = this.#state;
     if (state.kind !== "reading" || state.attempt !== attempt) return;
     const silentMs = this.#options.deps.clock.monotonicMs() - state.lastReadMs;
@@ -239,8 +239,8 @@ export class StreamReader {
       this.#broke(state.openedMs, reason, retryMs);
       return;
     }
-    if (isRefusal(cause) && this.#isExpected()) this.#mention(attempt.url, reason);
-    else this.#complain(attempt.url, reason);
+    if (isConnectionRefused(cause) && this.#isExpected()) this.#logWaiting(attempt.url, reason);
+    else this.#warnOnce(attempt.url, reason);
     this.#retry(retryMs);
     reachability.dialFailed(attempt.url, cause);
   }
@@ -265,16 +265,16 @@ export class StreamReader {
     return !this.#wasOpen && clock.monotonicMs() - this.#sinceMs < firstContactMs;
   }
 
-  #mention(url: string, error: string): void {
-    if (this.#isMentioned) return;
-    this.#isMentioned = true;
+  #logWaiting(url: string, error: string): void {
+    if (this.#hasLoggedWaiting) return;
+    this.#hasLoggedWaiting = true;
     const fields = { ...this.#fields(), url, error };
     this.#options.deps.logger.info("waiting for a remote peer to listen", fields);
   }
 
-  #complain(url: string, error: string): void {
-    if (this.#complained.has(error) || this.#complained.size >= complaintsPerOutageMax) return;
-    this.#complained.add(error);
+  #warnOnce(url: string, error: string): void {
+    if (this.#loggedErrors.has(error) || this.#loggedErrors.size >= warningsPerOutageMax) return;
+    this.#loggedErrors.add(error);
     const fields = { ...this.#fields(), url, error };
     this.#options.deps.logger.warn("failed to open a stream of a remote peer", fields);
   }
@@ -296,6 +296,6 @@ export class StreamReader {
 
   #fields(): LogFields {
     const { kind, own, peerId } = this.#options;
-    return { "stream-reader-type": kind, "local-member-id": idText(own.memberId), "remote-peer-id": idText(peerId) };
+    return { "stream-reader-type": kind, "local-member-id": formatHexId(own.memberId), "remote-peer-id": formatHexId(peerId) };
   }
 }

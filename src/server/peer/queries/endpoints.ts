@@ -1,7 +1,7 @@
 // Plain requests of members, and of those that want to join. Statuses and texts are those of etcd 3.7 (packages
 // etcdhttp, leasehttp and etcdserver).
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { EtcdError, type EtcdErrorKind, idText } from "../../../platform/base/index.ts";
+import { EtcdError, type EtcdErrorKind, formatHexId } from "../../../platform/base/index.ts";
 import {
   encodeInParts,
   etcdserverpb,
@@ -12,7 +12,7 @@ import {
 } from "../../../wire/protobuf/index.ts";
 import { identifyCaller } from "../http/caller.ts";
 import { clusterIdHeader } from "../http/identity.ts";
-import { answer, notFound, RequestError, readBody, requireMethod, responseJson } from "../http/server.ts";
+import { respond, notFound, RequestError, readBody, requireMethod, respondJson } from "../http/server.ts";
 import { queryRequestBytesMax } from "../limits.ts";
 import type { RaftEndpointOptions } from "../messages/endpoints.ts";
 import type { PeerLease } from "../port.ts";
@@ -31,36 +31,36 @@ export function serveVersion({ own, handler }: Options, request: IncomingMessage
     // The actual version, for members of the appliance.
     appliance: own.serverVersion,
   };
-  answer(response, "application/json", JSON.stringify(versions));
+  respond(response, "application/json", JSON.stringify(versions));
 }
 
 type Endpoint = (options: Options, request: IncomingMessage, response: ServerResponse) => Promise<void>;
 
 /** A GET endpoint without parameters. The response carries the cluster ID. */
-function told(contentType: string, responseOf: (options: Options) => string | Promise<string>): Endpoint {
+function getEndpoint(contentType: string, responseOf: (options: Options) => string | Promise<string>): Endpoint {
   return async (options, request, response) => {
     requireMethod(request, response, "GET");
-    response.setHeader(clusterIdHeader, idText(options.own.clusterId));
-    answer(response, contentType, await responseOf(options));
+    response.setHeader(clusterIdHeader, formatHexId(options.own.clusterId));
+    respond(response, contentType, await responseOf(options));
   };
 }
 
 /** `GET /members` */
-export const serveMembers = told("application/json", ({ handler }) => `${handler.membersJson()}\n`);
+export const serveMembers = getEndpoint("application/json", ({ handler }) => `${handler.membersJson()}\n`);
 
 /** Served only by appliance members. */
 export const statePath = "/appliance/state";
 
 /** `GET /appliance/state`: for operators who compare members that cannot serve clients. */
-export const serveState = told("application/json", async ({ directory, handler }) => {
+export const serveState = getEndpoint("application/json", async ({ directory, handler }) => {
   const restored = await handler.restoredFrom?.();
   const note = restored === undefined ? {} : { restored: JSON.parse(restored) as unknown };
   return JSON.stringify({ ...handler.state(), candidates: directory.candidates(), ...note });
 });
 
 /** `GET /downgrade/enabled`: `true` or `false`, as text. */
-export const serveDowngradeEnabled = told("text/plain", async ({ handler }) => {
-  const enabled = await answered({}, () => handler.downgradeEnabled?.());
+export const serveDowngradeEnabled = getEndpoint("text/plain", async ({ handler }) => {
+  const enabled = await callHandler({}, () => handler.downgradeEnabled?.());
   if (enabled === undefined) throw notFound();
   return String(enabled);
 });
@@ -72,12 +72,12 @@ export async function servePromotion(
   response: ServerResponse,
 ): Promise<void> {
   requireMethod(request, response, "POST");
-  response.setHeader(clusterIdHeader, idText(own.clusterId));
+  response.setHeader(clusterIdHeader, formatHexId(own.clusterId));
   const text = pathOf(request).slice("/members/promote/".length);
   const isId = /^\d{1,20}$/.test(text) && BigInt(text) <= 0xffff_ffff_ffff_ffffn;
   if (!isId) throw new RequestError(404, `member ${text} not found in cluster`);
-  const members = await answered(promotionFailures, () => handler.promote(BigInt(text), identifyCaller(request)));
-  responseJson(response, members);
+  const members = await callHandler(promotionFailures, () => handler.promote(BigInt(text), identifyCaller(request)));
+  respondJson(response, members);
 }
 
 const promotionFailures: FailureTable = {
@@ -92,17 +92,17 @@ export async function serveHash(options: Options, request: IncomingMessage, resp
   const { own, handler } = options;
   requireMethod(request, response, "GET");
   // If the address belonged to a member of another cluster before, that cluster still sends requests to it.
-  const asked = request.headers[clusterIdHeader.toLowerCase()];
-  if (asked !== undefined && asked !== idText(own.clusterId)) {
+  const requested = request.headers[clusterIdHeader.toLowerCase()];
+  if (requested !== undefined && requested !== formatHexId(own.clusterId)) {
     throw new RequestError(412, "cluster ID mismatch");
   }
-  const revision = revisionOf(await questionIn(request, options));
+  const revision = parseRevision(await readQueryBody(request, options));
   if (revision === undefined) throw new RequestError(400, "error unmarshalling request");
-  const hash = await answered(hashFailures, () => handler.hashKv(revision));
-  response.setHeader(clusterIdHeader, idText(own.clusterId));
+  const hash = await callHandler(hashFailures, () => handler.hashKv(revision));
+  response.setHeader(clusterIdHeader, formatHexId(own.clusterId));
   const header = { revision: hash.revision };
   const json = { header, hash: hash.hash, compact_revision: hash.compactRevision };
-  answer(response, "application/json", JSON.stringify(json));
+  respond(response, "application/json", JSON.stringify(json));
 }
 
 const hashFailures: FailureTable = {
@@ -111,7 +111,7 @@ const hashFailures: FailureTable = {
 };
 
 /** An absent revision is 0, as in Go's decoder. */
-function revisionOf(body: Buffer): number | undefined {
+function parseRevision(body: Buffer): number | undefined {
   try {
     const parsed: unknown = JSON.parse(body.toString());
     if (typeof parsed !== "object" || parsed === null) return undefined;
@@ -129,12 +129,12 @@ export async function serveLeaseRenewal(
   response: ServerResponse,
 ): Promise<void> {
   requireMethod(request, response, "POST");
-  const body = await questionIn(request, options);
+  const body = await readQueryBody(request, options);
   const { id } = decoded(() => etcdserverpb.LeaseKeepAliveRequest.decode(body));
-  const ttl = await answered(leaseFailures, () => options.handler.renewLease(id));
+  const ttl = await callHandler(leaseFailures, () => options.handler.renewLease(id));
   const { LeaseKeepAliveResponse } = etcdserverpb;
   const renewed = LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ id, ttl }));
-  answer(response, protobufType, renewed);
+  respond(response, protobufType, renewed);
 }
 
 const leaseFailures: FailureTable = {
@@ -150,11 +150,11 @@ export async function serveLeaseTimeToLive(
   response: ServerResponse,
 ): Promise<void> {
   requireMethod(request, response, "POST");
-  const body = await questionIn(request, options);
+  const body = await readQueryBody(request, options);
   const { leaseTimeToLiveRequest } = decoded(() => leasepb.LeaseInternalRequest.decode(body));
   const { id, keys } = leaseTimeToLiveRequest ?? etcdserverpb.LeaseTimeToLiveRequest.create();
-  const asked = { leaseId: id, keys };
-  const lease = await answered(leaseFailures, () => options.handler.leaseTimeToLive(asked));
+  const requested = { leaseId: id, keys };
+  const lease = await callHandler(leaseFailures, () => options.handler.leaseTimeToLive(requested));
   if (lease.ttl < 0n) throw new RequestError(404, queryTexts.leaseNotFound);
   const parts = await leaseParts(id, lease, () => options.clock.yield());
   const length = parts.reduce((sum, part) => sum + part.length, 0);
@@ -192,7 +192,7 @@ export function pathOf({ url = "/" }: IncomingMessage): string {
   return mark < 0 ? url : url.slice(0, mark);
 }
 
-function questionIn(request: IncomingMessage, { clock, bodies }: Options): Promise<Buffer> {
+function readQueryBody(request: IncomingMessage, { clock, bodies }: Options): Promise<Buffer> {
   return readBody(request, { clock, bodies, bytesMax: queryRequestBytesMax });
 }
 
@@ -211,9 +211,9 @@ type FailureTable = Partial<Record<EtcdErrorKind, { readonly status: number; rea
  * The result of `call`. Errors that are not in the table keep their text, as another member may understand it.
  * @throws {RequestError} for a rejection
  */
-async function answered<T>(table: FailureTable, ask: () => T | Promise<T>): Promise<T> {
+async function callHandler<T>(table: FailureTable, call: () => T | Promise<T>): Promise<T> {
   try {
-    return await ask();
+    return await call();
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
     const { status, message } = table[error.kind] ?? { status: 500, message: error.message };

@@ -4,15 +4,15 @@ import {
   type EtcdErrorKind,
   etcdError,
   etcdErrors,
-  idFromText,
-  idText,
+  parseHexId,
+  formatHexId,
   type Timer,
 } from "../../../platform/base/index.ts";
 import { decodeInParts, etcdserverpb, leasepb, Reader } from "../../../wire/protobuf/index.ts";
 import {
-  type AskDeps,
-  type AskOptions,
-  askAny,
+  type QueryDeps,
+  type QueryOptions,
+  queryAny,
   exchange,
   type PeerDialer,
   type PeerResponse,
@@ -35,18 +35,18 @@ export const leaseResponseTag = 0x0a;
 const noLease: PeerLease = { ttl: -1n, grantedTtl: 0n, keys: [] };
 
 export function createQueries(toMember: ToMember): PeerQueries {
-  const ask = (id: bigint, options: Partial<AskOptions> & { readonly path: string }) =>
-    askMember(toMember, id, options);
+  const query = (id: bigint, options: Partial<QueryOptions> & { readonly path: string }) =>
+    queryMember(toMember, id, options);
   return {
     async version(id) {
-      const response = await ask(id, { path: "/version", timeoutMs: versionTimeoutMs });
+      const response = await query(id, { path: "/version", timeoutMs: versionTimeoutMs });
       return readResponse(nameOf(id), response, versionsFrom);
     },
     async renewLease(id, leaseId) {
       const { LeaseKeepAliveRequest, LeaseKeepAliveResponse } = etcdserverpb;
       const body = LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ id: leaseId }));
       const sent = { path: "/leases", method: "POST", headers: protobuf, body } as const;
-      return readResponse(nameOf(id), await ask(id, sent), (response) => {
+      return readResponse(nameOf(id), await query(id, sent), (response) => {
         const renewed = LeaseKeepAliveResponse.decode(response);
         if (renewed.id !== leaseId) throw new Error("lease: renew id mismatch");
         return renewed.ttl;
@@ -56,7 +56,7 @@ export function createQueries(toMember: ToMember): PeerQueries {
       const body = timeToLiveRequest(leaseId, keys);
       const sent = { path: "/leases/internal", method: "POST", headers: protobuf, body } as const;
       try {
-        const response = await ask(id, sent);
+        const response = await query(id, sent);
         const pause = (): Promise<void> => toMember.clock.yield();
         return await readResponse(nameOf(id), response, (bytes) => leaseFrom(bytes, leaseId, pause));
       } catch (error) {
@@ -65,7 +65,7 @@ export function createQueries(toMember: ToMember): PeerQueries {
       }
     },
     async promote(id, learnerId, token) {
-      await ask(id, {
+      await query(id, {
         path: `/members/promote/${learnerId}`,
         method: "POST",
         headers: token === undefined ? {} : { Authorization: token },
@@ -75,25 +75,25 @@ export function createQueries(toMember: ToMember): PeerQueries {
     async hashKv(id, revision) {
       const body = Buffer.from(JSON.stringify({ revision }));
       const sent = { path: "/members/hashkv", headers: json, body, timeoutMs: hashTimeoutMs };
-      return readResponse(nameOf(id), await ask(id, sent), hashFrom);
+      return readResponse(nameOf(id), await query(id, sent), hashFrom);
     },
   };
 }
 
 function nameOf(id: bigint): string {
-  return `member ${idText(id)}`;
+  return `member ${formatHexId(id)}`;
 }
 
 /** @throws {EtcdError} The member's own error, if it is one. */
-async function askMember(
+async function queryMember(
   { own, urlsOf, ...deps }: ToMember,
   id: bigint,
-  options: Partial<AskOptions> & { readonly path: string },
+  options: Partial<QueryOptions> & { readonly path: string },
 ): Promise<PeerResponse> {
   const urls = urlsOf(id)?.all ?? [];
   const headers = { ...requestHeaders(own), ...options.headers };
   const name = nameOf(id);
-  const response = await askAny(deps, urls, { ...options, headers, name });
+  const response = await queryAny(deps, urls, { ...options, headers, name });
   if (response.status === 200) return response;
   const text = response.body.toString("utf8").trim();
   throw (
@@ -200,7 +200,7 @@ export class Prober {
         timeoutMs: probeIntervalMs,
         responseBytesMax,
       });
-      if (status === 200) metrics.roundTrip(idText(id), (clock.monotonicMs() - startMs) / 1000);
+      if (status === 200) metrics.roundTrip(formatHexId(id), (clock.monotonicMs() - startMs) / 1000);
     } catch {
       // The streams show whether the member is reachable.
     }
@@ -238,7 +238,7 @@ function errorFromText(text: string): EtcdError | undefined {
 
 // Queries made before a member joins a cluster. They are addressed by URL, not by member ID.
 
-interface FetchOptions extends AskDeps {
+interface FetchOptions extends QueryDeps {
   /** @default 2 s */
   readonly timeoutMs?: number;
 }
@@ -252,7 +252,7 @@ interface FetchedMembers {
 /** `GET /members` at a peer URL. Rejects with an Error that names the URL. */
 export async function fetchMembers(url: string, options: FetchOptions): Promise<FetchedMembers> {
   const response = await fetchOk(url, "/members", options);
-  const clusterId = idFromText(headerOf(response.headers, clusterIdHeader));
+  const clusterId = parseHexId(headerOf(response.headers, clusterIdHeader));
   if (clusterId === undefined) throw new Error(`${url}/members returned no cluster ID`);
   return { clusterId, membersJson: response.body.toString() };
 }
@@ -264,7 +264,7 @@ export async function fetchVersion(url: string, options: FetchOptions): Promise<
 
 async function fetchOk(url: string, path: string, options: FetchOptions) {
   const { timeoutMs = versionTimeoutMs, ...deps } = options;
-  const response = await askAny(deps, [url], { path, name: url, timeoutMs });
+  const response = await queryAny(deps, [url], { path, name: url, timeoutMs });
   if (response.status === 200) return response;
   throw new Error(`${url}${path} responded with ${response.status}`);
 }

@@ -1,12 +1,12 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { idText, type LogFields, type Logger } from "../../../platform/base/index.ts";
+import { formatHexId, type LogFields, type Logger } from "../../../platform/base/index.ts";
 import { MessageType, type ReceivedMessage } from "../../../raft/index.ts";
 import { ByteQueue } from "../codec/byte-queue.ts";
 import { decodeMessage } from "../codec/message.ts";
 import { asProtocolError, PeerProtocolError, readLength } from "../codec/msgapp.ts";
-import { formatOf, headerOf, snapshotFormatHeader } from "../http/identity.ts";
+import { parseFormat, headerOf, snapshotFormatHeader } from "../http/identity.ts";
 import { RequestBody } from "../http/request-body.ts";
-import { answerNothing, RequestError, requireMethod } from "../http/server.ts";
+import { respondNoContent, RequestError, requireMethod } from "../http/server.ts";
 import { incomingSnapshotsMax, snapshotMessageBytesMax } from "../limits.ts";
 import { admit, type RaftEndpointOptions, rememberSender } from "../messages/endpoints.ts";
 import type { SnapshotFormat } from "../port.ts";
@@ -15,7 +15,7 @@ export interface SnapshotEndpointOptions extends RaftEndpointOptions {
   readonly logger: Logger;
 }
 
-function textOf(error: unknown): string {
+function formatError(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
@@ -71,12 +71,12 @@ export class SnapshotEndpoint {
       await body.return();
       this.#requests--;
     }
-    answerNothing(response);
+    respondNoContent(response);
   }
 
   /** @throws {RequestError} */
   #formatOf({ headers }: IncomingMessage): SnapshotFormat {
-    const format = formatOf(headers);
+    const format = parseFormat(headers);
     if (format !== undefined) return format;
     const error = `unknown ${snapshotFormatHeader}`;
     const from = headerOf(headers, "X-Server-From") ?? "unknown";
@@ -100,7 +100,7 @@ export class SnapshotEndpoint {
         return taken.message;
       }
     } catch (error) {
-      const text = textOf(error);
+      const text = formatError(error);
       this.#options.complaints.warn("failed to decode Raft message", text, { error: text });
       throw new RequestError(400, `failed to decode raft message (${text})`, { cause: error });
     }
@@ -109,8 +109,8 @@ export class SnapshotEndpoint {
   /** @throws {RequestError} */
   #check(message: ReceivedMessage): void {
     const { own, handler, complaints } = this.#options;
-    const from = idText(message.from);
-    const refuse = (status: number, error: string): never => {
+    const from = formatHexId(message.from);
+    const reject = (status: number, error: string): never => {
       complaints.warn("rejected a database snapshot", `${from} ${error}`, {
         "remote-snapshot-sender-id": from,
         "message-type": message.type,
@@ -119,16 +119,16 @@ export class SnapshotEndpoint {
       throw new RequestError(status, error);
     };
     if (message.type !== MessageType.snap || message.snapshot === undefined) {
-      refuse(400, "wrong raft message type");
+      reject(400, "wrong raft message type");
     }
-    if (handler.isRemoved(message.from)) refuse(403, "cannot process message from removed member");
-    if (message.to !== own.memberId) refuse(412, "to field mismatch");
-    if (this.#senders.has(message.from)) refuse(503, "another snapshot is being received");
+    if (handler.isRemoved(message.from)) reject(403, "cannot process message from removed member");
+    if (message.to !== own.memberId) reject(412, "to field mismatch");
+    if (this.#senders.has(message.from)) reject(503, "another snapshot is being received");
   }
 
   async #receive(message: ReceivedMessage, format: SnapshotFormat, body: RequestBody): Promise<void> {
     const { handler, clock, logger, metrics } = this.#options;
-    const from = idText(message.from);
+    const from = formatHexId(message.from);
     const fields: LogFields = {
       "remote-snapshot-sender-id": from,
       "incoming-snapshot-index": message.snapshot?.metadata.index,
@@ -145,7 +145,7 @@ export class SnapshotEndpoint {
       ok = true;
       logger.info("received and saved database snapshot", { ...fields, bytes: received() });
     } catch (error) {
-      const text = textOf(error);
+      const text = formatError(error);
       const failed = { ...fields, bytes: received(), error: text };
       logger.warn("failed to save incoming database snapshot", failed);
       throw new RequestError(500, `failed to save KV snapshot (${text})`, { cause: error });

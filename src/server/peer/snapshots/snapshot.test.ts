@@ -6,7 +6,7 @@ import { framedMessage } from "../codec/message-stream.ts";
 import { incomingSnapshotsMax, snapshotSilenceMaxMs } from "../limits.ts";
 import type { PeerHandler, ReceivedSnapshotBody, SnapshotBody, SnapshotFormat } from "../port.ts";
 import { message } from "../testing/messages.ts";
-import { acquaint, listen, TestPeer, until } from "../testing/test-peer.ts";
+import { connectPeers, listen, TestPeer, until } from "../testing/test-peer.ts";
 
 function snapshotMessage(fields: Partial<Message> = {}): Message {
   const metadata = { index: 10, term: 2, confState: { ...emptyConfState, voters: [1n, 2n] } };
@@ -50,7 +50,7 @@ type Receive = PeerHandler["receiveSnapshot"];
 async function pair(t: import("node:test").TestContext, receiveSnapshot: Receive) {
   const one = await TestPeer.start(t, 1n);
   const two = await TestPeer.start(t, 2n, { handler: { receiveSnapshot } });
-  await acquaint(one, two);
+  await connectPeers(one, two);
   return [one, two] as const;
 }
 

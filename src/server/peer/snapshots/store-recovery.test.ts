@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { type TestContext, test } from "node:test";
-import { idText } from "../../../platform/base/index.ts";
+import { formatHexId } from "../../../platform/base/index.ts";
 import { peerDialer } from "../http/client.ts";
 import type { PeerHandler, StoreCopy } from "../port.ts";
 import { TestPeer, until } from "../testing/test-peer.ts";
@@ -59,7 +59,7 @@ test("a store goes to members of the cluster only", async (t) => {
   const rejection = (who: { memberId?: bigint; clusterId?: bigint }, status: number) =>
     assert.rejects(
       asking(t, handler, who),
-      new RegExp(`responded with ${status} to member ${idText(who.memberId ?? 1n)}$`),
+      new RegExp(`responded with ${status} to member ${formatHexId(who.memberId ?? 1n)}$`),
     );
   await rejection({ memberId: 3n }, 404);
   await rejection({ memberId: 5n }, 410);

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { type Clock, EtcdError, freeMemory, idFromText, idText, type Logger } from "../../../platform/base/index.ts";
+import { type Clock, EtcdError, freeMemory, parseHexId, formatHexId, type Logger } from "../../../platform/base/index.ts";
 import { identifyCaller } from "../http/caller.ts";
 import { type PeerDialer, peerUrl } from "../http/client.ts";
 import { headerOf, type PeerIdentity, requestHeaders } from "../http/identity.ts";
@@ -32,7 +32,7 @@ export async function serveStore(
   const { clock, logger } = options;
   requireMethod(request, response, "GET");
   admit(options, request, response);
-  const fields = { "remote-peer-id": idText(senderOf(options, request)) };
+  const fields = { "remote-peer-id": formatHexId(senderOf(options, request)) };
   const copy = openCopy(options, request);
   if (copy === undefined) throw new RequestError(503, "too many snapshots are being sent");
   response.on("close", () => copy.close());
@@ -78,7 +78,7 @@ async function sendChunks(response: ServerResponse, copy: StoreCopy, clock: Cloc
 
 /** @throws {RequestError} if the sender is not a member */
 function senderOf({ handler, directory }: StoreEndpointOptions, request: IncomingMessage): bigint {
-  const from = idFromText(headerOf(request.headers, "X-Server-From"));
+  const from = parseHexId(headerOf(request.headers, "X-Server-From"));
   if (from === undefined) throw new RequestError(404, "invalid from");
   if (handler.isRemoved(from)) throw new RequestError(410, "removed member");
   if (!directory.isMember(from)) throw new RequestError(404, "error sender not found");
@@ -134,5 +134,5 @@ export async function fetchPeerStore(url: string, source: StoreSource): Promise<
     response.statusCode === 403
       ? ": with authentication enabled, it sends its store only to peers with a client certificate"
       : "";
-  throw new Error(`${target.href} responded with ${response.statusCode} to member ${idText(own.memberId)}${reason}`);
+  throw new Error(`${target.href} responded with ${response.statusCode} to member ${formatHexId(own.memberId)}${reason}`);
 }

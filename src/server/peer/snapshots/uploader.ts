@@ -1,9 +1,9 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
-import { type Clock, idText, type LogFields } from "../../../platform/base/index.ts";
+import { type Clock, formatHexId, type LogFields } from "../../../platform/base/index.ts";
 import type { Message } from "../../../raft/index.ts";
 import { framedMessage } from "../codec/message-stream.ts";
 import { peerUrl, type UrlPicker } from "../http/client.ts";
-import { formatHeader, type PeerIdentity, requestHeaders, speaksForCluster } from "../http/identity.ts";
+import { formatHeader, type PeerIdentity, requestHeaders, isSameCluster } from "../http/identity.ts";
 import { Watchdog } from "../http/request-body.ts";
 import { snapshotKeepAliveMs, snapshotResponseTimeoutMs, snapshotSilenceMaxMs } from "../limits.ts";
 import type { LinkDeps } from "../messages/peer-link.ts";
@@ -101,7 +101,7 @@ export class SnapshotUploader {
 
   async #deliver(message: Message, upload: SnapshotUpload, { head, body }: Parts): Promise<boolean> {
     const { clock, logger, metrics } = this.#options.deps;
-    const to = idText(message.to);
+    const to = formatHexId(message.to);
     const fields: LogFields = {
       "snapshot-index": message.snapshot?.metadata.index,
       "remote-peer-id": to,
@@ -129,7 +129,7 @@ export class SnapshotUploader {
       const { status, headers, reason } = await run;
       if (status === 204) return undefined;
       const { own, onRemoved } = this.#options;
-      if (isRemoval(status, reason) && speaksForCluster(headers, own)) onRemoved();
+      if (isRemoval(status, reason) && isSameCluster(headers, own)) onRemoved();
       return `responded with ${status}: ${reason}`;
     } catch (error) {
       return error instanceof Error ? error.message : String(error);
@@ -151,8 +151,8 @@ const reasonCharactersMax = 1024;
 class SnapshotUpload {
   readonly #request: ClientRequest;
   readonly #watchdog: Watchdog;
-  readonly #answer: Promise<UploadResponse>;
-  #isAnswered = false;
+  readonly #response: Promise<UploadResponse>;
+  #hasResponse = false;
   #bodyBytes = 0;
   /** Continues the upload, which waits for its last write. */
   #wake: (() => void) | undefined;
@@ -162,9 +162,9 @@ class SnapshotUpload {
     this.#watchdog = new Watchdog(clock, snapshotSilenceMaxMs, () => {
       this.abort("the receiver makes no progress");
     });
-    this.#answer = this.#listen();
+    this.#response = this.#listen();
     // The upload is awaited only at its end.
-    this.#answer.catch(() => {});
+    this.#response.catch(() => {});
     request.setSocketKeepAlive(true, snapshotKeepAliveMs);
   }
 
@@ -186,18 +186,18 @@ class SnapshotUpload {
       await this.#write(head);
       let sent = 0;
       for await (const chunk of body.chunks()) {
-        if (this.#isAnswered) break;
+        if (this.#hasResponse) break;
         sent += chunk.length;
         if (body.sizeBytes !== undefined && sent > body.sizeBytes) break;
         await this.#write(chunk);
       }
-      if (!this.#isAnswered && sent !== (body.sizeBytes ?? sent)) {
+      if (!this.#hasResponse && sent !== (body.sizeBytes ?? sent)) {
         throw new Error(`the snapshot has ${sent} bytes instead of ${body.sizeBytes}`);
       }
       this.#bodyBytes = sent;
       this.#watchdog.restart(snapshotResponseTimeoutMs(sent));
       this.#request.end();
-      return await this.#answer;
+      return await this.#response;
     } finally {
       this.#watchdog.stop();
       this.#request.destroy();
@@ -206,7 +206,7 @@ class SnapshotUpload {
 
   /** Resolves when the kernel has the bytes, so that they may be overwritten, or when no more are needed. */
   async #write(bytes: Buffer): Promise<void> {
-    if (this.#isAnswered) return;
+    if (this.#hasResponse) return;
     this.#watchdog.moved();
     await new Promise<void>((resolve) => {
       this.#wake = resolve;
@@ -233,7 +233,7 @@ class SnapshotUpload {
         });
       });
     }).finally(() => {
-      this.#isAnswered = true;
+      this.#hasResponse = true;
       this.#wake?.();
     });
   }

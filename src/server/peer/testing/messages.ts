@@ -1,6 +1,6 @@
 import { fc } from "../../../platform/base/testing/fast-check.ts";
 import { type Entry, type Message, MessageType } from "../../../raft/index.ts";
-import { messageInTest as message } from "../../../raft/testing/message-in-test.ts";
+import { testMessage as message } from "../../../raft/testing/test-message.ts";
 
 export { message };
 

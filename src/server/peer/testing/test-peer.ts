@@ -7,11 +7,11 @@ import type { ReceivedMessage } from "../../../raft/index.ts";
 import { noPeerMetrics, type PeerHandler, type PeerMetrics } from "../port.ts";
 import { createTransport, type ServedTransport } from "../transport.ts";
 
-const giveUpMs = 10_000;
+const timeoutMs = 10_000;
 
 /** Waits, while the event loop runs, until `condition` holds. */
 export async function until(what: string, condition: () => boolean): Promise<void> {
-  const deadline = performance.now() + giveUpMs;
+  const deadline = performance.now() + timeoutMs;
   while (!condition()) {
     assert.ok(performance.now() < deadline, `never: ${what}`);
     await new Promise((resolve) => setImmediate(resolve));
@@ -137,12 +137,12 @@ export class TestPeer {
 export async function startTwo(t: TestContext, options: TestPeerOptions = {}): Promise<readonly [TestPeer, TestPeer]> {
   const one = await TestPeer.start(t, 1n, options);
   const two = await TestPeer.start(t, 2n, options);
-  await acquaint(one, two);
+  await connectPeers(one, two);
   return [one, two];
 }
 
 /** Adds the members to each other, and waits until all four streams are open. */
-export async function acquaint(one: TestPeer, two: TestPeer): Promise<void> {
+export async function connectPeers(one: TestPeer, two: TestPeer): Promise<void> {
   one.transport.setMember(two.id, [two.url]);
   two.transport.setMember(one.id, [one.url]);
   const opened = ({ log }: TestPeer) => log.filter(({ message }) => message.startsWith("established")).length;

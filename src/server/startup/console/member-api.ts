@@ -24,7 +24,7 @@ import {
 } from "../../../console/index.ts";
 import { applianceVersion, type Clock } from "../../../platform/base/index.ts";
 import type { Settings } from "../../../platform/config/index.ts";
-import { namesOf } from "../../../platform/tls/index.ts";
+import { parseSans } from "../../../platform/tls/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import type { HttpHandler } from "../../../wire/http/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
@@ -180,7 +180,7 @@ export class MemberConsoleApi implements ConsoleApi {
   #certificate(bytes: Buffer, kind: ConsoleCertificate["kind"]): ConsoleCertificate {
     const { clock, settings } = this.#deps;
     const certificate = new X509Certificate(bytes);
-    const { dns, ip } = namesOf(certificate);
+    const { dns, ip } = parseSans(certificate);
     const subject = certificate.subject.replaceAll("\n", ", ");
     const holder = kind === "authority" ? subject : settings.name;
     const end = certificate.validToDate;

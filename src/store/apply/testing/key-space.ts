@@ -13,11 +13,11 @@ import { type ReadLimits, readLimitsDefault } from "../read-budget.ts";
 import type { ReplicatedCluster, ReplicatedState } from "../replicated-state.ts";
 import { Unfinished } from "../steps.ts";
 
-const nobody = (): void => undefined;
-export const silentLogger: Logger = { debug: nobody, info: nobody, warn: nobody, error: nobody };
+const noop = (): void => undefined;
+export const silentLogger: Logger = { debug: noop, info: noop, warn: noop, error: noop };
 
 /** For a state without members. */
-export const noCluster: ReplicatedCluster = { version: "3.7.0", applyRequest: nobody, applyV2: nobody };
+export const noCluster: ReplicatedCluster = { version: "3.7.0", applyRequest: noop, applyV2: noop };
 
 export interface KeySpaceOptions {
   readonly quotaBytes?: number;

@@ -24,7 +24,7 @@ export const leafWasteShareMax = 1 / 8;
 export const chunkBytes = 256 * 1024;
 
 /** Records between two checks of the clock: about 0.1 ms. */
-export const recordsPerLook = 1024;
+export const recordsPerClockCheck = 1024;
 
 /** How long planning and writing hold the event loop unless the caller says otherwise. */
 export const sliceMsDefault = 4;

@@ -6,7 +6,7 @@ import { openBolt } from "./bolt-file.ts";
 import type { BoltBucket, BoltPair } from "./bucket.ts";
 import { BoltError } from "./errors.ts";
 import { planBolt } from "./plan-bolt.ts";
-import { structureFaults } from "./testing/check-structure.ts";
+import { findStructureErrors } from "./testing/check-structure.ts";
 import { bucketOf, bytesOf, numberedPairs, pair, pairsOf, sourceOf } from "./testing/fixture.ts";
 
 const clock = new ManualClock();
@@ -33,7 +33,7 @@ async function assertRoundTrip(
   const image = await planBolt(given, { clock, pageBytes });
   const file = await bytesOf(image);
   assert.equal(file.length, image.sizeBytes);
-  assert.deepEqual(structureFaults(file), []);
+  assert.deepEqual(findStructureErrors(file), []);
   const opened = await openBolt(sourceOf(file));
   const names = Object.keys(buckets).sort((a, b) => Buffer.from(a).compare(Buffer.from(b)));
   assert.deepEqual(await opened.bucketNames(), names);
@@ -204,6 +204,6 @@ test("a source may reuse the memory of a chunk when the next one is requested", 
     },
   };
   const file = await bytesOf(await planBolt([reusing], { clock }));
-  assert.deepEqual(structureFaults(file), []);
+  assert.deepEqual(findStructureErrors(file), []);
   assert.deepEqual(await pairsOf(await openBolt(sourceOf(file)), "key"), pairs);
 });

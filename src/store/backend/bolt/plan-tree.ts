@@ -1,12 +1,12 @@
 import { BranchLevels, branchBytes } from "./branch-levels.ts";
 import { type BoltBucket, type BoltPair, checkRecordSizes } from "./bucket.ts";
 import { LeafFill } from "./leaf-fill.ts";
-import { keyBytesMax, recordsPerLook } from "./limits.ts";
+import { keyBytesMax, recordsPerClockCheck } from "./limits.ts";
 import type { Slices } from "./slices.ts";
 
 /** Planning only keeps the length of a leaf's first key. */
 const placeholderKey = Buffer.alloc(keyBytesMax);
-const lookMask = recordsPerLook - 1;
+const clockCheckMask = recordsPerClockCheck - 1;
 
 export interface TreePlan {
   readonly rootPage: number;
@@ -40,7 +40,7 @@ export async function planTree(
       if (fill.endsBefore(keyBytes + valueBytes)) endLeaf();
       if (fill.records === 0) firstKeyBytes = keyBytes;
       fill.add(keyBytes + valueBytes);
-      if (((at >> 1) & lookMask) === lookMask && slices.isOver) await slices.pause();
+      if (((at >> 1) & clockCheckMask) === clockCheckMask && slices.isOver) await slices.pause();
     }
     if (slices.isOver) await slices.pause();
   }

@@ -37,7 +37,7 @@ export async function* writeTree(bucket: BoltBucket, writing: TreeWriting): Asyn
       if (slices.isOver) await slices.pause();
     }
     // These bytes are views that may become invalid with the next chunk.
-    tree.keepOwn();
+    tree.copyPendingRecords();
     if (last !== undefined) last = Buffer.from(last);
   }
   tree.end();
@@ -72,7 +72,7 @@ class TreeWriter {
   }
 
   /** Copies the records of the unfinished leaf. They may be copies already: two buffers are used alternately. */
-  keepOwn(): void {
+  copyPendingRecords(): void {
     const bytes = this.#leaf.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
     const [memory, other] = this.#kept;
     const into = memory.length >= bytes ? memory : Buffer.allocUnsafeSlow(2 * bytes);

@@ -42,7 +42,7 @@ export function* readRecords(file: Buffer, from = 0): Generator<LogRecord, void>
 }
 
 /** Whether a whole record begins anywhere after `end`. */
-export function hasRecordsBehind(file: Buffer, end: number): boolean {
+export function hasRecordsAfter(file: Buffer, end: number): boolean {
   for (let at = end + 1; at < file.length; at++) {
     if (!readRecords(file, at).next().done) return true;
   }

@@ -1,6 +1,6 @@
 // Reads a manifest of LevelDB: each record is an edit, each edit a list of fields, each with its tag first. Numbers are
 // varints, keys and names are length-prefixed.
-import { hasRecordsBehind, readRecords } from "./log-records.ts";
+import { hasRecordsAfter, readRecords } from "./log-records.ts";
 
 const comparatorTag = 1;
 const logNumberTag = 2;
@@ -40,7 +40,7 @@ export function readManifest(file: Buffer, isThere: (table: number) => boolean):
     edits.push({ ...edit, end });
   }
   // Edits are written and synced one at a time: an invalid one with another after it is damage, and hides tables.
-  if (hasRecordsBehind(file, edits.at(-1)?.end ?? 0)) return undefined;
+  if (hasRecordsAfter(file, edits.at(-1)?.end ?? 0)) return undefined;
   if (edits.at(-1)?.tables.every(isThere) === false) edits.pop();
   const found = new Map(edits.flatMap(({ numbers }) => [...numbers]));
   const logNumber = found.get(logNumberTag);

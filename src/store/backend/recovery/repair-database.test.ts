@@ -93,7 +93,7 @@ test("for any missing pages, the first batches are left", async (t) => {
 });
 
 /** As LevelDB does when its memory table is full: the batches after `n` are in another log. */
-async function splitBehind(path: string, n: number): Promise<readonly [string, string]> {
+async function splitAfter(path: string, n: number): Promise<readonly [string, string]> {
   const log = join(path, "000003.log");
   const next = join(path, "000004.log");
   const bytes = await readFile(log);
@@ -105,14 +105,14 @@ async function splitBehind(path: string, n: number): Promise<readonly [string, s
 
 test("a log that continues where the previous one ends is used", async (t) => {
   const path = await killed(t, 100);
-  await splitBehind(path, 60);
+  await splitAfter(path, 60);
   assert.deepEqual(await repairDatabase(disk, path), { droppedBytes: 0 });
   assert.equal(await batchesOf(path), 100);
 });
 
 test("a log is discarded if the previous one has lost its end", async (t) => {
   const path = await killed(t, 100);
-  const [log] = await splitBehind(path, 60);
+  const [log] = await splitAfter(path, 60);
   const { end } = [...readRecords(await readFile(log))][39]!;
   await truncate(log, end);
   assert.ok((await repairDatabase(disk, path)).droppedBytes > 0);
@@ -121,7 +121,7 @@ test("a log is discarded if the previous one has lost its end", async (t) => {
 
 test("a log is discarded if the previous one has lost everything", async (t) => {
   const path = await killed(t, 100);
-  const [log] = await splitBehind(path, 60);
+  const [log] = await splitAfter(path, 60);
   await truncate(log, 0);
   assert.ok((await repairDatabase(disk, path)).droppedBytes > 0);
   assert.equal(await batchesOf(path), 0);

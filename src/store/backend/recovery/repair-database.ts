@@ -13,7 +13,7 @@ import { type Manifest, readManifest } from "./manifest.ts";
 /** Sequence number of its first change, u64; number of changes, u32; little-endian. */
 const batchHeadBytes = 12;
 
-interface Mended {
+interface RepairResult {
   /** Bytes of logs that LevelDB would have read. */
   readonly droppedBytes: number;
 }
@@ -28,7 +28,7 @@ interface NumberedFile {
  * creation was interrupted is removed.
  * @throws {BackendError} "corrupt" if there are tables, and no valid manifest lists them
  */
-export async function repairDatabase(disk: Disk, path: string): Promise<Mended> {
+export async function repairDatabase(disk: Disk, path: string): Promise<RepairResult> {
   const names = (await disk.readDirectory(path)).map(({ name }) => name).filter(isContent);
   const manifest = await chooseManifest(disk, path, names);
   if (manifest !== undefined) return cutLogs(disk, path, liveLogs(names, manifest));
@@ -37,7 +37,7 @@ export async function repairDatabase(disk: Disk, path: string): Promise<Mended> 
   if (names.some(isTable)) {
     throw new BackendError("corrupt", `Cannot use the database at ${path}: no manifest is intact`);
   }
-  if (names.length > 0) await removeUnbegun(disk, path, names);
+  if (names.length > 0) await removeIncomplete(disk, path, names);
   return { droppedBytes: 0 };
 }
 
@@ -50,7 +50,7 @@ async function namesManifest(disk: Disk, path: string): Promise<boolean> {
  * Removes a database whose creation was interrupted. It holds no data: LevelDB accepts changes only once a manifest is
  * durable. CURRENT is removed last, as it marks the database.
  */
-async function removeUnbegun(disk: Disk, path: string, names: readonly string[]): Promise<void> {
+async function removeIncomplete(disk: Disk, path: string, names: readonly string[]): Promise<void> {
   for (const name of names.filter((one) => one !== "CURRENT")) await disk.remove(`${path}/${name}`);
   await disk.syncDirectory(path);
   if (!names.includes("CURRENT")) return;
@@ -70,13 +70,13 @@ async function chooseManifest(disk: Disk, path: string, names: readonly string[]
     const manifest = readManifest(bytes, (table) => tables.has(table));
     if (manifest === undefined) continue;
     if (manifest.end < bytes.length) await truncate(disk, `${path}/${name}`, manifest.end);
-    await nameCurrent(disk, path, name);
+    await setCurrent(disk, path, name);
     return manifest;
   }
   return undefined;
 }
 
-async function nameCurrent(disk: Disk, path: string, manifest: string): Promise<void> {
+async function setCurrent(disk: Disk, path: string, manifest: string): Promise<void> {
   const current = `${path}/CURRENT`;
   const bytes = Buffer.from(`${manifest}\n`);
   if ((await disk.exists(current)) && (await disk.readFile(current)).equals(bytes)) return;
@@ -101,8 +101,8 @@ function numbered(names: readonly string[], pattern: RegExp): NumberedFile[] {
  * Cuts the logs off after the last batch that has no gap before it: each log must continue with the sequence number at
  * which the previous one ends. If the first log has no batch, there may be a gap, so the later ones are discarded.
  */
-async function cutLogs(disk: Disk, path: string, logs: readonly NumberedFile[]): Promise<Mended> {
-  const unbroken = new UnbrokenBatches();
+async function cutLogs(disk: Disk, path: string, logs: readonly NumberedFile[]): Promise<RepairResult> {
+  const unbroken = new ContiguousBatches();
   let isBroken = false;
   let droppedBytes = 0;
   for (const { name } of logs) {
@@ -116,7 +116,7 @@ async function cutLogs(disk: Disk, path: string, logs: readonly NumberedFile[]):
   return { droppedBytes };
 }
 
-class UnbrokenBatches {
+class ContiguousBatches {
   /** Sequence number expected for the next batch; undefined before the first one. */
   next: bigint | undefined;
 

@@ -16,7 +16,7 @@ import {
   manifestName,
   type NumberedKind,
   parseName,
-  passingName,
+  tempName,
   tableName,
 } from "./level-names.ts";
 import {
@@ -139,7 +139,7 @@ export class LevelFiles {
 
   /** DBImpl::Write. */
   write(operations: readonly LevelOperation[], { sync }: { readonly sync: boolean }): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await this.#makeRoom(this.#memory.bytes > this.#options.writeBufferBytes);
       const sequence = this.#lastSequence + 1;
       this.#lastSequence += operations.length;
@@ -161,7 +161,7 @@ export class LevelFiles {
 
   /** DBImpl::CompactRange, for the whole range. */
   compact(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await this.#makeRoom(true);
       this.#isMergeWanted = true;
       while (this.#isMergeWanted) await this.#backgroundStep();
@@ -183,7 +183,7 @@ export class LevelFiles {
     for (const appended of open) await appended?.file.close();
   }
 
-  #inTurn(job: () => Promise<void>): Promise<void> {
+  #enqueue(job: () => Promise<void>): Promise<void> {
     const result = this.#tail.then(() => {
       this.#assertUsable();
       return job();
@@ -292,7 +292,7 @@ export class LevelFiles {
 
   /** SetCurrentFile. */
   async #setCurrent(number: number): Promise<void> {
-    const passing = passingName(number);
+    const passing = tempName(number);
     await this.#writeNew(passing, Buffer.from(`${manifestName(number)}\n`));
     await this.#options.disk.rename(`${this.#path}/${passing}`, `${this.#path}/${currentName}`);
   }

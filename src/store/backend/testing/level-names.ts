@@ -6,7 +6,7 @@ export const currentName = "CURRENT";
 export const manifestName = (number: number): string => `MANIFEST-${padded(number)}`;
 export const logName = (number: number): string => `${padded(number)}.log`;
 export const tableName = (number: number): string => `${padded(number)}.ldb`;
-export const passingName = (number: number): string => `${padded(number)}.dbtmp`;
+export const tempName = (number: number): string => `${padded(number)}.dbtmp`;
 
 export type NumberedKind = "manifest" | "log" | "table" | "passing";
 

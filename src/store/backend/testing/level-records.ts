@@ -106,14 +106,14 @@ export function decodeVersionEdit(bytes: Buffer): VersionEdit {
   const reader = new Reader(bytes, 0);
   const deleted: Pick<TableFile, "level" | "number">[] = [];
   const added: TableFile[] = [];
-  let said: VersionEdit = {};
+  let fields: VersionEdit = {};
   while (!reader.isAtEnd) {
     const tag = reader.varint();
-    if (tag === tags.comparator) said = { ...said, comparator: reader.bytes().toString() };
-    else if (tag === tags.log) said = { ...said, log: reader.varint() };
-    else if (tag === tags.previousLog) said = { ...said, previousLog: reader.varint() };
-    else if (tag === tags.nextFile) said = { ...said, nextFile: reader.varint() };
-    else if (tag === tags.lastSequence) said = { ...said, lastSequence: reader.varint() };
+    if (tag === tags.comparator) fields = { ...fields, comparator: reader.bytes().toString() };
+    else if (tag === tags.log) fields = { ...fields, log: reader.varint() };
+    else if (tag === tags.previousLog) fields = { ...fields, previousLog: reader.varint() };
+    else if (tag === tags.nextFile) fields = { ...fields, nextFile: reader.varint() };
+    else if (tag === tags.lastSequence) fields = { ...fields, lastSequence: reader.varint() };
     else if (tag === tags.deleted) deleted.push({ level: reader.varint(), number: reader.varint() });
     else if (tag === tags.compactPointer) {
       // Where LevelDB continues to merge; it does not describe any file.
@@ -124,7 +124,7 @@ export function decodeVersionEdit(bytes: Buffer): VersionEdit {
       added.push({ ...file, smallest: reader.tableKey(), largest: reader.tableKey() });
     } else throw new Error(`Cannot read a version edit: it has a tag ${tag}`);
   }
-  return { ...said, deleted, added };
+  return { ...fields, deleted, added };
 }
 
 function tableKey({ key, sequence }: TableKey): Buffer[] {

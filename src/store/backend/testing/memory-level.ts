@@ -6,7 +6,7 @@ import { removeDatabaseFiles } from "../database-files.ts";
 import type { LevelEngine, LevelOperation, LevelPort } from "../level-port.ts";
 import { comparator } from "./level-files.ts";
 import { logRecords, readLog } from "./level-log.ts";
-import { currentName, manifestName, passingName, tableName } from "./level-names.ts";
+import { currentName, manifestName, tempName, tableName } from "./level-names.ts";
 import { LevelReads } from "./level-reads.ts";
 import { decodeVersionEdit, encodeVersionEdit } from "./level-records.ts";
 import { type Changes, decodeTable, describeTable, encodeTable, merge, pairsIn } from "./level-tables.ts";
@@ -186,7 +186,7 @@ async function writeManifest(disk: Disk, path: string, tables: readonly Table[])
   const nextFile = Math.max(1, ...tables.map(({ number }) => number)) + 1;
   const edit = encodeVersionEdit({ comparator, log: 0, nextFile, lastSequence: 0, added });
   const manifest = `${path}/${manifestName(1)}`;
-  const unfinished = `${path}/${passingName(1)}`;
+  const unfinished = `${path}/${tempName(1)}`;
   for (const left of [manifest, unfinished]) if (await disk.exists(left)) await disk.remove(left);
   await writeFile(disk, manifest, logRecords(edit, 0));
   await writeFile(disk, unfinished, Buffer.from(`${manifestName(1)}\n`));

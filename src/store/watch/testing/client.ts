@@ -52,7 +52,7 @@ export class WatchClient implements WatchSink {
 
   /** Responses since the last call, one line each. */
   takeLines(): string[] {
-    return this.take().map(lineOf);
+    return this.take().map(formatResponse);
   }
 }
 
@@ -62,7 +62,7 @@ interface WatchedRange {
 }
 
 /** `id 0 rev 5: put a=1 (was 0), delete b`, with the flags that are set. */
-function lineOf(response: etcdserverpb.WatchResponse): string {
+function formatResponse(response: etcdserverpb.WatchResponse): string {
   const words = [`id ${response.watchId} rev ${response.header?.revision}`];
   if (response.created) words.push("created");
   if (response.canceled) words.push("canceled");

@@ -16,7 +16,7 @@ import {
   type HttpHandler,
   type HttpRequest,
   type HttpResponse,
-  isCutOff,
+  isAborted,
   isWhole,
   textResponse,
 } from "../http-handler.ts";
@@ -47,7 +47,7 @@ export function jsonGateway(options: GatewayOptions): HttpHandler {
 }
 
 /** For clients that have disconnected. */
-const nobodyThere: HttpResponse = { status: 499, headers: {}, body: "" };
+const clientClosedResponse: HttpResponse = { status: 499, headers: {}, body: "" };
 
 /** undefined for an unexpected error. */
 function findStatus(error: unknown): Pick<StatusError, "code" | "message"> | undefined {
@@ -114,24 +114,24 @@ class GatewayCall {
       return response;
     } catch (error) {
       const status = findStatus(error);
-      const isGone = isCutOff(this.#request.body);
+      const isGone = isAborted(this.#request.body);
       if (this.#call !== undefined) this.#call.cancel();
       else this.#reportRejection(status?.code ?? (isGone ? StatusCode.cancelled : StatusCode.unknown));
       if (status !== undefined) return errorResponse(status);
-      if (isGone) return nobodyThere;
+      if (isGone) return clientClosedResponse;
       throw error;
     }
   }
 
   #reportRejection(code: StatusCode): void {
     const { path, peer } = this.#request;
-    const metadata = metadataOf(this.#request);
+    const metadata = buildMetadata(this.#request);
     this.#options.calls.reject({ path: routes.get(path)?.path ?? path, metadata, peer, code });
   }
 
   /** @throws {StatusError | JsonError} */
   async #run(method: MethodDescriptor): Promise<HttpResponse> {
-    const timeoutMs = timeoutOf(this.#request);
+    const timeoutMs = parseTimeout(this.#request);
     const messages = this.#options.decoder.messages(this.#request.body, method.request);
     const { value: first } = await messages.next();
     const call = this.#begin(method, timeoutMs);
@@ -145,7 +145,7 @@ class GatewayCall {
 
   #begin({ path }: MethodDescriptor, timeoutMs: number | undefined): LocalCall {
     const { peer } = this.#request;
-    const metadata = metadataOf(this.#request);
+    const metadata = buildMetadata(this.#request);
     const call = this.#options.calls.begin(path, { metadata, timeoutMs, peer });
     if (call === undefined) throw new StatusError(StatusCode.unimplemented, "Not Implemented");
     this.#call = call;
@@ -159,14 +159,14 @@ class GatewayCall {
       await call.send(first, { isLast: false });
       for await (const message of more) await call.send(message, { isLast: false });
     } catch (error) {
-      if (findStatus(error) === undefined && !isCutOff(this.#request.body)) throw error;
+      if (findStatus(error) === undefined && !isAborted(this.#request.body)) throw error;
     }
     call.finishRequests();
   }
 
   async #whole(call: LocalCall, { response }: MethodDescriptor): Promise<HttpResponse> {
     const message = await call.next();
-    if (message === undefined) return nobodyThere;
+    if (message === undefined) return clientClosedResponse;
     // Throws if the call failed after its response.
     await call.next();
     const text = messageText(response, message, this.#options.clock);
@@ -179,7 +179,7 @@ class GatewayCall {
   async #stream(call: LocalCall, method: MethodDescriptor): Promise<HttpResponse> {
     try {
       const first = await call.next();
-      if (first === undefined) return { status: 200, headers: {}, body: nothing() };
+      if (first === undefined) return { status: 200, headers: {}, body: emptyBody() };
       return { status: 200, headers: responseHeaders, body: this.#lines(call, { method, first }) };
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
@@ -210,7 +210,7 @@ class GatewayCall {
 }
 
 /** An empty chunked body. */
-async function* nothing(): AsyncGenerator<string, void> {}
+async function* emptyBody(): AsyncGenerator<string, void> {}
 
 async function* releasing<Piece>(body: AsyncIterable<Piece>, release: () => void): AsyncGenerator<Piece, void> {
   try {
@@ -225,7 +225,7 @@ function errorLine(error: StatusError): string {
 }
 
 /** `Grpc-Metadata-X: y` becomes the metadata `x: y`. */
-function metadataOf({ headers }: HttpRequest): Metadata {
+function buildMetadata({ headers }: HttpRequest): Metadata {
   const prefix = "grpc-metadata-";
   // Marks the call as coming from a gateway, like upstream's: then the certificate's CN is not used as the user.
   const accept = { name: "grpcgateway-accept", value: headers.get("accept") ?? "" };
@@ -238,7 +238,7 @@ function metadataOf({ headers }: HttpRequest): Metadata {
 }
 
 /** @throws {StatusError} */
-function timeoutOf({ headers }: HttpRequest): number | undefined {
+function parseTimeout({ headers }: HttpRequest): number | undefined {
   const text = headers.get("grpc-timeout");
   if (text === undefined || text === "") return undefined;
   const timeoutMs = parseTimeoutMs(text);

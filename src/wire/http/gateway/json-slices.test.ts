@@ -4,7 +4,7 @@ import { Readable } from "node:stream";
 import { test } from "node:test";
 import { SliceMeter } from "../../../platform/base/testing/slice-meter.ts";
 import { type AnyCodec, etcdserverpb } from "../../protobuf/index.ts";
-import { textInTurns } from "../text-in-turns.ts";
+import { streamText } from "../stream-text.ts";
 import { jsonValues } from "./json-values.ts";
 import { RequestDecoder } from "./request-decoder.ts";
 import { messageText } from "./response-text.ts";
@@ -50,6 +50,6 @@ test("text output can be interrupted after each of its pieces, even an empty one
       yield n % 2 === 0 ? "" : "a";
     }
   }
-  assert.deepEqual(await Array.fromAsync(textInTurns(pieces(), clock)), ["a".repeat(50)]);
+  assert.deepEqual(await Array.fromAsync(streamText(pieces(), clock)), ["a".repeat(50)]);
   assert.equal(clock.workMax, 1);
 });

@@ -37,18 +37,18 @@ export async function* jsonValues(
       if (partBytes > valueBytesMax) throw tooLarge(valueBytesMax);
       hold(partBytes);
       if (end >= 0) {
-        yield withoutBlanks(parts);
+        yield trimLeadingWhitespace(parts);
         parts = [];
         partBytes = 0;
       } else if (partBytes >= sliceBytes) await clock.yield();
     }
   }
-  if (scanner.finish()) yield withoutBlanks(parts);
+  if (scanner.finish()) yield trimLeadingWhitespace(parts);
   return undefined;
 }
 
 /** Positions in error messages count from the start of the value. */
-function withoutBlanks(parts: readonly Buffer[]): Buffer {
+function trimLeadingWhitespace(parts: readonly Buffer[]): Buffer {
   const value = parts.length === 1 ? parts[0]! : Buffer.concat(parts);
   let start = 0;
   while (value[start]! <= 0x20) start++;

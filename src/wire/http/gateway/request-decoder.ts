@@ -10,7 +10,7 @@ import {
   pieceBytes,
 } from "../limits.ts";
 import { jsonValues } from "./json-values.ts";
-import { unhurried } from "./response-text.ts";
+import { runInSlices } from "./response-text.ts";
 
 interface DecoderOptions {
   readonly clock: Clock;
@@ -64,7 +64,7 @@ export class RequestDecoder {
     const { clock, receiveBytesMax } = this.#options;
     // An item of a list takes at least two bytes of the message.
     const itemsMax = Math.floor(receiveBytesMax / 2);
-    const encode = async () => codec.encode(await unhurried(readMessage(codec, value, { itemsMax }), clock));
+    const encode = async () => codec.encode(await runInSlices(readMessage(codec, value, { itemsMax }), clock));
     const lane = this.#lanes.find(({ aboveBytes }) => value.length > aboveBytes);
     return lane === undefined ? encode() : lane.semaphore.run(encode);
   }

@@ -2,15 +2,15 @@
 import type { Clock } from "../../../platform/base/index.ts";
 import { writeMessage } from "../../json/index.ts";
 import type { AnyCodec } from "../../protobuf/index.ts";
-import { turnMs } from "../limits.ts";
-import { textInTurns } from "../text-in-turns.ts";
+import { sliceMs } from "../limits.ts";
+import { streamText } from "../stream-text.ts";
 
 /** Runs a generator to completion, yielding to the event loop periodically. */
-export async function unhurried<Result>(work: Generator<unknown, Result>, clock: Clock): Promise<Result> {
+export async function runInSlices<Result>(work: Generator<unknown, Result>, clock: Clock): Promise<Result> {
   let sinceMs = clock.monotonicMs();
   for (let step = work.next(); ; step = work.next()) {
     if (step.done) return step.value;
-    if (clock.monotonicMs() - sinceMs < turnMs) continue;
+    if (clock.monotonicMs() - sinceMs < sliceMs) continue;
     await clock.yield();
     sinceMs = clock.monotonicMs();
   }
@@ -18,7 +18,7 @@ export async function unhurried<Result>(work: Generator<unknown, Result>, clock:
 
 /** The JSON of an encoded message, in pieces of about `pieceBytes`. */
 export function messageText(codec: AnyCodec, message: Buffer, clock: Clock): AsyncGenerator<string> {
-  return textInTurns(writeMessage(codec, message), clock);
+  return streamText(writeMessage(codec, message), clock);
 }
 
 const forHtml = /[<>&\u2028\u2029]/g;

@@ -5,7 +5,7 @@ import { EtcdProcess } from "../../../support/etcd-process.ts";
 import { type ServerKind, serverCommand } from "../../../support/server.ts";
 
 interface SubProgramOptions {
-  /** @default "ours" */
+  /** @default "appliance" */
   readonly kind?: ServerKind;
   /** Another program than the one of `kind`. */
   readonly program?: readonly string[];
@@ -39,7 +39,7 @@ export async function startSubProgram(
 export async function launchSubProgram(
   name: SubProgramName,
   flags: readonly string[],
-  { kind = "ours", program = serverCommand(kind), launcher = [] }: SubProgramOptions = {},
+  { kind = "appliance", program = serverCommand(kind), launcher = [] }: SubProgramOptions = {},
 ): Promise<SubProgram> {
   const address = await freeAddress();
   // Without this flag, the upstream proxy dials the default address for its own health check.

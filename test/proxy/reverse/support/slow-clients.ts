@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:http2";
 import type { TestContext } from "node:test";
 import { etcdserverpb, services } from "../../../../src/wire/protobuf/index.ts";
-import { startHidden } from "./hidden-server.ts";
+import { startProxiedServer } from "./proxied-server.ts";
 
 const { PutRequest, RangeRequest } = etcdserverpb;
 const { Put, Range } = services["etcdserverpb.KV"];
@@ -26,7 +26,7 @@ function framed(message: Buffer): Buffer {
  * @returns the growth of the proxy's resident memory, in bytes
  */
 export async function readBesideSlowClients(t: TestContext): Promise<number> {
-  const { proxy } = await startHidden(t, "ours");
+  const { proxy } = await startProxiedServer(t, "appliance");
   const value = Buffer.alloc(mib, "v");
   for (let n = 0; n < values; n++) {
     await proxy.client.ask(Put, PutRequest.create({ key: Buffer.from(`k${n}`), value }));

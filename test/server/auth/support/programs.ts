@@ -50,7 +50,7 @@ function step<Request, Response>(as: string, method: MethodDescriptor<Request, R
   return { as, method: method as MethodDescriptor, request };
 }
 
-const letIn = (name: string, password = "1") =>
+const loginStep = (name: string, password = "1") =>
   step("", Auth.Authenticate, AuthenticateRequest.create({ name, password }));
 
 /** What is needed to enable authentication, and some users, so that most of what follows has a meaning. */
@@ -65,7 +65,7 @@ const beginning: readonly Step[] = [
     ] as const
   ).map(([user, role]) => step("", Auth.UserGrantRole, AuthUserGrantRoleRequest.create({ user, role }))),
   step("", Auth.AuthEnable, AuthEnableRequest.create()),
-  ...["root", "ann", "bob"].map((name) => letIn(name)),
+  ...["root", "ann", "bob"].map((name) => loginStep(name)),
 ];
 
 /**
@@ -73,7 +73,7 @@ const beginning: readonly Step[] = [
  * them.
  */
 const ending: readonly Step[] = [
-  ...["1", "2"].map((password) => letIn("root", password)),
+  ...["1", "2"].map((password) => loginStep("root", password)),
   ...userNames.map((name) => step("root", Auth.UserGet, AuthUserGetRequest.create({ name }))),
   ...storedRoles.map((role) => step("root", Auth.RoleGet, AuthRoleGetRequest.create({ role }))),
   step("root", KV.Range, RangeRequest.create({ key: Buffer.from("\0"), rangeEnd: Buffer.from("\0") })),
@@ -134,7 +134,7 @@ export function drawProgram(seed: number, length: number): readonly Step[] {
         ? step(admin(), Auth.AuthDisable, AuthDisableRequest.create())
         : step(admin(), Auth.AuthEnable, AuthEnableRequest.create()),
   ];
-  const question: readonly (() => Step)[] = [
+  const query: readonly (() => Step)[] = [
     () => step(client(), Auth.UserGet, AuthUserGetRequest.create({ name: name() })),
     () => step(client(), Auth.RoleGet, AuthRoleGetRequest.create({ role: pick(storedRoles) })),
     () => step(admin(), Auth.UserList, AuthUserListRequest.create()),
@@ -153,8 +153,8 @@ export function drawProgram(seed: number, length: number): readonly Step[] {
       return step(client(), KV.Txn, TxnRequest.create({ compare, success }));
     },
   ];
-  const entry = (): Step => letIn(name(), password());
-  const kinds = [change, change, question, data, data, data, [entry], [entry]];
+  const entry = (): Step => loginStep(name(), password());
+  const kinds = [change, change, query, data, data, data, [entry], [entry]];
   const drawn = Array.from({ length }, () => pick(pick(kinds))());
   return [...beginning, ...drawn, ...ending, ...ending, ...ending];
 }

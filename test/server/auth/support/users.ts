@@ -28,7 +28,7 @@ export interface Grant extends Span {
 /** "allowed", or the code and the text of the error. */
 export type Verdict = string;
 
-export function verdictOf(outcome: CallOutcome<unknown>): Verdict {
+export function toVerdict(outcome: CallOutcome<unknown>): Verdict {
   if (outcome.kind === "answered") return "allowed";
   return `${outcome.error.code} ${outcome.error.details}`;
 }
@@ -51,7 +51,7 @@ export class UserClient {
   }
 
   async try<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request) {
-    return verdictOf(await this.client.call(method, request, this.options));
+    return toVerdict(await this.client.call(method, request, this.options));
   }
 
   /** The first response on a stream. */

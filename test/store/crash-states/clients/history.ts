@@ -21,7 +21,7 @@ interface LeaseLife {
   revoked: { readonly sentMs: number; readonly answeredMs: number | undefined } | undefined;
 }
 
-export interface FoundPair {
+export interface FoundKeyValue {
   readonly value: Buffer;
   readonly lease: bigint;
   readonly modRevision: number;
@@ -29,7 +29,7 @@ export interface FoundPair {
 
 export interface FoundStore {
   readonly revision: number;
-  readonly pairs: ReadonlyMap<string, FoundPair>;
+  readonly pairs: ReadonlyMap<string, FoundKeyValue>;
   readonly leases: ReadonlySet<bigint>;
 }
 
@@ -71,11 +71,11 @@ export class History {
   }
 
   /** What is wrong with a store found after a cut; [] if nothing is. */
-  complaints(found: FoundStore, cutMs: number): string[] {
-    const complaints = this.#leaseComplaints(found, cutMs);
+  problems(found: FoundStore, cutMs: number): string[] {
+    const problems = this.#leaseProblems(found, cutMs);
     const lastRevision = this.revisionAcknowledged(cutMs);
     if (found.revision < lastRevision) {
-      complaints.push(`revision ${found.revision}, but ${lastRevision} was acknowledged`);
+      problems.push(`revision ${found.revision}, but ${lastRevision} was acknowledged`);
     }
     const expected = this.#pairsAt(found.revision);
     const keys = new Set([...expected.keys(), ...found.pairs.keys()]);
@@ -86,11 +86,11 @@ export class History {
     if (wrong.length > 0) {
       const key = wrong[0]!;
       const [wanted, got] = [expected.get(key), found.pairs.get(key)].map(pairText);
-      complaints.push(
+      problems.push(
         `${wrong.length} of ${keys.size} keys are not as of revision ${found.revision}: ${key} is ${got}; expected ${wanted}`,
       );
     }
-    return complaints;
+    return problems;
   }
 
   revisionAcknowledged(cutMs: number): number {
@@ -103,7 +103,7 @@ export class History {
     return revision;
   }
 
-  #leaseComplaints({ leases }: FoundStore, cutMs: number): string[] {
+  #leaseProblems({ leases }: FoundStore, cutMs: number): string[] {
     const isBefore = (ms: number | undefined) => ms !== undefined && ms < cutMs;
     return [...this.#leases.values()].flatMap(({ id, granted, revoked }) => {
       const isThere = leases.has(id);
@@ -115,8 +115,8 @@ export class History {
     });
   }
 
-  #pairsAt(revision: number): Map<string, FoundPair> {
-    const pairs = new Map<string, FoundPair>();
+  #pairsAt(revision: number): Map<string, FoundKeyValue> {
+    const pairs = new Map<string, FoundKeyValue>();
     const done = this.#writes
       .filter(({ answer: response }) => response !== undefined && response.revision <= revision)
       .sort((a, b) => a.answer!.revision - b.answer!.revision);
@@ -130,7 +130,7 @@ export class History {
   }
 
   /** Whether a write without a response explains what was found. */
-  #mayBe(key: string, found: FoundPair | undefined, cutMs: number): boolean {
+  #mayBe(key: string, found: FoundKeyValue | undefined, cutMs: number): boolean {
     return this.#writes.some(
       ({ answer: response, sentMs, changes }) =>
         response === undefined &&
@@ -144,14 +144,14 @@ export class History {
   }
 }
 
-function isSame(expected: FoundPair | undefined, found: FoundPair | undefined): boolean {
+function isSame(expected: FoundKeyValue | undefined, found: FoundKeyValue | undefined): boolean {
   if (expected === undefined || found === undefined) return expected === found;
   return (
     expected.modRevision === found.modRevision && expected.lease === found.lease && expected.value.equals(found.value)
   );
 }
 
-function pairText(pair: FoundPair | undefined): string {
+function pairText(pair: FoundKeyValue | undefined): string {
   if (pair === undefined) return "missing";
   return `${pair.value.length} bytes of revision ${pair.modRevision}`;
 }

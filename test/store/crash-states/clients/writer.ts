@@ -24,7 +24,7 @@ export interface WriterOptions {
   readonly valueBytesMax: number;
 }
 
-interface Answered {
+interface WriteResponse {
   readonly header: etcdserverpb.ResponseHeader | undefined;
 }
 
@@ -49,7 +49,7 @@ export class Writer {
   /** A lease with keys attached. @returns whether all requests got a response */
   async lease(client: EtcdClient, id: bigint): Promise<boolean> {
     const request = LeaseGrantRequest.create({ id, ttl: leaseTtlSeconds });
-    const isGranted = await this.#history.grant(id, () => isAnswered(client.call(LeaseGrant, request)));
+    const isGranted = await this.#history.grant(id, () => hasResponse(client.call(LeaseGrant, request)));
     return isGranted && this.#put(client, this.#pair(`lease/${id}`, id));
   }
 
@@ -113,11 +113,11 @@ function putOf({ key, value, lease }: Change & { readonly value: Buffer }): etcd
   return PutRequest.create({ key: Buffer.from(key), value, lease });
 }
 
-async function isAnswered(call: Promise<CallOutcome<Answered>>): Promise<boolean> {
+async function hasResponse(call: Promise<CallOutcome<WriteResponse>>): Promise<boolean> {
   return (await call).kind === "answered";
 }
 
-async function revisionOf(call: Promise<CallOutcome<Answered>>): Promise<number | undefined> {
+async function revisionOf(call: Promise<CallOutcome<WriteResponse>>): Promise<number | undefined> {
   const outcome = await call;
   return outcome.kind === "answered" ? Number(outcome.response.header?.revision) : undefined;
 }

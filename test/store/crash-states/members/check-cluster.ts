@@ -3,10 +3,10 @@
 import { join } from "node:path";
 import type { Random } from "../../../../src/platform/base/index.ts";
 import type { History } from "../clients/history.ts";
-import { storeComplaints } from "./found-store.ts";
+import { findStoreProblems } from "./found-store.ts";
 import { forgottenVotes, type Vote } from "./promised-votes.ts";
 import { Server } from "./server.ts";
-import { majorityOf, powerlessOf } from "./voters.ts";
+import { majorityOf, largestMinority } from "./voters.ts";
 
 /** If each member has made this many attempts without a leader, there will be none. */
 const attemptsMin = 3;
@@ -45,7 +45,7 @@ export async function checkCluster(paths: readonly string[], check: ClusterCheck
   const [certain, other] = voters.map((places) =>
     shuffled(places, random).filter((place) => members[place]!.independentMs < cutMs),
   );
-  const few = certain!.slice(0, powerlessOf(size));
+  const few = certain!.slice(0, largestMinority(size));
   if (few.length > 0 && random.below(100) < minorityPercent) {
     return withServers(few, { ...check, dataDirs }, (servers) => checkMinority(servers, size));
   }
@@ -55,13 +55,13 @@ export async function checkCluster(paths: readonly string[], check: ClusterCheck
 }
 
 async function votesForgotten(dataDirs: readonly string[], { members, votes, cutMs }: ClusterCheck): Promise<string[]> {
-  const complaints = dataDirs.map(async (dataDir, place) => {
+  const problems = dataDirs.map(async (dataDir, place) => {
     const { id } = members[place]!;
     const given = votes.filter(({ atMs, from }) => atMs < cutMs && from === id);
     const forgotten = await forgottenVotes(dataDir, given);
-    return forgotten.map((complaint) => `member ${place} ${complaint}`);
+    return forgotten.map((problem) => `member ${place} ${problem}`);
   });
-  return (await Promise.all(complaints)).flat();
+  return (await Promise.all(problems)).flat();
 }
 
 async function withServers(
@@ -73,8 +73,8 @@ async function withServers(
     places.map((place) => Server.spawn({ bin, dataDir: dataDirs[place]!, flags: members[place]!.flags })),
   );
   try {
-    const complaints = await check(servers);
-    return complaints.map((complaint) => `members ${places.join(" and ")}: ${complaint}`);
+    const problems = await check(servers);
+    return problems.map((problem) => `members ${places.join(" and ")}: ${problem}`);
   } catch (error) {
     return [`members ${places.join(" and ")}: ${(error as Error).message}`];
   } finally {
@@ -85,12 +85,12 @@ async function withServers(
 
 /** They try to elect a leader, and must fail. */
 async function checkMinority(servers: readonly Server[], voters: number): Promise<string[]> {
-  const isElected = () => servers.some((server) => server.said("became leader") > 0);
+  const isElected = () => servers.some((server) => server.countLogLines("became leader") > 0);
   // A member that does not know yet that it may vote tries as well, and logs that it cannot.
-  const attempts = (server: Server) => server.said("became pre-candidate") + server.said("cannot campaign");
+  const attempts = (server: Server) => server.countLogLines("became pre-candidate") + server.countLogLines("cannot campaign");
   await Promise.all(servers.map((server) => server.until(() => isElected() || attempts(server) >= attemptsMin)));
   const ended = servers.filter(({ hasEnded }) => hasEnded);
-  if (ended.length > 0) return ended.map(({ complaint }) => `one does not start: ${complaint}`);
+  if (ended.length > 0) return ended.map(({ problem }) => `one does not start: ${problem}`);
   return isElected() ? [`${servers.length} of ${voters} voters elect a leader`] : [];
 }
 
@@ -105,9 +105,9 @@ async function checkMajority(
   if (ready.length < majority) {
     const ended = servers.filter(({ hasEnded }) => hasEnded);
     const guilty = ended.length > 0 ? ended : servers.filter(({ isReady }) => !isReady);
-    return [`no majority serves: ${guilty.map(({ complaint }) => complaint).join("\n")}`];
+    return [`no majority serves: ${guilty.map(({ problem }) => problem).join("\n")}`];
   }
-  return storeComplaints(ready[0]!.client, check);
+  return findStoreProblems(ready[0]!.client, check);
 }
 
 function shuffled(places: readonly number[], random: Random): number[] {

@@ -9,15 +9,15 @@ const { LeaseLeases } = services["etcdserverpb.Lease"];
 const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
 
 /** Checks the data of a member started after a cut, and its next write. Returns what is wrong. */
-export async function storeComplaints(
+export async function findStoreProblems(
   client: EtcdClient,
   { history, cutMs }: { readonly history: History; readonly cutMs: number },
 ): Promise<string[]> {
   const found = await foundStore(client);
-  const complaints = history.complaints(found, cutMs);
+  const problems = history.problems(found, cutMs);
   const revision = await writeOnce(client);
-  if (revision === found.revision + 1) return complaints;
-  return [...complaints, `the write after revision ${found.revision} gets revision ${revision}`];
+  if (revision === found.revision + 1) return problems;
+  return [...problems, `the write after revision ${found.revision} gets revision ${revision}`];
 }
 
 /** All data of a member. @throws {Error} If it does not respond */

@@ -4,7 +4,7 @@ import { freeAddress } from "../../../support/addresses.ts";
 import type { History } from "../clients/history.ts";
 import { RecordedDirectory } from "../recorder/recorder.ts";
 import type { Recording, Workbench } from "../workload.ts";
-import { storeComplaints } from "./found-store.ts";
+import { findStoreProblems } from "./found-store.ts";
 import { Server, type ServerOptions } from "./server.ts";
 
 /** Nobody connects to it, so the member can listen on another port after each start. */
@@ -57,7 +57,7 @@ export async function startAlone(options: ServerOptions): Promise<Server> {
   const server = await spawnAlone(options);
   if (await server.ready()) return server;
   await server.end("SIGKILL");
-  throw new Error(`${options.bin}/etcd does not start:\n${server.complaint}`);
+  throw new Error(`${options.bin}/etcd does not start:\n${server.problem}`);
 }
 
 interface CheckOptions {
@@ -71,10 +71,10 @@ interface CheckOptions {
 export async function checkAlone(dataDir: string, { bin, flags, history, cutMs }: CheckOptions): Promise<string[]> {
   const server = await spawnAlone({ bin, dataDir, flags });
   try {
-    if (!(await server.ready())) return [`${doesNotStart}: ${server.complaint}`];
-    return await storeComplaints(server.client, { history, cutMs });
+    if (!(await server.ready())) return [`${doesNotStart}: ${server.problem}`];
+    return await findStoreProblems(server.client, { history, cutMs });
   } catch (error) {
-    return [`${(error as Error).message}; ${server.complaint}`];
+    return [`${(error as Error).message}; ${server.problem}`];
   } finally {
     await server.end("SIGKILL");
     server.keepLog();

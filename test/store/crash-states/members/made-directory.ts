@@ -39,7 +39,7 @@ export async function runTool(
 }
 
 /** Records a command that creates a data directory with everything in the history. */
-export async function recordMaking(
+export async function recordCreation(
   { bin, recorder, scratch }: Workbench,
   { history, args }: { history: History; args(dataDir: string): readonly string[] },
 ): Promise<Recording> {
@@ -54,9 +54,9 @@ export async function recordMaking(
       const mayBeUnfinished = cutMs < doneMs;
       if (mayBeUnfinished && isNothing(dataDir)) return [];
       const cut = { history, cutMs: Number.POSITIVE_INFINITY };
-      const complaints = await checkAlone(dataDir, { bin, flags: [], ...cut });
-      const isRejected = complaints.some((complaint) => complaint.startsWith(doesNotStart));
-      return mayBeUnfinished && isRejected ? [] : complaints;
+      const problems = await checkAlone(dataDir, { bin, flags: [], ...cut });
+      const isRejected = problems.some((problem) => problem.startsWith(doesNotStart));
+      return mayBeUnfinished && isRejected ? [] : problems;
     },
   };
 }

@@ -1,7 +1,7 @@
 // The votes that a member gave, from the candidates' logs, and whether it still knows them.
 import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { idText } from "../../../../src/platform/base/index.ts";
+import { formatHexId } from "../../../../src/platform/base/index.ts";
 import { hostDisk, RealClock } from "../../../../src/platform/host/index.ts";
 import type { HardState } from "../../../../src/raft/index.ts";
 import { newestSnapshot, openWal, SnapshotFiles } from "../../../../src/store/wal/index.ts";
@@ -32,8 +32,8 @@ export async function forgottenVotes(dataDir: string, votes: readonly Vote[]): P
   const given = `voted for ${last.to} in term ${last.term}`;
   try {
     const { term, vote } = await hardStateIn(dataDir);
-    if (term > last.term || (term === last.term && idText(vote) === last.to)) return [];
-    return [`${given}, but knows of term ${term} and a vote for ${idText(vote)}`];
+    if (term > last.term || (term === last.term && formatHexId(vote) === last.to)) return [];
+    return [`${given}, but knows of term ${term} and a vote for ${formatHexId(vote)}`];
   } catch (error) {
     return [`${given}, but its log cannot be read: ${(error as Error).message}`];
   }

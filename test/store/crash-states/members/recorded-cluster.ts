@@ -2,7 +2,7 @@
 // @weight core
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { idText } from "../../../../src/platform/base/index.ts";
+import { formatHexId } from "../../../../src/platform/base/index.ts";
 import { etcdserverpb, services } from "../../../../src/wire/protobuf/index.ts";
 import { freeAddress } from "../../../support/addresses.ts";
 import type { EtcdClient } from "../../../support/etcd-client.ts";
@@ -72,10 +72,10 @@ export class RecordedCluster {
     this.#servers.push(server);
     member.server = server;
     if (!(await server.ready())) {
-      throw new Error(`Member ${place} does not start:\n${server.complaint}`);
+      throw new Error(`Member ${place} does not start:\n${server.problem}`);
     }
     member.independentMs = Math.min(member.independentMs, monotonicMs());
-    if (member.id === "") member.id = idText(await this.#idOf(place, place));
+    if (member.id === "") member.id = formatHexId(await this.#idOf(place, place));
   }
 
   async kill(place: number): Promise<void> {
@@ -86,7 +86,7 @@ export class RecordedCluster {
   async leader(by: number): Promise<number> {
     const { Status } = services["etcdserverpb.Maintenance"];
     const { leader } = await this.client(by).ask(Status, etcdserverpb.StatusRequest.create({}));
-    return this.#members.findIndex(({ id }) => id === idText(leader));
+    return this.#members.findIndex(({ id }) => id === formatHexId(leader));
   }
 
   /** Adds a member through `by`, without starting it. Returns its index. */
@@ -106,7 +106,7 @@ export class RecordedCluster {
           outcome.kind === "answered"
             ? outcome.response.member!.id
             : await this.#listedId(url, { by, linearizable: false });
-        if (id !== undefined) added.id = idText(id);
+        if (id !== undefined) added.id = formatHexId(id);
       }
     };
     if (isLearner) await make();

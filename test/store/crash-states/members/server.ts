@@ -92,7 +92,7 @@ export class Server {
   }
 
   get isReady(): boolean {
-    return !this.hasEnded && this.said("ready to serve client requests") > 0;
+    return !this.hasEnded && this.countLogLines("ready to serve client requests") > 0;
   }
 
   /** Resolves with false if it exits before it serves clients, or hangs. */
@@ -101,23 +101,23 @@ export class Server {
   }
 
   /** How many lines of its log contain this text. */
-  said(text: string): number {
+  countLogLines(text: string): number {
     return this.log.filter((line) => line.text.includes(text)).length;
   }
 
   /** Resolves with true once this holds after a line of its log; with false if the process exits or takes too long. */
   async until(holds: () => boolean): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<boolean>();
-    const look = (): void => {
+    const poll = (): void => {
       if (holds()) resolve(true);
       else if (this.hasEnded) resolve(false);
     };
     const timer = setTimeout(() => resolve(false), waitsMsMax);
-    this.#waiting.add(look);
-    look();
+    this.#waiting.add(poll);
+    poll();
     const held = await promise;
     clearTimeout(timer);
-    this.#waiting.delete(look);
+    this.#waiting.delete(poll);
     return held;
   }
 
@@ -127,7 +127,7 @@ export class Server {
   }
 
   /** The log lines that say why it exited, or the last ones. */
-  get complaint(): string {
+  get problem(): string {
     const texts = this.log.map(({ text }) => text);
     const grave = texts.filter((text) => /"level":"(error|fatal)"/.test(text));
     const lines = grave.length > 0 ? grave : texts;
@@ -149,6 +149,6 @@ export class Server {
   }
 
   #wake(): void {
-    for (const look of [...this.#waiting]) look();
+    for (const poll of [...this.#waiting]) poll();
   }
 }

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { majorityOf, powerlessOf, Voters } from "./voters.ts";
+import { majorityOf, largestMinority, Voters } from "./voters.ts";
 
 test("a minority elects no leader, whichever configuration change it knows", () => {
   for (let voters = 2; voters < 10; voters++) {
-    assert.ok(powerlessOf(voters) < majorityOf(voters - 1), `${voters} voters`);
+    assert.ok(largestMinority(voters) < majorityOf(voters - 1), `${voters} voters`);
   }
-  assert.equal(powerlessOf(5), 2);
+  assert.equal(largestMinority(5), 2);
 });
 
 test("during a change the old or the new configuration may apply", async () => {

@@ -43,6 +43,6 @@ export function majorityOf(voters: number): number {
  * This many never elect a leader. Members that do not know yet that the last change is committed use the configuration
  * before it, which has at best one voter less.
  */
-export function powerlessOf(voters: number): number {
+export function largestMinority(voters: number): number {
   return majorityOf(voters - 1) - 1;
 }

@@ -8,11 +8,11 @@ const zeros = Buffer.alloc(chunkBytes);
 /**
  * Operations that would have created this directory with its content, and synced it: a recording can begin with them.
  */
-export function operationsMaking(path: string): FileOperation[] {
+export function operationsToCreate(path: string): FileOperation[] {
   const inode = statSync(path).ino;
   const below = readdirSync(path, { withFileTypes: true }).flatMap((entry) => {
     const place = join(path, entry.name);
-    return entry.isDirectory() ? operationsMaking(place) : operationsWriting(place);
+    return entry.isDirectory() ? operationsToCreate(place) : operationsWriting(place);
   });
   return [{ kind: "make-directory", atMs: 0, path, inode }, ...below, ...syncOf(inode)];
 }

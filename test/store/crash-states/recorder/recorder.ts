@@ -3,7 +3,7 @@ import { type ChildProcess, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { operationsMaking } from "./adopted-files.ts";
+import { operationsToCreate } from "./adopted-files.ts";
 import { type FileOperation, readTrace } from "./trace.ts";
 
 /** SIGRTMAX, which Node has no name for. */
@@ -55,7 +55,7 @@ export class RecordedDirectory {
     const path = join(this.path, name);
     cpSync(directory, path, { recursive: true });
     const sync = { atMs: 0, inode: this.inode, sync: 0, dataOnly: false };
-    this.#adopted.push(...operationsMaking(path), { kind: "sync-begins", ...sync }, { kind: "sync-ends", ...sync });
+    this.#adopted.push(...operationsToCreate(path), { kind: "sync-begins", ...sync }, { kind: "sync-ends", ...sync });
   }
 
   operations(): FileOperation[] {

@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import { upstreamEtcd } from "../../../support/upstream.ts";
 import { History } from "../clients/history.ts";
 import { LoneMember } from "../members/lone-member.ts";
-import { filledMember, recordMaking } from "../members/made-directory.ts";
+import { filledMember, recordCreation } from "../members/made-directory.ts";
 import type { Workload } from "../workload.ts";
 
 const upstream = dirname(upstreamEtcd);
@@ -16,7 +16,7 @@ export const importing: Workload = {
     const source = await filledMember(workbench, { bin: upstream, history });
     await source.end("SIGTERM");
     const args = (dataDir: string) => ["import", source.dataDir, "--data-dir", dataDir];
-    return recordMaking(workbench, { history, args });
+    return recordCreation(workbench, { history, args });
   },
 };
 

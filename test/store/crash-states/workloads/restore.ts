@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { History } from "../clients/history.ts";
-import { filledMember, recordMaking, runTool } from "../members/made-directory.ts";
+import { filledMember, recordCreation, runTool } from "../members/made-directory.ts";
 import type { Workload } from "../workload.ts";
 
 /** `etcdutl snapshot restore` creates a data directory. */
@@ -15,6 +15,6 @@ export const restore: Workload = {
     await runTool(join(bin, "etcdctl"), save);
     await source.end("SIGKILL");
     const args = (dataDir: string) => ["snapshot", "restore", file, "--data-dir", dataDir];
-    return recordMaking(workbench, { history, args });
+    return recordCreation(workbench, { history, args });
   },
 };

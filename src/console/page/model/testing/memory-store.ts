@@ -10,14 +10,14 @@ interface JsonRange {
 export class MemoryStore {
   readonly gateway: Gateway;
   requests = 0;
-  answeredKeys = 0;
+  returnedKeys = 0;
   readonly #keys: readonly string[];
 
   constructor(keys: Iterable<string>) {
     this.#keys = [...keys].sort((a, b) => (a < b ? -1 : 1));
     this.gateway = new Gateway({
       page: "http://store.test/console/",
-      askForLogin: async () => undefined,
+      promptForLogin: async () => undefined,
       fetch: async (_input, init) => Response.json(this.#range(JSON.parse(String(init?.body)))),
     });
   }
@@ -28,7 +28,7 @@ export class MemoryStore {
     const last = end === "\0" ? this.#keys.length : this.#search(end);
     const found = this.#keys.slice(first, Math.min(last, first + limit));
     this.requests++;
-    this.answeredKeys += found.length;
+    this.returnedKeys += found.length;
     return {
       header: { revision: "1" },
       kvs: found.map((key) => ({ key: btoa(key) })),

@@ -44,50 +44,50 @@ type Json = Readonly<Record<string, unknown>>;
 
 /** @throws {SyntaxError | TypeError} */
 export function parseUser(text: string): V2User {
-  const json = objectOf(JSON.parse(text));
+  const json = parseObject(JSON.parse(text));
   return {
-    user: textOf(json.user),
-    password: textOf(json.password),
-    roles: namesOf(json.roles),
-    grant: namesOf(json.grant),
-    revoke: namesOf(json.revoke),
+    user: parseString(json.user),
+    password: parseString(json.password),
+    roles: parseNames(json.roles),
+    grant: parseNames(json.grant),
+    revoke: parseNames(json.revoke),
   };
 }
 
 /** @throws {SyntaxError | TypeError} */
 export function parseRole(text: string): V2Role {
-  const json = objectOf(JSON.parse(text));
+  const json = parseObject(JSON.parse(text));
   return {
-    role: textOf(json.role),
-    permissions: permissionsOf(json.permissions) ?? noPermissions,
-    grant: permissionsOf(json.grant),
-    revoke: permissionsOf(json.revoke),
+    role: parseString(json.role),
+    permissions: parsePermissions(json.permissions) ?? noPermissions,
+    grant: parsePermissions(json.grant),
+    revoke: parsePermissions(json.revoke),
   };
 }
 
-function objectOf(value: unknown): Json {
+function parseObject(value: unknown): Json {
   if (typeof value === "object" && value !== null && !Array.isArray(value)) return value as Json;
   throw new TypeError("not an object");
 }
 
-function textOf(value: unknown): string {
+function parseString(value: unknown): string {
   if (value === undefined || value === null) return "";
   if (typeof value === "string") return value;
   throw new TypeError("not a text");
 }
 
-function namesOf(value: unknown): Names {
+function parseNames(value: unknown): Names {
   if (value === undefined || value === null) return null;
-  if (Array.isArray(value)) return value.map(textOf);
+  if (Array.isArray(value)) return value.map(parseString);
   throw new TypeError("not a list");
 }
 
-function permissionsOf(value: unknown): V2Permissions | undefined {
+function parsePermissions(value: unknown): V2Permissions | undefined {
   if (value === undefined || value === null) return undefined;
-  const { kv } = objectOf(value);
+  const { kv } = parseObject(value);
   if (kv === undefined || kv === null) return noPermissions;
-  const { read, write } = objectOf(kv);
-  return { read: namesOf(read), write: namesOf(write) };
+  const { read, write } = parseObject(kv);
+  return { read: parseNames(read), write: parseNames(write) };
 }
 
 // Writing

@@ -32,7 +32,7 @@ export class AccountError extends Error {
   }
 }
 
-type V2 = Pick<Member["v2"], "read" | "readAgreed" | "write" | "passwords">;
+type V2 = Pick<Member["v2"], "read" | "readQuorum" | "write" | "passwords">;
 
 const root = "/2";
 
@@ -57,11 +57,11 @@ export class V2Accounts {
   async enable(): Promise<void> {
     if (this.areEnabled) throw new AccountError(409, "already enabled");
     try {
-      await this.#userAgreed(rootRole.role);
+      await this.#quorumReadUser(rootRole.role);
     } catch {
       throw new AccountError(409, "No root user available, please create one");
     }
-    const hasGuest = await this.#roleAgreed(guestRole.role).then(
+    const hasGuest = await this.#quorumReadRole(guestRole.role).then(
       () => true,
       () => false,
     );
@@ -86,8 +86,8 @@ export class V2Accounts {
     return asUser(name, () => this.#read(`users/${name}`));
   }
 
-  async #userAgreed(name: string): Promise<V2User> {
-    const reading = await settled(this.#readAgreed(`users/${name}`));
+  async #quorumReadUser(name: string): Promise<V2User> {
+    const reading = await settled(this.#quorumRead(`users/${name}`));
     return asUser(name, reading);
   }
 
@@ -105,7 +105,7 @@ export class V2Accounts {
 
   /** Creates a user, or changes the password of one that exists. */
   async putUser(user: V2User): Promise<{ readonly user: V2User; readonly isNew: boolean }> {
-    const exists = await this.#userAgreed(user.user).then(
+    const exists = await this.#quorumReadUser(user.user).then(
       () => true,
       () => false,
     );
@@ -114,8 +114,8 @@ export class V2Accounts {
   }
 
   /** @throws {AccountError} */
-  async createUser(asked: V2User): Promise<V2User> {
-    const user = withRootRole(asked);
+  async createUser(requested: V2User): Promise<V2User> {
+    const user = withRootRole(requested);
     const { user: name, password } = user;
     if (password === "") {
       throw new AccountError(400, `Cannot create user ${name} with an empty password`);
@@ -128,7 +128,7 @@ export class V2Accounts {
   /** Grants and revokes roles, and sets the password if there is one. @throws {AccountError} */
   async changeUser(change: V2User): Promise<V2User> {
     const name = change.user;
-    const old = await this.#userAgreed(name);
+    const old = await this.#quorumReadUser(name);
     const roles = new Set(old.roles);
     for (const role of change.grant ?? []) {
       if (roles.has(role)) {
@@ -170,8 +170,8 @@ export class V2Accounts {
     return name === rootRole.role ? rootRole : asRole(name, () => this.#read(`roles/${name}`));
   }
 
-  async #roleAgreed(name: string): Promise<V2Role> {
-    return asRole(name, await settled(this.#readAgreed(`roles/${name}`)));
+  async #quorumReadRole(name: string): Promise<V2Role> {
+    return asRole(name, await settled(this.#quorumRead(`roles/${name}`)));
   }
 
   /** @throws {AccountError} */
@@ -184,7 +184,7 @@ export class V2Accounts {
   /** Grants and revokes permissions. @throws {AccountError} */
   async changeRole({ role: name, grant, revoke }: V2Role): Promise<V2Role> {
     rejectRootRole(name);
-    const old = await this.#roleAgreed(name);
+    const old = await this.#quorumReadRole(name);
     const permissions = revoked(granted(old.permissions, grant), revoke);
     const changed = { role: name, permissions, grant: undefined, revoke: undefined };
     if (roleJson(old) === roleJson(changed)) {
@@ -206,8 +206,8 @@ export class V2Accounts {
     return this.#v2.read(`${root}/${name}`, { isRecursive: false, isSorted: false });
   }
 
-  #readAgreed(name: string): Promise<NodeSnapshot> {
-    return this.#v2.readAgreed(Request.create({ path: `${root}/${name}` }));
+  #quorumRead(name: string): Promise<NodeSnapshot> {
+    return this.#v2.readQuorum(Request.create({ path: `${root}/${name}` }));
   }
 
   #names(of: "users" | "roles"): readonly string[] {

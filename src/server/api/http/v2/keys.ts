@@ -1,11 +1,11 @@
 // /v2/keys: reads, writes and waits for keys.
-import { idText } from "../../../../platform/base/index.ts";
+import { formatHexId } from "../../../../platform/base/index.ts";
 import {
   cleanPath,
   eventJson,
   isCreation,
   keysRoot,
-  partsOf,
+  splitPath,
   V2Error,
   type V2ErrorKind,
   type V2Event,
@@ -17,7 +17,7 @@ import type { Member } from "../../../core/index.ts";
 import { type Form, readForm } from "./form.ts";
 import type { KeyMetrics } from "./key-metrics.ts";
 import { formBytesPerRequestByte, keyLevelsMax } from "./limits.ts";
-import type { Readings } from "./node-snapshots.ts";
+import type { NodeSnapshotResponder } from "./node-snapshots.ts";
 import { type Headers, jsonLine, keyError, messageResponse, raftHeaders, rejectMethod } from "./responses.ts";
 import type { V2Users } from "./users.ts";
 import type { KeyWaits } from "./waits.ts";
@@ -38,12 +38,12 @@ interface KeyDeps {
   /** undefined: there is no limits file. */
   readonly userLimits: V2UserLimits | undefined;
   readonly waits: KeyWaits;
-  readonly readings: Readings;
+  readonly snapshots: NodeSnapshotResponder;
   readonly metrics: KeyMetrics;
 }
 
 /** A parsed client request. */
-interface Asked {
+interface KeyRequest {
   readonly request: etcdserverpb.Request;
   /** The response to a write contains only the action. */
   readonly isBrief: boolean;
@@ -54,26 +54,26 @@ export async function serveKeys(deps: KeyDeps, request: HttpRequest, path: strin
   const rejection = rejectMethod(request.method, "HEAD", "GET", "PUT", "POST", "DELETE");
   if (rejection !== undefined) return rejection;
   const { member, users, waits, metrics } = deps;
-  const headers = { "X-Etcd-Cluster-Id": idText(member.clusterId) };
+  const headers = { "X-Etcd-Cluster-Id": formatHexId(member.clusterId) };
   let release: (() => void) | undefined;
   try {
     const key = path.slice(keysPath.length);
     const form = await readForm(request, formBytesPerRequestByte * member.limits.requestBytesMax);
-    const asked = askedFor(form, { method: request.method, key, member });
-    const { recursive, wait, quorum } = asked.request;
+    const parsed = parseKeyRequest(form, { method: request.method, key, member });
+    const { recursive, wait, quorum } = parsed.request;
     const user = await users.authorizeKey(request, key, recursive);
     if (user === undefined) {
       return keyError(new V2Error("unauthorized", "Insufficient credentials"), headers);
     }
     const isWatch = wait && !quorum;
-    release = deps.userLimits?.admitV2(user, { bytes: key.length + asked.request.val.length, isWatch });
+    release = deps.userLimits?.admitV2(user, { bytes: key.length + parsed.request.val.length, isWatch });
     if (isWatch) {
       metrics.waits();
-      return { ...waits.answer(asked.request, request, headers), ...(release && { release }) };
+      return { ...waits.answer(parsed.request, request, headers), ...(release && { release }) };
     }
-    const answered = metrics.received(asked.request);
-    const response = await responseOf(asked, deps, headers).catch((error: unknown) => keyError(error, headers));
-    answered(response.status);
+    const recordStatus = metrics.received(parsed.request);
+    const response = await executeKeyRequest(parsed, deps, headers).catch((error: unknown) => keyError(error, headers));
+    recordStatus(response.status);
     release?.();
     return response;
   } catch (error) {
@@ -83,16 +83,16 @@ export async function serveKeys(deps: KeyDeps, request: HttpRequest, path: strin
   }
 }
 
-async function responseOf(
-  { request, isBrief }: Asked,
-  { member, readings }: KeyDeps,
+async function executeKeyRequest(
+  { request, isBrief }: KeyRequest,
+  { member, snapshots }: KeyDeps,
   headers: Headers,
 ): Promise<HttpResponse> {
   const { method, path, recursive: isRecursive, sorted: isSorted } = request;
   if (method === "GET" || method === "HEAD") {
-    const isAgreed = method === "GET" && request.quorum;
-    const reading = isAgreed ? await member.v2.readAgreed(request) : member.v2.read(path, { isRecursive, isSorted });
-    return readings.answer(reading, { ...headers, ...raftHeaders(member, reading.index) });
+    const isQuorumRead = method === "GET" && request.quorum;
+    const reading = isQuorumRead ? await member.v2.readQuorum(request) : member.v2.read(path, { isRecursive, isSorted });
+    return snapshots.answer(reading, { ...headers, ...raftHeaders(member, reading.index) });
   }
   const event = await member.v2.write(request);
   const json = isBrief && isShortened(event) ? `{"action":"${event.action}"}` : undefined;
@@ -107,10 +107,10 @@ function isShortened({ action }: V2Event): boolean {
 }
 
 /** @throws {V2Error} */
-function askedFor(
+function parseKeyRequest(
   form: Form,
   { method, key, member }: { readonly method: string; readonly key: string; readonly member: KeyDeps["member"] },
-): Asked {
+): KeyRequest {
   const prevIndex = numberIn(form, "prevIndex", "indexNotNumber");
   const since = numberIn(form, "waitIndex", "indexNotNumber");
   const recursive = flagIn(form, "recursive");
@@ -137,7 +137,7 @@ function askedFor(
   if (refresh && ttl === undefined) throw new V2Error("ttlRequiredOnRefresh", "No TTL value set");
   const path = cleanPath(`${keysRoot}/${key}`);
   const mayCreate = method === "PUT" || method === "POST";
-  if (mayCreate && partsOf(path.slice(keysRoot.length)).length > keyLevelsMax) {
+  if (mayCreate && splitPath(path.slice(keysRoot.length)).length > keyLevelsMax) {
     throw new V2Error("invalidField", `the key has too many levels; expected at most ${keyLevelsMax}`);
   }
   const expiration = ttl === undefined ? 0n : member.v2.expirationAfter(ttl);

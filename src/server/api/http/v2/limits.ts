@@ -11,6 +11,6 @@ export const waitingEventsMax = 2_000;
 /** Maximum size of the queued events; a single event may be larger. */
 export const waitingBytesMax = 8 * 1024 * 1024;
 /** Large responses that clients are still reading. Each keeps a snapshot of its nodes in memory. */
-export const longReadingsMax = 100;
+export const largeReadsMax = 100;
 /** Maximum size of a body about members, users or roles. */
 export const jsonBytesMax = 1024 * 1024;

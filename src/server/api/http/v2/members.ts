@@ -1,8 +1,8 @@
 // /v2/members: the members of the cluster, and changes of them.
-import { EtcdError, goJsonString, goJsonStrings, idText } from "../../../../platform/base/index.ts";
+import { EtcdError, goJsonString, goJsonStrings, formatHexId } from "../../../../platform/base/index.ts";
 import { type HttpRequest, type HttpResponse, textResponse } from "../../../../wire/http/index.ts";
 import type { ClusterMember, Member } from "../../../core/index.ts";
-import { peerUrlsIn, rejectionOf } from "./peer-urls.ts";
+import { readPeerUrls, rejectionOf } from "./peer-urls.ts";
 import { type Headers, jsonLine, messageResponse, rejectMethod } from "./responses.ts";
 import type { V2Users } from "./users.ts";
 
@@ -23,7 +23,7 @@ export async function serveMembers(deps: MembersDeps, request: HttpRequest, path
   if (request.method !== "GET" && !(await users.mayAdminister(request))) {
     return messageResponse(401, "Insufficient credentials");
   }
-  const headers = { "X-Etcd-Cluster-Id": idText(member.clusterId) };
+  const headers = { "X-Etcd-Cluster-Id": formatHexId(member.clusterId) };
   const name = path.slice(membersPath.length).replace(/^\//, "");
   if (request.method === "GET") return show(member, name, headers);
   if (request.method === "POST") return add(member, request, headers);
@@ -32,7 +32,7 @@ export async function serveMembers(deps: MembersDeps, request: HttpRequest, path
     return { ...response, headers: { ...response.headers, ...headers } };
   }
   const missing = messageResponse(404, `No such member: ${name}`, headers);
-  const id = idOf(name);
+  const id = parseMemberId(name);
   if (id === undefined) return missing;
   return request.method === "PUT" ? update(member, id, { request, headers }) : remove(member, id, headers);
 }
@@ -47,9 +47,9 @@ async function show({ members, raft }: MembersDeps["member"], name: string, head
 }
 
 async function add(member: MembersDeps["member"], request: HttpRequest, headers: Headers): Promise<HttpResponse> {
-  const peerUrls = await peerUrlsIn(request);
+  const peerUrls = await readPeerUrls(request);
   if (!Array.isArray(peerUrls)) return messageResponse(...rejectionOf(peerUrls), headers);
-  return changed(member, { headers }, async () => {
+  return runMembershipChange(member, { headers }, async () => {
     const { member: added } = await member.members.add({ peerUrls, isLearner: false });
     return jsonLine(201, memberJson(added), headers);
   });
@@ -60,23 +60,23 @@ async function update(
   id: bigint,
   { request, headers }: { readonly request: HttpRequest; readonly headers: Headers },
 ): Promise<HttpResponse> {
-  const peerUrls = await peerUrlsIn(request);
+  const peerUrls = await readPeerUrls(request);
   if (!Array.isArray(peerUrls)) return messageResponse(...rejectionOf(peerUrls), headers);
-  return changed(member, { headers, id }, async () => {
+  return runMembershipChange(member, { headers, id }, async () => {
     await member.members.update(id, peerUrls);
     return { status: 204, headers, body: "" };
   });
 }
 
 function remove(member: MembersDeps["member"], id: bigint, headers: Headers): Promise<HttpResponse> {
-  return changed(member, { headers, id }, async () => {
+  return runMembershipChange(member, { headers, id }, async () => {
     await member.members.remove(id);
     return { status: 204, headers, body: "" };
   });
 }
 
 /** Runs a membership change. Rejected while v3 authentication is enabled, as v2 clients cannot log in as v3 users. */
-async function changed(
+async function runMembershipChange(
   { members, users }: MembersDeps["member"],
   { headers, id }: { readonly headers: Headers; readonly id?: bigint },
   work: () => Promise<HttpResponse>,
@@ -93,7 +93,7 @@ async function changed(
       case "PeerURLExist":
         return messageResponse(409, "membership: peerURL exists", headers);
       case "MemberNotFound": {
-        const name = idText(id ?? 0n);
+        const name = formatHexId(id ?? 0n);
         return members.wasRemoved(id ?? 0n)
           ? messageResponse(410, `Member permanently removed: ${name}`, headers)
           : messageResponse(404, `No such member: ${name}`, headers);
@@ -104,11 +104,11 @@ async function changed(
   }
 }
 
-function idOf(name: string): bigint | undefined {
+function parseMemberId(name: string): bigint | undefined {
   return /^[0-9a-fA-F]+$/.test(name) && name.replace(/^0+/, "").length <= 16 ? BigInt(`0x${name}`) : undefined;
 }
 
 function memberJson({ id, name, peerUrls, clientUrls }: ClusterMember): string {
   const urls = `"peerURLs":${goJsonStrings(peerUrls)},"clientURLs":${goJsonStrings(clientUrls)}`;
-  return `{"id":"${idText(id)}","name":${goJsonString(name)},${urls}}`;
+  return `{"id":"${formatHexId(id)}","name":${goJsonString(name)},${urls}}`;
 }

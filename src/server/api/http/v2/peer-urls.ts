@@ -14,7 +14,7 @@ export function rejectionOf({ status, message }: Rejection): readonly [number, s
 }
 
 /** The URLs in order, or what is wrong with them. */
-export async function peerUrlsIn(request: HttpRequest): Promise<string[] | Rejection> {
+export async function readPeerUrls(request: HttpRequest): Promise<string[] | Rejection> {
   const sent = request.headers.get("content-type") ?? "";
   const type = sent.includes(";") ? sent.split(";", 1)[0]!.toLowerCase().trim() : sent;
   if (type !== "application/json") {
@@ -22,14 +22,14 @@ export async function peerUrlsIn(request: HttpRequest): Promise<string[] | Rejec
   }
   const body = await readBody(request.body, jsonBytesMax);
   if (body === undefined) return { status: 400, message: "http: request body too large" };
-  const urls = listIn(body.toString());
+  const urls = parseUrlList(body.toString());
   if (typeof urls === "string") return { status: 400, message: urls };
-  const message = urls.length === 0 ? "no valid URLs given" : urls.map(mistakeIn).find(Boolean);
+  const message = urls.length === 0 ? "no valid URLs given" : urls.map(validateUrl).find(Boolean);
   return message === undefined ? urls.sort() : { status: 400, message };
 }
 
 /** The list, or what is wrong with the JSON. */
-function listIn(text: string): string[] | string {
+function parseUrlList(text: string): string[] | string {
   let json: unknown;
   try {
     json = JSON.parse(text);
@@ -51,7 +51,7 @@ function kindOf(value: unknown): string {
   return typeof value === "boolean" ? "bool" : typeof value;
 }
 
-function mistakeIn(url: string): string | undefined {
+function validateUrl(url: string): string | undefined {
   const [, scheme = "", host = "", path = ""] = /^([a-z]+):\/\/([^/?#]*)([^?#]*)/i.exec(url) ?? [];
   if (/^unixs?$/i.test(scheme)) return undefined;
   if (!/^https?$/i.test(scheme)) return `URL scheme must be http, https, unix, or unixs: ${url}`;

@@ -6,7 +6,7 @@ import type { Member } from "../../../core/index.ts";
 import { KeyMetrics } from "./key-metrics.ts";
 import { keysPath, serveKeys, type V2UserLimits } from "./keys.ts";
 import { membersPath, serveMembers } from "./members.ts";
-import { Readings } from "./node-snapshots.ts";
+import { NodeSnapshotResponder } from "./node-snapshots.ts";
 import { messageResponse, rejectMethod } from "./responses.ts";
 import { serveStats, statsPath } from "./stats.ts";
 import { usersPath, V2Users } from "./users.ts";
@@ -36,7 +36,7 @@ export function v2Endpoints(deps: V2Deps): HttpHandler {
     users,
     userLimits: deps.userLimits,
     waits: new KeyWaits(member),
-    readings: new Readings(clock),
+    snapshots: new NodeSnapshotResponder(clock),
   };
   return async (request) => {
     const path = decoded(request.path);

@@ -1,5 +1,5 @@
 // /v2/stats: what this member has done.
-import { type Clock, formatGoDuration, idText } from "../../../../platform/base/index.ts";
+import { type Clock, formatGoDuration, formatHexId } from "../../../../platform/base/index.ts";
 import { type HttpRequest, type HttpResponse, notFound } from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";
 import { messageResponse, rejectMethod } from "./responses.ts";
@@ -27,8 +27,8 @@ const shown: Readonly<Record<string, (deps: StatsDeps) => HttpResponse | Promise
     if (!member.raft.isLeader) return messageResponse(403, "not current leader");
     const members = await member.members.list({ linearizable: false });
     const others = members.filter(({ id }) => id !== member.id);
-    const followers = others.map(({ id }) => `"${idText(id)}":${followerJson(member, id)}`);
-    return json(`{"leader":"${idText(member.id)}","followers":{${followers}}}`);
+    const followers = others.map(({ id }) => `"${formatHexId(id)}":${followerJson(member, id)}`);
+    return json(`{"leader":"${formatHexId(member.id)}","followers":{${followers}}}`);
   },
 };
 
@@ -44,11 +44,11 @@ function ownJson({ member, name, clock }: StatsDeps): string {
   const uptimeMs = Math.max(0, clock.wallMs() - leader.sinceMs);
   return JSON.stringify({
     name,
-    id: idText(id),
+    id: formatHexId(id),
     state: raft.isLeader ? "StateLeader" : "StateFollower",
     startTime: new Date(startedMs).toISOString(),
     leaderInfo: {
-      leader: leader.id === 0n ? "" : idText(leader.id),
+      leader: leader.id === 0n ? "" : formatHexId(leader.id),
       uptime: formatGoDuration(uptimeMs),
       startTime: new Date(leader.sinceMs).toISOString(),
     },

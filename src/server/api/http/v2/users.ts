@@ -1,5 +1,5 @@
 // /v2/auth: users, roles, enabling authentication, and permission checks.
-import { EtcdError, goJsonString, idText } from "../../../../platform/base/index.ts";
+import { EtcdError, goJsonString, formatHexId } from "../../../../platform/base/index.ts";
 import { V2Error } from "../../../../store/v2store/index.ts";
 import type { HttpRequest, HttpResponse } from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";
@@ -118,7 +118,7 @@ export class V2Users {
     if (!isOpen && !(await this.mayAdminister(request))) {
       return messageResponse(401, "Insufficient credentials");
     }
-    const headers = { "X-Etcd-Cluster-Id": idText(this.#deps.member.clusterId) };
+    const headers = { "X-Etcd-Cluster-Id": formatHexId(this.#deps.member.clusterId) };
     try {
       return await work(headers, request);
     } catch (error) {
@@ -166,22 +166,22 @@ export class V2Users {
       await this.#accounts.deleteUser(name);
       return done(headers);
     }
-    const asked = await bodyAs(request, parseUser);
-    if (asked === undefined) return messageResponse(400, notJson, headers);
-    if (asked.user !== name) {
+    const requested = await bodyAs(request, parseUser);
+    if (requested === undefined) return messageResponse(400, notJson, headers);
+    if (requested.user !== name) {
       return messageResponse(400, "User JSON name does not match the name in the URL", headers);
     }
-    if (hasBoth(asked)) {
+    if (hasBoth(requested)) {
       return messageResponse(400, "User JSON contains both roles and grant/revoke", headers);
     }
-    const { user, isNew } = await this.#putUser(asked);
+    const { user, isNew } = await this.#putUser(requested);
     return jsonLine(isNew ? 201 : 200, userJson({ ...user, password: "" }), headers);
   };
 
-  async #putUser(asked: V2User): Promise<{ readonly user: V2User; readonly isNew: boolean }> {
-    if (isChange(asked)) return { user: await this.#accounts.changeUser(asked), isNew: false };
-    if (!asked.roles?.length) return this.#accounts.putUser(asked);
-    return { user: await this.#accounts.createUser(asked), isNew: false };
+  async #putUser(requested: V2User): Promise<{ readonly user: V2User; readonly isNew: boolean }> {
+    if (isChange(requested)) return { user: await this.#accounts.changeUser(requested), isNew: false };
+    if (!requested.roles?.length) return this.#accounts.putUser(requested);
+    return { user: await this.#accounts.createUser(requested), isNew: false };
   }
 
   readonly #serveRole = async (request: HttpRequest, name: string, headers: Headers) => {
@@ -192,20 +192,20 @@ export class V2Users {
       await this.#accounts.deleteRole(name);
       return done(headers);
     }
-    const asked = await bodyAs(request, parseRole);
-    if (asked === undefined) return messageResponse(400, notJson, headers);
-    if (asked.role !== name) {
+    const requested = await bodyAs(request, parseRole);
+    if (requested === undefined) return messageResponse(400, notJson, headers);
+    if (requested.role !== name) {
       return messageResponse(400, "Role JSON name does not match the name in the URL", headers);
     }
-    if (isEmpty(asked.grant) && isEmpty(asked.revoke)) {
-      await this.#accounts.createRole(asked);
-      return jsonLine(201, roleJson(asked), headers);
+    if (isEmpty(requested.grant) && isEmpty(requested.revoke)) {
+      await this.#accounts.createRole(requested);
+      return jsonLine(201, roleJson(requested), headers);
     }
-    if (!isEmpty(asked.permissions)) {
+    if (!isEmpty(requested.permissions)) {
       const text = "Role JSON contains both permissions and grant/revoke";
       return messageResponse(400, text, headers);
     }
-    return jsonLine(200, roleJson(await this.#accounts.changeRole(asked)), headers);
+    return jsonLine(200, roleJson(await this.#accounts.changeRole(requested)), headers);
   };
 }
 

@@ -30,7 +30,7 @@ export class KeyWaits {
       isRecursive: recursive,
       isStream: stream,
       since: since === 0n ? index + 1 : Number(since),
-      tell: (event) => events.add(event),
+      onEvent: (event) => events.add(event),
       lost: () => events.end(),
     };
     v2.watch(watcher);

@@ -12,7 +12,7 @@ interface Checking {
 }
 
 /** All structural errors in the image, one sentence each; empty for a valid image. */
-export function structureFaults(file: Buffer): string[] {
+export function findStructureErrors(file: Buffer): string[] {
   const pageBytes = file.readUInt32LE(16 + 8);
   const pageCount = Number(file.readBigUInt64LE(16 + 40));
   const owners: (string | undefined)[] = Array.from({ length: pageCount });

@@ -1,0 +1,53 @@
+import type { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
+import { type KeyRange, readInParts } from "../light/index.ts";
+import type { Calls } from "./calls.ts";
+import { DecodedKeyValue } from "./key-value.ts";
+import type { KeyValue, KeyValues, ReadAllOptions } from "./types.ts";
+
+type Page = IteratorResult<etcdserverpb.RangeResponse, void>;
+
+/** The key-values of a range. The next page is fetched when the previous one is consumed. */
+export class RangeReader implements KeyValues {
+  readonly #parts: AsyncGenerator<etcdserverpb.RangeResponse, void, Buffer | undefined>;
+  readonly #wantedRevision: number;
+  #first: Promise<Page> | undefined;
+  #isConsumed = false;
+
+  /** Reads nothing yet. @throws {TypeError} */
+  constructor(calls: Calls, range: KeyRange, options: ReadAllOptions) {
+    const { keysOnly = false, limit, revision = 0, serializable = false } = options;
+    const read = { range, revision, isKeysOnly: keysOnly, serializable };
+    const keysMax = limit ?? Number.POSITIVE_INFINITY;
+    if (!(keysMax >= 1)) throw new TypeError(`Invalid limit ${limit}; expected at least 1`);
+    this.#parts = readInParts(calls, { ...read, keysMax }, options);
+    this.#wantedRevision = revision;
+  }
+
+  async revision(): Promise<number> {
+    const { value } = await this.#begin();
+    return this.#wantedRevision || (value?.header?.revision ?? 0);
+  }
+
+  async toArray(): Promise<KeyValue[]> {
+    const pairs: KeyValue[] = [];
+    for await (const pair of this) pairs.push(pair);
+    return pairs;
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<KeyValue, void, void> {
+    for await (const kv of this.messages()) yield new DecodedKeyValue(kv);
+  }
+
+  async *messages(): AsyncGenerator<mvccpb.KeyValue, void, void> {
+    if (this.#isConsumed) throw new TypeError("This result was already iterated; call getAll() again");
+    this.#isConsumed = true;
+    for (let part = await this.#begin(); part.done !== true; part = await this.#parts.next()) {
+      yield* part.value.kvs;
+    }
+  }
+
+  #begin(): Promise<Page> {
+    this.#first ??= this.#parts.next();
+    return this.#first;
+  }
+}

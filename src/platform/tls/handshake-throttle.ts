@@ -1,0 +1,108 @@
+import type { Clock, MonotonicMs } from "../base/index.ts";
+import { handshakesMsPerTick, resumedPerTick } from "./limits.ts";
+
+/** The undocumented native handle of Node's TLS sockets. */
+interface Handshake {
+  /** Called before the client's first message is processed. */
+  onhandshakestart(nowMs: number): void;
+  readStart(): void;
+  /** Leaves the client's data in the kernel. Does nothing once the socket is closed. */
+  readStop(): void;
+}
+
+export interface HandshakeSocket {
+  /** null once it is closed */
+  readonly ssl: Handshake | null;
+}
+
+interface Watched {
+  readonly socket: HandshakeSocket;
+  /** Thousands may have to be stopped in one tick, so the handle is cached. */
+  readonly ssl: Handshake;
+  /** undefined while it is read */
+  stoppedAtMs: MonotonicMs | undefined;
+  /** Total of the pauses that have ended. */
+  pausedMs: number;
+}
+
+/**
+ * Limits the time spent on handshakes per event loop tick. Many clients may send at the same moment; after a few
+ * milliseconds, the remaining handshakes are paused until later ticks.
+ */
+export class HandshakeThrottle {
+  readonly #clock: Clock;
+  #sinceMs: MonotonicMs | undefined;
+  /** Unfinished handshakes. */
+  readonly #watched = new Map<HandshakeSocket, Watched>();
+  readonly #reading = new Set<Watched>();
+  /** Oldest first. Some may have finished in the tick in which they were stopped; those are not stopped again. */
+  readonly #stopped: Watched[] = [];
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** To be called with each new socket. */
+  watch(socket: HandshakeSocket): void {
+    const { ssl } = socket;
+    if (ssl === null) return;
+    const watched: Watched = { socket, ssl, stoppedAtMs: undefined, pausedMs: 0 };
+    this.#watched.set(socket, watched);
+    this.#reading.add(watched);
+    const { onhandshakestart } = ssl;
+    ssl.onhandshakestart = (nowMs) => {
+      this.heard();
+      onhandshakestart.call(ssl, nowMs);
+    };
+  }
+
+  /** To be called when a handshake has succeeded or failed. */
+  forget(socket: HandshakeSocket): void {
+    const watched = this.#watched.get(socket);
+    if (watched === undefined) return;
+    this.#watched.delete(socket);
+    this.#reading.delete(watched);
+  }
+
+  /** How long the socket of an unfinished handshake has been paused in total. */
+  pausedMs(socket: HandshakeSocket, nowMs: MonotonicMs): number {
+    const watched = this.#watched.get(socket);
+    if (watched === undefined) return 0;
+    return watched.pausedMs + nowMs - (watched.stoppedAtMs ?? nowMs);
+  }
+
+  /** To be called for each message of a client. */
+  heard(): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#sinceMs === undefined) this.#beginTick(nowMs);
+    else if (nowMs - this.#sinceMs >= handshakesMsPerTick) this.#stopAll(nowMs);
+  }
+
+  #beginTick(nowMs: MonotonicMs): void {
+    this.#sinceMs = nowMs;
+    this.#clock.soon(this.#endTick);
+  }
+
+  #stopAll(nowMs: MonotonicMs): void {
+    this.#reading.forEach((watched) => {
+      watched.ssl.readStop();
+      watched.stoppedAtMs = nowMs;
+      this.#stopped.push(watched);
+    });
+    this.#reading.clear();
+  }
+
+  readonly #endTick = (): void => {
+    const nowMs = this.#clock.monotonicMs();
+    this.#sinceMs = undefined;
+    for (const watched of this.#stopped.splice(0, resumedPerTick)) {
+      const { socket } = watched;
+      if (socket.ssl === null) continue;
+      socket.ssl.readStart();
+      watched.pausedMs = this.pausedMs(socket, nowMs);
+      watched.stoppedAtMs = undefined;
+      if (this.#watched.has(socket)) this.#reading.add(watched);
+    }
+    if (this.#stopped.length > 0) this.#beginTick(nowMs);
+  };
+}

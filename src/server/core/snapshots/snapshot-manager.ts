@@ -1,0 +1,153 @@
+import type { Clock, Logger } from "../../../platform/base/index.ts";
+import type { Metrics } from "../../../platform/host/index.ts";
+import type { Message, RaftNode, Snapshot } from "../../../raft/index.ts";
+import type { Backend } from "../../../store/backend/index.ts";
+import type { PeerHandler } from "../../peer/index.ts";
+import type { OpenedLog } from "../consensus/opened-log.ts";
+import type { Cluster } from "../membership/cluster.ts";
+import type { MemberOptions } from "../options/member-options.ts";
+import type { Peers } from "../peers/peers.ts";
+import type { EntryApplier } from "../state-machine/entry-applier.ts";
+import type { LiveState } from "../state-machine/live-state.ts";
+import type { LoadedState, LoadOptions } from "../state-machine/load-state.ts";
+import { type AppliedPosition, RaftSnapshots } from "./raft-snapshots.ts";
+import { SnapshotReceiver } from "./snapshot-receiver.ts";
+import { SnapshotSender } from "./snapshot-sender.ts";
+import type { StoreFiles } from "./store-files.ts";
+
+interface SnapshotManagerDeps {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  readonly log: OpenedLog;
+  readonly cluster: Cluster;
+  readonly state: LiveState;
+  readonly storeFiles: StoreFiles;
+  /** Loads the state from a backend. */
+  load(backend: Backend, options: LoadOptions): Promise<LoadedState>;
+  readonly raft: RaftNode;
+  readonly applier: EntryApplier;
+  readonly peers: Peers;
+  /** Replaces the running state. */
+  replaceState(loaded: LoadedState): void;
+  /** Wakes the raft loop. */
+  poke(): void;
+  failed(error: unknown): void;
+}
+
+/** All snapshots of the log: those that compact it here, and those that bring another member up to date. */
+export class SnapshotManager {
+  readonly #own: RaftSnapshots;
+  readonly #sender: SnapshotSender;
+  readonly #receiver: SnapshotReceiver;
+
+  constructor(options: MemberOptions, deps: SnapshotManagerDeps) {
+    this.#own = createOwn(options, deps, () => this.#sender.holdsLog);
+    this.#sender = createSender(deps);
+    this.#receiver = createReceiver(options, deps);
+    deps.cluster.onVersionLowered(() => this.#own.cut());
+    // There may have been a crash between the change of version and the new start of the log.
+    if (deps.cluster.versions.downgrade.enabled) this.#own.cut();
+  }
+
+  /** Call this when entries were applied. */
+  applied(position: AppliedPosition): void {
+    this.#own.applied(position);
+  }
+
+  /** The state after the entry at `index` has replaced the running one. */
+  replaced(index: number): void {
+    this.#own.replaced(index);
+  }
+
+  send(message: Message): void {
+    this.#sender.send(message);
+  }
+
+  readonly receive: PeerHandler["receiveSnapshot"] = (message, body) => this.#receiver.receive(message, body);
+
+  /** See `RaftLoopOutputs`. */
+  save(snapshot: Snapshot): Promise<void> {
+    return this.#receiver.save(snapshot);
+  }
+
+  /** See `RaftLoopOutputs`. */
+  restore(snapshot: Snapshot): Promise<void> {
+    return this.#receiver.restore(snapshot);
+  }
+
+  stopSending(): void {
+    this.#sender.stop();
+  }
+
+  stopReceiving(): Promise<void> {
+    return this.#receiver.stop();
+  }
+
+  /** Resolves when no snapshot is in progress. */
+  settled(): Promise<void> {
+    return this.#own.settled();
+  }
+}
+
+function createOwn(
+  options: MemberOptions,
+  { raft, log, state, cluster, clock, logger, failed }: SnapshotManagerDeps,
+  holdsLog: () => boolean,
+): RaftSnapshots {
+  const { wal, files } = log;
+  const v2State = () => cluster.v2State();
+  return new RaftSnapshots(
+    { raft, wal, files, state, clock, logger, v2State, holdsLog, failed },
+    { ...options, lastSnapshotIndex: log.persisted.applied },
+  );
+}
+
+function createSender(deps: SnapshotManagerDeps): SnapshotSender {
+  const { raft, state, cluster, applier, peers, poke, clock, logger } = deps;
+  return new SnapshotSender({
+    raft,
+    state,
+    applied: () => applier.applied,
+    v2State: () => cluster.v2State(),
+    v2Cluster: (of) => cluster.v2Cluster(of),
+    takesFiles: (id) => peers.takesFiles(id),
+    send: (message, body) => peers.sendSnapshot(message, body),
+    failed: (to) => {
+      raft.reportSnapshot(to, false);
+      poke();
+    },
+    clock,
+    logger,
+  });
+}
+
+/** While there are two states they share the memory for pages. */
+function createReceiver({ pageCacheBytesMax }: MemberOptions, deps: SnapshotManagerDeps): SnapshotReceiver {
+  const { log, raft, applier, state, peers, storeFiles, load, clock, logger, metrics } = deps;
+  return new SnapshotReceiver({
+    ownId: log.identity.memberId,
+    raft,
+    deliver: (message) => peers.deliver(message),
+    wal: log.wal,
+    snapshotFiles: log.files,
+    storeFiles,
+    applier,
+    backend: () => state.backend,
+    load: (backend, indexImage) => {
+      const half = Math.floor(pageCacheBytesMax / 2);
+      state.store.limitPageCache(half);
+      const onIndexImageRejected = (reason: Error): void => {
+        logger.warn("the key index received with a snapshot cannot be used: reading all pages", {
+          error: reason.message,
+        });
+      };
+      return load(backend, { pageCacheBytesMax: half, indexImage, onIndexImageRejected });
+    },
+    replace: (loaded) => deps.replaceState(loaded),
+    secondGone: () => state.store.limitPageCache(pageCacheBytesMax),
+    metrics: metrics.etcd,
+    clock,
+    logger,
+  });
+}

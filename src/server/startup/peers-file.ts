@@ -1,0 +1,48 @@
+// The peer URLs of the other members, in a file beside the data directory. The first member of a grown cluster may
+// still list only itself in its settings. After losing its data it would otherwise bootstrap an empty cluster, and its
+// clients would see no keys.
+import { readFile, rm } from "node:fs/promises";
+import type { Clock, Logger } from "../../platform/base/index.ts";
+import { replaceFile } from "../../platform/host/index.ts";
+import type { Member } from "../core/index.ts";
+
+const intervalMs = 10_000;
+
+function pathOf(dataDir: string): string {
+  return `${dataDir.replace(/\/+$/, "")}.peers`;
+}
+
+/** Keeps the peers file current while the member runs. */
+export function maintainPeersFile(
+  dataDir: string,
+  {
+    member,
+    clock,
+    logger,
+  }: { readonly member: Pick<Member, "id" | "members">; readonly clock: Clock; readonly logger: Logger },
+): void {
+  const path = pathOf(dataDir);
+  let kept: string | undefined;
+  const keep = async (): Promise<void> => {
+    const members = await member.members.list({ linearizable: false });
+    const urls = members.filter(({ id }) => id !== member.id).flatMap(({ peerUrls }) => peerUrls);
+    const text = urls.map((url) => `${url}\n`).join("");
+    if (text === kept) return;
+    kept = text;
+    if (text === "") await rm(path, { force: true });
+    else await replaceFile(path, text, { mode: 0o600 });
+  };
+  const again = (): void => {
+    keep().catch((error: unknown) => {
+      logger.debug("cannot save the peer URLs of the other members", { path, error: String(error) });
+    });
+    clock.after(intervalMs, again);
+  };
+  again();
+}
+
+/** The peer URLs that this member knew before it lost its data; empty without a peers file. */
+export async function readPeersFile(dataDir: string): Promise<string[]> {
+  const text = await readFile(pathOf(dataDir), "utf8").catch(() => "");
+  return text.split("\n").filter((line) => URL.canParse(line));
+}

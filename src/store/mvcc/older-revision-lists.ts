@@ -1,0 +1,120 @@
+import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
+import { IdTable } from "./id-table.ts";
+
+// Most keys with earlier revisions have just one: a delete, or a put between two compactions. Such a list is two
+// numbers outside the JavaScript heap, so that the garbage collector does not scan a list for each of a million deleted
+// keys. Its handle is an odd number.
+
+/** 128 KiB a chunk. */
+const chunkShift = 13;
+const chunkLists = 1 << chunkShift;
+
+/** Lists of earlier revisions (see `packOlder`), by a numeric handle above 0. Handles of removed lists are reused. */
+export class OlderRevisionLists {
+  readonly #single: Float64Array[] = [];
+  #freeSingle: number[] = [];
+  #singleEnd = 0;
+  readonly #many = new IdTable<number[]>();
+
+  async save(to: BlockWriter): Promise<void> {
+    await to.numbers([this.#singleEnd]);
+    await to.numbers(this.#freeSingle);
+    for (const [n, chunk] of this.#single.entries()) {
+      to.memory(chunk.subarray(0, 2 * (this.#singleEnd - n * chunkLists)));
+    }
+    await to.numbers(encodeLists(this.#many.items));
+  }
+
+  /** Replaces the entire contents. */
+  async restore(from: BlockReader): Promise<void> {
+    const [singleEnd] = await from.numbers();
+    this.#singleEnd = singleEnd!;
+    this.#freeSingle = await from.numbers();
+    this.#single.length = 0;
+    while (this.#single.length * chunkLists < this.#singleEnd) {
+      this.#single.push(new Float64Array(from.memory(2 * chunkLists * 8)));
+    }
+    const numbers = await from.numbers();
+    const many: (number[] | undefined)[] = [];
+    for (let at = 0; at < numbers.length; ) {
+      const end = at + 1 + numbers[at]!;
+      many.push(end === at + 1 ? undefined : numbers.slice(at + 1, end));
+      at = end;
+    }
+    this.#many.replaceAll(many);
+  }
+
+  /** @param older not empty; owned by the lists from now on */
+  add(older: number[]): number {
+    return older.length === 2 ? this.addOne(older[0]!, older[1]!) : (this.#many.add(older) + 1) * 2;
+  }
+
+  addOne(main: number, packed: number): number {
+    const place = this.#freeSingle.pop() ?? this.#singleEnd++;
+    const chunk = place >>> chunkShift;
+    if (chunk === this.#single.length) this.#single.push(new Float64Array(2 * chunkLists));
+    const at = 2 * (place & (chunkLists - 1));
+    this.#single[chunk]![at] = main;
+    this.#single[chunk]![at + 1] = packed;
+    return place * 2 + 1;
+  }
+
+  get(handle: number): readonly number[] {
+    if (handle % 2 === 0) return this.#many.get(handle / 2 - 1);
+    const place = handle >>> 1;
+    const chunk = this.#single[place >>> chunkShift]!;
+    const at = 2 * (place & (chunkLists - 1));
+    return [chunk[at]!, chunk[at + 1]!];
+  }
+
+  /** Appends a revision to the list. Returns its handle, which may have changed. */
+  push(handle: number, main: number, packed: number): number {
+    if (handle % 2 === 0) {
+      this.#many.get(handle / 2 - 1).push(main, packed);
+      return handle;
+    }
+    const before = this.get(handle);
+    this.remove(handle);
+    return this.add([...before, main, packed]);
+  }
+
+  remove(handle: number): void {
+    if (handle % 2 === 0) this.#many.remove(handle / 2 - 1);
+    else this.#freeSingle.push(handle >>> 1);
+  }
+}
+
+/** Each list after its length, which is 0 for a free handle. */
+function* encodeLists(lists: readonly (readonly number[] | undefined)[]): Generator<number> {
+  for (const list of lists) {
+    yield list?.length ?? 0;
+    if (list !== undefined) yield* list;
+  }
+}
+
+// A key's earlier revisions are one array of numbers, oldest first, two numbers each: main, and 2 * sub (+ 1 for a
+// tombstone).
+
+export function packOlder(sub: number, isTombstone: boolean): number {
+  return sub * 2 + (isTombstone ? 1 : 0);
+}
+
+/** Index (an even number) of the newest earlier revision with main <= `main`; -2 if all are newer. */
+export function olderAt(older: readonly number[], main: number): number {
+  let low = 0;
+  let high = older.length / 2;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (older[middle * 2]! <= main) low = middle + 1;
+    else high = middle;
+  }
+  return low * 2 - 2;
+}
+
+export function olderRevision(older: readonly number[], place: number): { main: number; sub: number } {
+  return { main: older[place]!, sub: Math.floor(older[place + 1]! / 2) };
+}
+
+export function olderIsTombstone(older: readonly number[], place: number): boolean {
+  return older[place + 1]! % 2 === 1;
+}

@@ -1,0 +1,58 @@
+// The duration of single event loop iterations, as CPU time of the main thread. Time in which the machine ran something
+// else does not count, nor do V8's garbage collections, which depend on the size of the heap and not on what is done in
+// an iteration.
+import { PerformanceObserver, performance } from "node:perf_hooks";
+
+/**
+ * The goal is 10 ms. The largest requests take up to 31 ms, and the same work twice as long on a busy machine as on a
+ * quiet one: CPU time increases under load, too.
+ */
+export const blockedMsMax = 60;
+
+const microsecondsPerMs = 1000;
+/** Shorter iterations are ignored. */
+const longMs = 5;
+
+interface Iteration {
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly cpuMs: number;
+}
+
+function threadCpuMs(): number {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / microsecondsPerMs;
+}
+
+export class BlockingMeter {
+  readonly #observer = new PerformanceObserver((list) => this.#pauses.push(...list.getEntries()));
+  #pauses: PerformanceEntry[] = [];
+  #iterations: Iteration[] = [];
+  #last = { ms: performance.now(), cpuMs: threadCpuMs() };
+
+  constructor() {
+    this.#observer.observe({ entryTypes: ["gc"] });
+  }
+
+  /** To be called once in each iteration. */
+  tick(): void {
+    const now = { ms: performance.now(), cpuMs: threadCpuMs() };
+    const cpuMs = now.cpuMs - this.#last.cpuMs;
+    if (cpuMs > longMs) this.#iterations.push({ fromMs: this.#last.ms, toMs: now.ms, cpuMs });
+    this.#last = now;
+  }
+
+  /** The longest iteration since the last call. */
+  takeWorstMs(): number {
+    this.#pauses.push(...this.#observer.takeRecords());
+    const worstMs = Math.max(0, ...this.#iterations.map((turn) => this.#workMs(turn)));
+    this.#iterations = [];
+    this.#pauses = [];
+    return worstMs;
+  }
+
+  #workMs({ fromMs, toMs, cpuMs }: Iteration): number {
+    const within = this.#pauses.filter(({ startTime }) => startTime >= fromMs && startTime < toMs);
+    return cpuMs - within.reduce((sum, { duration }) => sum + duration, 0);
+  }
+}
