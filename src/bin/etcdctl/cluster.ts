@@ -12,7 +12,7 @@ import type { RestarterOptions } from "../../admin/cluster/restarter.ts";
 import { parseHosts } from "../../admin/init/validate.ts";
 import { badArguments, type CliInvocation } from "../../platform/cli/index.ts";
 import { readCertPaths } from "./cert-paths.ts";
-import { loadCommandConfig } from "./connection.ts";
+import { loadCommandConfig, prepare } from "./connection.ts";
 import { readPorts } from "./init/plan-flags.ts";
 import { confirmAndRun, readTaskOptions } from "./run-task.ts";
 
@@ -50,10 +50,12 @@ export async function move(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   if (args.length !== 1) throw badArguments("cluster move command needs the new addresses: m1=10.1.0.1,m2=10.1.0.2");
   const hosts = parseHosts(args[0]!, "the list of addresses");
+  // Both apply the ETCDCTL_* variables, which must happen before the other flags are read.
+  const isOffline = flags.bool("offline");
+  if (isOffline) prepare(invocation);
+  const config = isOffline ? undefined : await loadCommandConfig(invocation);
   const options = { ...readSharedOptions(invocation), hosts };
-  const task = flags.bool("offline")
-    ? await planOfflineMove(options)
-    : await planMove(new ClusterAccess(await loadCommandConfig(invocation)), options);
+  const task = await (config === undefined ? planOfflineMove(options) : planMove(new ClusterAccess(config), options));
   await confirmAndRun(invocation, task);
 }
 

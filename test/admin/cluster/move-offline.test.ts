@@ -60,6 +60,10 @@ test("members swap addresses while all are down, interrupted after every change"
     assert.match(stderr, text);
     assert.notEqual(exit, 0);
   }
+  const settings = readFileSync(machines.fileOf("m1"), "utf8");
+  const dryRun = await new Operator(t, { ETCDCTL_DRY_RUN: "true" }).run(...moveOn("m1"));
+  assert.equal(dryRun.exit, 0, dryRun.stderr);
+  assert.equal(readFileSync(machines.fileOf("m1"), "utf8"), settings, "ETCDCTL_DRY_RUN applies");
   const moves = ["m1", "m3"].map((name) => operator.throughInterruptions(moveOn(name)));
   await Promise.all(
     members.map(async (member: ClusterMember, at) => {
@@ -77,7 +81,7 @@ test("members swap addresses while all are down, interrupted after every change"
   }
   await machines.ready();
   const back = machines.members.findLast(({ name }) => name === "m3")!;
-  assert.match(back.log, /the store is made anew/);
+  assert.match(back.log, /the backend is damaged and will be rebuilt/);
   await load.goesOn();
   await load.finish();
   const again = await operator.run(...moveOn("m1"));
