@@ -42,8 +42,11 @@ const longTtlSeconds = 600;
 export const smallQuotaBytes = 8_000_000;
 const spaceValueBytes = 500_000;
 
-/** Settings that keep the scenarios short. */
-export const mixedArgs = ["--snapshot-count", String(snapshotCount)] as const;
+/**
+ * Frequent snapshots keep the scenarios short. Without pre-vote, which is off in 3.4, a member that returns may depose
+ * the leader, and the next leader may still have the entries that were meant to arrive as a snapshot.
+ */
+export const mixedArgs = ["--snapshot-count", String(snapshotCount), "--pre-vote"] as const;
 
 export function catchUpArgs(kind: MemberKind): readonly string[] {
   return runsUpstream(kind) ? [] : ["--snapshot-catchup-entries", `${keptEntries.appliance}`];
