@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatRow, type Outcome, addResultToPage, resultsMark, tableHead } from "./report.ts";
+import { addResultToPage, formatRow, type Outcome, resultsMark, tableHead } from "./report.ts";
 
 function outcomeOf(name: string, value: number): Outcome {
   const usage = { cpuSeconds: 1, rssBytes: 50e6 };

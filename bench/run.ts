@@ -8,7 +8,7 @@ import { rows as manyKeysRows } from "./many-keys.ts";
 import type { Measured } from "./measured.ts";
 import { options } from "./options.ts";
 import { rows as proxyRows } from "./proxy.ts";
-import { formatRow, type Outcome, addResultToPage, ratioOf, tableHead } from "./report.ts";
+import { addResultToPage, formatRow, type Outcome, ratioOf, tableHead } from "./report.ts";
 import type { Row } from "./row.ts";
 import { rows } from "./rows.ts";
 import { type ServerKind, upstreamVersion } from "./servers.ts";

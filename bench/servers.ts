@@ -16,6 +16,7 @@ const applianceProgram = process.env.ETCD_APPLIANCE ?? fileURLToPath(new URL("..
 /** The program built by `npm run upstream`. */
 const builtVersion = "3.6.16";
 const upstreamProgram =
+  process.env.ETCD_UPSTREAM ??
   process.env.ETCD_OFFICIAL ??
   [join(upstreamDirectory(builtVersion), "etcd")].find((path) => existsSync(path)) ??
   // Path in Debian's packages.

@@ -20,7 +20,7 @@ const repository = "etcd-appliance";
 
 /** Package files that are only needed for systemd and package upgrades. */
 const leftOut =
-  /^usr\/lib\/etcd\/(node_modules\/sd-notify\/|(import-official-data|make-compile-cache|own-data|save-bytecode\.mjs|say-restart)$)/;
+  /^usr\/lib\/etcd\/(node_modules\/sd-notify\/|(import-(official|upstream)-data|make-compile-cache|own-data|save-bytecode\.mjs|say-restart)$)/;
 
 const isInImage = ({ path }: Entry): boolean => /^usr\/(bin|lib\/etcd)\//.test(path) && !leftOut.test(path);
 

@@ -31,7 +31,7 @@ const steps = new Steps();
 for (const version of positionals.length > 0 ? positionals : versionsDefault) {
   await steps.run(`with upstream ${version}`, () => {
     // Random tests have the size of the gate, as they run once for each version.
-    const env = { ETCD_OFFICIAL: join(buildUpstream(version), "etcd"), TEST_TIER: "gate" };
+    const env = { ETCD_UPSTREAM: join(buildUpstream(version), "etcd"), TEST_TIER: "gate" };
     return runFiles(files, { env });
   });
 }

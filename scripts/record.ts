@@ -10,10 +10,10 @@ const root = join(import.meta.dirname, "..");
 const target = resolve(process.argv[2] ?? root);
 const programs = { "3.4.23": "/usr/bin/etcd", "3.7.4": join(buildUpstream("3.7.4"), "etcd") };
 
-// One process for each version, as the test support reads ETCD_OFFICIAL when it is loaded.
+// One process for each version, as the test support reads ETCD_UPSTREAM when it is loaded.
 for (const [version, etcd] of Object.entries(programs)) {
   const args = [join(root, "test/recordings/record-version.ts"), version, target];
-  const env = { ...process.env, ETCD_OFFICIAL: etcd };
+  const env = { ...process.env, ETCD_UPSTREAM: etcd };
   const { status } = spawnSync(process.execPath, args, { env, stdio: "inherit" });
   if (status !== 0) process.exit(1);
 }

@@ -9,10 +9,10 @@ import { type Row, sharedRun } from "../row.ts";
 import type { ServerKind } from "../servers.ts";
 import { catchUp, catchUpAtPace, type Missed } from "./catch-up.ts";
 import { Cluster, members } from "./cluster.ts";
+import { CpuQuotas } from "./cpu-quotas.ts";
 import { failover } from "./failover.ts";
 import { followerReads } from "./follower-reads.ts";
 import { largeDelete } from "./large-delete.ts";
-import { CpuQuotas } from "./cpu-quotas.ts";
 
 interface Setup {
   readonly flags?: readonly string[];

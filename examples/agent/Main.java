@@ -28,7 +28,7 @@ public final class Main {
                     interval = Integer.parseInt(entry.getValue());
                 } else {
                     throw new IllegalArgumentException(
-                        key + " is \"" + entry.getValue() + "\", want interval-seconds from 1, or rules/NAME from 0");
+                        key + " is \"" + entry.getValue() + "\"; expected interval-seconds from 1, or rules/NAME from 0");
                 }
             }
             return new Settings(interval, rules);

@@ -30,7 +30,7 @@ func parse(values map[string]string) (settings, error) {
 		case key == "interval-seconds" && err == nil && number >= 1:
 			parsed.intervalSeconds = number
 		default:
-			return parsed, fmt.Errorf("%s is %q, want interval-seconds from 1, or rules/NAME from 0", key, value)
+			return parsed, fmt.Errorf("%s is %q; expected interval-seconds from 1, or rules/NAME from 0", key, value)
 		}
 	}
 	return parsed, nil

@@ -19,7 +19,7 @@ def parse(values):
         elif key == "interval-seconds" and value.isdecimal() and int(value) > 0:
             interval = int(value)
         else:
-            raise ValueError(f'{key} is "{value}", want interval-seconds from 1, or rules/NAME from 0')
+            raise ValueError(f'{key} is "{value}"; expected interval-seconds from 1, or rules/NAME from 0')
     return rules, interval
 
 

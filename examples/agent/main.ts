@@ -19,8 +19,8 @@ function parse(values: Snapshot["values"]): Settings {
     if (key.startsWith("rules/") && number >= 0) rules.set(key.slice("rules/".length), number);
     else if (key === "interval-seconds" && number >= 1) intervalSeconds = number;
     else {
-      const wanted = "want interval-seconds from 1, or rules/NAME from 0";
-      throw new RangeError(`${key} is "${value}", ${wanted}`);
+      const wanted = "expected interval-seconds from 1, or rules/NAME from 0";
+      throw new RangeError(`${key} is "${value}"; ${wanted}`);
     }
   }
   return { intervalSeconds, rules };

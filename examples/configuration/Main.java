@@ -14,11 +14,11 @@ public final class Main {
         static Settings parse(Map<String, String> values) {
             String level = values.getOrDefault("log-level", "info");
             if (!LOG_LEVELS.contains(level)) {
-                throw new IllegalArgumentException("log-level is \"" + level + "\", want debug, info or warn");
+                throw new IllegalArgumentException("log-level is \"" + level + "\"; expected debug, info or warn");
             }
             String limit = values.getOrDefault("rate-limit", "100");
             if (!limit.matches("[1-9]\\d{0,8}")) {
-                throw new IllegalArgumentException("rate-limit is \"" + limit + "\", want a whole number above 0");
+                throw new IllegalArgumentException("rate-limit is \"" + limit + "\"; expected a whole number above 0");
             }
             return new Settings(level, Integer.parseInt(limit));
         }

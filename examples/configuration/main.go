@@ -21,14 +21,14 @@ func parse(values map[string]string) (settings, error) {
 	parsed := settings{logLevel: "info", rateLimit: 100}
 	if level, found := values["log-level"]; found {
 		if !slices.Contains(logLevels, level) {
-			return parsed, fmt.Errorf("log-level is %q, want debug, info or warn", level)
+			return parsed, fmt.Errorf("log-level is %q; expected debug, info or warn", level)
 		}
 		parsed.logLevel = level
 	}
 	if limit, found := values["rate-limit"]; found {
 		number, err := strconv.Atoi(limit)
 		if err != nil || number < 1 {
-			return parsed, fmt.Errorf("rate-limit is %q, want a whole number above 0", limit)
+			return parsed, fmt.Errorf("rate-limit is %q; expected a whole number above 0", limit)
 		}
 		parsed.rateLimit = number
 	}

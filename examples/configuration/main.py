@@ -10,10 +10,10 @@ def parse(values):
     """Checks all settings, so that the application never runs with half of a change."""
     level = values.get("log-level", "info")
     if level not in LOG_LEVELS:
-        raise ValueError(f'log-level is "{level}", want debug, info or warn')
+        raise ValueError(f'log-level is "{level}"; expected debug, info or warn')
     limit = values.get("rate-limit", "100")
     if not limit.isdecimal() or int(limit) < 1:
-        raise ValueError(f'rate-limit is "{limit}", want a whole number above 0')
+        raise ValueError(f'rate-limit is "{limit}"; expected a whole number above 0')
     return {"log_level": level, "rate_limit": int(limit)}
 
 

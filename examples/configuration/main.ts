@@ -11,11 +11,11 @@ interface Settings {
 function parse(values: Snapshot["values"]): Settings {
   const logLevel = values.get("log-level") ?? "info";
   if (!["debug", "info", "warn"].includes(logLevel)) {
-    throw new RangeError(`log-level is "${logLevel}", want debug, info or warn`);
+    throw new RangeError(`log-level is "${logLevel}"; expected debug, info or warn`);
   }
   const rateLimit = values.get("rate-limit") ?? "100";
   if (!/^[1-9]\d{0,8}$/.test(rateLimit)) {
-    throw new RangeError(`rate-limit is "${rateLimit}", want a whole number above 0`);
+    throw new RangeError(`rate-limit is "${rateLimit}"; expected a whole number above 0`);
   }
   return { logLevel, rateLimit: Number(rateLimit) };
 }

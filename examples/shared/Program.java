@@ -19,7 +19,7 @@ public final class Program {
             fail("usage: " + usage);
         }
         if (System.getenv().getOrDefault("ETCD_ENDPOINTS", "").isEmpty()) {
-            fail("ETCD_ENDPOINTS is not set: want host:port of each member, separated by commas");
+            fail("ETCD_ENDPOINTS is not set; expected host:port of each member, separated by commas");
         }
         Thread main = Thread.currentThread();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {

@@ -26,7 +26,7 @@ func Start(usage string) ([]string, *clientv3.Client, context.Context) {
 	}
 	endpoints := os.Getenv("ETCD_ENDPOINTS")
 	if endpoints == "" {
-		log.Fatal("ETCD_ENDPOINTS is not set: want host:port of each member, separated by commas")
+		log.Fatal("ETCD_ENDPOINTS is not set; expected host:port of each member, separated by commas")
 	}
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints: strings.Split(endpoints, ","),

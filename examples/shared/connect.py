@@ -43,7 +43,7 @@ def start(usage):
     if len(sys.argv) != len(usage.split()):
         sys.exit(f"usage: {usage}")
     if not os.environ.get("ETCD_ENDPOINTS"):
-        sys.exit("ETCD_ENDPOINTS is not set: want host:port of each member, separated by commas")
+        sys.exit("ETCD_ENDPOINTS is not set; expected host:port of each member, separated by commas")
     return sys.argv[1:]
 
 

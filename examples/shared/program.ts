@@ -15,7 +15,7 @@ export function start(usage: string): Program {
   if (args.length !== usage.split(" ").length - 1) fail(`usage: ${usage}`);
   const endpoints = process.env.ETCD_ENDPOINTS;
   if (!endpoints) {
-    fail("ETCD_ENDPOINTS is not set: want host:port of each member, separated by commas");
+    fail("ETCD_ENDPOINTS is not set; expected host:port of each member, separated by commas");
   }
   const stopping = new AbortController();
   for (const signal of ["SIGTERM", "SIGINT"]) process.once(signal, () => stopping.abort());

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import { type TarEntry, createTar } from "./tar.ts";
+import { createTar, type TarEntry } from "./tar.ts";
 
 test("tar reads an archive with its owners, modes, links and long names", () => {
   const long = `${"subdir/".repeat(14)}${"n".repeat(90)}`;

@@ -38,6 +38,12 @@ test("tidy rejects clocks, randomness and node modules in pure modules, but not 
   assert.equal(tidy([{ path: "src/raft/step.test.ts", text }]).length, 0);
 });
 
+test("tidy rejects a comment of more than 120 columns", () => {
+  const check = (columns: number) => tidy([{ path: "scripts/x.ts", text: "  // ".padEnd(columns, "x") }]);
+  assert.deepEqual(check(120), []);
+  assert.match(check(121).join(), /wrap comments/);
+});
+
 test("tidy rejects markers of unfinished work", () => {
   const text = "// TODO later\n";
   assert.equal(tidy([{ path: "src/platform/base/x.ts", text }]).length, 1);

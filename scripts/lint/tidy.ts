@@ -23,6 +23,8 @@ const markers: readonly LineRule[] = [
   [/@ts-expect-error/, "fix the type"],
   [/\bbiome-ignore\b/, "follow the rule or change it in biome.json"],
 ];
+/** The formatter wraps only code. The width is that of biome.json. */
+const longComment: LineRule = [/^(?=.{121})\s*(\/\/|\/?\*)/, "wrap comments at 120 columns"];
 const nodeImport: LineRule = [/["']node:/, "a pure module imports nothing from Node"];
 const impurities: readonly LineRule[] = [
   [/\bDate\.now\(/, "take a Clock"],
@@ -153,6 +155,7 @@ export function tidy(files: readonly SourceFile[]): string[] {
   const errors = checkTypeNames(files);
   for (const file of files) {
     if (!file.path.startsWith("scripts/lint/")) errors.push(...checkLines(file, markers));
+    if (!file.path.includes("/generated/")) errors.push(...checkLines(file, [longComment]));
     const module = moduleOf(file.path);
     if (module === undefined) {
       if (file.path.startsWith("src/")) errors.push(`${file.path}: not in a module of scripts/lint/modules.ts`);

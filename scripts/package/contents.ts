@@ -51,7 +51,7 @@ async function programs({ dist, parts, machine }: ContentsOptions): Promise<Entr
     join(dist, "lib", "etcd"),
     (name) => replaced.has(name) || name.startsWith("compile-cache"),
   );
-  const scripts = ["import-official-data", "make-compile-cache", "own-data", "say-restart"].map((name) =>
+  const scripts = ["import-upstream-data", "make-compile-cache", "own-data", "say-restart"].map((name) =>
     fileEntry(`${libDir}/${name}`, join(root, "packaging", name), 0o755),
   );
   const saver = join(root, "packaging/save-bytecode.mjs");
@@ -59,6 +59,7 @@ async function programs({ dist, parts, machine }: ContentsOptions): Promise<Entr
   const own = texts.replace(/^node-linux-\w+ /m, `node-linux-${machine.node} `);
   return [
     ...(await Promise.all([...bin, ...scripts, fileEntry(`${libDir}/save-bytecode.mjs`, saver)])),
+    textEntry(`${libDir}/import-official-data`, importAlias, 0o755),
     ...lib,
     { path: `${libDir}/node`, mode: 0o755, content: { file: parts.node } },
     { path: `${libDir}/classic-level.node`, mode: 0o644, content: { file: parts.classicLevel } },
@@ -66,6 +67,9 @@ async function programs({ dist, parts, machine }: ContentsOptions): Promise<Entr
     textEntry(`${libDir}/${licenses}`, own),
   ];
 }
+
+/** The earlier name of the script. */
+const importAlias = '#!/bin/sh\nexec /usr/lib/etcd/import-upstream-data "$@"\n';
 
 /** Path in the package to path in the repository. */
 const service: Readonly<Record<string, string>> = {

@@ -100,6 +100,7 @@ test("a deb has every file with its owner and mode, and a common date", async (t
     "usr/bin/etcdutl",
     "usr/lib/etcd/node",
     "usr/lib/etcd/import-official-data",
+    "usr/lib/etcd/import-upstream-data",
   ]) {
     assert.match(files.get(`/${name}`) ?? "", /^-rwxr-xr-x/, name);
   }
@@ -181,7 +182,7 @@ test("an rpm has the same programs, and requires their libraries", async (t) => 
   assert.ok(!lines.some((line) => /^\/usr\/(bin|lib\/systemd\/system) /.test(line)));
   assert.equal(capture("rpm", ...database, "-qp", "--qf", "%{ARCH} %{EPOCH} %{NAME}", path), "aarch64 1 etcd");
   assert.equal(capture("rpm", ...database, "-qpc", path), "/etc/etcd/backup.conf\n/etc/etcd/etcd.conf\n");
-  assert.match(capture("rpm", ...database, "-qp", "--scripts", path), /import-official-data --quiet/);
+  assert.match(capture("rpm", ...database, "-qp", "--scripts", path), /import-upstream-data --quiet/);
 });
 
 test("licences name the runtime of the package's architecture", async () => {
@@ -196,7 +197,7 @@ test("shell scripts are plain sh", (t) => {
     ...readdirSync(join(root, "packaging/deb"))
       .filter((name) => name !== "lintian-overrides")
       .map((name) => join(root, "packaging/deb", name)),
-    ...["import-official-data", "make-compile-cache", "say-restart"].map((name) => join(root, "packaging", name)),
+    ...["import-upstream-data", "make-compile-cache", "say-restart"].map((name) => join(root, "packaging", name)),
   ];
   assert.equal(scripts.length, 7);
   const recipe = readFileSync(join(root, "packaging/rpm/etcd.spec.in"), "utf8");

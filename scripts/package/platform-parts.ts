@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { copyFile, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { compiledSdNotify, sdNotifyInstallHint, prebuiltClassicLevel } from "../build.ts";
+import { compiledSdNotify, prebuiltClassicLevel, sdNotifyInstallHint } from "../build.ts";
 import { type Architecture, root } from "./identity.ts";
 import { requireTools, run } from "./tools.ts";
 
@@ -30,7 +30,9 @@ export async function platformParts(machine: Architecture, work: string): Promis
   await run(strip, ["--strip-unneeded", "-o", node, join(runtime, "bin", "node")]);
   const compiled = isThisMachine ? compiledSdNotify() : await crossCompileNotify(machine, { runtime, work });
   if (compiled === undefined) {
-    throw new Error(`Cannot make packages without sd-notify, as their units are of Type=notify: ${sdNotifyInstallHint}`);
+    throw new Error(
+      `Cannot make packages without sd-notify, as their units are of Type=notify: ${sdNotifyInstallHint}`,
+    );
   }
   await run(strip, ["--strip-unneeded", "-o", sdNotify, compiled]);
   const prebuilt = prebuiltClassicLevel(machine.node);

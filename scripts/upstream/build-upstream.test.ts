@@ -11,7 +11,7 @@ async function withEnvironment(t: TestContext, path: string): Promise<string> {
   t.after(() => {
     process.env = before;
   });
-  process.env = { ...before, ETCD_OFFICIAL_CACHE: cache, PATH: path };
+  process.env = { ...before, ETCD_UPSTREAM_CACHE: cache, PATH: path };
   return cache;
 }
 

@@ -3,9 +3,9 @@ import {
   type CallOptions,
   ClientError,
   type ClientOptions,
+  formatUpstreamError,
   LightClient,
   type UnaryCaller,
-  formatUpstreamError,
 } from "../client/light/index.ts";
 import { AdminError, type AdminErrorKind, invalidArgument } from "./error.ts";
 

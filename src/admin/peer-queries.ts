@@ -80,7 +80,10 @@ export interface PeerState {
 }
 
 /** "silent": no response. "unknown": the member does not report its state, as with upstream etcd. */
-export async function queryPeerState(tls: PeerTls | undefined, peerUrl: string): Promise<PeerState | "silent" | "unknown"> {
+export async function queryPeerState(
+  tls: PeerTls | undefined,
+  peerUrl: string,
+): Promise<PeerState | "silent" | "unknown"> {
   try {
     const { clusterId, status, text } = await queryPeer(tls, peerUrl, "/appliance/state");
     if (status !== 200) return "unknown";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseMetrics, estimateQuantile } from "./server-metrics.ts";
+import { estimateQuantile, parseMetrics } from "./server-metrics.ts";
 
 const page = `# HELP d Distribution.
 # TYPE d histogram

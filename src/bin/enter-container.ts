@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { LightClient } from "../client/light/index.ts";
 import { ConfigError, type RunResolution, resolveSettings, type Settings, tlsPairs } from "../platform/config/index.ts";
-import { dataDirLockName, keepAliveDuring, Log, inspectDataDir, RealClock } from "../platform/host/index.ts";
+import { dataDirLockName, inspectDataDir, keepAliveDuring, Log, RealClock } from "../platform/host/index.ts";
 import { guardKeys } from "../platform/tls/index.ts";
 import {
   becomeOwnUser,
@@ -17,6 +17,7 @@ import {
   requireRootPassword,
   translateBitnami,
   withFileContents,
+  withoutOverriddenDefaults,
 } from "../server/container/index.ts";
 import { storeDir, tlsAsClient } from "../server/service/index.ts";
 import { rootPasswordVariable } from "../server/startup/require-logins.ts";
@@ -37,7 +38,7 @@ const logger = log.logger("bin/enter-container.ts");
 
 async function main(): Promise<void> {
   const argv = process.argv.slice(2);
-  const given = withFileContents(process.env, (path) => readFileSync(path, "utf8"));
+  const given = withFileContents(withoutOverriddenDefaults(process.env, argv), (path) => readFileSync(path, "utf8"));
   const { env, notes } = translateBitnami(given, configFiles.find(existsSync));
   for (const note of notes) logger.warn(note);
   const resolution = await resolveRunSettings(argv, env);

@@ -16,5 +16,5 @@ export {
   runDoctor,
 } from "./backend/reports.ts";
 export { checkRequestOrigin, checkWebsocketOrigin, isKnownHost } from "./backend/same-site.ts";
-export { type QueriedMember, toConsoleCertificate, toConsoleMembers } from "./backend/shown-facts.ts";
+export { toConsoleCertificate, toConsoleMembers } from "./backend/shown-facts.ts";
 export type * from "./contract.ts";

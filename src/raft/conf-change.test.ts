@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../platform/base/testing/fast-check.ts";
-import { changeMembership, applySimpleChange, enterJoint, leaveJoint } from "./conf-change.ts";
+import { applySimpleChange, changeMembership, enterJoint, leaveJoint } from "./conf-change.ts";
 import { RaftError } from "./errors.ts";
 import { confStateOf, type Membership, membershipFrom } from "./membership.ts";
 import { describeConfState } from "./testing/describe.ts";

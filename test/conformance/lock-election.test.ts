@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../src/wire/protobuf/index.ts";
-import type { GrpcResult, GrpcClient } from "../support/grpc-client.ts";
+import type { GrpcClient, GrpcResult } from "../support/grpc-client.ts";
 import { startPair, stopPair } from "../support/pair.ts";
 import type { PlainMessage } from "../support/plain-message.ts";
 import { requireUpstream } from "../support/upstream.ts";

@@ -1,7 +1,7 @@
 // Sends every request to both servers at the same time and compares the responses.
 import assert from "node:assert/strict";
 import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
-import { type GrpcResult, GrpcClient } from "../support/grpc-client.ts";
+import { GrpcClient, type GrpcResult } from "../support/grpc-client.ts";
 import { type PlainMessage, plainOf } from "../support/plain-message.ts";
 import { hideKnownDifferences } from "./known-differences.ts";
 import type { Revisions } from "./random-requests.ts";

@@ -147,7 +147,10 @@ function requestOpOf(levels: number): fc.Arbitrary<Build<etcdserverpb.RequestOp>
   const { RequestOp } = etcdserverpb;
   const flat = [
     { weight: 5, arbitrary: put.map((build) => (deps: Revisions) => RequestOp.create({ requestPut: build(deps) })) },
-    { weight: 4, arbitrary: range.map((build) => (deps: Revisions) => RequestOp.create({ requestRange: build(deps) })) },
+    {
+      weight: 4,
+      arbitrary: range.map((build) => (deps: Revisions) => RequestOp.create({ requestRange: build(deps) })),
+    },
     {
       weight: 3,
       arbitrary: deleteRange.map((build) => (deps: Revisions) => RequestOp.create({ requestDeleteRange: build(deps) })),

@@ -149,7 +149,7 @@ test("upstream tools accept an image of the appliance, and an upstream member se
   for (const { memberId, alarm } of alarms.list(0)) alarms.deactivate(memberId, alarm);
   const image = await planStoreImage({ snapshot: await backend.snapshot(), confState, clock });
   const dir = await temporaryDirectory(t);
-  const path = join(dir, "ours.db");
+  const path = join(dir, "appliance.db");
   await writeFile(path, await bytesOf(image.chunks()));
   image.close();
   const env = { ...process.env, ETCDCTL_API: "3" };

@@ -4,7 +4,7 @@
 // come in the same order; watchers that start now or later get one response for each revision.
 import assert from "node:assert/strict";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import type { GrpcResult, GrpcClient, GrpcStream } from "../support/grpc-client.ts";
+import type { GrpcClient, GrpcResult, GrpcStream } from "../support/grpc-client.ts";
 import { type PlainMessage, plainOf } from "../support/plain-message.ts";
 import { upstreamMinor } from "../support/upstream.ts";
 import type { Lockstep } from "./lockstep.ts";

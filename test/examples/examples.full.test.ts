@@ -36,7 +36,7 @@ test("examples", { concurrency: sessionsAtOnce }, async (t) => {
       launchers.set(name, launcher);
       const [command, ...args] = launcher("lock", ["report", "worker-1"]);
       const { stderr, exit } = await runCommand(command!, args, { env: { ETCD_ENDPOINTS: "" } });
-      assert.match(stderr, /ETCD_ENDPOINTS is not set: want host:port of each member/);
+      assert.match(stderr, /ETCD_ENDPOINTS is not set; expected host:port of each member/);
       assert.equal(exit, 1);
     });
   });

@@ -8,7 +8,7 @@ interface Recording {
   readonly version: string;
   /** Relative to the repository. */
   readonly path: string;
-  /** Returns the contents of the file. ETCD_OFFICIAL must select the version. */
+  /** Returns the contents of the file. ETCD_UPSTREAM must select the version. */
   record(): Promise<string>;
 }
 

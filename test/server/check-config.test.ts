@@ -23,7 +23,7 @@ test("valid settings exit with 0, and leave nothing behind", async (t) => {
   const args = ["--check-config", ...anyPort, advertised, "--data-dir", join(path, "data")];
   const { exitCode, text, complaint } = check(args);
   assert.deepEqual({ exitCode, complaint }, { exitCode: 0, complaint: "" }, text);
-  assert.match(text, /^Looking at the settings of this command line and environment:\n/);
+  assert.match(text, /^Checking the settings of this command line and environment:\n/);
   assert.match(text, /\nA member can start with these settings\.\n$/);
   assert.deepEqual(readdirSync(path), []);
 });
@@ -57,7 +57,7 @@ test("a running member's own address and data directory are not reported as in u
   const args = [`--listen-client-urls=http://${server.endpoint}`, advertised];
   const own = check(["--check-config", anyPort[0]!, ...args, "--data-dir", server.dataDir]);
   assert.equal(own.exitCode, 0, own.text);
-  assert.match(own.text, /holds a member of the appliance, which runs now/);
+  assert.match(own.text, /holds a member of the appliance, which is running/);
   const path = await temporaryDirectory(t);
   const other = check(["--check-config", anyPort[0]!, ...args, "--data-dir", join(path, "data")]);
   assert.equal(other.exitCode, 1);

@@ -114,8 +114,8 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     const file = await writeSettings(tree, [`ETCD_DATA_DIR=${data}`, `ETCD_WAL_DIR=${wal}`]);
     const restore = (...flags: string[]) => succeeds("etcdctl", "restore", snapshot, "--file", file, "--yes", ...flags);
     await restore();
-    assert.match(await restore(), /so they stay/);
-    assert.match(await restore("--token=second"), /The data before are kept/);
+    assert.match(await restore(), /so its data is kept/);
+    assert.match(await restore("--token=second"), /The previous data is kept/);
     assert.deepEqual([ownersIn(data), ownersIn(wal)], [[otherUid], [otherUid]]);
     assert.equal(readdirSync(join(wal, "..")).length, 2, "the new WAL and the previous one");
     assert.deepEqual(readdirSync(etc), []);

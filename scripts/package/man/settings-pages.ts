@@ -77,7 +77,7 @@ export function etcdPage(dated: PageDate): string {
     ),
     item(italic("/var/lib/etcd/default"), "The service's data directory. No other program may modify it."),
     item(
-      italic("/usr/lib/etcd/import-official-data"),
+      italic("/usr/lib/etcd/import-upstream-data"),
       "Imports the data of a stopped upstream member into the service, and keeps the original.",
     ),
     item(italic("/usr/share/etcd"), "Alert rules for Prometheus and a dashboard for Grafana."),

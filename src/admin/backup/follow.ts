@@ -6,7 +6,7 @@ import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { Client } from "../../client/core/index.ts";
-import { ClientError, Status, formatUpstreamError } from "../../client/light/index.ts";
+import { ClientError, formatUpstreamError, Status } from "../../client/light/index.ts";
 import { becomeAccount, hostDisk, makeNamesDurable, tryLock } from "../../platform/host/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../wire/protobuf/index.ts";
 import type { Reporter } from "../reporter.ts";

@@ -9,12 +9,12 @@ import { lchown, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import {
   type Account,
-  resolveAccount,
   asOwnerOfName,
   isRoot,
-  pathExists,
   makeDurableDirectory,
+  pathExists,
   replaceFile,
+  resolveAccount,
 } from "../../platform/host/index.ts";
 import { isRevocationListOf, readCertificates } from "../../platform/tls/index.ts";
 import { AdminError, ioFailure } from "../error.ts";

@@ -2,7 +2,7 @@
 
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { examineCertificateExpiry, type Finding, createFinding, sortBySeverity } from "../../platform/base/index.ts";
+import { createFinding, examineCertificateExpiry, type Finding, sortBySeverity } from "../../platform/base/index.ts";
 import { serviceFiles } from "../../platform/config/index.ts";
 import { parseSans } from "../../platform/tls/index.ts";
 import { checkConf } from "../check-conf.ts";

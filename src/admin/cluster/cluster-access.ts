@@ -1,6 +1,6 @@
 // The cluster as seen from this machine: its members, their reachable endpoints and their status.
 
-import { ClientError, type UnaryCaller, formatUpstreamError } from "../../client/light/index.ts";
+import { ClientError, formatUpstreamError, type UnaryCaller } from "../../client/light/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
 import { recordChange } from "../durable-changes.ts";

@@ -2,7 +2,7 @@
 // member.
 
 import { join } from "node:path";
-import { resolveAccount, pathExists, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
+import { makeDurableDirectory, pathExists, replaceFile, resolveAccount } from "../../platform/host/index.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";

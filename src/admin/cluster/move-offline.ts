@@ -11,7 +11,14 @@ import { readMemberSettings } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
-import { type ListedMember, queryPeerMembers, localPeerUrls, type PeerTls, getPeerTls, queryPeerState } from "../peer-queries.ts";
+import {
+  getPeerTls,
+  type ListedMember,
+  localPeerUrls,
+  type PeerTls,
+  queryPeerMembers,
+  queryPeerState,
+} from "../peer-queries.ts";
 import { type JoinFile, peerUrlOf, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import { addressSettings, changeSettings, startLocalMember } from "./local-member.ts";
 import { filesStep, issueForMachines, joinInstructions } from "./machine-files.ts";

@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { ClientError, Status as StatusCode, formatUpstreamError } from "../../client/light/index.ts";
+import { ClientError, formatUpstreamError, Status as StatusCode } from "../../client/light/index.ts";
 import { AdminError } from "../error.ts";
 
 const pollIntervalMs = 200;

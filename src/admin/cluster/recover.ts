@@ -6,7 +6,7 @@ import { replaceFile } from "../../platform/host/index.ts";
 import type { ConnectOptions } from "../connection.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
-import { queryPeerMembers, localPeerUrls, getPeerTls } from "../peer-queries.ts";
+import { getPeerTls, localPeerUrls, queryPeerMembers } from "../peer-queries.ts";
 import { addMemberStep } from "./add-member.ts";
 import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
 import { type JoinFile, movedFile, peerUrlOf } from "./join-file.ts";

@@ -5,12 +5,12 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Settings } from "../../platform/config/index.ts";
 import {
+  getPeerTls,
   type ListedMember,
-  queryPeerMembers,
   localPeerUrls,
   type PeerState,
   type PeerTls,
-  getPeerTls,
+  queryPeerMembers,
   queryPeerState,
   queryUpstreamVersion,
 } from "../peer-queries.ts";

@@ -1,4 +1,4 @@
-import { ClientError, parseEndpoint, type UnaryCaller, formatUpstreamError } from "../../client/light/index.ts";
+import { ClientError, formatUpstreamError, parseEndpoint, type UnaryCaller } from "../../client/light/index.ts";
 import { type Finding, sortBySeverity } from "../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withCaller } from "../connection.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { examineCertificateExpiry, type Finding } from "../../platform/base/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { backupDirectoryDefault } from "../backup/settings.ts";
-import { type Metrics, estimateQuantile } from "../server-metrics.ts";
+import { estimateQuantile, type Metrics } from "../server-metrics.ts";
 import { finding } from "./catalog.ts";
 
 const { AlarmType } = etcdserverpb;

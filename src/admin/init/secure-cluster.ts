@@ -2,7 +2,7 @@
 // joining member must already have its own.
 
 import { basename, join } from "node:path";
-import { pathExists, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
+import { makeDurableDirectory, pathExists, replaceFile } from "../../platform/host/index.ts";
 import { Ca } from "../certs/ca.ts";
 import { Distributor } from "../certs/distributor.ts";
 import { ensureCertificate } from "../certs/ensure-certificate.ts";

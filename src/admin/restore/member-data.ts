@@ -10,7 +10,6 @@
 import { mkdir, rename, rmdir, stat } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import {
-  resolveAccount,
   actAs,
   asOwnerOf,
   asOwnerOfName,
@@ -20,14 +19,15 @@ import {
   handOver,
   hostDisk,
   isRoot,
-  pathExists,
   type MemberPaths,
   makeDurableDirectory,
   makeNamesDurable,
   memberPaths,
   openTrusted,
+  pathExists,
   removeAsOwner,
   replaceFile,
+  resolveAccount,
   restoreNotePath,
 } from "../../platform/host/index.ts";
 import { recordChange } from "../durable-changes.ts";
@@ -191,7 +191,8 @@ export class MemberData {
     if (!isRoot()) return;
     const { gid, uid } = await stat(this.dataDir);
     const owner = await findOwner(this.dataDir);
-    const account = owner ?? (uid === 0 ? await resolveAccount({ isService: true }) : await findAccountById({ uid, gid }));
+    const account =
+      owner ?? (uid === 0 ? await resolveAccount({ isService: true }) : await findAccountById({ uid, gid }));
     await handOver(this.dataDir, { account, names, isDedicated: owner !== undefined });
     if (this.#walDir === undefined || !(await pathExists(this.#walDir))) return;
     await handOver(this.#walDir, { account, names: dataNames });

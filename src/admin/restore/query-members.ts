@@ -4,7 +4,7 @@ import type { ClientOptions } from "../../client/light/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
-import { localPeerUrls, type PeerState, getPeerTls, queryPeer, queryPeerState } from "../peer-queries.ts";
+import { getPeerTls, localPeerUrls, type PeerState, queryPeer, queryPeerState } from "../peer-queries.ts";
 import type { Service } from "../service.ts";
 
 const requestTimeoutMs = 3_000;

@@ -7,7 +7,7 @@ import { isOperationalError, type OperationClock, type StoreLog } from "../backu
 import { type ChosenPoint, formatTime, type RestoreTarget } from "../backup/recorded.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
-import { findService, type Service, findUnitName } from "../service.ts";
+import { findService, findUnitName, type Service } from "../service.ts";
 import { type BackupLookup, findPoint } from "./find-point.ts";
 import { MemberData, type Replacement, type RestoreNote } from "./member-data.ts";
 import { LocalMember, rejectDifferentData } from "./query-members.ts";

@@ -1,11 +1,6 @@
 import { type ConfigError, locateInFiles, serviceFiles } from "../../platform/config/index.ts";
 import { isJournal, priorities, RealClock } from "../../platform/host/index.ts";
-import {
-  type Environment,
-  FailedStarts,
-  readSettingsFiles,
-  configErrorExitCode,
-} from "../../server/service/index.ts";
+import { configErrorExitCode, type Environment, FailedStarts, readSettingsFiles } from "../../server/service/index.ts";
 
 const hints = {
   service: "Run etcd --check-config to check all settings of the service.",
@@ -17,7 +12,11 @@ const hints = {
  * @param isTransient - the settings are consistent, but conflict with external state that may change
  * @returns the exit code
  */
-export async function reportConfigError(error: ConfigError, environment: Environment, isTransient: boolean): Promise<number> {
+export async function reportConfigError(
+  error: ConfigError,
+  environment: Environment,
+  isTransient: boolean,
+): Promise<number> {
   process.stderr.write(await formatConfigError(error, environment));
   const isUnit = (await readSettingsFiles(environment)).length > 0;
   if (isTransient || !isUnit) return error.exitCode;

@@ -3,7 +3,7 @@
 import { Agent, request } from "node:http";
 import { connect, isIP, Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { openTunnel, findHttpProxy } from "../../platform/host/index.ts";
+import { findHttpProxy, openTunnel } from "../../platform/host/index.ts";
 import type { SecureAgent, TunnelTo } from "../../platform/tls/index.ts";
 import type { ProxyDeps } from "../../proxy/reverse/index.ts";
 import { type PeerDialer, peerDialer } from "../../server/peer/index.ts";

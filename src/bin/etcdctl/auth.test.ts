@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { unaryHandler, FakeServer, Rejection } from "../../client/core/testing/fake-server.ts";
+import { FakeServer, Rejection, unaryHandler } from "../../client/core/testing/fake-server.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { runEtcdctl } from "./commands.ts";

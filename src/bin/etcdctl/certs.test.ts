@@ -131,7 +131,7 @@ test("certificates that are due are renewed, and reported before they expire", a
   t.mock.timers.tick(70 * dayMs);
   assert.match(
     (await run("show")).stdout,
-    /warning {2}short: the certificate ends in \d+ days.*\n.*etcdctl certs renew short/,
+    /warning {2}short: the certificate expires in \d+ days.*\n.*etcdctl certs renew short/,
   );
   const before = await certificate("ca/clients/long/long.crt");
   assert.match(await certs("renew"), /^Issued a certificate for short/);

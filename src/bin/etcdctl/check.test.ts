@@ -1,7 +1,7 @@
 // Output and side effects of the checks, at a server that stores keys and does not report its memory.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { unaryHandler, FakeServer, Rejection } from "../../client/core/testing/fake-server.ts";
+import { FakeServer, Rejection, unaryHandler } from "../../client/core/testing/fake-server.ts";
 import { ClientError, type UnaryCaller } from "../../client/light/index.ts";
 import { type CliInvocation, type Command, FlagValues, QuietExit, TextOutput } from "../../platform/cli/index.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";

@@ -4,10 +4,10 @@ import {
   type CallOptions,
   ClientError,
   type ClientOptions,
+  formatUpstreamError,
   LightClient,
   prefixRange,
   type UnaryCaller,
-  formatUpstreamError,
 } from "../../client/light/index.ts";
 import {
   badArguments,

@@ -4,12 +4,12 @@ import {
   ClientError,
   type ClientOptions,
   type FailedAttempt,
-  Status,
   formatStatusError,
+  formatUpstreamError,
+  Status,
   type TlsOptions,
   tlsOfFlags,
   type UnaryCaller,
-  formatUpstreamError,
 } from "../../client/light/index.ts";
 import { formatGoDuration, redactFlagValue } from "../../platform/base/index.ts";
 import {

@@ -1,5 +1,5 @@
 import { withEndpoint } from "../../admin/connection.ts";
-import { ClientError, Status as StatusCode, type UnaryCaller, formatUpstreamError } from "../../client/light/index.ts";
+import { ClientError, formatUpstreamError, Status as StatusCode, type UnaryCaller } from "../../client/light/index.ts";
 import { formatGoDuration, goJsonString, humanBytes } from "../../platform/base/index.ts";
 import {
   asciiTable,
@@ -12,7 +12,7 @@ import {
   type TextOutput,
 } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { asCliError, checkCredentials, clusterEndpoints, type CommandConfig, loadCommandConfig } from "./connection.ts";
+import { asCliError, type CommandConfig, checkCredentials, clusterEndpoints, loadCommandConfig } from "./connection.ts";
 import { headerFields, messageJson, type Output, printReport } from "./print.ts";
 
 const {

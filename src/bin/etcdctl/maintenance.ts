@@ -11,7 +11,13 @@ import {
 import { actAs } from "../../platform/host/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { loadV2Migration } from "../etcdutl/index.ts";
-import { checkCredentials, clusterEndpoints, type CommandConfig, loadCommandConfig, withConnection } from "./connection.ts";
+import {
+  type CommandConfig,
+  checkCredentials,
+  clusterEndpoints,
+  loadCommandConfig,
+  withConnection,
+} from "./connection.ts";
 import { printResponse } from "./print.ts";
 
 const { Defragment, MoveLeader, Status, Downgrade } = services["etcdserverpb.Maintenance"];

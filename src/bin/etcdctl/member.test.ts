@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { unaryHandler, FakeServer } from "../../client/core/testing/fake-server.ts";
+import { FakeServer, unaryHandler } from "../../client/core/testing/fake-server.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { runEtcdctl } from "./commands.ts";

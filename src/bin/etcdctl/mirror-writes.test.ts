@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { mvccpb } from "../../wire/protobuf/index.ts";
-import { splitIntoBatches, byRevision, toPutOp, toWriteOp } from "./mirror.ts";
+import { byRevision, splitIntoBatches, toPutOp, toWriteOp } from "./mirror.ts";
 
 const { Event, EventType, KeyValue } = mvccpb;
 

@@ -5,11 +5,11 @@ import {
   type CallOptions,
   ClientError,
   type ClientOptions,
+  formatUpstreamError,
   LightClient,
   prefixRange,
   tlsOfFlags,
   type UnaryCaller,
-  formatUpstreamError,
 } from "../../client/light/index.ts";
 import {
   badArguments,

@@ -2,7 +2,7 @@
 import type { RestoreTarget } from "../../admin/backup/recorded.ts";
 import type { BackupLookup } from "../../admin/restore/find-point.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
-import { promptLine, oneOf } from "./prompt.ts";
+import { oneOf, promptLine } from "./prompt.ts";
 
 export function readBackupLookup({ flags, io }: CliInvocation): BackupLookup {
   return {

@@ -4,7 +4,7 @@ import type { TaskOptions } from "../../admin/cluster/options.ts";
 import { runTask, type Task } from "../../admin/cluster/steps.ts";
 import { badArguments, type CliInvocation, type CliIo, exitCodes, QuietExit } from "../../platform/cli/index.ts";
 import { createReporter } from "./admin-adapter.ts";
-import { promptLine, oneOf } from "./prompt.ts";
+import { oneOf, promptLine } from "./prompt.ts";
 
 export function readTaskOptions({ flags, io }: CliInvocation): TaskOptions {
   return { waitMs: flags.durationMs("wait"), env: io.env, now: () => io.date() };

@@ -18,12 +18,12 @@ import {
   deleteFields,
   deleteLines,
   parseDeleteRequest,
+  parsePutRequest,
+  parseRangeRequest,
   putFields,
   putLines,
-  parsePutRequest,
   rangeFields,
   rangeLines,
-  parseRangeRequest,
 } from "./kv.ts";
 import { headerFields, type Output, printResponse } from "./print.ts";
 

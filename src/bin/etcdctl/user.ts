@@ -135,7 +135,11 @@ export async function changePassword(invocation: CliInvocation): Promise<void> {
 }
 
 export async function grantRole(invocation: CliInvocation): Promise<void> {
-  const [user, role] = requireOperands(invocation, 2, "user grant command requires user name and role name as its argument");
+  const [user, role] = requireOperands(
+    invocation,
+    2,
+    "user grant command requires user name and role name as its argument",
+  );
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].UserGrantRole,
     request: etcdserverpb.AuthUserGrantRoleRequest.create({ user: user!, role: role! }),
@@ -146,7 +150,11 @@ export async function grantRole(invocation: CliInvocation): Promise<void> {
 }
 
 export async function revokeRole(invocation: CliInvocation): Promise<void> {
-  const [name, role] = requireOperands(invocation, 2, "user revoke-role requires user name and role name as its argument");
+  const [name, role] = requireOperands(
+    invocation,
+    2,
+    "user revoke-role requires user name and role name as its argument",
+  );
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].UserRevokeRole,
     request: etcdserverpb.AuthUserRevokeRoleRequest.create({ name: name!, role: role! }),

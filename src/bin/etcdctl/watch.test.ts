@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { type Command, parseCommandLine } from "../../platform/cli/index.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { watchFlags } from "./commands/nested.ts";
-import { watchedByEnvironment, parseWatchSpec } from "./watch.ts";
+import { parseWatchSpec, watchedByEnvironment } from "./watch.ts";
 
 const commands: Command = { name: "", short: "", commands: [{ name: "watch", short: "", flags: watchFlags }] };
 

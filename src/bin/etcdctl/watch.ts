@@ -1,6 +1,6 @@
 import { runChild } from "../../admin/run-child.ts";
 import { type Client, WatchCanceled, type WatchOptions } from "../../client/core/index.ts";
-import { ClientError, prefixRange, formatUpstreamError } from "../../client/light/index.ts";
+import { ClientError, formatUpstreamError, prefixRange } from "../../client/light/index.ts";
 import {
   badArguments,
   badInput,
@@ -58,7 +58,11 @@ async function watchByLines(context: WatchContext, environment: readonly string[
 }
 
 /** Runs commands that need no watch, and returns a watch to start. @throws {CliError} */
-function runInteractiveCommand({ client, io }: WatchContext, line: string, environment: readonly string[]): WatchSpec | undefined {
+function runInteractiveCommand(
+  { client, io }: WatchContext,
+  line: string,
+  environment: readonly string[],
+): WatchSpec | undefined {
   const words = splitWords(line);
   const printError = (text: string) => io.stderr.write(`${text}\n`);
   switch (words[0]) {

@@ -11,6 +11,7 @@ import { replayEntries } from "../../server/core/index.ts";
 import { BcryptPasswords } from "../../server/tokens/index.ts";
 import { openLevelBackend } from "../../store/backend/index.ts";
 import {
+  acquireDataDir,
   type CopiedLog,
   copyDatabases,
   copyLog,
@@ -18,7 +19,6 @@ import {
   type MemberTools,
   memberTools,
   rejectLinksIn,
-  acquireDataDir,
   writeStoreFile,
 } from "../../store/datadir/index.ts";
 import { asCliError } from "./output.ts";

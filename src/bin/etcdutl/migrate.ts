@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { badArguments, CliError, type CliInvocation, exitCodes, goQuoteText } from "../../platform/cli/index.ts";
 import { memberPaths } from "../../platform/host/index.ts";
 import { type Backend, openLevelBackend } from "../../store/backend/index.ts";
-import { exists, type MemberTools, acquireDataDir } from "../../store/datadir/index.ts";
+import { acquireDataDir, exists, type MemberTools } from "../../store/datadir/index.ts";
 import { compareMinors, parseVersion } from "../../store/membership/index.ts";
 import { createRevisionImporter, openStore } from "../../store/mvcc/index.ts";
 import { listV2Keys, loadV2Store, unixNs, type V2Key } from "../../store/v2store/index.ts";

@@ -1,7 +1,7 @@
 import { access } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { type ClientOptions, LightClient, tlsOfFlags } from "../../client/light/index.ts";
-import { humanBytes, formatHexId } from "../../platform/base/index.ts";
+import { formatHexId, humanBytes } from "../../platform/base/index.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, readCredentials } from "../../platform/cli/index.ts";
 import { makeDurableDirectory, writeNewFile } from "../../platform/host/index.ts";
 import {
@@ -195,7 +195,11 @@ async function rejectExisting(path: string): Promise<void> {
 const requestTimeoutMs = 3_000;
 
 /** Reports the revision of the cluster to be replaced, if any of its members can be reached. */
-async function reportLostRevisions(revision: bigint, invocation: CliInvocation, report: (line: string) => void): Promise<void> {
+async function reportLostRevisions(
+  revision: bigint,
+  invocation: CliInvocation,
+  report: (line: string) => void,
+): Promise<void> {
   if (invocation.flags.list("running-endpoints").length === 0) return;
   try {
     const now = await fetchRevision(await clientOptions(invocation));

@@ -7,9 +7,9 @@ import type { TestContext } from "node:test";
 import type { Metadata } from "@grpc/grpc-js";
 import { freeAddress } from "../../../test/support/addresses.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { ClientError, type FailedAttempt, Status, formatStatusError, formatUpstreamError } from "../light/index.ts";
+import { ClientError, type FailedAttempt, formatStatusError, formatUpstreamError, Status } from "../light/index.ts";
 import { testEachCaller } from "./testing/each-caller.ts";
-import { unaryHandler, type FakeMethod, FakeServer, Rejection } from "./testing/fake-server.ts";
+import { type FakeMethod, FakeServer, Rejection, unaryHandler } from "./testing/fake-server.ts";
 import { ManualDeps } from "./testing/manual-deps.ts";
 import { RawServer } from "./testing/raw-server.ts";
 

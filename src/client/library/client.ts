@@ -2,17 +2,17 @@ import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { Client as ClusterClient } from "../core/index.ts";
 import type { ClientOptions as ClusterOptions } from "../light/index.ts";
 import type { Auth, ClusterLeases, Maintenance, Members, Roles, Users } from "./admin-types.ts";
-import { toBuffer, formatLeaseId, parseLeaseId, toWireRange } from "./bytes.ts";
+import { formatLeaseId, parseLeaseId, toBuffer, toWireRange } from "./bytes.ts";
 import { Calls } from "./calls.ts";
 import type { ClientOptions } from "./client-options.ts";
 import { NamedElection } from "./election.ts";
+import { toKeyValue } from "./key-value.ts";
 import { Leases } from "./lease.ts";
 import type { Election, Lease, LeaseOptions, Lock, LockOptions } from "./lease-types.ts";
 import { libraryLimits } from "./limits.ts";
 import { acquire, tryAcquire } from "./lock.ts";
 import { ClusterMaintenance } from "./maintenance.ts";
 import { createMembersApi } from "./members.ts";
-import { toKeyValue } from "./key-value.ts";
 import { RangeReader } from "./range-reader.ts";
 import { runAsOwner } from "./run-as-owner.ts";
 import { transact } from "./transact.ts";
@@ -30,7 +30,7 @@ import type {
   ReadAllOptions,
   ReadOptions,
 } from "./types.ts";
-import { createAuthApi, rolesOf, createUsersApi } from "./users.ts";
+import { createAuthApi, createUsersApi, rolesOf } from "./users.ts";
 import { KeyWatch } from "./watch.ts";
 import type { Watch, WatchOptions } from "./watch-types.ts";
 import { deleteRequest, deleteResult, putRequest, putResult } from "./write-requests.ts";

@@ -4,17 +4,17 @@ import { ClientError } from "../light/index.ts";
 import { toBuffer } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
 import { EtcdError } from "./error.ts";
+import { DecodedKeyValue, toKeyValue } from "./key-value.ts";
 import type { HeldLease, Leases } from "./lease.ts";
 import type { Election, Leadership, LockOptions } from "./lease-types.ts";
 import { libraryLimits } from "./limits.ts";
 import type { Owner } from "./owner.ts";
-import { DecodedKeyValue, toKeyValue } from "./key-value.ts";
-import { waitForOwnership } from "./wait-for-ownership.ts";
 import { runAsOwner } from "./run-as-owner.ts";
 import { transact } from "./transact.ts";
 import { compare } from "./transaction.ts";
 import { publicError } from "./translate-error.ts";
 import type { Bytes, CallOptions, KeyValue } from "./types.ts";
+import { waitForOwnership } from "./wait-for-ownership.ts";
 
 /** See `Election` in lease-types.ts. */
 export class NamedElection implements Election {

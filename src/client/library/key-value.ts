@@ -1,6 +1,6 @@
 import { inspect } from "node:util";
 import type { mvccpb } from "../../wire/protobuf/index.ts";
-import { formatLeaseId, decodeUtf8 } from "./bytes.ts";
+import { decodeUtf8, formatLeaseId } from "./bytes.ts";
 import type { KeyValue, LeaseId } from "./types.ts";
 
 /** A key-value pair. Strings are decoded on access. */

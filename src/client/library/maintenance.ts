@@ -31,7 +31,9 @@ export class ClusterMaintenance implements Maintenance {
   }
 
   status(options: MemberCallOptions = {}): Promise<MemberStatus> {
-    return this.#withEndpoint(options, async (calls) => toMemberStatus(await calls.unary(Status, StatusRequest.create(), options)));
+    return this.#withEndpoint(options, async (calls) =>
+      toMemberStatus(await calls.unary(Status, StatusRequest.create(), options)),
+    );
   }
 
   async compact(revision: number, options?: CallOptions): Promise<void> {

@@ -1,4 +1,4 @@
-import { parseHexId, formatHexId } from "../../platform/base/index.ts";
+import { formatHexId, parseHexId } from "../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member, MemberId, Members } from "./admin-types.ts";
 import type { Calls } from "./calls.ts";

@@ -1,5 +1,5 @@
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
-import { toBuffer, parseLeaseId, toWireRange } from "./bytes.ts";
+import { parseLeaseId, toBuffer, toWireRange } from "./bytes.ts";
 import { EncodedCondition, EncodedOperation } from "./encoded.ts";
 import { DecodedKeyValue, toKeyValue } from "./key-value.ts";
 import { transactionRequest, transactionResult } from "./transact.ts";
@@ -60,7 +60,10 @@ export const op: Operations = {
           revision: BigInt(revision),
         }),
       }),
-      ({ responseRange }) => ({ pairs: responseRange!.kvs.map((kv) => new DecodedKeyValue(kv)), count: responseRange!.count }),
+      ({ responseRange }) => ({
+        pairs: responseRange!.kvs.map((kv) => new DecodedKeyValue(kv)),
+        count: responseRange!.count,
+      }),
     ),
   put: (key, value, options) =>
     new EncodedOperation<PutResult>(

@@ -2,7 +2,7 @@ import { etcdErrors } from "../../platform/base/index.ts";
 import { type etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import { ClientError } from "../light/index.ts";
 import { abortWith } from "./abort-with.ts";
-import { toWireRange, decodeUtf8 } from "./bytes.ts";
+import { decodeUtf8, toWireRange } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
 import { EtcdError } from "./error.ts";
 import { DecodedKeyValue, toKeyValue } from "./key-value.ts";

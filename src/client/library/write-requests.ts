@@ -1,5 +1,5 @@
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
-import { toBuffer, parseLeaseId, toWireRange } from "./bytes.ts";
+import { parseLeaseId, toBuffer, toWireRange } from "./bytes.ts";
 import { DecodedKeyValue, toKeyValue } from "./key-value.ts";
 import type { Bytes, DeleteResult, KeyRange, PutOptions, PutResult } from "./types.ts";
 

@@ -12,7 +12,7 @@ import { ClientError, closedError } from "./client-error.ts";
 import type { CallOptions, ClientSettings, Metadata, UnaryCaller } from "./client-options.ts";
 import type { Connection } from "./connection.ts";
 import { Dialer } from "./dialer.ts";
-import { attemptPauseMs, shouldRetry, needsNewToken } from "./retry-rules.ts";
+import { attemptPauseMs, needsNewToken, shouldRetry } from "./retry-rules.ts";
 import { Status } from "./status.ts";
 import { TokenSource } from "./token-source.ts";
 

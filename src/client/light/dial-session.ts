@@ -1,7 +1,7 @@
 import { ClientError } from "./client-error.ts";
 import type { ClientDeps } from "./deps.ts";
-import { dialSocket } from "./dial-socket.ts";
 import { formatDialError } from "./dial-errors.ts";
+import { dialSocket } from "./dial-socket.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { Http2Session, type Keepalive } from "./http2-session.ts";
 import { Status } from "./status.ts";

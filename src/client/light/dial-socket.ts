@@ -1,8 +1,8 @@
 import { connect, type NetConnectOpts, type Socket } from "node:net";
 import type { Endpoint } from "./endpoint.ts";
 import { tlsConnectOptions } from "./tls-connect.ts";
-import type { TlsMaterial } from "./tls-files.ts";
 import { formatTlsError } from "./tls-errors.ts";
+import type { TlsMaterial } from "./tls-files.ts";
 
 /** The server was reached, but TLS with it failed. */
 export class HandshakeError extends Error {

@@ -1,5 +1,6 @@
 // Unary calls on one HTTP/2 connection: a queue for free streams, keepalive pings, and grpc-go's error messages. The
-// session is ready when the server's SETTINGS have arrived: the kernel accepts connections even for a suspended process.
+// session is ready when the server's SETTINGS have arrived: the kernel accepts connections even for a suspended
+// process.
 import type { Duplex } from "node:stream";
 import { assert, type Timer } from "../../platform/base/index.ts";
 import { ErrorCode, Http2ClientConnection, type Http2Limits, http2Limits } from "../../wire/http2/index.ts";

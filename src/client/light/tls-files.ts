@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import type { SecureContext } from "node:tls";
 import {
-  parseIdentity,
   identityOptions,
   KeyMismatchError,
   TlsFileError as PemError,
+  parseIdentity,
   readCertificates,
   type TlsFile,
   trustOptions,

@@ -1,5 +1,4 @@
 export * from "./assert.ts";
-export * from "./transient-map.ts";
 export * from "./crc32c.ts";
 export * from "./errors.ts";
 export * from "./finding.ts";
@@ -13,8 +12,9 @@ export * from "./identifier.ts";
 export * from "./key-hash.ts";
 export * from "./page-aligned-blocks.ts";
 export * from "./ports.ts";
+export * from "./redact.ts";
 export * from "./semaphore.ts";
 export * from "./sharded-map.ts";
-export * from "./redact.ts";
+export * from "./transient-map.ts";
 export * from "./version.ts";
 export * from "./write-file.ts";

@@ -140,7 +140,9 @@ function dropConflictingVariables(sources: Sources): ParsedSource {
     const { givens } = environment;
     const mistake = firstError(givens);
     if (mistake === undefined) return environment;
-    const conflicting = givens.find((given) => !isSecuritySetting(given) && firstError(without(givens, given)) !== mistake);
+    const conflicting = givens.find(
+      (given) => !isSecuritySetting(given) && firstError(without(givens, given)) !== mistake,
+    );
     if (conflicting === undefined) return environment;
     const warning = {
       message: "ignored a variable that conflicts with the configuration file",

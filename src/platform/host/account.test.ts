@@ -3,7 +3,7 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { findAccount, hasPermission, findAccessError } from "./account.ts";
+import { findAccessError, findAccount, hasPermission } from "./account.ts";
 
 const root = { name: "root", uid: 0, gids: [0] };
 

@@ -1,6 +1,6 @@
 import { chmod, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { pathExists, makeDurableDirectory } from "./names.ts";
+import { makeDurableDirectory, pathExists } from "./names.ts";
 import { dataNames } from "./owned-directory.ts";
 import { rejectUntrustedLinks } from "./trusted-path.ts";
 

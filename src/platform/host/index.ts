@@ -22,7 +22,7 @@ export { Counter, Histogram } from "./metrics/instruments.ts";
 export { internalErrorReporter, surviveUncaughtErrors } from "./metrics/internal-errors.ts";
 export { type EtcdMetrics, Metrics } from "./metrics/metrics.ts";
 export * from "./moved-peers.ts";
-export { pathExists, makeDurableDirectory, makeNamesDurable } from "./names.ts";
+export { makeDurableDirectory, makeNamesDurable, pathExists } from "./names.ts";
 export * from "./owned-directory.ts";
 export * from "./privileges.ts";
 export * from "./process-stats.ts";

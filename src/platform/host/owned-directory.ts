@@ -2,7 +2,7 @@
 import { type FileHandle, lstat, mkdir, readdir, readFile, rm, rmdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { type Account, findAccessError } from "./account.ts";
-import { pathExists, makeDurableDirectory } from "./names.ts";
+import { makeDurableDirectory, pathExists } from "./names.ts";
 import { actAs, asOwnerOf, asOwnerOfName, findOwner, findOwnerOfName } from "./privileges.ts";
 import { descriptorPath, isRoot, openEntry, openTrusted } from "./trusted-path.ts";
 

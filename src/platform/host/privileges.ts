@@ -3,7 +3,7 @@
 import type { SpawnOptions } from "node:child_process";
 import { dirname, resolve } from "node:path";
 import { assert } from "../base/index.ts";
-import { type Account, resolveAccount, findAccountById, hasPermission } from "./account.ts";
+import { type Account, findAccountById, hasPermission, resolveAccount } from "./account.ts";
 import { isRoot, type PathEntry, rejectUntrustedLinks, resolveTrusted } from "./trusted-path.ts";
 
 /** The effective user belongs to the whole process, so overlapping calls of `actAs` share one switch. */

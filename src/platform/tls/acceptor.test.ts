@@ -11,7 +11,7 @@ import type { AcceptorOptions } from "./acceptor.ts";
 import { issueCertificate } from "./issue-certificate.ts";
 import { handshakesPerTick } from "./limits.ts";
 import { aroundNow, type IssuedFiles, TestCa } from "./testing/test-ca.ts";
-import { readGreeting, openReloader, openTlsPort } from "./testing/tls-port.ts";
+import { openReloader, openTlsPort, readGreeting } from "./testing/tls-port.ts";
 
 /** A port that requires client certificates signed by its CA. */
 async function guarded(t: TestContext, options: Partial<AcceptorOptions> = {}) {

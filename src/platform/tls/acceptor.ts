@@ -6,10 +6,10 @@ import { LogRateLimiter } from "../host/index.ts";
 import {
   type AllowedNames,
   addressRejection,
+  chainSerials,
+  checkRevoked,
   type NameService,
   nameRejection,
-  checkRevoked,
-  chainSerials,
 } from "./admission.ts";
 import type { CertReloader } from "./cert-reloader.ts";
 import { parseSans } from "./certificate-names.ts";
@@ -17,10 +17,10 @@ import { formatHandshakeError, formatVerifyError } from "./handshake-errors.ts";
 import { type HandshakeSocket, HandshakeThrottle } from "./handshake-throttle.ts";
 import {
   abortedPerTick,
-  handshakeUnderLoadMaxMs,
   handshakeMaxMs,
   handshakesMax,
   handshakesPerTick,
+  handshakeUnderLoadMaxMs,
   helloUnderLoadMaxMs,
   nameCheckMaxMs,
   waitingMax,
@@ -206,7 +206,8 @@ export class TlsAcceptor {
       return formatVerifyError(failure?.code ?? "", other);
     }
     const { revoked } = reloader.current;
-    const rejection = (revoked && checkRevoked(chainSerials(certificate), revoked)) ?? nameRejection(certificate, allowed);
+    const rejection =
+      (revoked && checkRevoked(chainSerials(certificate), revoked)) ?? nameRejection(certificate, allowed);
     if (rejection !== undefined || names === undefined) return rejection;
     return this.#addressRejection(certificate, address, names);
   }

@@ -1,6 +1,6 @@
 // Which certificates, of those signed by a trusted CA, a port accepts. The rules are etcd's (package transport).
 import type { X509Certificate } from "node:crypto";
-import { parseCommonName, matchesHost, parseSans, formatSubject } from "./certificate-names.ts";
+import { formatSubject, matchesHost, parseCommonName, parseSans } from "./certificate-names.ts";
 import { normalSerial, type RevocationList } from "./revocation-list.ts";
 
 export interface AllowedNames {

@@ -9,7 +9,7 @@ import { ManualClock } from "../base/testing/manual-clock.ts";
 import { pollIntervalMs } from "./limits.ts";
 import { TestCa } from "./testing/test-ca.ts";
 import { revocationList } from "./testing/test-revocations.ts";
-import { readGreeting, LogLines, openReloader, openTlsPort } from "./testing/tls-port.ts";
+import { LogLines, openReloader, openTlsPort, readGreeting } from "./testing/tls-port.ts";
 
 const again = /reloaded the TLS files/;
 

@@ -2,8 +2,8 @@ import { constants, type X509Certificate } from "node:crypto";
 import { createSecureContext, type SecureContext } from "node:tls";
 import {
   type Identity,
-  parseIdentity,
   identityOptions,
+  parseIdentity,
   readCertificates,
   type TlsFile,
   TlsFileError,

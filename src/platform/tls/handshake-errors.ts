@@ -1,7 +1,7 @@
 // Why a TLS connection failed, in one line that shows which side has to change a file.
 import type { X509Certificate } from "node:crypto";
 import { formatSans } from "./admission.ts";
-import { matchesHost, lacksUsage, formatSubject } from "./certificate-names.ts";
+import { formatSubject, lacksUsage, matchesHost } from "./certificate-names.ts";
 
 /** What is known about the other side. */
 interface RemoteSide {

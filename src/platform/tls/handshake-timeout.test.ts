@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { handshakesMsPerTick } from "./limits.ts";
 import { HeldClock } from "./testing/held-clock.ts";
 import { TestCa } from "./testing/test-ca.ts";
-import { readGreeting, openReloader, openTlsPort } from "./testing/tls-port.ts";
+import { openReloader, openTlsPort, readGreeting } from "./testing/tls-port.ts";
 
 /** Every tick uses up its time for handshakes. */
 class BusyClock extends HeldClock {

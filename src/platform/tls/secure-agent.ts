@@ -3,7 +3,7 @@ import { Agent, type AgentOptions, type ClientRequestArgs } from "node:http";
 import type { Duplex } from "node:stream";
 import { type ConnectionOptions, connect, type PeerCertificate, type TLSSocket } from "node:tls";
 import type { Clock } from "../base/index.ts";
-import { type AllowedNames, nameRejection, checkRevoked, chainSerials, formatSans } from "./admission.ts";
+import { type AllowedNames, chainSerials, checkRevoked, formatSans, nameRejection } from "./admission.ts";
 import type { CertReloader } from "./cert-reloader.ts";
 import { matchesHost } from "./certificate-names.ts";
 import { formatHandshakeError, formatVerifyError } from "./handshake-errors.ts";

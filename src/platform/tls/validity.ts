@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import type { Clock, Logger, Timer } from "../base/index.ts";
 import type { Identity, TlsFile } from "../pem/index.ts";
 import type { CertReloader } from "./cert-reloader.ts";
-import { lacksUsage, formatSubject } from "./certificate-names.ts";
+import { formatSubject, lacksUsage } from "./certificate-names.ts";
 import type { TlsFiles } from "./credentials.ts";
 import { expiryWarningDays } from "./limits.ts";
 
@@ -54,7 +54,10 @@ export function watchValidity(
   return { cancel: () => timer.cancel() };
 }
 
-function listValidityPeriods({ cert, clientCert, caBundle, revoked }: TlsFiles, { current }: CertReloader): ValidityPeriod[] {
+function listValidityPeriods(
+  { cert, clientCert, caBundle, revoked }: TlsFiles,
+  { current }: CertReloader,
+): ValidityPeriod[] {
   const all: ValidityPeriod[] = [];
   const add = (file: TlsFile | undefined, certificate: X509Certificate | undefined): void => {
     if (file === undefined || certificate === undefined) return;
@@ -99,7 +102,11 @@ function findUsageErrors(
   { current }: CertReloader,
   isMember: boolean,
 ): { readonly file: TlsFile; readonly text: string }[] {
-  const checkUsage = (file: TlsFile | undefined, identity: Identity | undefined, usage: "serverAuth" | "clientAuth") => {
+  const checkUsage = (
+    file: TlsFile | undefined,
+    identity: Identity | undefined,
+    usage: "serverAuth" | "clientAuth",
+  ) => {
     if (file === undefined || identity === undefined || !lacksUsage(identity.leaf, usage)) return [];
     const who = usage === "serverAuth" ? "connecting clients will reject" : "other members will reject";
     const subject = formatSubject(identity.leaf.subject);

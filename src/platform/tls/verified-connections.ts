@@ -1,5 +1,5 @@
 import type { TLSSocket } from "node:tls";
-import { checkRevoked, chainSerials } from "./admission.ts";
+import { chainSerials, checkRevoked } from "./admission.ts";
 import type { CertReloader } from "./cert-reloader.ts";
 
 /** Connections authenticated by a certificate: they are closed when it is revoked. */

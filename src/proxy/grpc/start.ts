@@ -7,12 +7,12 @@ import {
   compileSooner,
   internalErrorReporter,
   Log,
-  resolveListenUrl,
   Metrics,
   onReloadSignal,
   openListener,
   parseListenUrl,
   RealClock,
+  resolveListenUrl,
   runUntilStopped,
   SystemdNotify,
   surviveUncaughtErrors,
@@ -32,7 +32,7 @@ import { callHooks } from "./services/call-hooks.ts";
 import { memberListMethod, Registration } from "./services/members.ts";
 import { MessageLog } from "./services/message-log.ts";
 import { OwnedKeys } from "./services/owned-keys.ts";
-import { clusterTls, parseDiscoveryFlags, listenerTls, messageLimits, proxyGroup } from "./settings.ts";
+import { clusterTls, listenerTls, messageLimits, parseDiscoveryFlags, proxyGroup } from "./settings.ts";
 
 const listenSetting = "--listen-addr";
 
@@ -126,10 +126,10 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
   }
   await metrics.prepare();
   onReloadSignal(() => {
-    logger.info("received signal; reading the TLS files again", { signal: "SIGHUP" });
+    logger.info("received signal; reloading the TLS files", { signal: "SIGHUP" });
     void reloadFiles(cluster, flags.text("cert"), logger);
     tls?.reload().catch((error: unknown) => {
-      logger.error("cannot read the TLS files again", { error: String(error) });
+      logger.error("cannot reloaded the TLS files", { error: String(error) });
     });
   });
   const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });

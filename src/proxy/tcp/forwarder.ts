@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
 import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
 import { LogRateLimiter } from "../../platform/host/index.ts";
-import { formatAddress, type Endpoint, type Endpoints } from "./endpoints.ts";
+import { type Endpoint, type Endpoints, formatAddress } from "./endpoints.ts";
 import { gatewayLimits } from "./limits.ts";
 
 interface ForwarderDeps {

@@ -5,17 +5,17 @@ import { CliError, type CliInvocation, exitCodes, type FlagValues } from "../../
 import {
   internalErrorReporter,
   Log,
-  resolveListenUrl,
   openListener,
   parseHostPort,
   parseListenUrl,
   RealClock,
   RealRandom,
+  resolveListenUrl,
   runUntilStopped,
   SystemdNotify,
   surviveUncaughtErrors,
 } from "../../platform/host/index.ts";
-import { formatAddress, type Endpoint, Endpoints } from "./endpoints.ts";
+import { type Endpoint, Endpoints, formatAddress } from "./endpoints.ts";
 import { dial, Forwarder } from "./forwarder.ts";
 import { gatewayLimits } from "./limits.ts";
 

@@ -4,7 +4,7 @@ import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import type { MethodDescriptor } from "../../wire/protobuf/index.ts";
 import { authpb, etcdserverpb, services, v3lockpb } from "../../wire/protobuf/index.ts";
 import type { OperationResult } from "../core/index.ts";
-import { type Subject, extractSubject } from "./audit-line.ts";
+import { extractSubject, type Subject } from "./audit-line.ts";
 import { AuditLog } from "./audit-log.ts";
 import { recorded } from "./recorded-write.ts";
 import { openCall, serverCall } from "./testing/caller.ts";

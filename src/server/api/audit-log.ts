@@ -8,12 +8,12 @@ import {
   type ServerCall,
 } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { type AuditLine, type Subject, truncateName, extractSubject } from "./audit-line.ts";
+import { type AuditLine, extractSubject, type Subject, truncateName } from "./audit-line.ts";
+import { commonNameOf } from "./call-credentials.ts";
 import type { Gate } from "./gate.ts";
 import { ListSource } from "./long-lists.ts";
 import type { Caller, Exchange } from "./method.ts";
 import { ResponseSource } from "./response-source.ts";
-import { commonNameOf } from "./call-credentials.ts";
 
 const { WatchResponse } = etcdserverpb;
 const watchPath = services["etcdserverpb.Watch"].Watch.path;

@@ -5,8 +5,8 @@ import { beginLife, type Life, Machine, passTimeUntil } from "../../../test/sim/
 import { Metrics } from "../../platform/host/index.ts";
 import { anonymous } from "../../store/auth/index.ts";
 import { authpb, etcdserverpb } from "../../wire/protobuf/index.ts";
-import { Gate } from "./gate.ts";
 import { extractCredentials } from "./call-credentials.ts";
+import { Gate } from "./gate.ts";
 import { openCall } from "./testing/caller.ts";
 
 const { AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest, PutRequest } = etcdserverpb;

@@ -1,7 +1,7 @@
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { ClusterMember, Member } from "../core/index.ts";
-import { type Method, unary } from "./method.ts";
 import { tokenIn } from "./call-credentials.ts";
+import { type Method, unary } from "./method.ts";
 
 const {
   MemberAddResponse,
@@ -26,7 +26,9 @@ export function clusterService(member: Member): readonly Method[] {
       const message = etcdserverpb.Member.create({ id, peerUrls: added.member.peerUrls, isLearner });
       return MemberAddResponse.create({ ...responseFields(added.members), member: message });
     }),
-    unary(shapes.MemberRemove, async ({ id }) => MemberRemoveResponse.create(responseFields(await member.members.remove(id)))),
+    unary(shapes.MemberRemove, async ({ id }) =>
+      MemberRemoveResponse.create(responseFields(await member.members.remove(id))),
+    ),
     unary(shapes.MemberUpdate, async ({ id, peerUrls }) =>
       MemberUpdateResponse.create(responseFields(await member.members.update(id, peerUrls))),
     ),

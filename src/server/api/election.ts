@@ -1,7 +1,14 @@
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, v3electionpb } from "../../wire/protobuf/index.ts";
 import { type Member, pairOf, type RangeResult } from "../core/index.ts";
-import { candidateKey, createdAt, getOperation, oldestCandidate, putOperation, waitForPredecessors } from "./candidates.ts";
+import {
+  candidateKey,
+  createdAt,
+  getOperation,
+  oldestCandidate,
+  putOperation,
+  waitForPredecessors,
+} from "./candidates.ts";
 import type { Caller } from "./method.ts";
 import { recorded } from "./recorded-write.ts";
 

@@ -6,12 +6,12 @@
 
 import { type EtcdError, etcdError } from "../../platform/base/index.ts";
 import type { Counter, EtcdMetrics } from "../../platform/host/index.ts";
-import { type Identity, anonymous } from "../../store/auth/index.ts";
+import { anonymous, type Identity } from "../../store/auth/index.ts";
 import { type etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { requiredPermission } from "./access.ts";
-import type { Caller, Method } from "./method.ts";
 import { extractCredentials, tokenIn } from "./call-credentials.ts";
+import type { Caller, Method } from "./method.ts";
 
 const { Range } = services["etcdserverpb.KV"];
 const { Snapshot, Status } = services["etcdserverpb.Maintenance"];

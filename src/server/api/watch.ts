@@ -23,7 +23,8 @@ export function watchService(member: Member, limits?: Pick<UserLimits, "rejectio
       exchange.onMessage(({ createRequest, cancelRequest, progressRequest }) => {
         if (createRequest !== undefined) {
           const rejection =
-            checkWatchPermission(createRequest, { member, caller }) ?? formatGoError(limits?.rejectionOfWatch(caller, stream));
+            checkWatchPermission(createRequest, { member, caller }) ??
+            formatGoError(limits?.rejectionOfWatch(caller, stream));
           if (rejection === undefined) stream.create(createRequest);
           else stream.rejectCreate(rejection);
         } else if (cancelRequest !== undefined) stream.cancel(cancelRequest.watchId);

@@ -3,9 +3,9 @@ import { test } from "node:test";
 import {
   type DiscoveryService,
   discoverCluster,
-  TransientDiscoveryError,
   type Registration,
   type Registrations,
+  TransientDiscoveryError,
 } from "./discover-cluster.ts";
 import { fakeDeps } from "./testing/fake-deps.ts";
 

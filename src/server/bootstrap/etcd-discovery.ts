@@ -6,7 +6,12 @@ import { Client } from "../../client/core/index.ts";
 import { ClientError, type ClientOptions, TlsFileError } from "../../client/light/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
-import { type DiscoveryService, TransientDiscoveryError, type Registration, type Registrations } from "./discover-cluster.ts";
+import {
+  type DiscoveryService,
+  type Registration,
+  type Registrations,
+  TransientDiscoveryError,
+} from "./discover-cluster.ts";
 
 const { Range, Put } = services["etcdserverpb.KV"];
 const { Watch } = services["etcdserverpb.Watch"];
@@ -51,7 +56,9 @@ class EtcdDiscovery implements DiscoveryService {
   }
 
   async registrations(): Promise<Registrations> {
-    const { kvs, header } = await mapClientErrors(this.#client.unary(Range, RangeRequest.create(this.#members()), this.#call));
+    const { kvs, header } = await mapClientErrors(
+      this.#client.unary(Range, RangeRequest.create(this.#members()), this.#call),
+    );
     const prefixLength = this.#members().key.length;
     const members = kvs.map(
       ({ key, value, createRevision }): Registration => ({

@@ -4,7 +4,7 @@ import { etcdVersion, type LookupHost } from "../../platform/config/index.ts";
 import { type ClusterMember, compareMinors, parseVersion } from "../../store/membership/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
 import { type ListedMember, matchMembers } from "./match-members.ts";
-import { queryAll, type BootstrapQueries, type RunningCluster } from "./peer-queries.ts";
+import { type BootstrapQueries, queryAll, type RunningCluster } from "./peer-queries.ts";
 import { AddressBook } from "./same-urls.ts";
 
 /** Timeout for a member's response (etcd: GetClusterFromRemotePeers). */

@@ -7,7 +7,12 @@
 // has the service's position.
 import { redactCredentials } from "../../platform/base/index.ts";
 import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
-import { type DiscoveryService, TransientDiscoveryError, type Registration, type Registrations } from "./discover-cluster.ts";
+import {
+  type DiscoveryService,
+  type Registration,
+  type Registrations,
+  TransientDiscoveryError,
+} from "./discover-cluster.ts";
 
 /** Timeout for a response, except to a long poll. */
 const responseTimeoutMs = 30_000;
@@ -82,7 +87,10 @@ class UrlDiscovery implements DiscoveryService {
     this.#closing.abort();
   }
 
-  async #request(path: string, options: { method?: "PUT"; body?: URLSearchParams; isPoll?: true } = {}): Promise<DiscoveryResponse> {
+  async #request(
+    path: string,
+    options: { method?: "PUT"; body?: URLSearchParams; isPoll?: true } = {},
+  ): Promise<DiscoveryResponse> {
     const { isPoll, ...request } = options;
     const timeout = isPoll === true ? [] : [AbortSignal.timeout(responseTimeoutMs)];
     const signal = AbortSignal.any([this.#closing.signal, ...timeout]);

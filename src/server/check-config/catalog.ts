@@ -148,7 +148,7 @@ export const checkConfigCatalog = {
   "data-dir-upstream": (p: { path: string }) => ({
     severity: "problem",
     text: `${p.path} holds a member of upstream etcd`,
-    remedy: "import it with --import-official-data or etcdutl import; both keep the original",
+    remedy: "import it with --import-upstream-data or etcdutl import; both keep the original",
   }),
   "data-dir-import-pending": (p: { path: string }) => ({
     severity: "fine",

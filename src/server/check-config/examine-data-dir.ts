@@ -7,11 +7,11 @@ import {
   type Account,
   type DataDirReport,
   dataDirLockName,
-  isImportUnfinished,
+  findAccessError,
   inspectDataDir,
+  isImportUnfinished,
   memberPaths,
   type Right,
-  findAccessError,
 } from "../../platform/host/index.ts";
 import { storeDir } from "../service/index.ts";
 import { finding } from "./catalog.ts";

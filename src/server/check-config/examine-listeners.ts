@@ -3,7 +3,7 @@ import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { Finding } from "../../platform/base/index.ts";
 import { type EtcdUrl, plainListeners, type Settings, type TcpUrl, type UnixUrl } from "../../platform/config/index.ts";
-import { type Account, ListenError, type Listener, openListener, findAccessError } from "../../platform/host/index.ts";
+import { type Account, findAccessError, ListenError, type Listener, openListener } from "../../platform/host/index.ts";
 import { finding } from "./catalog.ts";
 
 interface Environment {

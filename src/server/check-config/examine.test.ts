@@ -116,7 +116,7 @@ test("a certificate and its key are checked together", async (t) => {
   assert.match(describe(examine({ certPem: "none" })).join(), /problem --cert-file f cannot be used: .*not PEM/);
   assert.match(
     describe(examine({ keyPem: good.certPem })).join(),
-    /problem --key-file f cannot be used: there is no private key in it, but CERTIFICATE/,
+    /problem --key-file f cannot be used: no private key found: the file contains CERTIFICATE/,
   );
   const elsewhere = [parseEtcdUrl("https://m2.example:2379"), parseEtcdUrl("https://10.0.0.2:1")];
   const foreign = examine(good, elsewhere);

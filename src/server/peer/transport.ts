@@ -6,7 +6,14 @@ import { logInternalErrors, type OnInternalError } from "../../wire/http2/index.
 import { EntryFrames } from "./codec/msgapp.ts";
 import { type PeerDialer, peerDialer, type SecureAgentMaker, UrlPicker } from "./http/client.ts";
 import type { PeerIdentity } from "./http/identity.ts";
-import { respondError, PeerLogLimiter, HttpServer, notFound, RequestError, type RequestListener } from "./http/server.ts";
+import {
+  HttpServer,
+  notFound,
+  PeerLogLimiter,
+  RequestError,
+  type RequestListener,
+  respondError,
+} from "./http/server.ts";
 import { remotesMax } from "./limits.ts";
 import { isAddressed, type PeerDirectory, serveMessage, serveProbe, serveStream } from "./messages/endpoints.ts";
 import { type LinkDeps, PeerLink, Pipeline } from "./messages/peer-link.ts";
@@ -255,12 +262,16 @@ class HttpTransport implements ServedTransport, PeerDirectory {
       return;
     }
     this.#deps.metrics.receiveFailed(formatHexId(sender));
-    this.#logLimiter.warn("dropped a Raft message whose sender or receiver does not match its stream", formatHexId(sender), {
-      "remote-peer-id": formatHexId(sender),
-      from: formatHexId(message.from),
-      to: formatHexId(message.to),
-      "message-type": message.type,
-    });
+    this.#logLimiter.warn(
+      "dropped a Raft message whose sender or receiver does not match its stream",
+      formatHexId(sender),
+      {
+        "remote-peer-id": formatHexId(sender),
+        from: formatHexId(message.from),
+        to: formatHexId(message.to),
+        "message-type": message.type,
+      },
+    );
   }
 
   /** Deferred, as the handler may be in a call to `send`. */

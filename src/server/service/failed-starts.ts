@@ -4,7 +4,14 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock } from "../../platform/base/index.ts";
 import { ConfigError, type Settings } from "../../platform/config/index.ts";
-import { exitWithSignal, keepAlive, type Log, onStopSignals, RealClock, SystemdNotify } from "../../platform/host/index.ts";
+import {
+  exitWithSignal,
+  keepAlive,
+  type Log,
+  onStopSignals,
+  RealClock,
+  SystemdNotify,
+} from "../../platform/host/index.ts";
 import { formatStartFailure } from "./start-failure.ts";
 import { openLog } from "./start-log.ts";
 

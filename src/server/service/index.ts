@@ -1,4 +1,4 @@
-export { FailedStarts, startServer, configErrorExitCode } from "./failed-starts.ts";
+export { configErrorExitCode, FailedStarts, startServer } from "./failed-starts.ts";
 export {
   isTls,
   type MemberTls,

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import type { Logger } from "../../platform/base/index.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
-import { pathExists, movedPeersPath } from "../../platform/host/index.ts";
+import { movedPeersPath, pathExists } from "../../platform/host/index.ts";
 import type { Member } from "../core/index.ts";
 import { MovedMembers } from "./moved-members.ts";
 

@@ -3,8 +3,8 @@ import {
   type Backend,
   findAside,
   isDamage,
-  openLevelBackend,
   moveAside,
+  openLevelBackend,
   removeTree,
 } from "../../store/backend/index.ts";
 import type { MemberDeps, StoreRecovery } from "../core/index.ts";

@@ -28,9 +28,9 @@ import { watchLimitsFile } from "../limits-file/index.ts";
 import {
   describeStart,
   type Environment,
+  findOtherMember,
   type MemberTls,
   openMemberTls,
-  findOtherMember,
   readSettingsFiles,
   startServer,
   storeDir,
@@ -59,10 +59,7 @@ const stopGraceMs = 300;
  * Runs a member until it is told to stop. Resolves when it serves, or if --discovery finds the cluster full and the
  * fallback is proxy.
  */
-export function runMember(
-  resolution: RunResolution,
-  environment: Environment,
-): Promise<undefined | "cluster is full"> {
+export function runMember(resolution: RunResolution, environment: Environment): Promise<undefined | "cluster is full"> {
   const { settings } = resolution;
   const start = { settings, env: environment.env, caller: "bin/run-member.ts" };
   return startServer(start, async ({ clock, log }) => {
@@ -83,7 +80,11 @@ export function runMember(
 
 async function serve(
   resolution: RunResolution,
-  { clock, log, surroundings: environment }: { readonly clock: Clock; readonly log: Log; readonly surroundings: Environment },
+  {
+    clock,
+    log,
+    surroundings: environment,
+  }: { readonly clock: Clock; readonly log: Log; readonly surroundings: Environment },
 ): Promise<void> {
   const { settings } = resolution;
   const logger = log.logger("bin/run-member.ts");

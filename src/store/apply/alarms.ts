@@ -19,7 +19,11 @@ export function applyAlarm(state: ReplicatedState, request: etcdserverpb.AlarmRe
 }
 
 /** Logs the change and updates the metric: operators look for alarms in every member's log and dashboard. */
-function reportAlarms({ logger, metrics }: ReplicatedState, change: "raised" | "disarmed", alarms: AlarmList): AlarmList {
+function reportAlarms(
+  { logger, metrics }: ReplicatedState,
+  change: "raised" | "disarmed",
+  alarms: AlarmList,
+): AlarmList {
   for (const { memberId, alarm } of alarms) {
     const name = enumName(AlarmType, alarm);
     const from = memberId.toString(16);

@@ -1,6 +1,6 @@
 // The requests that write keys: put, delete and transaction.
 import type { etcdserverpb, PlainPuts } from "../../wire/protobuf/index.ts";
-import { inKeyTxn, type KeyTxn, needsExisting, type ClientPresence, writePut } from "./key-txn.ts";
+import { type ClientPresence, inKeyTxn, type KeyTxn, needsExisting, writePut } from "./key-txn.ts";
 import type { KeySpace } from "./replicated-state.ts";
 import type { DeleteRangeResult, OperationResult, PutResult, TxnResult } from "./results.ts";
 import { begin, type Steps, type Unfinished } from "./steps.ts";
@@ -54,7 +54,11 @@ export function deleteRange(
 }
 
 /** What can fail on the chosen path is checked before anything is written, so that the transaction fails as a whole. */
-export function txn(space: KeySpace, request: TxnRequest, responding: ClientPresence): TxnResult | Unfinished<TxnResult> {
+export function txn(
+  space: KeySpace,
+  request: TxnRequest,
+  responding: ClientPresence,
+): TxnResult | Unfinished<TxnResult> {
   // Not an inline generator function: V8 would build a prototype and a hidden class for each request.
   return begin(inKeyTxn(space, responding, (keyTxn) => runTxn(space, keyTxn, request)));
 }

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { authpb, etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
-import { type AuthStore, loadAuthStore, type Need, anonymous } from "./auth-store.ts";
+import { type AuthStore, anonymous, loadAuthStore, type Need } from "./auth-store.ts";
 
 const { Permission, PermissionType, UserAddOptions } = authpb;
 const { AuthRoleGrantPermissionRequest, AuthUserAddRequest } = etcdserverpb;

@@ -1,4 +1,4 @@
 export * from "./backend.ts";
 export { isDamage } from "./damage.ts";
-export { openLevelBackend } from "./open-level.ts";
 export { findAside, moveAside, removeTree } from "./move-aside.ts";
+export { openLevelBackend } from "./open-level.ts";

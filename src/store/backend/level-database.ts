@@ -107,7 +107,8 @@ export class LevelDatabase implements LevelPort {
   snapshot(): LevelSnapshot {
     const snapshot = this.#database.snapshot();
     return {
-      iterate: (bounds) => this.#interruptibleIterator(this.#database.iterator({ ...bounds, ...iteratorOptions, snapshot })),
+      iterate: (bounds) =>
+        this.#interruptibleIterator(this.#database.iterator({ ...bounds, ...iteratorOptions, snapshot })),
       close: () => snapshot.close(),
     };
   }
@@ -129,7 +130,10 @@ export class LevelDatabase implements LevelPort {
 
   #trackIterator(iterator: LevelIterator): LevelIterator {
     this.#openIterators++;
-    return { nextv: (count) => iterator.nextv(count), close: () => iterator.close().finally(() => this.#iteratorClosed()) };
+    return {
+      nextv: (count) => iterator.nextv(count),
+      close: () => iterator.close().finally(() => this.#iteratorClosed()),
+    };
   }
 
   async clear(bounds: StoredBounds): Promise<void> {

@@ -13,7 +13,7 @@ import {
   parseVersion,
   versionRequest,
 } from "../membership/index.ts";
-import { type LogRequest, decodeLogRequest } from "../snapshot/index.ts";
+import { decodeLogRequest, type LogRequest } from "../snapshot/index.ts";
 import { newestSnapshot, openWal, SnapshotFiles, WalCorruptionError, WalMissingError } from "../wal/index.ts";
 import type { MemberTools } from "./data-dir.ts";
 import { copyFiles, exists } from "./new-directory.ts";
@@ -207,7 +207,10 @@ export function adaptEntry(
 }
 
 /** Upstream members from 3.6 on have no v2 store, and exit on v2 requests. Earlier ones know only one form. */
-function adaptV2KeyRequest({ request, isBesideRange }: Extract<LogRequest, { kind: "v2" }>, program: string): Buffer | undefined {
+function adaptV2KeyRequest(
+  { request, isBesideRange }: Extract<LogRequest, { kind: "v2" }>,
+  program: string,
+): Buffer | undefined {
   if (!isNewer("3.6.0", program)) return nothing;
   return isBesideRange ? Request.encode(request) : undefined;
 }

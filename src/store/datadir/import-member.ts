@@ -16,11 +16,18 @@ import type { Backend } from "../backend/index.ts";
 import { decodeConfChange, loadMembership, type MembershipStore } from "../membership/index.ts";
 import { adoptMembers, indexKey, readMeta, rebuildV2 } from "../snapshot/index.ts";
 import { loadV2Store, unixNs } from "../v2store/index.ts";
-import { startLogAtStoreIndex, type CopiedLog, clusterChangeIn, copyLog, adaptLog, lowerVersion } from "./copied-log.ts";
+import {
+  adaptLog,
+  type CopiedLog,
+  clusterChangeIn,
+  copyLog,
+  lowerVersion,
+  startLogAtStoreIndex,
+} from "./copied-log.ts";
 import { isFileLocked, type MemberTools } from "./data-dir.ts";
 import { exists, makeDirectory } from "./new-directory.ts";
 import { fillStore, firstTerm } from "./restore-member.ts";
-import { checkSameStore, openStoreFile, type VerifiedStore, type StoreFile } from "./store-file.ts";
+import { checkSameStore, openStoreFile, type StoreFile, type VerifiedStore } from "./store-file.ts";
 
 export interface MemberImport {
   /** Data directory of a stopped upstream member. It is only read. */
@@ -324,7 +331,7 @@ interface UpstreamInfo {
 
 /** Advice on importing the data described by `describeUpstreamData`. */
 export function importAdvice(dataDir: string): string {
-  return `import it with "etcdutl import ${dataDir} --data-dir <new directory>", or start with --import-official-data`;
+  return `import it with "etcdutl import ${dataDir} --data-dir <new directory>", or start with --import-upstream-data`;
 }
 
 /** Describes the content of the directory, in one line. */

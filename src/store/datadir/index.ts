@@ -1,24 +1,24 @@
 export { type CopiedLog, copyLog, isUsersV2Request } from "./copied-log.ts";
 export {
+  acquireDataDir,
   DataInUseError,
   findDataOwner,
   type MemberTools,
   memberTools,
   rejectLinksIn,
   stoppedMembers,
-  acquireDataDir,
   waitForDataDir,
 } from "./data-dir.ts";
 export { exportMember, writeStoreFile } from "./export-member.ts";
 export {
   describeUpstreamData,
+  importAdvice,
   importInPlace,
   importMember,
-  MemberHasRunError,
   looksJustRestored,
+  MemberHasRunError,
   type MemberImport,
   type MovedMember,
-  importAdvice,
 } from "./import-member.ts";
 export { copyDatabases, exists, isVacant, unfinishedPath } from "./new-directory.ts";
 export { openSnapshot, type TestRestore, testRestore } from "./open-snapshot.ts";

@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { actAs, memberPaths } from "../../platform/host/index.ts";
 import { openLevelBackend } from "../backend/index.ts";
 import { loadMembership } from "../membership/index.ts";
-import { findDataOwner, type MemberTools, memberTools, acquireDataDir } from "./data-dir.ts";
+import { acquireDataDir, findDataOwner, type MemberTools, memberTools } from "./data-dir.ts";
 import { writeStoreFile } from "./export-member.ts";
 import { copyDatabases, exists } from "./new-directory.ts";
 import { firstMembers, leftOutOfRestore, restoreMember } from "./restore-member.ts";
@@ -13,10 +13,10 @@ import {
   checkHash,
   checkSameStore,
   openStoreFile,
-  type VerifiedStore,
   type StoreFile,
   type StoreStatus,
   statusOf,
+  type VerifiedStore,
 } from "./store-file.ts";
 
 /**

@@ -3,7 +3,14 @@
 // learner also has `"maxLearners":<n>`, which upstream members ignore.
 import { raftpb } from "../../wire/protobuf/index.ts";
 import type { ClusterMember } from "./member.ts";
-import { encodeMember, parseBoolean, MembershipFormatError, memberFields, parseMember, parseObject } from "./member-json.ts";
+import {
+  encodeMember,
+  MembershipFormatError,
+  memberFields,
+  parseBoolean,
+  parseMember,
+  parseObject,
+} from "./member-json.ts";
 import type { ConfigurationChange } from "./membership-change.ts";
 
 const { ConfChange, ConfChangeType } = raftpb;

@@ -43,10 +43,10 @@ export { checkNotLastVoter } from "./validate-change.ts";
 export {
   clusterVersionOf,
   compareMinors,
-  hasV34Members,
-  isVersionDecided,
-  isNewer,
   formatMinorVersion,
+  hasV34Members,
+  isNewer,
+  isVersionDecided,
   parseVersion,
   type Version,
 } from "./version.ts";

@@ -5,7 +5,7 @@
 //   cluster           clusterVersion     3.5.0
 //   cluster           downgrade          {"target-version":"3.4.0","enabled":true}
 
-import { goJsonString, formatHexId } from "../../platform/base/index.ts";
+import { formatHexId, goJsonString } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { byId, type ClusterMember } from "./member.ts";
 import { decodeMember, encodeMember, parseBoolean, parseObject, parseString } from "./member-json.ts";

@@ -50,7 +50,10 @@ test("a written state has the same form as etcd's", () => {
   const theirs = JSON.parse(upstream);
   assert.deepEqual(shape(appliance.Root.Children[0]), shape(theirs.Root.Children[0]));
   assert.deepEqual(Object.keys(appliance), Object.keys(theirs));
-  assert.deepEqual(Object.keys(appliance.WatcherHub.EventHistory.Queue), Object.keys(theirs.WatcherHub.EventHistory.Queue));
+  assert.deepEqual(
+    Object.keys(appliance.WatcherHub.EventHistory.Queue),
+    Object.keys(theirs.WatcherHub.EventHistory.Queue),
+  );
 });
 
 /** A tree without its indexes, which count earlier writes. */

@@ -7,7 +7,7 @@
 //   /1                                   the keys of clients: see src/store/v2store
 //
 // Each node is {"Path","CreatedIndex","ModifiedIndex","ExpireTime","Value","Children"}; Children is null for a file.
-import { goJsonString, formatHexId } from "../../platform/base/index.ts";
+import { formatHexId, goJsonString } from "../../platform/base/index.ts";
 import { type ClusterMember, isStarted } from "./member.ts";
 import { encodeAttributes, encodeRaftAttributes } from "./member-json.ts";
 

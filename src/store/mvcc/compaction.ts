@@ -231,7 +231,9 @@ function collectSurvivors({ page, dead }: Source, survivors: Survivor[]): number
     const end = recordEnd(bytes, offset);
     const nextDead = dead[next];
     const isDead =
-      nextDead !== undefined && nextDead.main === recordMain(bytes, offset) && nextDead.sub === recordSub(bytes, offset);
+      nextDead !== undefined &&
+      nextDead.main === recordMain(bytes, offset) &&
+      nextDead.sub === recordSub(bytes, offset);
     if (isDead) next++;
     else survivors.push({ page, offset, end });
     offset = end;

@@ -1,8 +1,8 @@
 import { assert } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
 import type { Appended } from "./entry-table.ts";
-import { type KeyValueFields, keyValueBytes, tombstoneBytes, writeKeyValue, writeTombstone } from "./key-value.ts";
 import { IdTable } from "./id-table.ts";
+import { type KeyValueFields, keyValueBytes, tombstoneBytes, writeKeyValue, writeTombstone } from "./key-value.ts";
 import { Page, pageBytesMax, pageKey, pageKeyOf, recordHeaderBytes, writeRecordHeader } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
 import { compareRevisions, type Revision } from "./revision.ts";

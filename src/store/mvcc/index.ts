@@ -4,7 +4,7 @@ export { hashRevisionEntries } from "./hash.ts";
 export { decodeKeyValue, withoutValue } from "./key-value.ts";
 export { openStore } from "./mvcc-store.ts";
 export type { PageLease, PageRef } from "./page.ts";
-export { createRevisionImporter, revisionEntrySizes, revisionEntries } from "./revision-entries.ts";
+export { createRevisionImporter, revisionEntries, revisionEntrySizes } from "./revision-entries.ts";
 export { Slicer } from "./slicer.ts";
 export type { StoreOptions } from "./store-contract.ts";
 export * from "./store-contract.ts";

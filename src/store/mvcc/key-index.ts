@@ -1,5 +1,5 @@
 import { assert } from "../../platform/base/index.ts";
-import { type Appended, type EntryId, EntryTable, type CollectedRecord, type KeyVersion } from "./entry-table.ts";
+import { type Appended, type CollectedRecord, type EntryId, EntryTable, type KeyVersion } from "./entry-table.ts";
 import type { BatchedKey, KeyBatch } from "./key-batch.ts";
 import { aliveMark, KeyTree, staleMark, type TreePath } from "./key-tree.ts";
 import { payloadKeyEnd, payloadKeyStart } from "./key-value.ts";
@@ -127,7 +127,11 @@ export class KeyIndex {
   }
 
   /** Adds a key above all others. @param older see `EntryTable.older`; owned by the index from now on */
-  append(key: Key, written: Appended, { older, ...made }: KeyVersion & { readonly older: number[] | undefined }): EntryId {
+  append(
+    key: Key,
+    written: Appended,
+    { older, ...made }: KeyVersion & { readonly older: number[] | undefined },
+  ): EntryId {
     this.#located = undefined;
     this.tree.findAfterAll(key);
     const id = this.table.add(written, made);

@@ -1,6 +1,6 @@
+import { IdTable } from "./id-table.ts";
 import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 import { type NodeId, NodeMemory } from "./node-memory.ts";
-import { IdTable } from "./id-table.ts";
 import type { Key } from "./store-contract.ts";
 
 // Sorted keys, each with a number, in nodes of fixed size. The prefix that all keys of a node share is stored once, and

@@ -111,7 +111,9 @@ function checkComplete(
   { gatherer: recordCollector, index: { table } }: { readonly gatherer: RecordCollector; readonly index: KeyIndex },
 ): void {
   if (recordCollector.lastMain !== currentRevision) {
-    throw new IndexImageError(`it is for revision ${currentRevision}, but the pages end at ${recordCollector.lastMain}`);
+    throw new IndexImageError(
+      `it is for revision ${currentRevision}, but the pages end at ${recordCollector.lastMain}`,
+    );
   }
   for (const id of passed) {
     const newest = { main: table.mod(id), sub: table.sub(id) };

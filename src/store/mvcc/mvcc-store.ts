@@ -14,7 +14,7 @@ import { PageCache } from "./page-cache.ts";
 import { keyValueAt, readRange, readRevision } from "./range.ts";
 import { encodeEtcdRevision } from "./revision.ts";
 import { saveIndex } from "./saved-index.ts";
-import { Slicer, lowPrioritySliceMs } from "./slicer.ts";
+import { lowPrioritySliceMs, Slicer } from "./slicer.ts";
 import type {
   ChangesFound,
   ChangesLimits,

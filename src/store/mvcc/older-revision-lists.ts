@@ -1,5 +1,5 @@
-import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 import { IdTable } from "./id-table.ts";
+import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 
 // Most keys with earlier revisions have just one: a delete, or a put between two compactions. Such a list is two
 // numbers outside the JavaScript heap, so that the garbage collector does not scan a list for each of a million deleted

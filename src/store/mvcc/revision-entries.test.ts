@@ -7,7 +7,7 @@ import { RevisionPairError } from "./errors.ts";
 import { hashRevisionEntries } from "./hash.ts";
 import { openStore } from "./mvcc-store.ts";
 import { encodeEtcdRevision } from "./revision.ts";
-import { createRevisionImporter, revisionEntrySizes, revisionEntries } from "./revision-entries.ts";
+import { createRevisionImporter, revisionEntries, revisionEntrySizes } from "./revision-entries.ts";
 import type { Store } from "./store-contract.ts";
 import { EagerClock } from "./testing/eager-clock.ts";
 

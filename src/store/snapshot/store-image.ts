@@ -15,7 +15,7 @@ import type { ConfState } from "../../raft/index.ts";
 import { type BoltBucket, planBolt } from "../backend/bolt/index.ts";
 import { type BackendSnapshot, type Bucket, type BucketEntry, buckets, storedBuckets } from "../backend/index.ts";
 import { isNewer, storageVersionOf } from "../membership/index.ts";
-import { revisionEntrySizes, revisionEntries } from "../mvcc/index.ts";
+import { revisionEntries, revisionEntrySizes } from "../mvcc/index.ts";
 import { hasV2Keys } from "../v2store/index.ts";
 import { bigEndian, v2PositionKey } from "./file-meta.ts";
 

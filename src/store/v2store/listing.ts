@@ -1,5 +1,5 @@
 // The JSON of a node with those below it, a piece for each node.
-import { fieldsBeforeNodes, fieldsAfterNodes, type NodeView, secondsUntil } from "./event.ts";
+import { fieldsAfterNodes, fieldsBeforeNodes, type NodeView, secondsUntil } from "./event.ts";
 import { nodesPerTick } from "./limits.ts";
 import { childPath, compareText, isHiddenName } from "./paths.ts";
 import type { TreeNode } from "./tree.ts";

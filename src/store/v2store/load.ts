@@ -1,6 +1,6 @@
 import type { Backend, BackendSnapshot } from "../backend/index.ts";
+import { storedRecords, V2Persistence } from "./persistence.ts";
 import { V2Store, type V2StoreDeps } from "./store.ts";
-import { V2Persistence, storedRecords } from "./persistence.ts";
 
 interface LoadDeps extends Pick<V2StoreDeps, "nowNs"> {
   readonly backend: Pick<BackendSnapshot, "entries"> & Pick<Backend, "put" | "delete">;

@@ -8,11 +8,11 @@
 //
 // `Children` is null for a key. The node /0 holds member attributes. It is built from, and restored to, the membership.
 import type { Counts } from "./counts.ts";
-import { eventJson, type NodeView, parseTime, encodeJsonString, formatTime, type V2Event } from "./event.ts";
+import { encodeJsonString, eventJson, formatTime, type NodeView, parseTime, type V2Event } from "./event.ts";
 import { historyEvents } from "./limits.ts";
 import { childPath, keysRoot } from "./paths.ts";
-import type { V2Store } from "./store.ts";
 import type { StoredRecord } from "./persistence.ts";
+import type { V2Store } from "./store.ts";
 import type { TreeNode } from "./tree.ts";
 
 const never = "0001-01-01T00:00:00Z";

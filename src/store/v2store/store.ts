@@ -3,12 +3,12 @@ import { type CountName, type Counts, newCounts } from "./counts.ts";
 import { V2Error } from "./errors.ts";
 import type { Action, V2Event } from "./event.ts";
 import { Expirations } from "./expirations.ts";
-import { type WatchFilter, V2History } from "./history.ts";
+import { V2History, type WatchFilter } from "./history.ts";
 import { nodesPerTick } from "./limits.ts";
 import { type ListingOptions, toNodeView } from "./listing.ts";
 import { NodeSnapshot } from "./node-snapshot.ts";
 import { childPath, cleanPath, keysRoot, splitPath } from "./paths.ts";
-import type { V2Persistence, StoredRecord } from "./persistence.ts";
+import type { StoredRecord, V2Persistence } from "./persistence.ts";
 import { isNode, Tree, type TreeNode, walk } from "./tree.ts";
 import { type V2Watcher, Watchers } from "./watchers.ts";
 

@@ -3,9 +3,9 @@ import { dirname } from "node:path";
 import type { Disk } from "../../platform/base/index.ts";
 import type { Entry, HardState } from "../../raft/index.ts";
 import { segmentBytesDefault } from "./limits.ts";
-import { checkContents, type WalScan, type ReadWalOptions, readLog } from "./read-wal.ts";
+import { checkContents, type ReadWalOptions, readLog, type WalScan } from "./read-wal.ts";
 import { RecordEncoder } from "./record-encoder.ts";
-import { truncateTail, checkTail, type TailRepair } from "./tail-repair.ts";
+import { checkTail, type TailRepair, truncateTail } from "./tail-repair.ts";
 import { Wal, type WalOptions } from "./wal.ts";
 import { encodeSegmentHead, type LogPosition } from "./write-batch.ts";
 

@@ -10,7 +10,14 @@
 // Before anything is cut off, the whole segment is copied to `<name>.broken`, as etcd does.
 import { dirname } from "node:path";
 import type { Clock, Disk, DiskFile } from "../../platform/base/index.ts";
-import { findFrame, findNonZero, frameSignatureBytes, hasUnwrittenSector, isFrameConsistent, lastNonZero } from "./file-tail.ts";
+import {
+  findFrame,
+  findNonZero,
+  frameSignatureBytes,
+  hasUnwrittenSector,
+  isFrameConsistent,
+  lastNonZero,
+} from "./file-tail.ts";
 import { readSliceBytes, writeBytesMax } from "./limits.ts";
 import type { RecordFault, SegmentEnd } from "./segment-scan.ts";
 import { corruption } from "./segments.ts";

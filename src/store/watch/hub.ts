@@ -4,9 +4,9 @@ import { WatchEvent } from "./event.ts";
 import { WatchHistory } from "./history.ts";
 import { fragmentOverheadBytes, syncNotifyWatchersMax, watchersPerStep } from "./limits.ts";
 import { eventsResponse, fragmentedResponses, ResponseHeaders, type WatchIdentity } from "./response.ts";
-import { WatcherRegistry } from "./watcher-registry.ts";
 import { type WatchHost, type WatchSink, WatchStream } from "./stream.ts";
 import type { Watcher, WatchGroup, WatchOptions, WatchRange } from "./watcher.ts";
+import { WatcherRegistry } from "./watcher-registry.ts";
 
 interface WatchHubOptions {
   readonly store: Store;

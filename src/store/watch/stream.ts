@@ -3,8 +3,8 @@ import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { watchersPerStep, watchersPerStreamMax } from "./limits.ts";
 import { parseWatch, type WatchSpec } from "./request.ts";
 import { encodeWatchIdField, noWatchId, type ResponseHeaders, type WatchPieces } from "./response.ts";
-import type { WatcherRegistry } from "./watcher-registry.ts";
 import type { Watcher, WatcherStream } from "./watcher.ts";
+import type { WatcherRegistry } from "./watcher-registry.ts";
 
 /**
  * Receives the responses of one stream, in order. `send` always accepts the response, returns false if the client is

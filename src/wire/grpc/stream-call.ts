@@ -2,7 +2,7 @@ import { assert } from "../../platform/base/index.ts";
 import type { Http2Stream, StreamReceiver } from "../http2/index.ts";
 import { Call, type CallContext, type CallHead, type ServerCall } from "./call.ts";
 import { decodeFailure } from "./decode-failure.ts";
-import { gzipBytesMax, compressMessage } from "./gzip.ts";
+import { compressMessage, gzipBytesMax } from "./gzip.ts";
 import { MessageAssembler, tooManyUnfinished } from "./message-assembler.ts";
 import {
   type MessageCodec,

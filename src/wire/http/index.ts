@@ -1,8 +1,8 @@
 export {
   type AccessRules,
-  preflightResponse,
   corsHeaders,
   hostRejection,
+  preflightResponse,
   withAccessRules,
 } from "./access-rules.ts";
 export { errorResponse } from "./gateway/errors.ts";

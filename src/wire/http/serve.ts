@@ -226,7 +226,11 @@ function drained(outgoing: ServerResponse): Promise<void> {
 
 function fromHttp2(
   head: RequestHead,
-  { stream, body, outlet }: { readonly stream: Http2Stream; readonly body: Http2Body; readonly outlet: Http2ResponseWriter },
+  {
+    stream,
+    body,
+    outlet,
+  }: { readonly stream: Http2Stream; readonly body: Http2Body; readonly outlet: Http2ResponseWriter },
 ): HttpRequest {
   return {
     method: head.method,

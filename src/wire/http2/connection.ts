@@ -16,8 +16,8 @@ import type { RequestHead } from "./request-head.ts";
 import { type RequestHandler, Requests } from "./requests.ts";
 import { Sender, type SenderHost } from "./sender.ts";
 import { decodeSettings, encodeSettings } from "./settings.ts";
-import type { TickLimiter } from "./tick-limiter.ts";
 import type { Http2Stream } from "./stream.ts";
+import type { TickLimiter } from "./tick-limiter.ts";
 import { ConnectionTimeouts } from "./timeouts.ts";
 
 /** A frame counts as one more frame per this many bytes: it may hold a transaction of a hundred puts. */

@@ -4,22 +4,11 @@ export { Http2Connection } from "./connection.ts";
 export { ConnectionError, ErrorCode, errorName } from "./error-code.ts";
 export {
   clientPreface,
-  defaultFrameBytes,
   Flag,
   FrameType,
-  frameHeaderBytes,
-  initialWindowBytes,
-  maxStreamId,
-  maxWindowBytes,
-  putFrameHead,
-  putUint32,
   SettingId,
-  uint31,
-  uint32,
 } from "./frame.ts";
-export { FrameReader, type FrameSink } from "./frame-reader.ts";
-export { HeaderAssembly } from "./header-assembly.ts";
-export { HpackDecoder } from "./hpack-decoder.ts";
+export { FrameReader } from "./frame-reader.ts";
 export {
   ConstantHeaders,
   type HeaderPair,

@@ -130,5 +130,8 @@ export function readPlainPuts(
     at = operationEnd;
   }
   if (keys.count === 0) return undefined;
-  return new PlainPuts({ bytes, start, end }, { keys: keys.keys, values, hasDuplicateKey: keys.hasDuplicates, pairBytes });
+  return new PlainPuts(
+    { bytes, start, end },
+    { keys: keys.keys, values, hasDuplicateKey: keys.hasDuplicates, pairBytes },
+  );
 }

@@ -1,6 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type AnyCodec, etcdserverpb, mvccpb, ProtobufError, type ProtobufErrorReason, Reader, raftpb } from "./index.ts";
+import {
+  type AnyCodec,
+  etcdserverpb,
+  mvccpb,
+  ProtobufError,
+  type ProtobufErrorReason,
+  Reader,
+  raftpb,
+} from "./index.ts";
 
 function assertRejected(
   codec: AnyCodec,

@@ -9,7 +9,7 @@ import { status } from "@grpc/grpc-js";
 import { openBackupDirectory } from "../../../src/admin/backup/backup-directory.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
-import { unaryHandler, FakeServer, Rejection, streaming } from "../../../src/client/core/testing/fake-server.ts";
+import { FakeServer, Rejection, streaming, unaryHandler } from "../../../src/client/core/testing/fake-server.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";

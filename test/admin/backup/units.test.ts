@@ -25,7 +25,7 @@ test("backups of a further member differ only in its name and its files", () => 
     return linesOf(unit).filter((line) => !others.includes(line));
   };
   assert.deepEqual(differing("etcd-backup@.service", "etcd-backup.service"), [
-    "Description=Backup of etcd, tried by a restore (etcd-appliance), member %i",
+    "Description=Verified backup of etcd (etcd-appliance), member %i",
     "Wants=network-online.target etcd-backup-changes@%i.service",
     "After=network-online.target etcd@%i.service",
     "Environment=ETCD_BACKUP_DIRECTORY=/var/lib/etcd-backup/%i",
@@ -40,7 +40,7 @@ test("backups of a further member differ only in its name and its files", () => 
     "Wants=etcd-backup-changes@%i.service",
   ]);
   assert.deepEqual(differing("etcd-backup-changes@.service", "etcd-backup-changes.service"), [
-    "Description=Changes of etcd between its backups (etcd-appliance), member %i",
+    "Description=Continuous backup of etcd (etcd-appliance), member %i",
     "After=network-online.target etcd@%i.service etcd-backup@%i.service",
     "PartOf=etcd-backup@%i.timer",
     "Environment=ETCD_BACKUP_DIRECTORY=/var/lib/etcd-backup/%i",

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
-import { waitForClusterVersion, applianceMinor } from "../../support/cluster/versions.ts";
+import { applianceMinor, waitForClusterVersion } from "../../support/cluster/versions.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { etcdctlOf } from "./session.ts";
@@ -174,7 +174,9 @@ exit 0
 `;
 
 test("the appliance's etcdctl enables and cancels a downgrade", async () => {
-  const said = await Cluster.with(threeOf("appliance"), (cluster) => makeRoom(cluster, { tool: "appliance", minor: applianceMinor }));
+  const said = await Cluster.with(threeOf("appliance"), (cluster) =>
+    makeRoom(cluster, { tool: "appliance", minor: applianceMinor }),
+  );
   assert.equal(said, madeRoom);
 });
 

@@ -70,7 +70,7 @@ for (const kind of servers) {
         statuses.push(stdout);
       }
     }
-    assert.deepEqual(await readdir(directory), ["ours.db", "upstream.db"]);
+    assert.deepEqual(await readdir(directory), ["appliance.db", "upstream.db"]);
     assert.match(statuses[0]!, /^[0-9a-f]+, 4, \d+, \d+ kB\n$/);
     assert.deepEqual(new Set(statuses).size, 1, statuses.join(""));
   });
@@ -214,7 +214,7 @@ for (const kind of servers) {
     const findings: { severity: string; text: string }[] = JSON.parse(stdout);
     assert.equal(exit, 0);
     const texts = findings.map(({ text }) => text);
-    assert.ok(texts.includes("a quorum answers, and all that were asked follow one leader"), stdout);
+    assert.ok(texts.includes("the cluster has a quorum, and all queried members follow the same leader"), stdout);
     assert.ok(texts.includes("no alarm is raised"), stdout);
     assert.ok(
       texts.some((text) => text.startsWith("only one member:")),
@@ -222,6 +222,6 @@ for (const kind of servers) {
     );
     const dead = await run("appliance", "127.0.0.1:1", ["doctor", "--command-timeout=200ms"]);
     assert.equal(dead.exit, 1);
-    assert.match(dead.stdout, /^problem {2}127\.0\.0\.1:1: does not answer/m);
+    assert.match(dead.stdout, /^problem {2}127\.0\.0\.1:1: does not respond/m);
   });
 }

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { type CertificateFiles, TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { etcdVersion } from "../../../src/platform/base/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
-import { waitForClusterVersion, applianceMinor } from "../../support/cluster/versions.ts";
+import { applianceMinor, waitForClusterVersion } from "../../support/cluster/versions.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
 import { requireUpstream, upstreamMinor, upstreamVersion } from "../../support/upstream.ts";
@@ -41,7 +41,7 @@ async function diagnose(endpoints: readonly string[], flags: readonly string[]):
  */
 function faults({ findings }: Diagnosis): string[] {
   return findings
-    .filter(({ severity, text }) => severity !== "fine" && !/ takes (up to|more)/.test(text))
+    .filter(({ severity, text }) => severity !== "fine" && !/^(WAL fsync|backend commit) p99 /.test(text))
     .map(({ severity, about, text }) => `${severity} ${about}: ${text}`);
 }
 const noBackup = "note backups: their age is unknown";
@@ -57,14 +57,14 @@ test("the doctor finds a healthy cluster, and reports on its backups", async (t)
     assert.equal(unknown.exit, 0);
     const said = unknown.findings.map(({ text }) => text);
     for (const text of [
-      "a quorum answers, and all that were asked follow one leader",
-      "3 voting members survive the failure of 1",
+      "the cluster has a quorum, and all queried members follow the same leader",
+      "3 voting members tolerate 1 failure",
       "no alarm is raised",
       "clocks agree, to the second",
     ]) {
       assert.ok(said.includes(text), text);
     }
-    assert.equal(said.filter((text) => text.startsWith("syncing the log takes up to")).length, 3);
+    assert.equal(said.filter((text) => text.startsWith("WAL fsync p99 is")).length, 3);
 
     const none = await diagnose(cluster.endpoints, [`--backup=${directory}`]);
     assert.deepEqual(faults(none), [`problem backups: there is no snapshot file at ${directory}`]);
@@ -87,7 +87,7 @@ test("the doctor finds missing members and a lost quorum", async () => {
     const quick = ["--command-timeout=1s"];
     await third!.stop();
     await cluster.leader();
-    const silent = (endpoint: string) => `problem ${endpoint}: does not answer: context deadline exceeded`;
+    const silent = (endpoint: string) => `problem ${endpoint}: does not respond: context deadline exceeded`;
     const one = await diagnose(endpoints, quick);
     assert.deepEqual(faults(one), [silent(third!.endpoint), noBackup]);
     assert.equal(one.exit, 1);
@@ -97,18 +97,14 @@ test("the doctor finds missing members and a lost quorum", async () => {
       silent(`http://${third!.endpoint}`),
     ]);
     const alone = await diagnose([first!.endpoint], quick);
-    assert.deepEqual(faults(alone), ["note cluster: 2 of 3 members were not asked", noBackup]);
+    assert.deepEqual(faults(alone), ["note cluster: 2 of 3 members were not queried", noBackup]);
 
     await second!.stop();
     const two = await diagnose(endpoints, quick);
     assert.equal(two.exit, 1);
     assert.deepEqual(
       faults(two).filter((fault) => fault.startsWith("problem") && !fault.includes("no leader")),
-      [
-        "problem cluster: no quorum answers: context deadline exceeded",
-        silent(second!.endpoint),
-        silent(third!.endpoint),
-      ],
+      ["problem cluster: no quorum: context deadline exceeded", silent(second!.endpoint), silent(third!.endpoint)],
     );
   });
 });
@@ -119,9 +115,9 @@ test("the doctor finds members of another version", async (t) => {
   await Cluster.with({ members }, async (cluster) => {
     await waitForClusterVersion(cluster, `3.${Math.min(upstreamMinor(), applianceMinor)}.0`);
     const { exit, findings } = await diagnose(cluster.endpoints, []);
-    const skew = findings.find(({ text }) => text.startsWith("members are of versions"));
+    const skew = findings.find(({ text }) => text.startsWith("members run different versions"));
     const versions = [upstreamVersion(), etcdVersion].sort().join(", ");
-    assert.equal(skew!.text, `members are of versions ${versions}`);
+    assert.equal(skew!.text, `members run different versions: ${versions}`);
     assert.equal(skew!.severity, "warning");
     assert.match(skew!.remedy!, /finish the upgrade/);
     assert.equal(exit, 0);
@@ -143,19 +139,19 @@ test("the doctor finds certificates that expire soon, the servers' and its own",
   const endpoint = `https://${place.endpoint}`;
   const day = new Date(Date.now() + soon.toSeconds * 1_000).toISOString().slice(0, 10);
   const flagsOf = ({ cert, key }: CertificateFiles) => [`--cacert=${ca.caFile}`, `--cert=${cert}`, `--key=${key}`];
-  const ends = (what: string) => `${what} ends in 10 days, on ${day}`;
+  const ends = (what: string) => `${what} expires in 10 days, on ${day}`;
   const diagnosis = await diagnose([endpoint], flagsOf(ending));
-  const warnings = diagnosis.findings.filter(({ text }) => / ends in /.test(text));
+  const warnings = diagnosis.findings.filter(({ text }) => / expires in /.test(text));
   assert.deepEqual(
     warnings.map(({ severity, about, text }) => `${severity} ${about}: ${text}`),
     [
       `warning ${endpoint}: ${ends("its certificate")}`,
       `warning etcdctl: ${ends(`the certificate ${ending.cert}`)}`,
       // The test's CA expires in an hour.
-      `warning etcdctl: the certificate ${ca.caFile} ends in 0 days, on ${new Date(Date.now() + hourMs).toISOString().slice(0, 10)}`,
+      `warning etcdctl: the certificate ${ca.caFile} expires in 0 days, on ${new Date(Date.now() + hourMs).toISOString().slice(0, 10)}`,
     ],
   );
   for (const { remedy } of warnings) assert.match(remedy!, /renew/);
   const careless = await diagnose([endpoint], [...flagsOf(client), "--insecure-skip-tls-verify"]);
-  assert.match(faults(careless).join("\n"), /warning etcdctl: takes any certificate/);
+  assert.match(faults(careless).join("\n"), /warning etcdctl: server certificates are not verified/);
 });

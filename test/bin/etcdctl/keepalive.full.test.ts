@@ -53,7 +53,10 @@ test("a watch leaves a silent connection after the keepalive time and timeout", 
 test("for a lease that they cannot renew, both etcdctl only report that it is gone", async (t) => {
   if (requireUpstream(t, "etcdctl") === undefined) return;
   const words = ["lease", "keep-alive", "1", `--endpoints=${await freeAddress()}`];
-  const [upstream, appliance] = await Promise.all([etcdctlOf.upstream(words, { env }), etcdctlOf.appliance(words, { env })]);
+  const [upstream, appliance] = await Promise.all([
+    etcdctlOf.upstream(words, { env }),
+    etcdctlOf.appliance(words, { env }),
+  ]);
   const stdout = "lease 0000000000000001 expired or revoked.\n";
   assert.deepEqual(upstream, { stdout, stderr: "", exit: 0 });
   assert.deepEqual(appliance, upstream);

@@ -223,7 +223,11 @@ async function transcript(tool: ServerKind, kind: ServerKind, scenario: Scenario
 for (const scenario of scenarios) {
   test(`etcdctl 3.${scenario.since}: ${scenario.name}`, async (t) => {
     if (requireUpstream(t, "etcd") === undefined) return;
-    assert.equal(await transcript("appliance", "appliance", scenario), scenario.told, "the appliance's etcdctl on the appliance");
+    assert.equal(
+      await transcript("appliance", "appliance", scenario),
+      scenario.told,
+      "the appliance's etcdctl on the appliance",
+    );
     assert.equal(
       await transcript("appliance", "upstream", scenario),
       scenario.told,

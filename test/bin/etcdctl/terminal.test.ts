@@ -164,7 +164,10 @@ for (const scene of selected) {
     for (const name of ["python3", "etcd", "etcdctl"] as const) {
       if (requireUpstream(t, name) === undefined) return;
     }
-    const [upstream, appliance] = await Promise.all([onOwnServer(t, "upstream", scene), onOwnServer(t, "appliance", scene)]);
+    const [upstream, appliance] = await Promise.all([
+      onOwnServer(t, "upstream", scene),
+      onOwnServer(t, "appliance", scene),
+    ]);
     assert.deepEqual(appliance, upstream);
     assert.ok(appliance.isShowing, "the terminal shows again what is typed");
     assert.doesNotMatch(appliance.screen, /secret|secrex|wrong|new\n|other/);

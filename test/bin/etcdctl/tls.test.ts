@@ -47,7 +47,7 @@ after(() => rm(identity.directory, { recursive: true, force: true }));
 /** Upstream etcdctl reads any PEM block; the appliance's names the file without a block of the required kind. */
 function withoutKindOfBlock(text: string): string {
   return text.replace(
-    /^Error: (x509: malformed tbs certificate|tls: failed to find certificate PEM data .*|Cannot use .*: there is no (certificate|private key) in it, but .*)$/gm,
+    /^Error: (x509: malformed tbs certificate|tls: failed to find certificate PEM data .*|Cannot use .*: no (certificate|private key) found: the file contains .*)$/gm,
     "Error: <another kind of PEM block>",
   );
 }

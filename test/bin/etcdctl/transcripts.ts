@@ -37,7 +37,7 @@ export async function runScenario(
   }
 }
 
-/** The contents of the file for the version that ETCD_OFFICIAL selects. */
+/** The contents of the file for the version that ETCD_UPSTREAM selects. */
 export async function recordEtcdctl(): Promise<string> {
   const sections: string[] = [];
   for (const scenario of recordedScenarios) {

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { runEtcdutl } from "../../../src/bin/etcdutl/index.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
-import { memberTools, acquireDataDir } from "../../../src/store/datadir/data-dir.ts";
+import { acquireDataDir, memberTools } from "../../../src/store/datadir/data-dir.ts";
 import { firstMembers, restoreMember } from "../../../src/store/datadir/restore-member.ts";
 import { openStoreFile } from "../../../src/store/datadir/store-file.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";

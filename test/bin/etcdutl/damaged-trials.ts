@@ -12,7 +12,7 @@ import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { damaged } from "./damaged-file.ts";
-import { etcdutl, type EtcdutlResult } from "./etcdutl.ts";
+import { type EtcdutlResult, etcdutl } from "./etcdutl.ts";
 
 const { DeleteRangeRequest, LeaseGrantRequest, PutRequest } = etcdserverpb;
 const { DeleteRange, Put } = services["etcdserverpb.KV"];

@@ -12,8 +12,8 @@ import { etcdutl, etcdutlOutput, startOn } from "./etcdutl.ts";
 test("the store that came with a snapshot is imported if the member's own ends before it", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const dir = await temporaryDirectory(t);
-  const [old, appliance, crashed, reference, imported] = ["old", "appliance", "crashed", "reference", "imported"].map((name) =>
-    join(dir, name),
+  const [old, appliance, crashed, reference, imported] = ["old", "appliance", "crashed", "reference", "imported"].map(
+    (name) => join(dir, name),
   );
   const before = await startOn(t, "upstream", old!);
   await before.client.fill(new SeededRandom(3), { keys: 10, leases: [7n] });

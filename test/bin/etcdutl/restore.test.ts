@@ -71,7 +71,15 @@ test("a member restored from an upstream file serves its data, and its own file 
   if (found === undefined) return;
   const { dir, path, hash } = found;
   const [appliance, exported, theirs] = ["appliance", "exported", "theirs"].map((name) => join(dir, name));
-  const restored = await etcdutl("snapshot", "restore", path, "--data-dir", appliance!, "--skip-hash-check", ...sameMember);
+  const restored = await etcdutl(
+    "snapshot",
+    "restore",
+    path,
+    "--data-dir",
+    appliance!,
+    "--skip-hash-check",
+    ...sameMember,
+  );
   assert.equal(restored.exit, 0, restored.stderr);
   assert.match(restored.stderr, new RegExp(`^restoring official.db: revision ${hash.revision}, `));
   const { server, client } = await startOn(t, "appliance", appliance!);
@@ -84,7 +92,7 @@ test("a member restored from an upstream file serves its data, and its own file 
   await server.stop();
 
   await etcdutlOutput("export", appliance!, "--data-dir", exported!);
-  const file = await storeOf(exported!, join(dir, "ours.db"));
+  const file = await storeOf(exported!, join(dir, "appliance.db"));
   await assertSameStatus(file);
   await upstreamTool("restore", file, "--data-dir", theirs!, "--skip-hash-check", ...sameMember);
   const { client: upstream } = await startOn(t, "upstream", theirs!);

@@ -60,9 +60,12 @@ test("a running cluster with TLS and users is queried for the revisions that wou
   const restored = await etcdutl(...restore, ...secure, "--user", "root:secret");
   assert.equal(restored.exit, 0, restored.stderr);
   assert.match(restored.stderr, /^the running cluster is at revision 5: /m);
-  const byCtl = await etcdctlOf.appliance([...restore, ...secure, "--user", "root:secret", "--data-dir", `${target}-2`], {
-    env: { ETCDCTL_API: "3" },
-  });
+  const byCtl = await etcdctlOf.appliance(
+    [...restore, ...secure, "--user", "root:secret", "--data-dir", `${target}-2`],
+    {
+      env: { ETCDCTL_API: "3" },
+    },
+  );
   assert.equal(byCtl.exit, 0, byCtl.stderr);
   assert.match(byCtl.stderr, /^the running cluster is at revision 5: /m);
 });

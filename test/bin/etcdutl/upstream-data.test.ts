@@ -44,7 +44,7 @@ test("the data is reported and left alone unless an import is requested; then th
     ["member"],
   );
 
-  const server = await appliance(dir, "--import-official-data");
+  const server = await appliance(dir, "--import-upstream-data");
   const client = new Filler(server.endpoint);
   t.after(async () => {
     client.close();
@@ -81,11 +81,11 @@ test("data that upstream's restore has just created starts as it is, but not aft
   const lived = await restore("lived");
   const { server } = await startOn(t, "upstream", lived);
   await server.stop();
-  await assert.rejects(appliance(lived), /holds a member of upstream etcd .*--import-official-data/);
+  await assert.rejects(appliance(lived), /holds a member of upstream etcd .*--import-upstream-data/);
   assert.deepEqual(await readdir(join(lived, "member")), ["snap", "wal"]);
   const old = join(directory, "old-log");
   await cp(join(lived, "member", "wal"), old, { recursive: true });
-  const mixed = ["--import-official-data", "--wal-dir", old];
+  const mixed = ["--import-upstream-data", "--wal-dir", old];
   await assert.rejects(appliance(await restore("mixed"), ...mixed), /another one next to the backend/);
 });
 
@@ -94,10 +94,10 @@ test("a separate WAL directory is imported in place, and the original kept besid
   const found = await upstreamDir(t, "--wal-dir", wal);
   if (found === undefined) return;
   const { dir, hash } = found;
-  await assert.rejects(appliance(dir, "--import-official-data"), /no such file or directory.*wal/);
+  await assert.rejects(appliance(dir, "--import-upstream-data"), /no such file or directory.*wal/);
   assert.deepEqual((await readdir(dir)).sort(), [".lock", "member"].sort());
   const flags = ["--wal-dir", wal];
-  const first = await startOn(t, "appliance", dir, [...flags, "--import-official-data"]);
+  const first = await startOn(t, "appliance", dir, [...flags, "--import-upstream-data"]);
   assert.deepEqual(await first.client.hash(), hash);
   await first.client.fill(new SeededRandom(9), { keys: 10, leases: [9n] });
   const later = await first.client.hash();

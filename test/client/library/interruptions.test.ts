@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
 import { Client } from "../../../src/client/library/index.ts";
 import { requireUpstream } from "../../support/upstream.ts";
-import { connect, longTimeout, startFixture, formatEvent, startSilentServer, take } from "./interrupted-clients.ts";
+import { connect, formatEvent, longTimeout, startFixture, startSilentServer, take } from "./interrupted-clients.ts";
 
 for (const kind of ["upstream", "appliance"] as const) {
   const isMissing = (t: TestContext) => kind === "upstream" && requireUpstream(t, "etcd") === undefined;

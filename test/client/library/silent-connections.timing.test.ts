@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { CuttingProxy } from "../../../src/client/core/testing/cutting-proxy.ts";
 import { requireUpstream } from "../../support/upstream.ts";
-import { connect, cutOff, startFixture, formatEvent, take } from "./interrupted-clients.ts";
+import { connect, cutOff, formatEvent, startFixture, take } from "./interrupted-clients.ts";
 
 for (const kind of ["upstream", "appliance"] as const) {
   test(`connections that fall silent, against the server "${kind}"`, { concurrency: true }, async (t) => {

@@ -112,7 +112,7 @@ for (const kind of ["appliance", "upstream"] as const) {
     test("doctor reports its findings", async (t) => {
       if (isMissing(t)) return;
       const { findings } = await page.json<{ findings: { text: string }[] }>("api/doctor", { body: {} });
-      assert.ok(findings.some(({ text }) => text.startsWith("a quorum answers")));
+      assert.ok(findings.some(({ text }) => text.startsWith("the cluster has a quorum")));
     });
   });
 }

@@ -6,7 +6,10 @@ import { freeAddress } from "../../support/addresses.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 
-export async function startMember(extraArgs: readonly string[] = [], kind: ServerKind = "appliance"): Promise<TestServer> {
+export async function startMember(
+  extraArgs: readonly string[] = [],
+  kind: ServerKind = "appliance",
+): Promise<TestServer> {
   const addresses = { client: await freeAddress(), peer: await freeAddress() };
   return TestServer.start(kind, extraArgs, { listen: addresses, advertised: addresses });
 }
@@ -39,7 +42,12 @@ export class ServedPage {
 }
 
 /** Calls the JSON gateway. */
-export async function callApi<T = unknown>(endpoint: string, path: string, request: object, token?: string): Promise<T> {
+export async function callApi<T = unknown>(
+  endpoint: string,
+  path: string,
+  request: object,
+  token?: string,
+): Promise<T> {
   const response = await fetch(`http://${endpoint}/v3/${path}`, {
     method: "POST",
     body: JSON.stringify(request),

@@ -5,7 +5,7 @@ import { copyFile } from "node:fs/promises";
 import { test } from "node:test";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { addUsers, UserClient, toVerdict } from "../../server/auth/support/users.ts";
+import { addUsers, toVerdict, UserClient } from "../../server/auth/support/users.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";

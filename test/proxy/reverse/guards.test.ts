@@ -44,7 +44,9 @@ async function overWebsocket(url: string, request: string): Promise<string> {
 
 test("a proxy treats names of Object's properties as unknown methods, and forwards nothing from its metrics URL", async (t) => {
   const metrics = await freeAddress();
-  const { proxy } = await startProxiedServer(t, "appliance", { proxyArgs: ["--listen-metrics-urls", `http://${metrics}`] });
+  const { proxy } = await startProxiedServer(t, "appliance", {
+    proxyArgs: ["--listen-metrics-urls", `http://${metrics}`],
+  });
   const session = connectHttp2(t, proxy.endpoint);
   for (const path of ["/constructor/Range", "/__proto__/Range", "/toString/x", `${Range.path}/x`]) {
     assert.equal(await grpcStatus(openGrpc(session, path), empty), unimplemented, path);
@@ -61,7 +63,10 @@ test("a proxy treats names of Object's properties as unknown methods, and forwar
 });
 
 test("a read-only proxy forwards only what its allow-list names", async (t) => {
-  const { server, proxy } = await startProxiedServer(t, "appliance", { args: ["--enable-v2"], proxyArgs: ["--proxy=readonly"] });
+  const { server, proxy } = await startProxiedServer(t, "appliance", {
+    args: ["--enable-v2"],
+    proxyArgs: ["--proxy=readonly"],
+  });
 
   await t.test("websockets", async () => {
     const root = `ws://${proxy.endpoint}/v3`;

@@ -59,7 +59,11 @@ test("plain HTTP gets the responses of upstream etcd's own proxy", async (t) => 
   if (requireUpstream(t, "etcd") === undefined) return;
   const peer = await freeAddress();
   const place = { client: await freeAddress(), peer };
-  const { proxy } = await startProxiedServer(t, "upstream", { place, args: ["--enable-v2"], proxyArgs: ["--proxy=readonly"] });
+  const { proxy } = await startProxiedServer(t, "upstream", {
+    place,
+    args: ["--enable-v2"],
+    proxyArgs: ["--proxy=readonly"],
+  });
   const upstream = await freeAddress();
   const dataDir = await mkdtemp(join(fastDataParent, "etcd-proxy-"));
   const process = new EtcdProcess([

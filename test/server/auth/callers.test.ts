@@ -12,7 +12,7 @@ import {
 } from "../../../src/wire/protobuf/index.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
-import { startUsers, UserClient, type Verdict, toVerdict } from "./support/users.ts";
+import { startUsers, toVerdict, UserClient, type Verdict } from "./support/users.ts";
 
 const {
   AuthRoleAddRequest,

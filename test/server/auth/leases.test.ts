@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../../src/wire/protobuf/index.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
-import { startUsers, type UserClient, type Users, toVerdict } from "./support/users.ts";
+import { startUsers, toVerdict, type UserClient, type Users } from "./support/users.ts";
 
 const {
   LeaseGrantRequest,

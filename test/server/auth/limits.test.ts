@@ -52,7 +52,7 @@ test("users have the limits in the file, also after it changes; an invalid file 
   assert.match(reason, /^rpc error: code = ResourceExhausted desc = .*requests-per-second/);
 
   await replace("users:\n  ann:\n    requests: 5\n");
-  const reloadError = /cannot use the new limits file.*limits\.yml:3: .*requests.*, want one of/;
+  const reloadError = /cannot use the new limits file.*limits\.yml:3: .*requests.*; expected one of/;
   while (!reloadError.test(server.logTail)) await put(bob, "a/4");
   while (!(await isSlowed()));
 });

@@ -12,10 +12,10 @@ import {
   type Grant,
   type Span,
   startUsers,
+  toVerdict,
   type UserClient,
   type Users,
   type Verdict,
-  toVerdict,
 } from "./support/users.ts";
 
 const { Compare, DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;

@@ -8,7 +8,7 @@ import { type TestContext, test } from "node:test";
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberKind } from "../../support/cluster/member.ts";
-import { waitForClusterVersion, applianceMinor } from "../../support/cluster/versions.ts";
+import { applianceMinor, waitForClusterVersion } from "../../support/cluster/versions.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { TestServer } from "../../support/server.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";

@@ -14,7 +14,7 @@ import { ownCommand } from "../../support/own-command.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream } from "../../support/upstream.ts";
-import { addUsers, logIn, startUsers, UserClient, toVerdict } from "./support/users.ts";
+import { addUsers, logIn, startUsers, toVerdict, UserClient } from "./support/users.ts";
 
 const { AuthEnableRequest, AuthenticateRequest, AuthStatusRequest, AuthUserDeleteRequest } = etcdserverpb;
 const { PutRequest, RangeRequest } = etcdserverpb;
@@ -114,7 +114,7 @@ for (const [method, makeKeys] of Object.entries(keyMakers)) {
 
 test("a start without the keys for its tokens names the missing one", async () => {
   const start = (options: string) => TestServer.start("appliance", ["--auth-token", `jwt,sign-method=RS256${options}`]);
-  await assert.rejects(start(""), /missing key data: want pub-key, priv-key, or both/);
+  await assert.rejects(start(""), /missing key data; expected pub-key, priv-key, or both/);
   await assert.rejects(start(",pub-key=/missing.pem"), /no such file.*\/missing.pem/);
 });
 

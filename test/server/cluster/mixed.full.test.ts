@@ -6,11 +6,11 @@ import { requireUpstream } from "../../support/upstream.ts";
 import {
   alarmsOfEveryMember,
   awayUntilSnapshot,
+  catchUpArgs,
   leasesThroughEveryMember,
   membersComeAndGo,
   mixedArgs,
   restartsOfEveryMember,
-  catchUpArgs,
   smallQuotaBytes,
   spaceRunsOut,
   writesThroughEveryMember,

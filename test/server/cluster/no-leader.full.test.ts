@@ -53,7 +53,11 @@ interface Call {
   run(member: ClusterMember): Promise<string>;
 }
 
-function defineCall<Request, Response>(what: string, method: MethodDescriptor<Request, Response>, request: Request): Call {
+function defineCall<Request, Response>(
+  what: string,
+  method: MethodDescriptor<Request, Response>,
+  request: Request,
+): Call {
   return {
     what,
     async run({ client }) {

@@ -21,7 +21,11 @@ interface Line {
  * The speed of this machine, which runs other tests too, is not tested. A member warns of a stall of half an election
  * timeout.
  */
-const relaxedTimeouts = ["--warning-apply-duration=1m", "--warning-unary-request-duration=1m", "--election-timeout=10000"];
+const relaxedTimeouts = [
+  "--warning-apply-duration=1m",
+  "--warning-unary-request-duration=1m",
+  "--election-timeout=10000",
+];
 
 /** The member's log lines that need attention. */
 function findWarnings(member: ClusterMember): Line[] {

@@ -14,7 +14,9 @@ type Kind = "earlier" | "appliance" | "upstream";
 async function inTurn(t: TestContext, release: (typeof releases)[number], kinds: readonly Kind[]) {
   if (requireUpstream(t, "etcd") === undefined) return;
   const earlier = await buildRelease(release.commit);
-  const members = kinds.map((kind) => (kind === "earlier" ? ({ kind: "appliance", program: earlier } as const) : { kind }));
+  const members = kinds.map((kind) =>
+    kind === "earlier" ? ({ kind: "appliance", program: earlier } as const) : { kind },
+  );
   const minors = kinds.includes("upstream") ? [release.minor, upstreamMinor()] : [release.minor];
   await Cluster.with({ members }, async (cluster) => {
     for (const member of cluster.members) {

@@ -7,7 +7,7 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { agreement, statusOf } from "../../support/cluster/observe.ts";
-import { waitForClusterVersion, downgradeFor, applianceMinor } from "../../support/cluster/versions.ts";
+import { applianceMinor, downgradeFor, waitForClusterVersion } from "../../support/cluster/versions.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 
 const { DowngradeAction, DowngradeRequest, PutRequest } = etcdserverpb;

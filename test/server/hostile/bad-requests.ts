@@ -1,6 +1,6 @@
 // Well-formed messages with invalid requests.
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { requestCase, type RequestCase } from "./request-case.ts";
+import { type RequestCase, requestCase } from "./request-case.ts";
 
 const { DeleteRange, Put, Range, Txn, Compact } = services["etcdserverpb.KV"];
 const { LeaseGrant, LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];
@@ -168,7 +168,9 @@ const transactions: readonly RequestCase[] = [
 ];
 
 const leases: readonly RequestCase[] = [
-  ...[0n, -1n, int64Min].map((ttl, n) => requestCase(`lease of ${ttl} seconds`, LeaseGrant, { ttl, id: 1000n + BigInt(n) })),
+  ...[0n, -1n, int64Min].map((ttl, n) =>
+    requestCase(`lease of ${ttl} seconds`, LeaseGrant, { ttl, id: 1000n + BigInt(n) }),
+  ),
   // They would soon expire, on each server at another moment.
   ...[1000n, 1001n, 1002n].map((id) => requestCase(`revocation of lease ${id}`, LeaseRevoke, { id })),
   requestCase("lease of the longest time", LeaseGrant, { ttl: 9_000_000_000n, id: 1010n }),

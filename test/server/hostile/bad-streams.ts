@@ -1,6 +1,6 @@
 // Bad requests on streams: watchers and lease renewals. Each case has its own stream.
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import type { GrpcResult, GrpcClient } from "../../support/grpc-client.ts";
+import type { GrpcClient, GrpcResult } from "../../support/grpc-client.ts";
 import { rawCodec } from "./request-case.ts";
 
 const { Watch } = services["etcdserverpb.Watch"];

@@ -1,6 +1,6 @@
 // Bytes that are not a valid message: cut at any place, with fields of the wrong type, or with wrong lengths.
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { requestCase, type RequestCase, raw } from "./request-case.ts";
+import { type RequestCase, raw, requestCase } from "./request-case.ts";
 
 const { Compact, DeleteRange, Put, Range, Txn } = services["etcdserverpb.KV"];
 const { LeaseGrant, LeaseRevoke, LeaseTimeToLive } = services["etcdserverpb.Lease"];

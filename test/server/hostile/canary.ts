@@ -2,7 +2,7 @@
 // records how long that takes.
 import assert from "node:assert/strict";
 import { services } from "../../../src/wire/protobuf/index.ts";
-import { type GrpcResult, GrpcClient } from "../../support/grpc-client.ts";
+import { GrpcClient, type GrpcResult } from "../../support/grpc-client.ts";
 
 const { Put, Range } = services["etcdserverpb.KV"];
 const key = Buffer.from("canary");

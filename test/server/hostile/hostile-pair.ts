@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { services } from "../../../src/wire/protobuf/index.ts";
 import { hideKnownDifferences } from "../../conformance/known-differences.ts";
-import { type GrpcResult, GrpcClient } from "../../support/grpc-client.ts";
+import { GrpcClient, type GrpcResult } from "../../support/grpc-client.ts";
 import { onBoth, type ServerPair, startPair, stopPair } from "../../support/pair.ts";
 import { prepared } from "./bad-requests.ts";
 import { type RequestCase, sendRaw } from "./request-case.ts";
@@ -42,7 +42,10 @@ export class HostilePair {
   }
 
   async send(request: RequestCase): Promise<BothResponses> {
-    const [appliance, upstream] = await Promise.all([sendRaw(this.appliance, request), sendRaw(this.upstream, request)]);
+    const [appliance, upstream] = await Promise.all([
+      sendRaw(this.appliance, request),
+      sendRaw(this.upstream, request),
+    ]);
     return { appliance, upstream };
   }
 

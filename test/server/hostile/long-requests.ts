@@ -1,6 +1,6 @@
 // Requests that are expensive for a server, on a key space of many keys.
 import { authpb, etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import type { GrpcResult, GrpcClient } from "../../support/grpc-client.ts";
+import type { GrpcClient, GrpcResult } from "../../support/grpc-client.ts";
 
 const { Compact, DeleteRange, Put, Range, Txn } = services["etcdserverpb.KV"];
 const { RoleAdd, RoleDelete, RoleGet, RoleGrantPermission, RoleList, UserAdd, UserGrantRole, UserList } =

@@ -1,6 +1,6 @@
 // One bad request: bytes, not a message, as many cases are not valid messages of the method.
 import type { Codec, MethodDescriptor } from "../../../src/wire/protobuf/index.ts";
-import type { GrpcResult, GrpcClient } from "../../support/grpc-client.ts";
+import type { GrpcClient, GrpcResult } from "../../support/grpc-client.ts";
 
 /** A unary method without its response type. */
 type Method = MethodDescriptor<never, never>;

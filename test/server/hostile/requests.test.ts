@@ -11,7 +11,7 @@ import { badStreams, playStream } from "./bad-streams.ts";
 import { brokenMessages, overflowingLengths } from "./broken-messages.ts";
 import { HostilePair } from "./hostile-pair.ts";
 import { knownDifferences } from "./known-differences.ts";
-import { requestCase, type RequestCase, sendRaw } from "./request-case.ts";
+import { type RequestCase, requestCase, sendRaw } from "./request-case.ts";
 
 const { Put, Range } = services["etcdserverpb.KV"];
 const unimplemented = 12;

@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { routes } from "../../../src/wire/http/gateway/routes.ts";
 import { conversation } from "./conversation.ts";
-import { runConversation } from "./run-conversation.ts";
 import type { JsonResponse } from "./json-client.ts";
 import { recordedResponses } from "./recorded-responses.ts";
+import { runConversation } from "./run-conversation.ts";
 
 /** Pairs each response with its request, so that a diff identifies the request. */
 function shown(responses: readonly JsonResponse[]): readonly unknown[] {

@@ -2,7 +2,7 @@
 //
 //     TEST_SEED=<seed> ETCD_DIFFERENTIAL_PATH=<path> npm test -- test/server/json-gateway/random-requests.test.ts
 //
-// Against upstream etcd 3.6 or later (ETCD_OFFICIAL) bodies are compared byte for byte, also those of broken requests.
+// Against upstream etcd 3.6 or later (ETCD_UPSTREAM) bodies are compared byte for byte, also those of broken requests.
 // Earlier ones have an older gateway: there errors have another form, and other requests count as invalid.
 
 import assert from "node:assert/strict";
@@ -13,7 +13,7 @@ import { hideKnownDifferences } from "../../conformance/known-differences.ts";
 import type { Revisions } from "../../conformance/random-requests.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
-import { requestJson, type JsonResponse, normalizeSpaces } from "./json-client.ts";
+import { type JsonResponse, normalizeSpaces, requestJson } from "./json-client.ts";
 import { type RandomJson, randomJson } from "./random-json.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { runConversation } from "./run-conversation.ts";
 import type { JsonResponse } from "./json-client.ts";
+import { runConversation } from "./run-conversation.ts";
 
 /** The responses of upstream etcd 3.7.4 to the conversation, one per line. */
 export const gatewayRecordingFile = join(import.meta.dirname, "testdata/official-3.7.4.jsonl");

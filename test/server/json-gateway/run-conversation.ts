@@ -1,6 +1,6 @@
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { conversation } from "./conversation.ts";
-import { requestJson, type JsonResponse, normalizeSpaces } from "./json-client.ts";
+import { type JsonResponse, normalizeSpaces, requestJson } from "./json-client.ts";
 
 /** Values that depend on randomness, the clock or the disk, not on the request. */
 const masks: readonly (readonly [RegExp, string])[] = [

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { issueCertificate } from "../../../src/platform/tls/index.ts";
 import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
-import { readGreeting, openReloader, openTlsPort } from "../../../src/platform/tls/testing/tls-port.ts";
+import { openReloader, openTlsPort, readGreeting } from "../../../src/platform/tls/testing/tls-port.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { requireUpstream } from "../../support/upstream.ts";

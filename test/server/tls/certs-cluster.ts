@@ -103,7 +103,7 @@ export async function readAgain(members: readonly ClusterMember[], change: () =>
   const from = members.map((member) => member.logEnd);
   await change();
   for (const side of ["client", "peer"]) {
-    const read = new RegExp(`read the TLS files again","side":"${side}"`);
+    const read = new RegExp(`reloaded the TLS files","side":"${side}"`);
     await Promise.all(members.map((member, n) => member.logShows(read, from[n]!)));
   }
 }

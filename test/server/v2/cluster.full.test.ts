@@ -9,7 +9,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { MemberKind } from "../../support/cluster/member.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
-import { awayUntilSnapshot, mixedArgs, catchUpArgs } from "../cluster/mixed-scenarios.ts";
+import { awayUntilSnapshot, catchUpArgs, mixedArgs } from "../cluster/mixed-scenarios.ts";
 import { requestV2 } from "./v2-client.ts";
 import { v2StateOf, writeV2 } from "./v2-data.ts";
 

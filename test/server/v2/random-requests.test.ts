@@ -11,7 +11,7 @@ import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { comparable, levelIndexes } from "./comparable.ts";
 import { type BuildV2, randomV2 } from "./random-v2.ts";
-import { requestV2, openV2, readV2, type V2Request, type V2Response } from "./v2-client.ts";
+import { openV2, readV2, requestV2, type V2Request, type V2Response } from "./v2-client.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
 const path = process.env.ETCD_DIFFERENTIAL_PATH;

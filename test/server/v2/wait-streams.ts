@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
 import { readMetric } from "../../support/read-metric.ts";
-import { requestV2, openV2 } from "./v2-client.ts";
+import { openV2, requestV2 } from "./v2-client.ts";
 
 function withoutTimes(line: string): string {
   return line.replace(/"expiration":"[^"]*"/g, '"expiration":""').replace(/"ttl":\d+/g, '"ttl":0');

@@ -9,7 +9,7 @@ import { TestServer } from "../../support/server.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { levelIndexes } from "./comparable.ts";
 import { randomWrite } from "./random-v2.ts";
-import { requestV2, headersOf, openV2 } from "./v2-client.ts";
+import { headersOf, openV2, requestV2 } from "./v2-client.ts";
 import { linesUntil, overflowStream, watchExpiry } from "./wait-streams.ts";
 
 const rounds = 12;

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { allMutants } from "./all.ts";
-import { mutate, listMutations } from "./mutant.ts";
+import { listMutations, mutate } from "./mutant.ts";
 
 for (const mutant of allMutants) {
   test(`this mutant can be applied: ${mutant.name}`, () => {

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { allMutants } from "./all.ts";
-import { mutate, listMutations } from "./mutant.ts";
+import { listMutations, mutate } from "./mutant.ts";
 
 const mutant = allMutants.find(({ name }) => name === process.env.MUTANT);
 if (mutant === undefined) throw new Error(`Unknown mutant "${process.env.MUTANT}"`);

@@ -1,8 +1,8 @@
 import type { Clock, Random } from "../../../src/platform/base/index.ts";
 import {
   type CrashOptions,
-  type InjectedDiskFault,
   type DiskOperation,
+  type InjectedDiskFault,
   MemoryDisk,
 } from "../../../src/platform/base/testing/memory-disk.ts";
 import { openSimulatedBackend } from "../../../src/store/backend/testing/simulated-backend.ts";
@@ -18,7 +18,11 @@ export interface DiskConditions {
   readonly capacityBytes: number;
 }
 
-export const healthyDisk: DiskConditions = { syncMs: [0.5, 3], otherMs: [0, 0.1], capacityBytes: Number.POSITIVE_INFINITY };
+export const healthyDisk: DiskConditions = {
+  syncMs: [0.5, 3],
+  otherMs: [0, 0.1],
+  capacityBytes: Number.POSITIVE_INFINITY,
+};
 
 const reachesMedium: ReadonlySet<string> = new Set(["writeDurable", "sync", "syncDirectory"]);
 

@@ -82,7 +82,11 @@ const commands: Readonly<Record<string, (from: Sources) => readonly string[]>> =
     join(dir, "to", "wal"),
   ],
   import: ({ upstream }) => ["import", upstream],
-  export: ({ appliance }) => ["export", appliance, ...(upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : [])],
+  export: ({ appliance }) => [
+    "export",
+    appliance,
+    ...(upstreamMinor() < 5 ? ["--target-version", `3.${upstreamMinor()}`] : []),
+  ],
 };
 
 for (const [name, argsOf] of Object.entries(commands)) {
@@ -175,7 +179,7 @@ for (const elsewhere of [false, true]) {
       await rm(join(to, "member", "wal"), { recursive: true });
     };
     const start = (nodeArgs: readonly string[]) => {
-      const args = ["--data-dir", to, "--import-official-data", ...flags];
+      const args = ["--data-dir", to, "--import-upstream-data", ...flags];
       return TestServer.start("appliance", args, { nodeArgs });
     };
     await prepare();
@@ -187,9 +191,9 @@ for (const elsewhere of [false, true]) {
         await prepare();
         await start(interruptedAt(at, by)).then(
           (server) => server.stop(),
-          (error: Error) => assert.match(error.message, /The ours server exited/),
+          (error: Error) => assert.match(error.message, /The appliance server exited/),
         );
-        const again = await startOn(t, "appliance", to, ["--import-official-data", ...flags]);
+        const again = await startOn(t, "appliance", to, ["--import-upstream-data", ...flags]);
         const what = `${by} at step ${at} of ${count}`;
         assert.deepEqual(await again.client.hash(), from.hash, what);
         await again.server.stop();

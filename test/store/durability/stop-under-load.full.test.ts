@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
-import { type GrpcResult, GrpcClient } from "../../support/grpc-client.ts";
+import { GrpcClient, type GrpcResult } from "../../support/grpc-client.ts";
 import { MemberProcess, temporaryDirectory } from "./member-process.ts";
 
 const { PutRequest, RangeRequest, WatchCreateRequest, WatchRequest } = etcdserverpb;

@@ -3,7 +3,7 @@ import { upstreamMinor } from "../upstream.ts";
 import { Cluster } from "./cluster.ts";
 import { Load } from "./load.ts";
 import type { MemberKind } from "./member.ts";
-import { downgradeFor, applianceMinor } from "./versions.ts";
+import { applianceMinor, downgradeFor } from "./versions.ts";
 
 async function replaceAll(cluster: Cluster, kind: MemberKind, load: Load): Promise<void> {
   for (const member of [...cluster.members]) {

@@ -3,7 +3,7 @@
 // state at that place in the order, and that the order respects real time. Cost: about linear.
 import { checkLeases } from "./check-leases.ts";
 import { checkWatches } from "./check-watches.ts";
-import { explainResponses, leasesOf, findMismatch, Suspects } from "./explain-revisions.ts";
+import { explainResponses, findMismatch, leasesOf, Suspects } from "./explain-revisions.ts";
 import { isSameChanges, KeySpace } from "./key-space.ts";
 import { SeenRevisions } from "./real-time.ts";
 import type { ClusterHistory, KeySpaceRecord, OperationRecord, RevisionRecord } from "./records.ts";

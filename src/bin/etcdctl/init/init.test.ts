@@ -10,7 +10,7 @@ import { rejectUnreachable } from "../../../admin/init/join-cluster.ts";
 import { startCommand } from "../../../admin/init/next-steps.ts";
 import { shippedConf } from "../../../admin/init/shipped-conf.ts";
 import { parseHosts } from "../../../admin/init/validate.ts";
-import { unaryHandler, FakeServer } from "../../../client/core/testing/fake-server.ts";
+import { FakeServer, unaryHandler } from "../../../client/core/testing/fake-server.ts";
 import { fakeIo } from "../../../platform/cli/testing/fake-io.ts";
 import { PowerCut } from "../../../platform/host/testing/power-cut.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";

@@ -26,8 +26,8 @@ import {
 } from "../../../platform/cli/index.ts";
 import { createReporter } from "../admin-adapter.ts";
 import { readCertPaths } from "../cert-paths.ts";
-import { clientOptions, resolveEndpoints, prepare } from "../connection.ts";
-import { promptLine, oneOf } from "../prompt.ts";
+import { clientOptions, prepare, resolveEndpoints } from "../connection.ts";
+import { oneOf, promptLine } from "../prompt.ts";
 import { confirmAndRun, readTaskOptions } from "../run-task.ts";
 import { isPlanned, readPlan } from "./plan-flags.ts";
 import { promptForPlan } from "./plan-prompts.ts";

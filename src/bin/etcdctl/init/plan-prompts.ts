@@ -2,7 +2,7 @@
 
 import { checkAddress, checkMemberName, parseHosts } from "../../../admin/init/validate.ts";
 import type { CliIo, FlagValues } from "../../../platform/cli/index.ts";
-import { promptLine, oneOf, type Prompt } from "../prompt.ts";
+import { oneOf, type Prompt, promptLine } from "../prompt.ts";
 
 /** @throws {CliError} */
 export async function promptForPlan(io: CliIo, flags: FlagValues): Promise<void> {

@@ -6,12 +6,12 @@ import { streamLimits } from "../limits.ts";
 import {
   type CancelOptions,
   claim,
+  createQueueSlot,
   deletion,
   type Holder,
   ifOwner,
   oldestUnder,
   type QueueSlot,
-  createQueueSlot,
   replacement,
 } from "./ownership.ts";
 import { waitDeletes } from "./wait-deletes.ts";
@@ -146,7 +146,10 @@ export class Election {
   }
 
   /** The leader's later proclamations, until its key is deleted. */
-  async *#proclamations({ key, revision }: Elected, { signal }: CancelOptions): AsyncGenerator<etcdserverpb.RangeResponse> {
+  async *#proclamations(
+    { key, revision }: Elected,
+    { signal }: CancelOptions,
+  ): AsyncGenerator<etcdserverpb.RangeResponse> {
     const { client } = this.#slot.session;
     const watch = client.watch({ key, startRevision: revision + 1, signal });
     for await (const { events, header } of watch) {

@@ -3,7 +3,7 @@
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import type { CallOptions } from "../../light/index.ts";
 import { streamLimits } from "../limits.ts";
-import { type CancelOptions, claim, type QueueSlot, createQueueSlot } from "./ownership.ts";
+import { type CancelOptions, claim, createQueueSlot, type QueueSlot } from "./ownership.ts";
 import type { Session } from "./session.ts";
 import { waitDeletes } from "./wait-deletes.ts";
 

@@ -68,7 +68,11 @@ interface Claim {
 }
 
 /** Creates the session's key unless it exists, and returns the owner. @throws {ClientError} */
-export async function claim({ session, prefix, key }: QueueSlot, value: Buffer, { signal }: CancelOptions): Promise<Claim> {
+export async function claim(
+  { session, prefix, key }: QueueSlot,
+  value: Buffer,
+  { signal }: CancelOptions,
+): Promise<Claim> {
   const requestPut = PutRequest.create({ key, value, lease: session.leaseId });
   const oldest = RequestOp.create({ requestRange: oldestUnder(prefix) });
   const request = TxnRequest.create({

@@ -5,7 +5,7 @@ import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { ClientError, type ClientOptions, Status } from "../../light/index.ts";
 import { Client } from "../client.ts";
 import { streamLimits } from "../limits.ts";
-import { unaryHandler, FakeServer } from "../testing/fake-server.ts";
+import { FakeServer, unaryHandler } from "../testing/fake-server.ts";
 import { FakeWatches, putEvent } from "../testing/fake-watch.ts";
 import type { WatchOptions } from "./watch-options.ts";
 

@@ -8,7 +8,7 @@ import type { ClientStream } from "../client-stream.ts";
 import { streamLimits } from "../limits.ts";
 import { isHalting, isLeaderless, StreamLoop } from "../stream-loop.ts";
 import { responseBytes } from "./response-bytes.ts";
-import { toWatchError, isStaleToken } from "./watch-failure.ts";
+import { isStaleToken, toWatchError } from "./watch-failure.ts";
 import { createRequest, type WatchOptions } from "./watch-options.ts";
 import { WatchSubscription } from "./watch-subscription.ts";
 

@@ -14,8 +14,8 @@ import {
   revokeRole,
 } from "./account-actions.ts";
 import { AccountForm, type AccountFormKind, grantableRoles } from "./account-forms.tsx";
-import { describePermission, PermissionText } from "./permission-text.tsx";
 import { PermissionCheck } from "./permission-check.tsx";
+import { describePermission, PermissionText } from "./permission-text.tsx";
 
 /** The open dialog: a confirmation or a form. */
 type Pending = { readonly action: Action } | { readonly form: AccountFormKind };

@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { type ByteText, prefixEnd } from "../model/bytes.ts";
 import { parseBytes, showBytes } from "../model/escapes.ts";
-import { type Access, type Grant, checkPermission, type AccessDecision } from "../model/permissions.ts";
+import { type Access, type AccessDecision, checkPermission, type Grant } from "../model/permissions.ts";
 import type { Accounts } from "../model/users.ts";
 import { useApp } from "../ui/app.ts";
 import { Choice, Field, Note } from "../ui/widgets.tsx";

@@ -1,7 +1,7 @@
 import { useId, useState } from "preact/hooks";
 import type { ByteText } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
-import { type ImportFile, type ImportError, parseImport } from "../model/export-file.ts";
+import { type ImportError, type ImportFile, parseImport } from "../model/export-file.ts";
 import type { PendingPutPages } from "../model/transfer.ts";
 import type { Texts } from "../texts/english.ts";
 import { useApp } from "../ui/app.ts";

@@ -2,7 +2,13 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { showBytes } from "../model/escapes.ts";
-import { applyTransfer, type Preview, type Progress, previewTransfer, type PendingPutPages } from "../model/transfer.ts";
+import {
+  applyTransfer,
+  type PendingPutPages,
+  type Preview,
+  type Progress,
+  previewTransfer,
+} from "../model/transfer.ts";
 import { useApp } from "../ui/app.ts";
 import { Button, Check, Failure, Note, ProgressBar } from "../ui/widgets.tsx";
 

@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { CodeEditor } from "../editor/code-editor.tsx";
 import { type ByteText, noBytes } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
-import { comparableText, editedForm, type Format, detectFormats } from "../model/formats.ts";
+import { comparableText, detectFormats, editedForm, type Format } from "../model/formats.ts";
 import { findJsonError } from "../model/json-layout.ts";
 import type { Entry } from "../model/kv.ts";
 import { change } from "../model/transactions.ts";

@@ -4,13 +4,13 @@ import type { ByteText } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
 import type { Gateway } from "../model/gateway.ts";
 import {
-  type LockQueue,
   findLockPrefix,
   type Lease,
+  type LockQueue,
   leaseHex,
   listLeases,
-  readLockQueue,
   readLease,
+  readLockQueue,
 } from "../model/leases.ts";
 import { isDenied } from "../model/users.ts";
 import { type App, useApp, useLoad } from "../ui/app.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../../platform/base/testing/fast-check.ts";
 import { type ByteText, fromText } from "./bytes.ts";
-import { editedForm, detectFormats } from "./formats.ts";
+import { detectFormats, editedForm } from "./formats.ts";
 import { compactJson, prettyPrintJson } from "./json-layout.ts";
 
 test("JSON keeps every token when it is pretty-printed and compacted", () => {

@@ -1,7 +1,7 @@
 // Display and edit formats for values. Every format saves what was typed, and only adds highlighting and validation.
 // JSON stored without white space is pretty-printed for reading and compacted again on saving.
 import { type ByteText, fromHex, fromText, toHex, toText } from "./bytes.ts";
-import { findJsonError, compactJson, prettyPrintJson } from "./json-layout.ts";
+import { compactJson, findJsonError, prettyPrintJson } from "./json-layout.ts";
 
 export type Format = "text" | "json" | "yaml" | "hex" | "kubernetes";
 

@@ -1,6 +1,6 @@
 // The rows of the key tree: the expanded prefixes and their children loaded so far.
 import type { ByteText } from "./bytes.ts";
-import { type Child, childPrefix, type PrefixNode, createPrefixNode, readChildren } from "./children.ts";
+import { type Child, childPrefix, createPrefixNode, type PrefixNode, readChildren } from "./children.ts";
 import type { Gateway } from "./gateway.ts";
 
 export type Row =

@@ -78,7 +78,8 @@ export const english = {
     }.`,
   keyName: "Key name",
   keyHint: "Escape sequences: \\x00, \\n, \\u{e9}; for a backslash: \\\\",
-  invalidEscape: "Invalid escape sequence; expected one such as \\x00, \\n or \\u{e9}, or two backslashes for a backslash",
+  invalidEscape:
+    "Invalid escape sequence; expected one such as \\x00, \\n or \\u{e9}, or two backslashes for a backslash",
   writeValue: "Continue",
 
   // Single key

@@ -1,7 +1,7 @@
 // Rules for members without data: a member that restarts ignores how it was bootstrapped.
 import type { ConfigError } from "../config-error.ts";
 import type { EtcdUrl } from "../values/etcd-url.ts";
-import { ruleViolation, type Resolved } from "./rule.ts";
+import { type Resolved, ruleViolation } from "./rule.ts";
 
 /** The addresses of a host name; without any, it rejects or returns an empty list. */
 export type LookupHost = (host: string) => Promise<readonly string[]>;

@@ -1,6 +1,6 @@
 // How a member finds its cluster, and settings that exclude each other.
 import type { SettingName } from "../table/settings-table.ts";
-import { ruleViolation, isSet, type Rule } from "./rule.ts";
+import { isSet, type Rule, ruleViolation } from "./rule.ts";
 
 const bootstrapNames = ["initialCluster", "discovery", "discoverySrv", "discoveryEndpoints"] as const;
 

@@ -1,4 +1,4 @@
-import { ruleViolation, type Rule } from "./rule.ts";
+import { type Rule, ruleViolation } from "./rule.ts";
 
 const consoleWithGateway: Rule = (resolved) => {
   const { console, enableGrpcGateway } = resolved.settings;

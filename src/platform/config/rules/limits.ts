@@ -1,6 +1,6 @@
 // Limits for numbers, fixed or relative to each other.
 import { formatGoDuration } from "../../base/index.ts";
-import { ruleViolation, type Rule } from "./rule.ts";
+import { type Rule, ruleViolation } from "./rule.ts";
 
 const electionTimeoutMsMax = 50_000;
 const heartbeatsPerElectionMin = 5;

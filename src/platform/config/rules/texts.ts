@@ -1,5 +1,5 @@
 // String settings with their own syntax.
-import { ruleViolation, type Rule } from "./rule.ts";
+import { type Rule, ruleViolation } from "./rule.ts";
 
 const authTokenKind: Rule = (resolved) => {
   const [kind, ...options] = resolved.settings.authToken.split(",");

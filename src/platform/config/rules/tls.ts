@@ -1,7 +1,7 @@
 // Keys, certificates and versions that must match.
 import type { SettingName } from "../table/settings-table.ts";
 import type { EtcdUrl } from "../values/etcd-url.ts";
-import { ruleViolation, type Resolved, type Rule } from "./rule.ts";
+import { type Resolved, type Rule, ruleViolation } from "./rule.ts";
 
 /** Settings of a certificate and its key. */
 export const tlsPairs = [

@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import type { SettingName } from "../table/settings-table.ts";
 import type { EtcdUrl } from "../values/etcd-url.ts";
-import { ruleViolation, isSet, type Rule } from "./rule.ts";
+import { isSet, type Rule, ruleViolation } from "./rule.ts";
 
 const listenNames = ["listenPeerUrls", "listenClientUrls", "listenClientHttpUrls", "listenMetricsUrls"] as const;
 

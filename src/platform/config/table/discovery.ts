@@ -1,6 +1,6 @@
 import { durationMs } from "../values/duration.ts";
 import { bool, choice, text, textList } from "../values/texts.ts";
-import { unsupportedInDiscovery, setting } from "./setting.ts";
+import { setting, unsupportedInDiscovery } from "./setting.ts";
 
 /** Finding the other members through a service: v2 URL, DNS, or (etcd 3.6) another etcd cluster. */
 export const discoverySettings = {

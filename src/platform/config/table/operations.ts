@@ -184,7 +184,8 @@ const unsafeSettings = {
     help: "Starts a new single-member cluster from the data of a lost cluster",
   }),
   importUpstreamData: setting({
-    flag: "import-official-data",
+    flag: "import-upstream-data",
+    aliases: [{ flag: "import-official-data" }],
     kind: bool,
     default: "false",
     group: "member",

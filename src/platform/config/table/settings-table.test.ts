@@ -36,7 +36,15 @@ test("every flag of etcd 3.4, 3.5 and 3.6 is in the table", () => {
  * Upstream etcd does not import another program's data, checks its settings only when it starts, has no console, no
  * audit log and no limits, and its v2 proxy knows members by their peer URLs only.
  */
-const ownFlags = ["audit-log", "check-config", "console", "import-official-data", "limits-file", "proxy-endpoints"];
+const ownFlags = [
+  "audit-log",
+  "check-config",
+  "console",
+  "import-official-data",
+  "import-upstream-data",
+  "limits-file",
+  "proxy-endpoints",
+];
 
 test("the table has no flag that etcd lacks, except for the appliance's own", () => {
   const known = new Set([...facts.flags.map((fact) => fact.name), ...ownFlags]);
@@ -56,6 +64,12 @@ test("variables and YAML keys are etcd's", () => {
     }
   }
   assert.ok(!settingByVariable.has("ETCD_VERSION"));
+});
+
+test("import-official-data is an alias of import-upstream-data, as flag, variable and YAML key", () => {
+  assert.equal(settingByFlag.get("import-official-data")?.name, "importUpstreamData");
+  assert.equal(settingByVariable.get("ETCD_IMPORT_OFFICIAL_DATA")?.name, "importUpstreamData");
+  assert.equal(settingByYamlPath.get("import-official-data")?.name, "importUpstreamData");
 });
 
 test("a name means the same with or without experimental", () => {

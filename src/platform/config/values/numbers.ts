@@ -40,7 +40,10 @@ function integerKind(name: string, allowed: string, range: Range): Kind<number> 
 const uint64Max = 2n ** 64n - 1n;
 const int64Max = 2n ** 63n - 1n;
 
-export const uint: Kind<number> = integerKind("unsigned integer", "a non-negative integer", { min: 0n, max: uint64Max });
+export const uint: Kind<number> = integerKind("unsigned integer", "a non-negative integer", {
+  min: 0n,
+  max: uint64Max,
+});
 
 export const uint32: Kind<number> = integerKind("unsigned integer", "an integer from 0 to 4294967295", {
   min: 0n,
@@ -59,7 +62,11 @@ export const milliseconds: Kind<number> = integerKind("milliseconds", "a positiv
 });
 
 /** Like `milliseconds`, but 0 means off. */
-export const millisecondsOrOff: Kind<number> = integerKind("milliseconds", "a whole number of milliseconds, 0 for off", {
-  min: 0n,
-  max: uint64Max,
-});
+export const millisecondsOrOff: Kind<number> = integerKind(
+  "milliseconds",
+  "a whole number of milliseconds, 0 for off",
+  {
+    min: 0n,
+    max: uint64Max,
+  },
+);

@@ -4,7 +4,7 @@
 import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster, Hold } from "../cluster/cluster.ts";
-import { parseCaller, buildCallOptions } from "../cluster/credentials.ts";
+import { buildCallOptions, parseCaller } from "../cluster/credentials.ts";
 import { proxyLimits } from "../limits.ts";
 import { Namespace } from "../namespace/namespace.ts";
 import type { Forward } from "./forwarding.ts";

@@ -13,13 +13,13 @@ import type { Upstream } from "../upstream/upstream.ts";
 import {
   type CallDeps,
   type CallStart,
-  waitQueueFullText,
   endCall,
+  formatNoMemberError,
   heldText,
   isWaitQueueFull,
   MemberWait,
-  formatNoMemberError,
   unfinishedText,
+  waitQueueFullText,
 } from "./call-deps.ts";
 import { responseHeaders } from "./headers.ts";
 import { RequestBuffer, type RequestSink } from "./request-buffer.ts";

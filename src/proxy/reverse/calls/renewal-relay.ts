@@ -1,7 +1,7 @@
 import { callLimits } from "../limits.ts";
 import type { CallDeps, CallStart } from "./call-deps.ts";
 import { prefixBytes } from "./message-splitter.ts";
-import { type StreamTracker, StreamRelay } from "./stream-relay.ts";
+import { StreamRelay, type StreamTracker } from "./stream-relay.ts";
 
 /**
  * Members respond to lease renewals in order, and renewals are idempotent: pending ones are resent to the next

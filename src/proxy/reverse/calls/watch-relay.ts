@@ -1,11 +1,11 @@
 import { ProtobufError } from "../../../wire/protobuf/index.ts";
 import type { CallDeps, CallStart } from "./call-deps.ts";
-import { type StreamTracker, StreamRelay } from "./stream-relay.ts";
+import { StreamRelay, type StreamTracker } from "./stream-relay.ts";
 import {
   encodeCancelRequest,
-  encodeResumeRequest,
   encodeCreateRequest,
   encodedProgressRequest,
+  encodeResumeRequest,
   readWatchRequest,
   readWatchResponse,
   type WatchResponse,

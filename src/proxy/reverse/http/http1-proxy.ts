@@ -1,6 +1,12 @@
 import { type IncomingMessage, Server, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
-import { type HttpResponse, isWebsocket, onClientGone, serializePipelined, parseTarget } from "../../../wire/http/index.ts";
+import {
+  type HttpResponse,
+  isWebsocket,
+  onClientGone,
+  parseTarget,
+  serializePipelined,
+} from "../../../wire/http/index.ts";
 import type { OnInternalError } from "../../../wire/http2/index.ts";
 import type { ClientSession } from "../members/member-pool.ts";
 import { pairsOf } from "./forwarded-headers.ts";

@@ -2,10 +2,10 @@ import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:h
 import type { Readable } from "node:stream";
 import {
   type AccessRules,
-  preflightResponse,
   corsHeaders,
   type HttpResponse,
   hostRejection,
+  preflightResponse,
   type RequestTarget,
   textResponse,
 } from "../../../wire/http/index.ts";

@@ -3,7 +3,7 @@
 //   {"PeerURLs":["http://10.0.0.1:2380"],"ClientURLs":["http://10.0.0.1:2379"],"ClusterID":"cdf818194e3a8c32"}
 //
 // Upstream etcd 3.4 writes and reads the first field only.
-import { parseHexId, formatHexId } from "../../../platform/base/index.ts";
+import { formatHexId, parseHexId } from "../../../platform/base/index.ts";
 
 interface ListedMember {
   readonly peerUrls: readonly string[];

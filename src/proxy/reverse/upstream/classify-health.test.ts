@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { choose, type Health, classifyHealth } from "./classify-health.ts";
+import { choose, classifyHealth, type Health } from "./classify-health.ts";
 
 const report = { leader: 1n, memberId: 2n, isLearner: false, committed: 100, applied: 100 };
 

@@ -3,7 +3,7 @@ import { type Clock, type Logger, type MonotonicMs, StatusCode, type Timer } fro
 import { Http2ClientConnection, type OnInternalError } from "../../../wire/http2/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { memberHttp2Limits, upstreamLimits } from "../limits.ts";
-import { type Health, classifyHealth } from "./classify-health.ts";
+import { classifyHealth, type Health } from "./classify-health.ts";
 import { LivenessCheck } from "./liveness-check.ts";
 import { callMember, RejectionError } from "./own-call.ts";
 

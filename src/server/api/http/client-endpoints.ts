@@ -70,7 +70,8 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
       if (console === undefined || !/^\/console(\/|$)/.test(request.path)) return open(request);
       return hostRejection(rules, request) ?? console(request);
     },
-    acceptsWebsocket: (request) => hostRejection(rules, request) === undefined && isForGateway(rewriteLegacyPath(request)),
+    acceptsWebsocket: (request) =>
+      hostRejection(rules, request) === undefined && isForGateway(rewriteLegacyPath(request)),
   };
 }
 

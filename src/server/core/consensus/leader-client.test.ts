@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdError, type Logger } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
-import { LeaderClient, type LeaderCall } from "./leader-client.ts";
+import { type LeaderCall, LeaderClient } from "./leader-client.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 
 const ownId = 1n;

@@ -1,5 +1,5 @@
 import type { Clock, MonotonicMs, Timer } from "../../../platform/base/index.ts";
-import { TransientMap, type EtcdError, etcdError } from "../../../platform/base/index.ts";
+import { type EtcdError, etcdError, TransientMap } from "../../../platform/base/index.ts";
 import type { RaftNode } from "../../../raft/index.ts";
 import { leaderlessRequestsMax, pendingProposalBytesMax, pendingProposalsMax } from "../options/limits.ts";
 

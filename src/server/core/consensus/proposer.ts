@@ -1,7 +1,7 @@
 import { type Clock, type EtcdError, etcdError } from "../../../platform/base/index.ts";
 import type { DropReason, RaftNode } from "../../../raft/index.ts";
 import type { RequestKind, ResultOf } from "../../../store/apply/index.ts";
-import { type Identity, anonymous } from "../../../store/auth/index.ts";
+import { anonymous, type Identity } from "../../../store/auth/index.ts";
 import { encodeEntry, etcdserverpb, ProtobufError, raftpb } from "../../../wire/protobuf/index.ts";
 import { applyLagEntriesMax } from "../options/limits.ts";
 import { guardRaft } from "./guard-raft.ts";
@@ -43,7 +43,10 @@ export class Proposer {
    * @param who - the identity whose permissions are checked when the request is applied
    * @throws {EtcdError} the client's error if the request is not accepted, rejected when applied, or times out.
    */
-  request<Requested extends Fields>(fields: Requested, who: Identity = anonymous): Promise<ResultOf<keyof Requested & RequestKind>> {
+  request<Requested extends Fields>(
+    fields: Requested,
+    who: Identity = anonymous,
+  ): Promise<ResultOf<keyof Requested & RequestKind>> {
     return this.#request(fields, { asLeader: false, who });
   }
 

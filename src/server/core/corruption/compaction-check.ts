@@ -1,6 +1,6 @@
 import { formatHexId, type Logger } from "../../../platform/base/index.ts";
 import type { KeyValueHash } from "../../../store/mvcc/index.ts";
-import { type HashSources, fetchPeerHashes, type PeerHashResponse } from "./peer-hashes.ts";
+import { fetchPeerHashes, type HashSources, type PeerHashResponse } from "./peer-hashes.ts";
 
 export interface CompactionCheckDeps extends HashSources {
   /** Hashes of this member's last compactions, newest first. */

@@ -79,7 +79,12 @@ for (const { name, response, own = [], corrupt } of [
   { name: "a follower ahead", response: peerHash({ revision: 21 }), corrupt: true },
   { name: "a follower compacted further", response: peerHash({ compactRevision: 6 }), corrupt: true },
   { name: "an own hash that changed", response: peerHash(), own: [hashAt(20), hashAt(20, { hash: 9 })], corrupt: true },
-  { name: "a local hash of more data", response: peerHash(), own: [hashAt(20), hashAt(21, { hash: 9 })], corrupt: false },
+  {
+    name: "a local hash of more data",
+    response: peerHash(),
+    own: [hashAt(20), hashAt(21, { hash: 9 })],
+    corrupt: false,
+  },
 ]) {
   test(`the periodic check treats ${name} as ${corrupt ? "corruption" : "health"}`, async () => {
     const { deps, own: hashes } = startSources({ 2: response });

@@ -1,6 +1,6 @@
 import { EtcdError, formatHexId, type Logger } from "../../../platform/base/index.ts";
 import type { KeyValueHash } from "../../../store/mvcc/index.ts";
-import { type HashSources, fetchPeerHashes } from "./peer-hashes.ts";
+import { fetchPeerHashes, type HashSources } from "./peer-hashes.ts";
 
 interface InitialCheckDeps extends HashSources {
   /** Hash of this member's data at its current revision. */

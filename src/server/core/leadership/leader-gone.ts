@@ -107,7 +107,8 @@ export class LeaderGone {
 /** When a member campaigns, in milliseconds after it learned of the loss. */
 function* campaignTimes({ rank, members, turnMs, lastMs }: CampaignSchedule): Generator<number, undefined> {
   const firstMs = rank * turnMs;
-  for (let attempt = 0; attempt < firstSlotAttempts; attempt++) yield firstMs + (2 ** attempt - 1) * firstPause * turnMs;
+  for (let attempt = 0; attempt < firstSlotAttempts; attempt++)
+    yield firstMs + (2 ** attempt - 1) * firstPause * turnMs;
   const roundMs = members * turnMs;
   for (let ms = firstMs + roundMs; ms <= lastMs; ms += roundMs) yield ms;
 }

@@ -1,6 +1,6 @@
 import { type Clock, EtcdError, etcdError } from "../../../platform/base/index.ts";
 import type { LeaseGranted, ReplicatedState, RequestKind, ResultOf } from "../../../store/apply/index.ts";
-import { type Identity, anonymous } from "../../../store/auth/index.ts";
+import { anonymous, type Identity } from "../../../store/auth/index.ts";
 import type { Checkpoint, LeaseLeft, Lessor } from "../../../store/lease/index.ts";
 import { Slicer } from "../../../store/mvcc/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";

@@ -24,7 +24,7 @@ import {
   type ResultOf,
   type TxnResult,
 } from "../../../store/apply/index.ts";
-import { type Identity, type Need, anonymous } from "../../../store/auth/index.ts";
+import { anonymous, type Identity, type Need } from "../../../store/auth/index.ts";
 import { type Downgrade, hasReachedTarget, type Sha1, storageVersionOf } from "../../../store/membership/index.ts";
 import type { KeyState, KeyValueHash } from "../../../store/mvcc/index.ts";
 import type { WatchHub, WatchSink, WatchStream } from "../../../store/watch/index.ts";

@@ -12,16 +12,16 @@ import { isKnownToAll, type V2Form } from "../../../store/apply/index.ts";
 import {
   type ClusterChange,
   type ClusterMember,
+  checkOwnVersion,
   type DowngradeView,
   decodeClusterRequest,
   decodeConfChange,
   decodeV2Request,
   encodeV2Cluster,
   encodeV2State,
+  formatMinorVersion,
   isNewer,
   type MembershipStore,
-  formatMinorVersion,
-  checkOwnVersion,
   type PublishedChange,
 } from "../../../store/membership/index.ts";
 import { type etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";

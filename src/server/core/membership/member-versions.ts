@@ -1,5 +1,5 @@
 import { etcdError, type MonotonicMs } from "../../../platform/base/index.ts";
-import { isVersionDecided, isNewer, type MemberVersion } from "../../../store/membership/index.ts";
+import { isNewer, isVersionDecided, type MemberVersion } from "../../../store/membership/index.ts";
 import type { PeerQueries } from "../../peer/index.ts";
 import type { Cluster } from "./cluster.ts";
 

@@ -5,7 +5,7 @@ import { membershippb } from "../../../wire/protobuf/index.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Downgrades } from "./downgrades.ts";
-import { type VersionSources, fetchMemberVersions } from "./member-versions.ts";
+import { fetchMemberVersions, type VersionSources } from "./member-versions.ts";
 import { type ChangeProposer, proposeChange } from "./propose-change.ts";
 
 const { DowngradeInfoSetRequest } = membershippb;

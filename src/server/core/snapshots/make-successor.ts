@@ -4,8 +4,14 @@ import type { Clock, Logger } from "../../../platform/base/index.ts";
 import type { Snapshot } from "../../../raft/index.ts";
 import type { Backend, BackendSuccessor } from "../../../store/backend/index.ts";
 import { decodeV2State, loadMembership } from "../../../store/membership/index.ts";
-import { adoptMembers, adoptV2, importStore, readStorePosition, SnapshotRejectedError } from "../../../store/snapshot/index.ts";
-import { hasV2Keys, loadV2Store, unixNs, parseV2Index } from "../../../store/v2store/index.ts";
+import {
+  adoptMembers,
+  adoptV2,
+  importStore,
+  readStorePosition,
+  SnapshotRejectedError,
+} from "../../../store/snapshot/index.ts";
+import { hasV2Keys, loadV2Store, parseV2Index, unixNs } from "../../../store/v2store/index.ts";
 import { type FileStreamRead, readFileStream } from "./read-file-stream.ts";
 import type { StoreFiles } from "./store-files.ts";
 

@@ -103,7 +103,8 @@ export class SnapshotSender {
     });
     try {
       const clusterNode = captured!.v2Cluster;
-      const v2State = clusterNode === undefined ? captured!.v2State : await serializeV2State(store, { clusterNode, clock });
+      const v2State =
+        clusterNode === undefined ? captured!.v2State : await serializeV2State(store, { clusterNode, clock });
       const snapshot = this.#buildSnapshot(message, store.consistentIndex, { ...captured!, v2State });
       const { confState } = snapshot.metadata;
       return { snapshot, body: await planStoreImage({ snapshot: store, confState, clock }) };

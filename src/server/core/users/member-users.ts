@@ -2,11 +2,11 @@ import { type Cancellable, etcdError, type Logger, type Random } from "../../../
 import { needsOf, type RequestKind } from "../../../store/apply/index.ts";
 import {
   type AuthStore,
-  type Identity,
-  validateAuthChange,
-  type Need,
   anonymous,
+  type Identity,
+  type Need,
   parseSimpleToken,
+  validateAuthChange,
 } from "../../../store/auth/index.ts";
 import { hasV34Members, isVersionDecided } from "../../../store/membership/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { IncomingHttpHeaders } from "node:http";
 import { test } from "node:test";
-import { parseHexId, formatHexId } from "../../../platform/base/index.ts";
+import { formatHexId, parseHexId } from "../../../platform/base/index.ts";
 import { remoteUrlsMax } from "../limits.ts";
-import { headerOf, type PeerIdentity, findRejection, requestHeaders, senderUrls } from "./identity.ts";
+import { findRejection, headerOf, type PeerIdentity, requestHeaders, senderUrls } from "./identity.ts";
 
 const own: PeerIdentity = {
   memberId: 0xabcn,

@@ -2,9 +2,9 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from "node:net";
 import type { Clock, LogFields, Logger, MonotonicMs, Timer } from "../../../platform/base/index.ts";
 import {
+  connectionsMax,
   logIntervalMs,
   logSubjectsMax,
-  connectionsMax,
   requestBodiesBytesMax,
   requestBodyTimeoutMs,
   requestHeadBytesMax,

@@ -1,20 +1,20 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { type Clock, parseHexId, formatHexId } from "../../../platform/base/index.ts";
+import { type Clock, formatHexId, parseHexId } from "../../../platform/base/index.ts";
 import { type Message, MessageType, type ReceivedMessage } from "../../../raft/index.ts";
 import { ProtobufError } from "../../../wire/protobuf/index.ts";
 import { decodeMessage } from "../codec/message.ts";
 import {
   clusterIdHeader,
+  findRejection,
   headerOf,
   type PeerIdentity,
-  findRejection,
   senderUrls,
   serverVersionHeader,
   takesFiles,
   takesFilesHeader,
 } from "../http/identity.ts";
 import type { PeerLogLimiter } from "../http/server.ts";
-import { respondNoContent, type BodiesInMemory, RequestError, readBody, requireMethod } from "../http/server.ts";
+import { type BodiesInMemory, RequestError, readBody, requireMethod, respondNoContent } from "../http/server.ts";
 import { messageBytesMax } from "../limits.ts";
 import type { PeerCandidate, PeerHandler, PeerMetrics } from "../port.ts";
 import type { StreamKind } from "./stream-reader.ts";

@@ -18,7 +18,7 @@ import {
   type StreamEncoder,
 } from "../codec/msgapp.ts";
 import { exchange, type PeerDialer, peerUrl, UrlPicker } from "../http/client.ts";
-import { type PeerIdentity, requestHeaders, isSameCluster, takesFilesHeader } from "../http/identity.ts";
+import { isSameCluster, type PeerIdentity, requestHeaders, takesFilesHeader } from "../http/identity.ts";
 import type { PeerLogLimiter } from "../http/server.ts";
 import { pipelineInFlightMax, pipelineQueueMessagesMax, pipelineTimeoutMs } from "../limits.ts";
 import type { PeerMetrics } from "../port.ts";

@@ -15,10 +15,10 @@ import { peerUrl } from "../http/client.ts";
 import {
   clusterIdHeader,
   headerOf,
+  isSameCluster,
   type PeerIdentity,
   rejections,
   requestHeaders,
-  isSameCluster,
   takesFiles,
   takesFilesHeader,
 } from "../http/identity.ts";
@@ -296,6 +296,10 @@ export class StreamReader {
 
   #fields(): LogFields {
     const { kind, own, peerId } = this.#options;
-    return { "stream-reader-type": kind, "local-member-id": formatHexId(own.memberId), "remote-peer-id": formatHexId(peerId) };
+    return {
+      "stream-reader-type": kind,
+      "local-member-id": formatHexId(own.memberId),
+      "remote-peer-id": formatHexId(peerId),
+    };
   }
 }

@@ -12,7 +12,7 @@ import {
 } from "../../../wire/protobuf/index.ts";
 import { identifyCaller } from "../http/caller.ts";
 import { clusterIdHeader } from "../http/identity.ts";
-import { respond, notFound, RequestError, readBody, requireMethod, respondJson } from "../http/server.ts";
+import { notFound, RequestError, readBody, requireMethod, respond, respondJson } from "../http/server.ts";
 import { queryRequestBytesMax } from "../limits.ts";
 import type { RaftEndpointOptions } from "../messages/endpoints.ts";
 import type { PeerLease } from "../port.ts";

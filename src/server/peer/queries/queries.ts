@@ -4,19 +4,19 @@ import {
   type EtcdErrorKind,
   etcdError,
   etcdErrors,
-  parseHexId,
   formatHexId,
+  parseHexId,
   type Timer,
 } from "../../../platform/base/index.ts";
 import { decodeInParts, etcdserverpb, leasepb, Reader } from "../../../wire/protobuf/index.ts";
 import {
-  type QueryDeps,
-  type QueryOptions,
-  queryAny,
   exchange,
   type PeerDialer,
   type PeerResponse,
   peerUrl,
+  type QueryDeps,
+  type QueryOptions,
+  queryAny,
   readResponse,
   type UrlPicker,
 } from "../http/client.ts";

@@ -1,6 +1,13 @@
 import { createHash } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { type Clock, EtcdError, freeMemory, parseHexId, formatHexId, type Logger } from "../../../platform/base/index.ts";
+import {
+  type Clock,
+  EtcdError,
+  formatHexId,
+  freeMemory,
+  type Logger,
+  parseHexId,
+} from "../../../platform/base/index.ts";
 import { identifyCaller } from "../http/caller.ts";
 import { type PeerDialer, peerUrl } from "../http/client.ts";
 import { headerOf, type PeerIdentity, requestHeaders } from "../http/identity.ts";
@@ -134,5 +141,7 @@ export async function fetchPeerStore(url: string, source: StoreSource): Promise<
     response.statusCode === 403
       ? ": with authentication enabled, it sends its store only to peers with a client certificate"
       : "";
-  throw new Error(`${target.href} responded with ${response.statusCode} to member ${formatHexId(own.memberId)}${reason}`);
+  throw new Error(
+    `${target.href} responded with ${response.statusCode} to member ${formatHexId(own.memberId)}${reason}`,
+  );
 }

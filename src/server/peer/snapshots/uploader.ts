@@ -3,7 +3,7 @@ import { type Clock, formatHexId, type LogFields } from "../../../platform/base/
 import type { Message } from "../../../raft/index.ts";
 import { framedMessage } from "../codec/message-stream.ts";
 import { peerUrl, type UrlPicker } from "../http/client.ts";
-import { formatHeader, type PeerIdentity, requestHeaders, isSameCluster } from "../http/identity.ts";
+import { formatHeader, isSameCluster, type PeerIdentity, requestHeaders } from "../http/identity.ts";
 import { Watchdog } from "../http/request-body.ts";
 import { snapshotKeepAliveMs, snapshotResponseTimeoutMs, snapshotSilenceMaxMs } from "../limits.ts";
 import type { LinkDeps } from "../messages/peer-link.ts";

@@ -16,8 +16,8 @@ import {
   manifestName,
   type NumberedKind,
   parseName,
-  tempName,
   tableName,
+  tempName,
 } from "./level-names.ts";
 import {
   decodeBatch,

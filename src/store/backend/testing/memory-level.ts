@@ -6,7 +6,7 @@ import { removeDatabaseFiles } from "../database-files.ts";
 import type { LevelEngine, LevelOperation, LevelPort } from "../level-port.ts";
 import { comparator } from "./level-files.ts";
 import { logRecords, readLog } from "./level-log.ts";
-import { currentName, manifestName, tempName, tableName } from "./level-names.ts";
+import { currentName, manifestName, tableName, tempName } from "./level-names.ts";
 import { LevelReads } from "./level-reads.ts";
 import { decodeVersionEdit, encodeVersionEdit } from "./level-records.ts";
 import { type Changes, decodeTable, describeTable, encodeTable, merge, pairsIn } from "./level-tables.ts";

@@ -6,7 +6,7 @@ import type { History } from "../clients/history.ts";
 import { findStoreProblems } from "./found-store.ts";
 import { forgottenVotes, type Vote } from "./promised-votes.ts";
 import { Server } from "./server.ts";
-import { majorityOf, largestMinority } from "./voters.ts";
+import { largestMinority, majorityOf } from "./voters.ts";
 
 /** If each member has made this many attempts without a leader, there will be none. */
 const attemptsMin = 3;
@@ -87,7 +87,8 @@ async function withServers(
 async function checkMinority(servers: readonly Server[], voters: number): Promise<string[]> {
   const isElected = () => servers.some((server) => server.countLogLines("became leader") > 0);
   // A member that does not know yet that it may vote tries as well, and logs that it cannot.
-  const attempts = (server: Server) => server.countLogLines("became pre-candidate") + server.countLogLines("cannot campaign");
+  const attempts = (server: Server) =>
+    server.countLogLines("became pre-candidate") + server.countLogLines("cannot campaign");
   await Promise.all(servers.map((server) => server.until(() => isElected() || attempts(server) >= attemptsMin)));
   const ended = servers.filter(({ hasEnded }) => hasEnded);
   if (ended.length > 0) return ended.map(({ problem }) => `one does not start: ${problem}`);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { majorityOf, largestMinority, Voters } from "./voters.ts";
+import { largestMinority, majorityOf, Voters } from "./voters.ts";
 
 test("a minority elects no leader, whichever configuration change it knows", () => {
   for (let voters = 2; voters < 10; voters++) {

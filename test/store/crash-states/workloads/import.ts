@@ -28,7 +28,7 @@ export const takingOver: Workload = {
     const history = new History();
     const source = await filledMember(workbench, { bin: upstream, history });
     await source.end("SIGTERM");
-    const member = new LoneMember(workbench, ["--import-official-data"]);
+    const member = new LoneMember(workbench, ["--import-upstream-data"]);
     member.directory.adopt(source.dataDir, "data");
     const server = await member.start();
     await server.end("SIGKILL");

@@ -91,7 +91,9 @@ async function executeKeyRequest(
   const { method, path, recursive: isRecursive, sorted: isSorted } = request;
   if (method === "GET" || method === "HEAD") {
     const isQuorumRead = method === "GET" && request.quorum;
-    const reading = isQuorumRead ? await member.v2.readQuorum(request) : member.v2.read(path, { isRecursive, isSorted });
+    const reading = isQuorumRead
+      ? await member.v2.readQuorum(request)
+      : member.v2.read(path, { isRecursive, isSorted });
     return snapshots.answer(reading, { ...headers, ...raftHeaders(member, reading.index) });
   }
   const event = await member.v2.write(request);

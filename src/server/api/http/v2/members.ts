@@ -1,5 +1,5 @@
 // /v2/members: the members of the cluster, and changes of them.
-import { EtcdError, goJsonString, goJsonStrings, formatHexId } from "../../../../platform/base/index.ts";
+import { EtcdError, formatHexId, goJsonString, goJsonStrings } from "../../../../platform/base/index.ts";
 import { type HttpRequest, type HttpResponse, textResponse } from "../../../../wire/http/index.ts";
 import type { ClusterMember, Member } from "../../../core/index.ts";
 import { readPeerUrls, rejectionOf } from "./peer-urls.ts";

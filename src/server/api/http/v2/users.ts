@@ -1,5 +1,5 @@
 // /v2/auth: users, roles, enabling authentication, and permission checks.
-import { EtcdError, goJsonString, formatHexId } from "../../../../platform/base/index.ts";
+import { EtcdError, formatHexId, goJsonString } from "../../../../platform/base/index.ts";
 import { V2Error } from "../../../../store/v2store/index.ts";
 import type { HttpRequest, HttpResponse } from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";

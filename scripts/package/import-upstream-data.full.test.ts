@@ -67,8 +67,8 @@ function machineOf({ directory }: Upstream, place: string, conf: (at: Paths) => 
       `#!/bin/sh\necho ${name} >>"${steps}/taken"\nexec /bin/${name} "$@"\n`,
     );
   }
-  const script = join(place, "import-official-data");
-  const text = readFileSync(join(root, "packaging/import-official-data"), "utf8");
+  const script = join(place, "import-upstream-data");
+  const text = readFileSync(join(root, "packaging/import-upstream-data"), "utf8");
   put(script, text.replaceAll("/etc/etcd/etcd.conf", etcdConf!).replaceAll("/etc/default/etcd", defaults!));
   return {
     ...at,
