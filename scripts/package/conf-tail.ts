@@ -1,7 +1,7 @@
 // The second half of etc/etcd.conf: every setting that is missing in the first half, which is written by hand. It is
 // generated from the table, so that none is missing and no default is wrong.
 import { formatNotes } from "../../src/platform/config/help.ts";
-import { type Group, groups, variableOf } from "../../src/platform/config/table/setting.ts";
+import { type Group, groups, toVariableName } from "../../src/platform/config/table/setting.ts";
 import { rowOf, type SettingName, settingNames } from "../../src/platform/config/table/settings-table.ts";
 
 const lineCharsMax = 120;
@@ -11,7 +11,7 @@ export const tailMark = "## All other settings\n";
 
 /** Variables that have an effect in the file. */
 export function fileVariables(): string[] {
-  return settingNames.filter(isFileSetting).map((name) => variableOf(rowOf(name).flag));
+  return settingNames.filter(isFileSetting).map((name) => toVariableName(rowOf(name).flag));
 }
 
 function isFileSetting(name: SettingName): boolean {
@@ -27,7 +27,7 @@ export function withTail(conf: string): string {
   const sections = (Object.keys(groups) as Group[]).flatMap((group) => {
     const blocks = settingNames
       .filter((name) => rowOf(name).group === group && isFileSetting(name))
-      .filter((name) => !written.has(variableOf(rowOf(name).flag)))
+      .filter((name) => !written.has(toVariableName(rowOf(name).flag)))
       .map(formatSetting);
     return blocks.length === 0 ? [] : [`### ${groups[group]}`, ...blocks];
   });
@@ -36,7 +36,7 @@ export function withTail(conf: string): string {
 
 function formatSetting(name: SettingName): string {
   const row = rowOf(name);
-  return `${commented(`${formatNotes(row)}.`)}\n#${variableOf(row.flag)}=${row.default}`;
+  return `${commented(`${formatNotes(row)}.`)}\n#${toVariableName(row.flag)}=${row.default}`;
 }
 
 function commented(text: string): string {

@@ -145,7 +145,7 @@ async function initializeMember(settings: Settings, given: Environment): Promise
   }
 }
 
-/** Retries for `joinWithinMs`: a cluster rejects membership changes for some seconds after it loses a member. */
+/** Retries for `joinTimeoutMs`: a cluster rejects membership changes for some seconds after it loses a member. */
 async function withRetries<Result>(attempt: () => Promise<Result>): Promise<Result> {
   const endMs = clock.monotonicMs() + joinTimeoutMs;
   for (;;) {

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { etcdctl } from "../../../src/bin/etcdctl/commands.ts";
 import { etcdutl } from "../../../src/bin/etcdutl/commands.ts";
 import { commandPath } from "../../../src/platform/cli/command.ts";
-import { variableOf } from "../../../src/platform/config/table/setting.ts";
+import { toVariableName } from "../../../src/platform/config/table/setting.ts";
 import { flagsOf, rowOf, settingNames } from "../../../src/platform/config/table/settings-table.ts";
 import { skipOutsideCi } from "../../../test/support/skip.ts";
 import { pages } from "../contents.ts";
@@ -22,7 +22,7 @@ test("the pages of etcd have every flag and variable", () => {
     const row = rowOf(name);
     for (const flag of flagsOf(name)) assert.ok(made.get("man8/etcd.8")!.includes(escaped(flag)), flag);
     if (row.environment === false) continue;
-    assert.ok(made.get("man5/etcd.conf.5")!.includes(bold(variableOf(row.flag))), row.flag);
+    assert.ok(made.get("man5/etcd.conf.5")!.includes(bold(toVariableName(row.flag))), row.flag);
   }
 });
 

@@ -1,6 +1,6 @@
 // etcd(8) and etcd.conf(5), from the table of settings.
 import { formatNotes } from "../../../src/platform/config/help.ts";
-import { type Group, groups, variableOf } from "../../../src/platform/config/table/setting.ts";
+import { type Group, groups, toVariableName } from "../../../src/platform/config/table/setting.ts";
 import {
   flagsOf,
   ignoredFlags,
@@ -33,7 +33,7 @@ function flagItem(name: SettingName): string {
   const notes = [
     `${formatNotes(row)}.`,
     ...(row.default === "" ? [] : [`Default: ${row.default}.`]),
-    ...(row.environment === false ? [] : [`Variable: ${variableOf(row.flag)}.`]),
+    ...(row.environment === false ? [] : [`Variable: ${toVariableName(row.flag)}.`]),
     ...(also.length === 0 ? [] : [`Also: ${also.join(", ")}.`]),
   ];
   return item(bold(`--${row.flag}`) + value, notes.join(" "));
@@ -43,7 +43,7 @@ function variableItem(name: SettingName): string {
   const row = rowOf(name);
   if (row.environment === false) return "";
   const fallback = row.default === "" ? "" : ` Default: ${row.default}.`;
-  return item(`${bold(variableOf(row.flag))}=${italic(row.kind.name)}`, `${formatNotes(row)}.${fallback}`);
+  return item(`${bold(toVariableName(row.flag))}=${italic(row.kind.name)}`, `${formatNotes(row)}.${fallback}`);
 }
 
 export function etcdPage(dated: PageDate): string {

@@ -8,8 +8,15 @@ import type { Host, Ports } from "../init/plan.ts";
 import { checkPorts } from "../init/validate.ts";
 import { addMemberStep, recordPeerUrls } from "./add-member.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
-import { type JoinFile, peerUrlOf, urlAt } from "./join-file.ts";
-import { addressSettings, changeSettings, findLocalMember, type Own, portOf, writeSettings } from "./local-member.ts";
+import { formatPeerUrl, type JoinFile, urlAt } from "./join-file.ts";
+import {
+  addressSettings,
+  changeSettings,
+  findLocalMember,
+  type Own,
+  parsePort,
+  writeSettings,
+} from "./local-member.ts";
 import { filesStep, toNewMember } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { createRestarter, type RestarterOptions } from "./restarter.ts";
@@ -86,7 +93,7 @@ async function plannedCluster(
   }
   const ownAddress = hidden && (givenAddress || (await sourceAddress(hosts[0]!.address)));
   const urlsOf = (member: MemberReport) =>
-    member === hidden ? [urlAt(ownAddress!, portOf(member.peerUrls[0]!), isSecure)] : member.peerUrls;
+    member === hidden ? [urlAt(ownAddress!, parsePort(member.peerUrls[0]!), isSecure)] : member.peerUrls;
   const peerUrls = members.flatMap(urlsOf);
   const files = hosts.map(
     ({ name, address }): JoinFile => ({
@@ -101,12 +108,12 @@ async function plannedCluster(
       replacesData: false,
     }),
   );
-  for (const file of files) checkNameIsFree(file, members, peerUrlOf(file));
+  for (const file of files) checkNameIsFree(file, members, formatPeerUrl(file));
   const initialCluster = [
     ...members.flatMap((member) => urlsOf(member).map((peerUrl) => `${member.name}=${peerUrl}`)),
     ...files
       .filter(({ name }) => !members.some((member) => member.name === name))
-      .map((file) => `${file.name}=${peerUrlOf(file)}`),
+      .map((file) => `${file.name}=${formatPeerUrl(file)}`),
   ].join(",");
   return { isSecure, members, own, ownAddress, files, initialCluster };
 }
@@ -195,7 +202,7 @@ function ownSettings(
     ["ETCD_INITIAL_CLUSTER_STATE", "existing"],
   ]);
   if (ownAddress === undefined) return changed;
-  const ports = { client: portOf(clientUrls[0]!), peer: portOf(peerUrls[0]!) };
+  const ports = { client: parsePort(clientUrls[0]!), peer: parsePort(peerUrls[0]!) };
   const certificates = isSecure ? certificateDirectory(file) : undefined;
   const place = { name, address: ownAddress, dataDir: "", ports, certificates };
   return addressSettings({ kind: "join", ...place, learner: false, add: false }, initialCluster);
@@ -210,7 +217,7 @@ async function reachableStep(
   const { isSecure, ownAddress } = grown;
   const restarter = await createRestarter(options);
   const [peerUrl, clientUrl] = [member.peerUrls[0]!, member.clientUrls[0]!].map((former) =>
-    urlAt(ownAddress!, portOf(former), isSecure),
+    urlAt(ownAddress!, parsePort(former), isSecure),
   ) as [string, string];
   return {
     text: `restart ${member.name} to listen on ${ownAddress}`,

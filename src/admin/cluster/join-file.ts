@@ -9,7 +9,7 @@ import { invalidArgument, ioFailure } from "../error.ts";
 import { type JoinPlan, type Ports, url } from "../init/plan.ts";
 import { parseHosts } from "../init/validate.ts";
 import type { MemberReport } from "./cluster-access.ts";
-import { portOf } from "./local-member.ts";
+import { parsePort } from "./local-member.ts";
 
 export interface JoinFile {
   readonly format: 1;
@@ -77,7 +77,7 @@ function certificateNames(name: string): string[] {
   return ["ca.crt", "revoked.crl", `${name}.crt`, `${name}.key`];
 }
 
-export function peerUrlOf({ address, isSecure, ports }: JoinFile): string {
+export function formatPeerUrl({ address, isSecure, ports }: JoinFile): string {
   return urlAt(address, ports.peer, isSecure);
 }
 
@@ -95,7 +95,7 @@ export function movedFile(
     name,
     address,
     dataDir: "",
-    ports: { client: portOf(clientUrls[0]!), peer: portOf(peerUrls[0]!) },
+    ports: { client: parsePort(clientUrls[0]!), peer: parsePort(peerUrls[0]!) },
     isSecure: peerUrls[0]!.startsWith("https:"),
     peerUrls,
     certificates: {},

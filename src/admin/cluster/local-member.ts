@@ -148,6 +148,6 @@ export async function findLocalMember(
   return isListed || knowsOthers ? { member, settings } : undefined;
 }
 
-export function portOf(address: string): number {
+export function parsePort(address: string): number {
   return Number(new URL(address).port);
 }

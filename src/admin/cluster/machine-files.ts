@@ -9,7 +9,7 @@ import { readHostSettings, withLoopbackHosts } from "../certs/host-settings.ts";
 import { hasCaIn } from "../certs/paths.ts";
 import { recordChange } from "../durable-changes.ts";
 import type { NewMember } from "./add-member.ts";
-import { type JoinFile, peerUrlOf, writeJoinFile } from "./join-file.ts";
+import { formatPeerUrl, type JoinFile, writeJoinFile } from "./join-file.ts";
 import type { JoinFileOptions, LocalOptions } from "./options.ts";
 import type { Step } from "./steps.ts";
 
@@ -45,7 +45,7 @@ export function joinInstructions(options: JoinFileOptions, file: JoinFile): read
 
 export function toNewMember(options: JoinFileOptions, file: JoinFile): NewMember {
   const { address, name } = file;
-  return { name, address, peerUrl: peerUrlOf(file), advice: joinInstructions(options, file) };
+  return { name, address, peerUrl: formatPeerUrl(file), advice: joinInstructions(options, file) };
 }
 
 // Certificates for machines that get a file, if the CA is on this machine.

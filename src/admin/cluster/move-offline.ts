@@ -19,7 +19,7 @@ import {
   queryPeerMembers,
   queryPeerState,
 } from "../peer-queries.ts";
-import { type JoinFile, peerUrlOf, tlsOfMember, toJoinPlan } from "./join-file.ts";
+import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import { addressSettings, changeSettings, startLocalMember } from "./local-member.ts";
 import { filesStep, issueForMachines, joinInstructions } from "./machine-files.ts";
 import { buildMoves, findCycleBreakers } from "./move-order.ts";
@@ -114,7 +114,7 @@ function checkAddressIsLocal({ address, name }: JoinFile): void {
 /** @throws {AdminError} if the cluster has a quorum, in which case members must move one at a time */
 async function checkNoQuorum(settings: Settings, own: JoinFile): Promise<void> {
   const advertised = settings.initialAdvertisePeerUrls.map(({ href }) => href);
-  if (advertised.includes(peerUrlOf(own))) return;
+  if (advertised.includes(formatPeerUrl(own))) return;
   for (const peerUrl of localPeerUrls(settings)) {
     const state = await queryPeerState(getPeerTls(settings), peerUrl);
     if (typeof state === "string" || state.leader === "0") continue;
@@ -172,7 +172,7 @@ async function writeMoved(dataDir: string, moved: MovedPeers): Promise<void> {
 /** Resolves when the cluster has recorded all addresses. @throws {AdminError} */
 function waitForQuorum(file: JoinFile, tls: PeerTls | undefined, timeoutMs: number): Promise<string> {
   const moved = new Map(Object.entries(file.moved!));
-  const peerUrl = peerUrlOf(file);
+  const peerUrl = formatPeerUrl(file);
   return pollUntil({
     what: "a quorum",
     timeoutMs,

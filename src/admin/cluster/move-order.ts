@@ -3,7 +3,7 @@
 import { invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import type { ListedMember } from "../peer-queries.ts";
-import { type JoinFile, movedFile, peerUrlOf, urlAt } from "./join-file.ts";
+import { formatPeerUrl, type JoinFile, movedFile, urlAt } from "./join-file.ts";
 
 export interface Move<MemberReport extends ListedMember> {
   readonly member: MemberReport;
@@ -25,7 +25,7 @@ export function buildMoves<MemberReport extends ListedMember>(
       const file = movedFile(member, address);
       const isSecure = member.clientUrls[0]!.startsWith("https:");
       const clientUrl = urlAt(address, file.ports.client, isSecure);
-      return { member, file, to: [peerUrlOf(file)], clientUrl };
+      return { member, file, to: [formatPeerUrl(file)], clientUrl };
     }
     const names = members.map((one) => one.name).join(", ");
     throw invalidArgument(`there is no member ${name}: the members are ${names}`);

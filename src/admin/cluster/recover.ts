@@ -9,7 +9,7 @@ import { AdminError } from "../error.ts";
 import { getPeerTls, localPeerUrls, queryPeerMembers } from "../peer-queries.ts";
 import { addMemberStep } from "./add-member.ts";
 import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
-import { type JoinFile, movedFile, peerUrlOf } from "./join-file.ts";
+import { formatPeerUrl, type JoinFile, movedFile } from "./join-file.ts";
 import { changeSettings } from "./local-member.ts";
 import { filesStep, toNewMember } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
@@ -70,7 +70,7 @@ export async function planRecovery(connect: ConnectOptions, options: RecoverOpti
   const access = new ClusterAccess({ ...connect, clientOptions: alone });
   const appliances = [
     ...own.peerUrls.map((peerUrl) => `${own.name}=${peerUrl}`),
-    ...note.others.map((other) => `${other.name}=${peerUrlOf(other)}`),
+    ...note.others.map((other) => `${other.name}=${formatPeerUrl(other)}`),
   ];
   const context = { options, access, own, statePath, note, appliances };
   const { others, upstream = [] } = note;

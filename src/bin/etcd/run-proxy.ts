@@ -175,7 +175,7 @@ function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file
   };
   const { etcd } = metrics;
   // Nearly all gRPC calls use these counters. Looking them up per call would cost more than incrementing them.
-  const asked = etcd.etcd_proxy_requests_total.labels("POST");
+  const requests = etcd.etcd_proxy_requests_total.labels("POST");
   const handled = etcd.etcd_proxy_handled_total.labels("POST", "200");
   return {
     ...connections,
@@ -185,8 +185,8 @@ function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file
       return listUrls(settings, { logger: quiet, lookupSrv: (name) => resolver.resolveSrv(name) });
     },
     async queryPeer(url) {
-      const asked = { clock, dial: dialPeer, timeoutMs: peerTimeoutMs };
-      const { clusterId, membersJson } = await fetchMembers(url, asked);
+      const options = { clock, dial: dialPeer, timeoutMs: peerTimeoutMs };
+      const { clusterId, membersJson } = await fetchMembers(url, options);
       return { clusterId, members: decodeMembers(membersJson) };
     },
     save: (known) => replaceFile(file, encodeKnownCluster(known), { mode: 0o600 }),
@@ -194,7 +194,7 @@ function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file
     onInternalError: internalErrorReporter({ clock, logger, metrics: etcd }),
     onResponse(sentMethod, status, trouble) {
       if (sentMethod === "POST" && status === 200 && trouble === undefined) {
-        asked.inc();
+        requests.inc();
         handled.inc();
         return;
       }

@@ -105,7 +105,7 @@ test("a password is prompted for, even without a terminal", async () => {
 
 test("unsupported migrate options are rejected", async () => {
   const alone = await run(["migrate"]);
-  assert.match(alone.stderr, /^Error: migrate needs --data-dir: /);
+  assert.match(alone.stderr, /^Error: migrate needs --data-dir, /);
   const transforming = await run(["migrate", "--data-dir=/d", "--transformer=/t"]);
   assert.match(transforming.stderr, /^Error: --transformer is not supported: /);
   assert.deepEqual([alone.stdout, transforming.stdout], ["", ""]);

@@ -106,9 +106,9 @@ export async function resolveEndpoints({ io, flags }: CliInvocation): Promise<re
 
 /** @throws {CliError} */
 async function discovered(domain: string, serviceName: string): Promise<string[]> {
-  const { findClientRecords, urlOf } = await import("../../client/srv/index.ts");
+  const { findClientRecords, formatRecordUrl } = await import("../../client/srv/index.ts");
   try {
-    return (await findClientRecords(domain, serviceName)).map(urlOf);
+    return (await findClientRecords(domain, serviceName)).map(formatRecordUrl);
   } catch (error) {
     throw new CliError(exitCodes.error, (error as Error).message, { cause: error });
   }

@@ -48,5 +48,5 @@ test("a missing key, too many operands, and an end together with a prefix are re
 });
 
 test("a revision that would be rounded is rejected", () => {
-  assert.throws(() => ordered("a --rev 9223372036854775807"), /--rev must be at most/);
+  assert.throws(() => ordered("a --rev 9223372036854775807"), /--rev must not exceed/);
 });

@@ -12,13 +12,13 @@ import {
   status,
 } from "@grpc/grpc-js";
 import {
-  authorityOf,
   type CallLimit,
   ClientError,
   type ClientSettings,
   type Connection,
   dialFailure,
   type Endpoint,
+  formatAuthority,
   type Metadata,
   type TlsMaterial,
   tlsFor,
@@ -195,6 +195,6 @@ function secure({ isUnverified, secureContext }: TlsMaterial, name: string): Cha
 
 /** The address that the gRPC library dials: "host:port", "unix:/run/etcd.sock" or "unix:./file". */
 function grpcTarget(endpoint: Endpoint): string {
-  if (endpoint.kind === "tcp") return authorityOf(endpoint);
+  if (endpoint.kind === "tcp") return formatAuthority(endpoint);
   return endpoint.path.startsWith("/") ? `unix:${endpoint.path}` : `unix:./${endpoint.path}`;
 }

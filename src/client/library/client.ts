@@ -30,7 +30,7 @@ import type {
   ReadAllOptions,
   ReadOptions,
 } from "./types.ts";
-import { createAuthApi, createUsersApi, rolesOf } from "./users.ts";
+import { createAuthApi, createRoles, createUsersApi } from "./users.ts";
 import { KeyWatch } from "./watch.ts";
 import type { Watch, WatchOptions } from "./watch-types.ts";
 import { deleteRequest, deleteResult, putRequest, putResult } from "./write-requests.ts";
@@ -66,7 +66,7 @@ export class Client implements AsyncDisposable {
     this.leases = createLeasesApi(calls);
     this.auth = createAuthApi(calls);
     this.users = createUsersApi(calls);
-    this.roles = rolesOf(calls);
+    this.roles = createRoles(calls);
   }
 
   /** Reads a key. Resolves to undefined if the key does not exist. @throws {EtcdError} */

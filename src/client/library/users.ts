@@ -47,7 +47,7 @@ export function createUsersApi(calls: Calls): Users {
   };
 }
 
-export function rolesOf(calls: Calls): Roles {
+export function createRoles(calls: Calls): Roles {
   return {
     async list(options) {
       const { roles } = await calls.unary(method.RoleList, request.AuthRoleListRequest.create(), options);

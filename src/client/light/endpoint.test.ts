@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { authorityOf, parseEndpoint } from "./endpoint.ts";
+import { formatAuthority, parseEndpoint } from "./endpoint.ts";
 
 const cases: readonly [text: string, where: string, tls: string, serverName: string][] = [
   ["127.0.0.1:2379", "127.0.0.1:2379", "optional", "127.0.0.1"],
@@ -17,7 +17,7 @@ const cases: readonly [text: string, where: string, tls: string, serverName: str
 for (const [text, where, tls, serverName] of cases) {
   test(`endpoint "${text}" is ${where}`, () => {
     const endpoint = parseEndpoint(text);
-    assert.equal(endpoint.kind === "unix" ? endpoint.path : authorityOf(endpoint), where);
+    assert.equal(endpoint.kind === "unix" ? endpoint.path : formatAuthority(endpoint), where);
     assert.equal(endpoint.tls, tls);
     assert.equal(endpoint.serverName, serverName);
     assert.equal(endpoint.text, text);

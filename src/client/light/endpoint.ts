@@ -38,7 +38,7 @@ export function parseEndpoint(text: string): Endpoint {
   const tcp = /^(?:(https?):\/\/)?(\[[0-9a-zA-Z:.%]+\]|[^/?#:[\]\s]+):(\d{1,5})\/?$/.exec(trimmed);
   if (tcp === null || Number(tcp[3]) > 65_535) {
     throw new TypeError(
-      `Cannot use endpoint "${text}": expected host:port, http://host:port, https://host:port, unix:///path or unixs:///path`,
+      `Cannot use endpoint "${text}"; expected host:port, http://host:port, https://host:port, unix:///path or unixs:///path`,
     );
   }
   const [, scheme, bracketed = "", port] = tcp;
@@ -50,7 +50,7 @@ export function parseEndpoint(text: string): Endpoint {
 }
 
 /** The `:authority` of requests, which cannot be a path (grpc-go: "localhost"). */
-export function authorityOf(endpoint: Endpoint): string {
+export function formatAuthority(endpoint: Endpoint): string {
   if (endpoint.kind === "unix") return "localhost";
   const host = endpoint.host.includes(":") ? `[${endpoint.host}]` : endpoint.host;
   return `${host}:${endpoint.port}`;

@@ -3,7 +3,7 @@ import type { X509Certificate } from "node:crypto";
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import type { TLSSocket } from "node:tls";
 import { tlsFor } from "./client-options.ts";
-import { authorityOf, type Endpoint } from "./endpoint.ts";
+import { type Endpoint, formatAuthority } from "./endpoint.ts";
 import { tlsConnectOptions } from "./tls-connect.ts";
 import type { TlsMaterial } from "./tls-files.ts";
 
@@ -32,7 +32,7 @@ export async function httpGet(endpoint: Endpoint, options: HttpGetOptions): Prom
     ...(tls === undefined ? {} : tlsConnectOptions(endpoint, tls)),
     ...(endpoint.kind === "unix" ? { socketPath: endpoint.path } : { host: endpoint.host, port: endpoint.port }),
     path: options.path,
-    headers: { host: authorityOf(endpoint) },
+    headers: { host: formatAuthority(endpoint) },
     signal: AbortSignal.timeout(options.timeoutMs),
     agent: false,
   };

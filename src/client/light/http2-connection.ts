@@ -4,7 +4,7 @@ import { ClientError } from "./client-error.ts";
 import { type ClientSettings, tlsFor } from "./client-options.ts";
 import type { Connection, UnaryRequest } from "./connection.ts";
 import { dialSession } from "./dial-session.ts";
-import { authorityOf, type Endpoint } from "./endpoint.ts";
+import { type Endpoint, formatAuthority } from "./endpoint.ts";
 import type { Http2Session } from "./http2-session.ts";
 import { Status } from "./status.ts";
 import type { TlsMaterial } from "./tls-files.ts";
@@ -46,7 +46,7 @@ export class Http2Connection implements Connection {
     if (state.kind !== "open" || !state.session.isOpen) return Promise.reject(this.#lost());
     return new Promise((resolve, reject) => {
       const call = {
-        authority: authorityOf(this.#endpoint),
+        authority: formatAuthority(this.#endpoint),
         path: request.path,
         metadata: withTimeout(request.metadata, limit),
         message: request.message,

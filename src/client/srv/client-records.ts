@@ -13,7 +13,7 @@ export interface ClientRecord {
 }
 
 /** With the final dot, as in upstream etcdctl. */
-export function urlOf({ scheme, host, port }: ClientRecord): string {
+export function formatRecordUrl({ scheme, host, port }: ClientRecord): string {
   return `${scheme}://${host}:${port}`;
 }
 

@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { Logger } from "../../platform/base/index.ts";
 import { readCertificates, type TlsFile } from "../../platform/pem/index.ts";
-import { type ClientRecord, findClientRecords, urlOf } from "./client-records.ts";
+import { type ClientRecord, findClientRecords, formatRecordUrl } from "./client-records.ts";
 import { secureRecords } from "./secure-records.ts";
 
 /** The settings of a program that finds its servers in the DNS. */
@@ -24,7 +24,7 @@ export async function discoverServers(
   logger: Logger,
 ): Promise<readonly ClientRecord[]> {
   const records = await findClientRecords(domain, serviceName);
-  const endpoints = records.map(urlOf);
+  const endpoints = records.map(formatRecordUrl);
   logger.info("discovered cluster from SRV", { "srv-server": domain, endpoints });
   if (isInsecure) return records;
   const caBundle = caFile === "" ? undefined : await readCaBundle({ path: caFile, setting: caSetting });

@@ -1,3 +1,3 @@
 // Discovery of etcd client endpoints from a domain's SRV records.
-export { findClientRecords, urlOf } from "./client-records.ts";
+export { findClientRecords, formatRecordUrl } from "./client-records.ts";
 export { type Discovery, discoverServers } from "./discover-servers.ts";

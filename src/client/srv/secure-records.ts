@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import { connect as connectPlain } from "node:net";
 import { connect as connectSecure, createSecureContext } from "node:tls";
 import { trustOptions } from "../../platform/pem/index.ts";
-import { type ClientRecord, urlOf } from "./client-records.ts";
+import { type ClientRecord, formatRecordUrl } from "./client-records.ts";
 
 /** Time for one server to accept a connection. */
 const dialMaxMs = 5_000;
@@ -25,7 +25,7 @@ export async function secureRecords(records: readonly ClientRecord[], verificati
   const errors = await Promise.all(records.map((record) => checkRecord(record, verification)));
   return {
     usable: records.filter((_, n) => errors[n] === undefined),
-    errors: errors.flatMap((error, n) => (error === undefined ? [] : [`"${urlOf(records[n]!)}" ${error}`])),
+    errors: errors.flatMap((error, n) => (error === undefined ? [] : [`"${formatRecordUrl(records[n]!)}" ${error}`])),
   };
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { helpText } from "./help.ts";
-import { groups, variableOf } from "./table/setting.ts";
+import { groups, toVariableName } from "./table/setting.ts";
 import { flagsOf, ignoredFlags, rowOf, settingNames } from "./table/settings-table.ts";
 
 test("every name of every setting is in the help exactly once", () => {
@@ -14,7 +14,7 @@ test("each setting is shown with its default and variable", () => {
   const text = helpText();
   for (const name of settingNames) {
     const { flag, default: fallback, environment } = rowOf(name);
-    const variable = environment === false ? "" : `  [${variableOf(flag)}]`;
+    const variable = environment === false ? "" : `  [${toVariableName(flag)}]`;
     assert.ok(text.includes(`\n  --${flag} '${fallback}'${variable}\n`), flag);
   }
 });

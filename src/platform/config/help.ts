@@ -1,5 +1,5 @@
 // The output of `etcd --help`, made from the table. Every name of every setting is in it exactly once with its dashes.
-import { type Group, groups, type Setting, variableOf } from "./table/setting.ts";
+import { type Group, groups, type Setting, toVariableName } from "./table/setting.ts";
 import { flagsOf, ignoredFlags, rowOf, settingNames } from "./table/settings-table.ts";
 
 const lineCharsMax = 100;
@@ -29,7 +29,7 @@ function formatSection(group: Group): string {
 }
 
 function formatEntry(row: Setting<unknown>, flags: readonly string[]): string {
-  const variable = row.environment === false ? "" : `  [${variableOf(row.flag)}]`;
+  const variable = row.environment === false ? "" : `  [${toVariableName(row.flag)}]`;
   const lines = [`  --${row.flag} '${row.default}'${variable}`, ...wrapText(`${formatNotes(row)}.`)];
   const olderNames = flags.slice(1).map((flag) => `--${flag}`);
   if (olderNames.length > 0) lines.push(`${indent}Also: ${olderNames.join(", ")}`);

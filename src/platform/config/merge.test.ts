@@ -101,7 +101,7 @@ test("a feature gate sets the setting that it replaces, and a contradiction abor
 test("an invalid value aborts startup even if a higher-precedence source overrides it", async () => {
   const error = await rejectionIn({ argv: ["--max-txn-ops=5"], env: { ETCD_MAX_TXN_OPS: "many" } });
   assert.equal(error.exitCode, 1);
-  assert.match(error.message, /value "many" from environment ETCD_MAX_TXN_OPS, allowed: a whole/);
+  assert.match(error.message, /value "many" from environment ETCD_MAX_TXN_OPS, allowed: a non-negative/);
 });
 
 test("an invalid flag exits with code 2 if etcd finds it while parsing, and with 1 otherwise", async () => {

@@ -1,6 +1,6 @@
 // docs/settings.md, made from the table.
 import { formatNotes } from "./help.ts";
-import { type Group, groups, variableOf } from "./table/setting.ts";
+import { type Group, groups, toVariableName } from "./table/setting.ts";
 import { flagsOf, ignoredFlags, rowOf, type SettingName, settingNames } from "./table/settings-table.ts";
 
 const opening = `# Settings
@@ -34,7 +34,7 @@ function formatRow(name: SettingName): string {
   const meaning = formatNotes(row) + (also.length > 0 ? `. Also: ${also.join(", ")}` : "");
   const cells = [
     `\`--${row.flag}\``,
-    row.environment === false ? "" : `\`${variableOf(row.flag)}\``,
+    row.environment === false ? "" : `\`${toVariableName(row.flag)}\``,
     row.yaml === null ? "" : `\`${row.yaml ?? row.flag}\``,
     row.kind.name,
     row.default === "" ? "" : `\`${row.default}\``,

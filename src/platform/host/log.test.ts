@@ -185,14 +185,14 @@ test("the default output is standard error, and a process that exits normally wr
 
 test("an unread standard error neither blocks the process nor keeps a signal from killing it", async () => {
   const script = `
-    const { Log, RealClock, dieOf } = await import(${JSON.stringify(new URL("index.ts", import.meta.url).href)});
+    const { Log, RealClock, exitWithSignal } = await import(${JSON.stringify(new URL("index.ts", import.meta.url).href)});
     const logger = new Log({ clock: new RealClock() }).logger("bin/etcd.ts");
     for (let i = 0; i < 400; i++) {
       logger.error("line " + i, { filler: "x".repeat(4000) });
       await new Promise((resolve) => setImmediate(resolve));
     }
     console.log("alive");
-    process.once("SIGTERM", dieOf);
+    process.once("SIGTERM", exitWithSignal);
     setInterval(() => {}, 1000);
   `;
   const child = spawn(process.execPath, ["--input-type=module", "-e", script], { stdio: ["ignore", "pipe", "pipe"] });

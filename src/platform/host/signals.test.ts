@@ -31,10 +31,10 @@ function runWithSignals(script: string, signals: readonly NodeJS.Signals[]): Pro
 test("after a graceful stop the process exits with the signal it received", async () => {
   for (const signal of ["SIGTERM", "SIGINT"] as const) {
     const outcome = await runWithSignals(
-      `import { dieOf, onStopSignals } from ${moduleUrl};
+      `import { exitWithSignal, onStopSignals } from ${moduleUrl};
        const alive = setInterval(() => {}, 1000);
        onStopSignals({
-         graceful: async (signal) => { console.log("stopped"); clearInterval(alive); dieOf(signal); },
+         graceful: async (signal) => { console.log("stopped"); clearInterval(alive); exitWithSignal(signal); },
          forced: () => console.log("forced"),
        });
        console.log("up");`,

@@ -87,11 +87,11 @@ export function formatHandshakeError(
   const alert = alerts.find(([pattern]) => pattern.test(code))?.[1];
   if (alert !== undefined && own !== undefined) {
     const isWrongName = wanted !== undefined && !matchesHost(own, wanted);
-    const asked = isWrongName ? `; the requested server name was ${wanted}` : "";
+    const sniHint = isWrongName ? `; the requested server name was ${wanted}` : "";
     const about = `for ${formatSans(own)}, signed by ${formatSubject(own.issuer)}, valid until ${own.validToDate.toISOString()}`;
     const isForNoServer = wanted !== undefined && lacksUsage(own, "serverAuth");
     const usage = isForNoServer ? ", which lacks serverAuth in its extended key usage" : "";
-    return `${alert} this member's certificate (${about})${usage}${asked}`;
+    return `${alert} this member's certificate (${about})${usage}${sniHint}`;
   }
   const known = handshakeTexts.find(([pattern]) => pattern.test(code))?.[1];
   return known ?? error.message.trim().split("\n", 1)[0]!;

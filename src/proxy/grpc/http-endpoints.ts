@@ -36,7 +36,7 @@ export function httpEndpoints(deps: EndpointDeps): HttpEndpoints {
     "/proxy/metrics": async () => page((await metrics.scrape()).text),
   };
   return {
-    answer(request) {
+    handle(request) {
       if (profiles !== undefined && request.path.startsWith("/debug/pprof/")) {
         return profiles(request);
       }

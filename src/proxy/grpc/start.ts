@@ -1,6 +1,6 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
-import { discoverServers, urlOf } from "../../client/srv/index.ts";
+import { discoverServers, formatRecordUrl } from "../../client/srv/index.ts";
 import type { Logger } from "../../platform/base/index.ts";
 import { CliError, type CliInvocation, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
 import {
@@ -103,7 +103,7 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
     http1,
     maxReceiveBytes: limits.requestBytesMax,
     hooks: callHooks(metrics),
-    onPlainRequest: http2Handler(endpoints.answer, logger, { onInternalError }),
+    onPlainRequest: http2Handler(endpoints.handle, logger, { onInternalError }),
     maxConcurrentStreams: flags.number("max-concurrent-streams"),
     keepalive: {
       minTimeMs: flags.durationMs("grpc-keepalive-min-time"),
@@ -180,7 +180,7 @@ async function openCluster(
 async function resolveEndpoints(flags: FlagValues, logger: Logger): Promise<readonly string[]> {
   const discovery = parseDiscoveryFlags(flags);
   const records = discovery.domain === "" ? [] : await discoverServers(discovery, logger);
-  if (records.length > 0) return records.map(urlOf);
+  if (records.length > 0) return records.map(formatRecordUrl);
   const given = flags.list("endpoints").filter((text) => text.trim() !== "");
   if (given.length > 0) return given;
   throw new Error("no endpoints found (--endpoints); expected host:port,...");

@@ -3,10 +3,10 @@ import type { Need } from "../../store/auth/index.ts";
 import type { MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 
 /**
- * "as asked": the permission depends on the request, so the handler passes the caller to the member, which checks it. A
+ * "per request": the permission depends on the request, so the handler passes the caller to the member, which checks it. A
  * caller without a user may do nothing.
  */
-type Access = "open" | "as asked" | Extract<Need["to"], "enter" | "administer">;
+type Access = "open" | "per request" | Extract<Need["to"], "enter" | "administer">;
 
 type Methods<Service extends keyof typeof services> = {
   readonly [Name in keyof (typeof services)[Service]]: Access;
@@ -15,20 +15,20 @@ type Methods<Service extends keyof typeof services> = {
 /** A method that is missing here does not compile. */
 const access: { readonly [Service in keyof typeof services]: Methods<Service> } = {
   "etcdserverpb.KV": {
-    Range: "as asked",
-    RangeStream: "as asked",
-    Put: "as asked",
-    DeleteRange: "as asked",
-    Txn: "as asked",
+    Range: "per request",
+    RangeStream: "per request",
+    Put: "per request",
+    DeleteRange: "per request",
+    Txn: "per request",
     Compact: "administer",
   },
-  "etcdserverpb.Watch": { Watch: "as asked" },
+  "etcdserverpb.Watch": { Watch: "per request" },
   "etcdserverpb.Lease": {
-    LeaseGrant: "as asked",
-    LeaseRevoke: "as asked",
-    LeaseKeepAlive: "as asked",
-    LeaseTimeToLive: "as asked",
-    LeaseLeases: "as asked",
+    LeaseGrant: "per request",
+    LeaseRevoke: "per request",
+    LeaseKeepAlive: "per request",
+    LeaseTimeToLive: "per request",
+    LeaseLeases: "per request",
   },
   "etcdserverpb.Cluster": {
     MemberAdd: "administer",
@@ -38,7 +38,7 @@ const access: { readonly [Service in keyof typeof services]: Methods<Service> } 
     MemberPromote: "administer",
   },
   "etcdserverpb.Maintenance": {
-    Alarm: "as asked",
+    Alarm: "per request",
     Status: "enter",
     Defragment: "administer",
     Hash: "administer",
@@ -48,31 +48,31 @@ const access: { readonly [Service in keyof typeof services]: Methods<Service> } 
     Downgrade: "administer",
   },
   "etcdserverpb.Auth": {
-    AuthEnable: "as asked",
-    AuthDisable: "as asked",
+    AuthEnable: "per request",
+    AuthDisable: "per request",
     AuthStatus: "open",
     Authenticate: "open",
-    UserAdd: "as asked",
-    UserGet: "as asked",
-    UserList: "as asked",
-    UserDelete: "as asked",
-    UserChangePassword: "as asked",
-    UserGrantRole: "as asked",
-    UserRevokeRole: "as asked",
-    RoleAdd: "as asked",
-    RoleGet: "as asked",
-    RoleList: "as asked",
-    RoleDelete: "as asked",
-    RoleGrantPermission: "as asked",
-    RoleRevokePermission: "as asked",
+    UserAdd: "per request",
+    UserGet: "per request",
+    UserList: "per request",
+    UserDelete: "per request",
+    UserChangePassword: "per request",
+    UserGrantRole: "per request",
+    UserRevokeRole: "per request",
+    RoleAdd: "per request",
+    RoleGet: "per request",
+    RoleList: "per request",
+    RoleDelete: "per request",
+    RoleGrantPermission: "per request",
+    RoleRevokePermission: "per request",
   },
-  "v3lockpb.Lock": { Lock: "as asked", Unlock: "as asked" },
+  "v3lockpb.Lock": { Lock: "per request", Unlock: "per request" },
   "v3electionpb.Election": {
-    Campaign: "as asked",
-    Proclaim: "as asked",
-    Leader: "as asked",
-    Observe: "as asked",
-    Resign: "as asked",
+    Campaign: "per request",
+    Proclaim: "per request",
+    Leader: "per request",
+    Observe: "per request",
+    Resign: "per request",
   },
   "grpc.health.v1.Health": { Check: "open", List: "open", Watch: "open" },
 };
@@ -80,7 +80,7 @@ const access: { readonly [Service in keyof typeof services]: Methods<Service> } 
 const needs = new Map<string, Need | undefined>();
 for (const [service, methods] of Object.entries(access)) {
   for (const [name, to] of Object.entries(methods)) {
-    const isDecidedLater = to === "open" || to === "as asked";
+    const isDecidedLater = to === "open" || to === "per request";
     needs.set(`/${service}/${name}`, isDecidedLater ? undefined : { to });
   }
 }

@@ -218,7 +218,7 @@ function revisionIn(response: unknown): number | undefined {
   if (response instanceof LargeMessage) {
     const { source } = response;
     const hasHeader = source instanceof ResponseSource || source instanceof ListSource;
-    return hasHeader ? revisionIn(source.answer) : undefined;
+    return hasHeader ? revisionIn(source.response) : undefined;
   }
   const { header } = (response ?? {}) as { readonly header?: { readonly revision?: number } };
   return header?.revision || undefined;

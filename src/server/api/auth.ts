@@ -55,14 +55,14 @@ export function authService(member: Member, lists: LongLists): readonly Method[]
       return AuthUserAddResponse.create(withHeader());
     }),
     unary(shapes.UserGet, async ({ name }, { who }) => {
-      const items = await users.ask(who, { to: "see user", name }, (auth) => auth.rolesOf(name));
+      const items = await users.readAuthorized(who, { to: "see user", name }, (auth) => auth.rolesOf(name));
       const rest = AuthUserGetResponse.create(withHeader());
-      return lists.answer(AuthUserGetResponse, { items, rest, fields: (roles) => ({ roles }) });
+      return lists.respond(AuthUserGetResponse, { items, rest, fields: (roles) => ({ roles }) });
     }),
     unary(shapes.UserList, async (_request, { who }) => {
-      const items = await users.ask(who, { to: "administer" }, (auth) => auth.userNames());
+      const items = await users.readAuthorized(who, { to: "administer" }, (auth) => auth.userNames());
       const rest = AuthUserListResponse.create(withHeader());
-      return lists.answer(AuthUserListResponse, { items, rest, fields: (names) => ({ users: names }) });
+      return lists.respond(AuthUserListResponse, { items, rest, fields: (names) => ({ users: names }) });
     }),
     unary(shapes.UserDelete, async (authUserDelete, { who }) => {
       await users.change({ authUserDelete }, who);
@@ -87,14 +87,14 @@ export function authService(member: Member, lists: LongLists): readonly Method[]
     }),
     unary(shapes.RoleGet, async ({ role }, { who }) => {
       const need = { to: "see role", name: role } as const;
-      const items = await users.ask(who, need, (auth) => auth.permissionsOf(role));
+      const items = await users.readAuthorized(who, need, (auth) => auth.permissionsOf(role));
       const rest = AuthRoleGetResponse.create(withHeader());
-      return lists.answer(AuthRoleGetResponse, { items, rest, fields: (perm) => ({ perm }) });
+      return lists.respond(AuthRoleGetResponse, { items, rest, fields: (perm) => ({ perm }) });
     }),
     unary(shapes.RoleList, async (_request, { who }) => {
-      const items = await users.ask(who, { to: "administer" }, (auth) => auth.roleNames());
+      const items = await users.readAuthorized(who, { to: "administer" }, (auth) => auth.roleNames());
       const rest = AuthRoleListResponse.create(withHeader());
-      return lists.answer(AuthRoleListResponse, { items, rest, fields: (roles) => ({ roles }) });
+      return lists.respond(AuthRoleListResponse, { items, rest, fields: (roles) => ({ roles }) });
     }),
     unary(shapes.RoleDelete, async (authRoleDelete, { who }) => {
       await users.change({ authRoleDelete }, who);

@@ -81,7 +81,7 @@ export function createClientServer(options: ClientServerOptions): ClientServer {
   const server = createGrpcServer({
     ...calls,
     http1,
-    onPlainRequest: http2Handler(endpoints.answer, logger, { onInternalError }),
+    onPlainRequest: http2Handler(endpoints.handle, logger, { onInternalError }),
     maxConcurrentStreams: options.concurrentStreamsMax,
     keepalive: options.keepalive,
   });

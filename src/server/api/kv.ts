@@ -27,7 +27,7 @@ const shapes = services["etcdserverpb.KV"];
 /** etcdserverpb.KV: the key space. */
 export function kvService(
   member: Member,
-  { slow, clock }: { readonly slow: Pick<SlowCallLog, "answering">; readonly clock: Clock },
+  { slow, clock }: { readonly slow: Pick<SlowCallLog, "startResponse">; readonly clock: Clock },
 ): readonly Method[] {
   const range = { ...shapes.Range, response: rangeResponse };
   const put = { ...shapes.Put, response: putResponse };
@@ -55,7 +55,7 @@ export function kvService(
       pendingSlices.remove(keptBytes);
       throw etcdError("RequestTooManyRequests");
     }
-    const onSent = slow.answering({ path, remoteAddress, bytes: length });
+    const onSent = slow.startResponse({ path, remoteAddress, bytes: length });
     const onClose = (): void => {
       pending.remove(keyValues);
       pendingSlices.remove(keptBytes);

@@ -28,7 +28,7 @@ export function leaseService(member: Member, lists: LongLists): readonly Method[
     unary(shapes.LeaseTimeToLive, (request, caller) => timeToLive({ member, lists }, request, caller)),
     unary(shapes.LeaseLeases, async (_request, caller) => {
       const items = await member.leases.listFor(caller.who);
-      return lists.answer(LeaseLeasesResponse, {
+      return lists.respond(LeaseLeasesResponse, {
         items,
         rest: LeaseLeasesResponse.create({ header: member.header() }),
         fields: (ids) => ({ leases: ids.map((id) => LeaseStatus.create({ id })) }),
@@ -45,7 +45,7 @@ async function timeToLive(
 ): Promise<etcdserverpb.LeaseTimeToLiveResponse | LargeMessage> {
   const lease = await member.leases.timeToLive({ leaseId: id, keys }, caller.who);
   const { ttl, grantedTtl } = lease;
-  return lists.answer(LeaseTimeToLiveResponse, {
+  return lists.respond(LeaseTimeToLiveResponse, {
     items: lease.keys,
     rest: LeaseTimeToLiveResponse.create({ header: member.header(), id, ttl, grantedTtl }),
     fields: (some) => ({ keys: some.map((key) => Buffer.from(key, "latin1")) }),

@@ -10,7 +10,7 @@ const { LeaseTimeToLiveResponse } = etcdserverpb;
 test("a long list is encoded and decoded a thousand items at a time", async () => {
   const items = Array.from({ length: 20_000 }, (_, n) => Buffer.from(`key ${n}`));
   const encoding = new SliceMeter();
-  const response = await new LongLists(encoding).answer(LeaseTimeToLiveResponse, {
+  const response = await new LongLists(encoding).respond(LeaseTimeToLiveResponse, {
     items,
     rest: LeaseTimeToLiveResponse.create({ id: 7n }),
     fields(keys) {

@@ -23,7 +23,7 @@ export class LongLists {
   }
 
   /** @throws {EtcdError} if too many long responses are still being read */
-  async answer<Item, Response>(
+  async respond<Item, Response>(
     codec: Codec<Response>,
     { items, rest, fields }: List<Item, Response>,
   ): Promise<Response | LargeMessage> {
@@ -42,13 +42,13 @@ export class LongLists {
 export class ListSource implements PullSource {
   readonly length: number;
   /** The response without its list. */
-  readonly answer: unknown;
+  readonly response: unknown;
   readonly #parts: Buffer[];
   readonly #onClose: () => void;
   #next = 0;
 
   constructor(response: unknown, parts: Buffer[], onClose: () => void) {
-    this.answer = response;
+    this.response = response;
     this.length = parts.reduce((sum, part) => sum + part.length, 0);
     this.#parts = parts;
     this.#onClose = onClose;

@@ -26,7 +26,7 @@ export type LargeResult = RangeResult | DeleteRangeResult | TxnResult;
 
 export class ResponseSource implements PullSource {
   readonly length: number;
-  readonly answer: Response<LargeResult>;
+  readonly response: Response<LargeResult>;
   readonly #slices: Slices;
   readonly #onClose: () => void;
   #rest: Buffer = Buffer.alloc(0);
@@ -40,7 +40,7 @@ export class ResponseSource implements PullSource {
     { length, onClose }: { readonly length: number; readonly onClose: () => void },
   ) {
     this.length = length;
-    this.answer = response;
+    this.response = response;
     this.#slices = slicesOf(response);
     this.#onClose = onClose;
   }

@@ -81,7 +81,7 @@ test("the slowest stage is named", () => {
 test("a client that reads a large response slowly is logged, once in a burst", () => {
   const { clock, lines, log } = setUp(300);
   const response = { path: Range.path, remoteAddress: "10.0.0.7:4711", bytes: 9_000_000 };
-  const [quick, slow, another] = [1, 2, 3].map(() => log.answering(response));
+  const [quick, slow, another] = [1, 2, 3].map(() => log.startResponse(response));
   clock.advance(300);
   quick!();
   assert.equal(lines.length, 0);

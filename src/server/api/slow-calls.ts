@@ -22,7 +22,7 @@ interface LargeResponse {
 export interface SlowCallLog {
   onCallEnd(report: CallReport): void;
   /** @returns a function to call once, when the client has read the response or is gone */
-  answering(response: LargeResponse): () => void;
+  startResponse(response: LargeResponse): () => void;
 }
 
 /**
@@ -71,7 +71,7 @@ export function slowCallLog({ clock, logger, methods, stages, warnMs }: SlowCall
     onCallEnd(report) {
       if (report.durationMs > warnMs) logSlowCall(report);
     },
-    answering(response) {
+    startResponse(response) {
       const startMs = clock.monotonicMs();
       return () => {
         const tookMs = clock.monotonicMs() - startMs;

@@ -7,6 +7,6 @@ export class BootstrapError extends Error {
 export class FullClusterError extends BootstrapError {}
 
 /** The reason of a failure, in one line. */
-export function reasonOf(error: unknown): string {
+export function describeError(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

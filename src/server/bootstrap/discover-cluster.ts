@@ -1,7 +1,7 @@
 // Discovery: members of a new cluster meet at a service that they all know. Each registers itself. The first ones, as
 // many as the cluster's size, are its members, in the order of their registrations.
 import { type Clock, formatHexId, type Logger } from "../../platform/base/index.ts";
-import { BootstrapError, FullClusterError, reasonOf } from "./bootstrap-error.ts";
+import { BootstrapError, describeError, FullClusterError } from "./bootstrap-error.ts";
 
 export interface Registration {
   /** A member's ID in hex. */
@@ -37,7 +37,7 @@ export interface DiscoveryService {
 
 /** The service is unavailable now, but may recover. */
 export class TransientDiscoveryError extends Error {
-  override readonly name = "PassingError";
+  override readonly name = "TransientDiscoveryError";
 }
 
 interface NewMember {
@@ -129,7 +129,7 @@ async function withRetries<T>({ service, clock, logger }: DiscoveryDeps, query: 
       return await query();
     } catch (error) {
       if (!(error instanceof TransientDiscoveryError)) throw error;
-      const fields = { service: service.name, error: reasonOf(error), "retry-ms": waitMs };
+      const fields = { service: service.name, error: describeError(error), "retry-ms": waitMs };
       logger.warn("the discovery service is unavailable; retrying", fields);
     }
     await new Promise<void>((resolve) => clock.after(waitMs, resolve));

@@ -64,7 +64,7 @@ test("an unreachable server may become available", async () => {
 test("an unusable endpoint is named", () => {
   assert.throws(
     () => openEtcdDiscovery({ endpoints: ["ftp://a:1"], token: "t", ...timeouts }),
-    (error) => error instanceof BootstrapError && /"ftp:\/\/a:1": wanted/.test(error.message),
+    (error) => error instanceof BootstrapError && /"ftp:\/\/a:1"; expected/.test(error.message),
   );
 });
 

@@ -9,7 +9,7 @@ import {
   unsupported,
 } from "../../platform/config/index.ts";
 import { initialMembers, type Sha1 } from "../../store/membership/index.ts";
-import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
+import { BootstrapError, describeError } from "./bootstrap-error.ts";
 import { type DiscoveryService, discoverCluster } from "./discover-cluster.ts";
 import { type JoinDeps, type Joined, joinExisting, otherUrls } from "./join-existing.ts";
 import type { ListedMember } from "./match-members.ts";
@@ -116,7 +116,7 @@ function parseFound(text: string): readonly InitialMember[] {
   try {
     members = parseInitialCluster(text);
   } catch (error) {
-    throw new BootstrapError(`Cannot use the discovered cluster ${text}: ${reasonOf(error)}`);
+    throw new BootstrapError(`Cannot use the discovered cluster ${text}: ${describeError(error)}`);
   }
   const hrefs = members.flatMap(({ peerUrls }) => peerUrls.map(({ href }) => href));
   if (new Set(hrefs).size < hrefs.length) {

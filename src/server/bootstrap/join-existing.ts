@@ -58,7 +58,7 @@ async function fetchCluster(peerUrls: readonly string[], { logger, peers }: Join
     peerUrls,
     subject: "the members of the cluster",
     logger,
-    ask: (url) => peers.members(url, responseTimeoutMs),
+    query: (url) => peers.members(url, responseTimeoutMs),
   });
   const cluster = responses.find(({ members }) => members.length > 0);
   if (cluster !== undefined) return cluster;
@@ -86,7 +86,7 @@ async function checkVersion(
     peerUrls,
     subject: "the cluster's version",
     logger,
-    ask: (url) => peers.clusterVersion(url, responseTimeoutMs),
+    query: (url) => peers.clusterVersion(url, responseTimeoutMs),
   });
   const versions = responses.flatMap((text) => parseVersion(text) ?? []);
   const [oldest, newest] = [parseVersion(clusterVersionMin)!, parseVersion(etcdVersion)!];

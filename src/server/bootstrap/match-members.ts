@@ -1,6 +1,6 @@
 import { formatHexId } from "../../platform/base/index.ts";
 import type { ClusterMember } from "../../store/membership/index.ts";
-import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
+import { BootstrapError, describeError } from "./bootstrap-error.ts";
 import { type AddressBook, areEqual } from "./same-urls.ts";
 
 /** An entry of --initial-cluster, with its URLs as written. */
@@ -48,7 +48,7 @@ async function findMatch(
     try {
       if (await addresses.areSame(member.peerUrls, peerUrls)) return name;
     } catch (error) {
-      resolverError = `, last resolver error: ${reasonOf(error)}`;
+      resolverError = `, last resolver error: ${describeError(error)}`;
     }
   }
   throw mismatch(

@@ -10,7 +10,7 @@ test("all members are queried concurrently, and failures are logged", async () =
     peerUrls: ["http://a:1", "http://b:1", "http://c:1"],
     subject: "its name",
     logger,
-    async ask(url) {
+    async query(url) {
       asked.push(url);
       await Promise.resolve();
       assert.equal(asked.length, 3);

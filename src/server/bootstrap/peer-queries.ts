@@ -1,7 +1,7 @@
 // Queries of a member without data before it has joined: to the others' peer URLs, without an identity of its own.
 import type { Logger } from "../../platform/base/index.ts";
 import type { ClusterMember } from "../../store/membership/index.ts";
-import { reasonOf } from "./bootstrap-error.ts";
+import { describeError } from "./bootstrap-error.ts";
 
 /** A cluster as one of its members knows it. */
 export interface RunningCluster {
@@ -21,15 +21,15 @@ interface PeerQuery<T> {
   /** The subject of the query, for log lines: "the members of the cluster". */
   readonly subject: string;
   readonly logger: Logger;
-  ask(peerUrl: string): Promise<T>;
+  query(peerUrl: string): Promise<T>;
 }
 
 /** All responses, in the order of the URLs. All members are queried concurrently, and failures are logged. */
-export async function queryAll<T>({ peerUrls, subject, logger, ask }: PeerQuery<T>): Promise<T[]> {
-  const responses = await Promise.allSettled(peerUrls.map(async (url) => ask(url)));
+export async function queryAll<T>({ peerUrls, subject, logger, query }: PeerQuery<T>): Promise<T[]> {
+  const responses = await Promise.allSettled(peerUrls.map(async (url) => query(url)));
   return responses.flatMap((response, n) => {
     if (response.status === "fulfilled") return [response.value];
-    const error = reasonOf(response.reason);
+    const error = describeError(response.reason);
     logger.warn(`cannot query a member for ${subject}`, { address: peerUrls[n], error });
     return [];
   });

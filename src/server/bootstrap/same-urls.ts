@@ -3,7 +3,7 @@
 import { isIP } from "node:net";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import { type EtcdUrl, type LookupHost, parseEtcdUrl } from "../../platform/config/index.ts";
-import { reasonOf } from "./bootstrap-error.ts";
+import { describeError } from "./bootstrap-error.ts";
 
 /** Names that do not resolve are retried: a cluster's names often appear while its members start. */
 const retryMs = 1_000;
@@ -66,7 +66,7 @@ export class AddressBook {
       try {
         return await lookupHost(host);
       } catch (error) {
-        logger.warn("failed to resolve a host name", { host, error: reasonOf(error) });
+        logger.warn("failed to resolve a host name", { host, error: describeError(error) });
         if (clock.monotonicMs() + retryMs > this.#deadlineMs) throw error;
       }
       await new Promise<void>((resolve) => clock.after(retryMs, resolve));

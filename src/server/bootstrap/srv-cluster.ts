@@ -3,7 +3,7 @@
 //   _etcd-server-ssl._tcp.d    https peer URLs        with --discovery-srv-name n: _etcd-server-ssl-n._tcp.d
 //   _etcd-server._tcp.d        http peer URLs                                      _etcd-server-n._tcp.d
 import type { Logger } from "../../platform/base/index.ts";
-import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
+import { BootstrapError, describeError } from "./bootstrap-error.ts";
 import type { ListedMember } from "./match-members.ts";
 import { AddressBook, type AddressBookDeps } from "./same-urls.ts";
 
@@ -77,8 +77,8 @@ export async function urlsFrom(
     logger.info("got bootstrap from DNS for etcd-server", { asked, urls });
     return { urls, reason: "no records" };
   } catch (error) {
-    logger.warn("failed to resolve during SRV discovery", { asked, error: reasonOf(error) });
-    return { urls: [], reason: reasonOf(error) };
+    logger.warn("failed to resolve during SRV discovery", { asked, error: describeError(error) });
+    return { urls: [], reason: describeError(error) };
   }
 }
 

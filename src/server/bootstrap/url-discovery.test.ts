@@ -88,7 +88,7 @@ test("a service that is unavailable now may recover", async (t) => {
 test("an endless response is not read to its end", async (t) => {
   const { service } = await serve(t, [200, { node: { value: "3".repeat(2 ** 21) } }]);
   await assert.rejects(service.size(), {
-    name: "PassingError",
+    name: "TransientDiscoveryError",
     message: /_config\/size: the response exceeds 1048576 bytes$/,
   });
 });

@@ -6,7 +6,7 @@
 // Responses are {"node":{"key","value","createdIndex","nodes":[..]}} or {"errorCode","message"}; header X-Etcd-Index
 // has the service's position.
 import { redactCredentials } from "../../platform/base/index.ts";
-import { BootstrapError, reasonOf } from "./bootstrap-error.ts";
+import { BootstrapError, describeError } from "./bootstrap-error.ts";
 import {
   type DiscoveryService,
   type Registration,
@@ -103,7 +103,7 @@ class UrlDiscovery implements DiscoveryService {
       return { body: { ...body }, position: Number(response.headers.get("X-Etcd-Index") ?? 0) };
     } catch (error) {
       const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
-      throw new TransientDiscoveryError(`${url}: ${reasonOf(cause)}`, { cause: error });
+      throw new TransientDiscoveryError(`${url}: ${describeError(cause)}`, { cause: error });
     }
   }
 }

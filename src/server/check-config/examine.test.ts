@@ -113,7 +113,10 @@ test("a certificate and its key are checked together", async (t) => {
   assert.match(describe(examine(early)).join(), /problem --cert-file the certificate is valid only from/);
   const mixed = examine({ certPem: good.certPem, keyPem: old.keyPem });
   assert.match(describe(mixed).join(), /problem --key-file the key does not match/);
-  assert.match(describe(examine({ certPem: "none" })).join(), /problem --cert-file f cannot be used: .*not PEM/);
+  assert.match(
+    describe(examine({ certPem: "none" })).join(),
+    /problem --cert-file f cannot be used: .*not in PEM format/,
+  );
   assert.match(
     describe(examine({ keyPem: good.certPem })).join(),
     /problem --key-file f cannot be used: no private key found: the file contains CERTIFICATE/,

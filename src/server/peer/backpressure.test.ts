@@ -53,7 +53,7 @@ test("a hung member delays nobody else, and its stream is closed after five seco
   }
   await until("the other one has everything", () => two.received.length === count);
   await one.clock.advance(7_000);
-  const lost = one.complaints("lost TCP streaming connection with remote peer");
+  const lost = one.logLimiter("lost TCP streaming connection with remote peer");
   assert.ok(lost.some(({ fields }) => fields?.["remote-peer-id"] === "3"));
   assert.deepEqual(new Set(one.unreachable), new Set([3n]));
 });

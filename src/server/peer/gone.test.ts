@@ -73,7 +73,7 @@ test("a process that exits is gone at once, and reported once for each exit", as
   await until("it is gone", () => one.gone.length > 0);
   for (let n = 0; n < 30; n++) await one.clock.advance(100);
   assert.deepEqual(one.gone, [2n]);
-  assert.equal(one.complaints("peer is gone: all of its URLs refuse connections").length, 1);
+  assert.equal(one.logLimiter("peer is gone: all of its URLs refuse connections").length, 1);
 
   await two.restart();
   await until("it is reached again", () => {
@@ -95,7 +95,7 @@ test("a process with broken streams that still accepts connections is not gone",
   await until("both streams are dialled again", () => two.connections === before + 2);
   await one.clock.advance(6_000);
   await until("they are given up", () => {
-    const failed = one.complaints("failed to open a stream of a remote peer");
+    const failed = one.logLimiter("failed to open a stream of a remote peer");
     return failed.filter(({ fields }) => String(fields?.error).includes("no response")).length === 2;
   });
   assert.deepEqual(one.gone, []);

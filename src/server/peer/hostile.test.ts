@@ -90,7 +90,7 @@ test("bytes that are not a message are rejected, and logged once", async (t) => 
     const response = await ask(peer, { body: Buffer.from("ffff", "hex") });
     assert.deepEqual(response, [400, "error unmarshalling raft message"]);
   }
-  assert.equal(peer.complaints("failed to unmarshal Raft message").length, 1);
+  assert.equal(peer.logLimiter("failed to unmarshal Raft message").length, 1);
   assert.deepEqual(peer.received, []);
 });
 
@@ -145,7 +145,7 @@ test("anything but HTTP is rejected", async (t) => {
   });
   socket.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
   await until("it is closed", () => closed);
-  assert.equal(peer.complaints("received a malformed HTTP request").length, 1);
+  assert.equal(peer.logLimiter("received a malformed HTTP request").length, 1);
 });
 
 test("a connection that is reset is not a malformed request", async (t) => {
@@ -157,7 +157,7 @@ test("a connection that is reset is not a malformed request", async (t) => {
   served.resetAndDestroy();
   // Noticed after the reset.
   assert.equal((await ask(peer, { method: "GET", path: "/version" }))[0], 200);
-  assert.deepEqual(peer.complaints("received a malformed HTTP request"), []);
+  assert.deepEqual(peer.logLimiter("received a malformed HTTP request"), []);
 });
 
 /** A member whose streams start with these bytes. */
@@ -183,7 +183,7 @@ test("a stream of an unknown kind, or with absurd lengths, is closed", async (t)
   ]) {
     const peer = await readerOf(t, bytes);
     const complaint = "lost TCP streaming connection with remote peer";
-    await until("the stream is closed", () => peer.complaints(complaint).length > 0);
+    await until("the stream is closed", () => peer.logLimiter(complaint).length > 0);
     assert.deepEqual(peer.received, []);
     await peer.transport.stop();
   }

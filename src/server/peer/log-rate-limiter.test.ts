@@ -10,16 +10,16 @@ function recorded() {
   const clock = new ManualClock();
   const warn = (message: string, fields?: LogFields) => lines.push([message, fields]);
   const logger = { debug() {}, info: warn, warn, error() {} };
-  return { lines, clock, complaints: new PeerLogLimiter({ clock, logger }) };
+  return { lines, clock, logLimiter: new PeerLogLimiter({ clock, logger }) };
 }
 
 test("a cause is logged once per interval, with the number of suppressed lines", async () => {
-  const { lines, clock, complaints } = recorded();
-  for (let i = 0; i < 5; i++) complaints.warn("refused", "member 1", { i });
-  complaints.warn("refused", "member 2", { i: 9 });
+  const { lines, clock, logLimiter } = recorded();
+  for (let i = 0; i < 5; i++) logLimiter.warn("refused", "member 1", { i });
+  logLimiter.warn("refused", "member 2", { i: 9 });
   await clock.advance(logIntervalMs);
-  complaints.warn("refused", "member 1", { i: 5 });
-  complaints.info("noticed", "member 1", {});
+  logLimiter.warn("refused", "member 1", { i: 5 });
+  logLimiter.info("noticed", "member 1", {});
   assert.deepEqual(lines, [
     ["refused", { i: 0 }],
     ["refused", { i: 9 }],
@@ -29,10 +29,10 @@ test("a cause is logged once per interval, with the number of suppressed lines",
 });
 
 test("any number of causes does not fill the memory", () => {
-  const { lines, complaints } = recorded();
-  for (let i = 0; i < 2 * logSubjectsMax; i++) complaints.warn("refused", `member ${i}`, {});
-  complaints.warn("refused", `member ${2 * logSubjectsMax - 1}`, {});
+  const { lines, logLimiter } = recorded();
+  for (let i = 0; i < 2 * logSubjectsMax; i++) logLimiter.warn("refused", `member ${i}`, {});
+  logLimiter.warn("refused", `member ${2 * logSubjectsMax - 1}`, {});
   assert.equal(lines.length, 2 * logSubjectsMax);
-  complaints.warn("refused", "member 0", {});
+  logLimiter.warn("refused", "member 0", {});
   assert.equal(lines.length, 2 * logSubjectsMax + 1);
 });

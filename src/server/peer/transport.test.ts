@@ -104,8 +104,8 @@ test("a broken stream is dialled again, at growing intervals and without logging
     waits.push(waitedMs);
   }
   assert.ok(waits[0]! <= 400 && waits.at(-1)! > waits[0]!, `${waits}`);
-  const complaints = one.complaints("failed to open a stream of a remote peer").length;
-  assert.ok(complaints <= 4 && dials >= 14, `${complaints} complaints of ${dials} dials`);
+  const logLimiter = one.logLimiter("failed to open a stream of a remote peer").length;
+  assert.ok(logLimiter <= 4 && dials >= 14, `${logLimiter} complaints of ${dials} dials`);
 });
 
 test("a member that returns is reached again", async (t) => {
@@ -153,7 +153,7 @@ test("a silent stream counts as broken after five seconds", async (t) => {
   assert.ok(one.isActive(2n));
   await one.clock.advance(100);
   assert.ok(!one.isActive(2n));
-  assert.equal(one.complaints("lost TCP streaming connection with remote peer").length, 2);
+  assert.equal(one.logLimiter("lost TCP streaming connection with remote peer").length, 2);
 });
 
 test("idle links are kept alive by heartbeats that raft never sees", async (t) => {
@@ -173,7 +173,7 @@ test("a member that does not listen yet is awaited before it is reported", async
   one.transport.setMember(2n, [`http://${nobody}`]);
   const waiting = () => one.log.filter(({ message: text }) => text === "waiting for a remote peer to listen").length;
   await until("both streams are said to wait", () => waiting() === 2);
-  const missed = () => one.complaints("failed to open a stream of a remote peer").length;
+  const missed = () => one.logLimiter("failed to open a stream of a remote peer").length;
   assert.equal(missed(), 0);
   await until("it is missed", () => {
     void one.clock.advance(500);
@@ -187,13 +187,13 @@ test("a removed member gets no more messages, and its streams end", async (t) =>
   const [one, two] = await startTwo(t);
   one.transport.removeMember(2n);
   await until("the streams are closed", () => !two.isActive(1n));
-  const [lost] = two.complaints("lost TCP streaming connection with remote peer");
+  const [lost] = two.logLimiter("lost TCP streaming connection with remote peer");
   assert.equal(lost?.fields?.error, "closed by the remote");
   one.transport.send([message({ type: MessageType.vote })]);
   assert.equal(one.transport.activeSinceMs(2n), undefined);
   await until("it is told that it is unknown", () => {
     void two.clock.advance(50);
-    return two.complaints("failed to open a stream of a remote peer").length > 0;
+    return two.logLimiter("failed to open a stream of a remote peer").length > 0;
   });
 });
 

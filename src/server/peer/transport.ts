@@ -91,15 +91,15 @@ class HttpTransport implements ServedTransport, PeerDirectory {
 
   constructor(own: PeerIdentity, handler: PeerHandler, deps: TransportDeps) {
     const { clock, logger, metrics = noPeerMetrics } = deps;
-    const complaints = new PeerLogLimiter({ clock, logger });
+    const logLimiter = new PeerLogLimiter({ clock, logger });
     const dialer = deps.dial === undefined ? peerDialer(deps.makeSecureAgent) : { dial: deps.dial, close() {} };
     const { dial } = dialer;
     this.#own = own;
     this.#handler = handler;
-    this.#deps = { clock, logger, metrics, dial, complaints };
+    this.#deps = { clock, logger, metrics, dial, logLimiter };
     this.#closeDialer = () => dialer.close();
     this.#movedUrls = deps.movedUrls;
-    this.#logLimiter = complaints;
+    this.#logLimiter = logLimiter;
     const toMember = { own, clock, dial, urlsOf: (id: bigint) => this.#links.get(id)?.picker };
     this.queries = createQueries(toMember);
     this.#prober = new Prober({ ...toMember, metrics });
@@ -110,9 +110,9 @@ class HttpTransport implements ServedTransport, PeerDirectory {
       onRemoved: () => this.#removed(),
     });
     const bodies = { bytes: 0 };
-    const served = { own, handler, directory: this, complaints, clock, bodies, logger, metrics };
+    const served = { own, handler, directory: this, logLimiter, clock, bodies, logger, metrics };
     const router = requestRouter(served, deps.onInternalError ?? logInternalErrors(logger));
-    this.#server = new HttpServer(router, { clock, complaints });
+    this.#server = new HttpServer(router, { clock, logLimiter });
   }
 
   send(messages: readonly Message[]): void {

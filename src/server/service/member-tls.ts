@@ -144,7 +144,7 @@ export async function openSide(side: Side["side"], { settings, provenance }: Res
     files = side === "client" ? { ...given, ...own } : own;
   }
   await guardKeys(files, logger);
-  const asksForCertificate = files.caBundle !== undefined || (settings[askingSettings[side]] && !isSelfSigned);
+  const requiresClientCert = files.caBundle !== undefined || (settings[clientCertAuthSettings[side]] && !isSelfSigned);
   const reloader = await CertReloader.open({
     side,
     files,
@@ -153,7 +153,7 @@ export async function openSide(side: Side["side"], { settings, provenance }: Res
       maxVersion: settings.tlsMaxVersion,
       cipherSuites: settings.cipherSuites,
     }),
-    requiresClientCert: asksForCertificate,
+    requiresClientCert,
     clock,
     logger,
     readFile,
@@ -169,14 +169,14 @@ export async function openSide(side: Side["side"], { settings, provenance }: Res
     side,
     reloader,
     isSelfSigned,
-    requiresClientCert: asksForCertificate,
+    requiresClientCert,
     timers,
     allowed: allowedIn(settings, side),
     caBundle: caBundle === undefined ? "this machine's trust store" : `${caBundle.path} (${caBundle.setting})`,
   };
 }
 
-const askingSettings = { client: "clientCertAuth", peer: "peerClientCertAuth" } as const;
+const clientCertAuthSettings = { client: "clientCertAuth", peer: "peerClientCertAuth" } as const;
 
 function allowedIn(settings: Settings, side: Side["side"]): AllowedNames {
   if (side === "client") return { commonNames: [], hostnames: settings.clientCertAllowedHostname };

@@ -7,7 +7,7 @@ import { type Clock, type EtcdErrorKind, etcdError } from "../../platform/base/i
 import { authpb, emptyBytes, type etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { Accounts, findNameIndex, withoutRole } from "./accounts.ts";
-import { isGrantable, type JoinedRanges, type KeyRange, keyRangeOf, type OrderedKeys } from "./key-ranges.ts";
+import { isGrantable, type JoinedRanges, type KeyRange, type OrderedKeys, toKeyRange } from "./key-ranges.ts";
 import { type Access, joinedRanges, type Permissions } from "./permissions.ts";
 
 const { Permission, PermissionType, User, UserAddOptions } = authpb;
@@ -265,7 +265,7 @@ export class AuthStore {
     { allowsEmptyRanges = false } = {},
   ): void {
     if (perm === undefined) throw etcdError("PermissionNotGiven");
-    if (!allowsEmptyRanges && !isGrantable(keyRangeOf(perm))) throw etcdError("InvalidAuthMgmt");
+    if (!allowsEmptyRanges && !isGrantable(toKeyRange(perm))) throw etcdError("InvalidAuthMgmt");
     const permissions = this.#permissions(name);
     this.#accounts.setPermissions(name, permissions.withOne(Permission.create(perm)));
     this.#changed();

@@ -105,7 +105,7 @@ export class JoinedRanges {
   }
 }
 
-export function keyRangeOf({ key, rangeEnd }: Pick<authpb.Permission, "key" | "rangeEnd">): KeyRange {
+export function toKeyRange({ key, rangeEnd }: Pick<authpb.Permission, "key" | "rangeEnd">): KeyRange {
   return { key: key.toString("latin1"), end: rangeEnd.toString("latin1") };
 }
 

@@ -2,7 +2,7 @@
 // encodes and merges only a few of them. A list is immutable: a change creates a new one, which shares the other
 // chunks.
 import { authpb } from "../../wire/protobuf/index.ts";
-import { type Coverage, JoinedRanges, KeyRanges, keyRangeOf } from "./key-ranges.ts";
+import { type Coverage, JoinedRanges, KeyRanges, toKeyRange } from "./key-ranges.ts";
 import { countBefore } from "./sorted.ts";
 
 type Permission = authpb.Permission;
@@ -53,7 +53,7 @@ class Chunk {
     const known = this.#ranges[to];
     if (known !== undefined) return known;
     const allowing = this.permissions.filter((permission) => allows(permission, to));
-    const ranges = new KeyRanges(allowing.map(keyRangeOf));
+    const ranges = new KeyRanges(allowing.map(toKeyRange));
     this.#ranges[to] = ranges;
     return ranges;
   }
@@ -195,7 +195,7 @@ function isBelow(permission: Permission, key: Buffer): boolean {
  */
 export function joinedRanges(roles: readonly Permissions[], to: Access): JoinedRanges {
   const small = roles.filter(({ areFew }) => areFew).flatMap((role) => role.toArray());
-  const merged = new KeyRanges(small.filter((one) => allows(one, to)).map(keyRangeOf));
+  const merged = new KeyRanges(small.filter((one) => allows(one, to)).map(toKeyRange));
   const large = roles.filter(({ areFew }) => !areFew).map((role) => role.ranges(to));
   return new JoinedRanges([merged, ...large]);
 }

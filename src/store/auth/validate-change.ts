@@ -1,6 +1,6 @@
 import type { EtcdErrorKind } from "../../platform/base/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
-import { isGrantable, keyRangeOf } from "./key-ranges.ts";
+import { isGrantable, toKeyRange } from "./key-ranges.ts";
 
 type Changes = Partial<Pick<etcdserverpb.InternalRaftRequest, "authRoleAdd" | "authRoleGrantPermission">>;
 
@@ -13,5 +13,5 @@ export function validateAuthChange({ authRoleAdd, authRoleGrantPermission }: Cha
   if (authRoleGrantPermission === undefined) return undefined;
   const { perm } = authRoleGrantPermission;
   if (perm === undefined) return "PermissionNotGiven";
-  return isGrantable(keyRangeOf(perm)) ? undefined : "InvalidAuthMgmt";
+  return isGrantable(toKeyRange(perm)) ? undefined : "InvalidAuthMgmt";
 }

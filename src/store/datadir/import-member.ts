@@ -44,7 +44,7 @@ export interface MemberImport {
 
 /** The data belong to a member that has run, but only those of a fresh restore are accepted. */
 export class MemberHasRunError extends Error {
-  override readonly name = "LivedInError";
+  override readonly name = "MemberHasRunError";
 }
 
 /** The result of moving a member. */
@@ -257,7 +257,7 @@ async function readPlace(bolt: BoltFile): Promise<{ readonly index: number; read
 
 /**
  * Sets the membership, including the backend's buckets, to its state at an index of the log.
- * @throws {SnapshotRefusedError | MembershipFormatError}
+ * @throws {SnapshotRejectedError | MembershipFormatError}
  */
 async function membersAt(
   { index, log }: { readonly index: number; readonly log: CopiedLog },

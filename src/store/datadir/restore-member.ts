@@ -44,7 +44,7 @@ export const leftOutOfRestore = ["cluster", "members", "members_removed"] as con
 /**
  * Creates the data directory of a new cluster's member from a store. It is created atomically; a kill may leave only a
  * WAL next to it.
- * @throws {BoltError | RevisionPairError | SnapshotRefusedError} if the file is damaged, or the system's error
+ * @throws {BoltError | RevisionPairError | SnapshotRejectedError} if the file is damaged, or the system's error
  */
 export async function restoreMember(restore: MemberRestore, tools: MemberTools): Promise<void> {
   const { dataDir, walDir } = restore;

@@ -129,7 +129,7 @@ export class KeyBatch {
     for (let at = 0; at < this.#length; at++) this.#items[at * itemWords + 2] = keyWords * at;
     if (this.#length < 2) return;
     const groups: Group[] = [{ first: 0, end: this.#length, depth: 0 }];
-    let looked = 0;
+    let visited = 0;
     for (let group = groups.pop(); group !== undefined; group = groups.pop()) {
       const { first, end } = group;
       let { depth } = group;
@@ -144,9 +144,9 @@ export class KeyBatch {
         else this.#sortMany(group);
         this.#addRuns(groups, { first, end, depth: depth + headBytes });
       }
-      looked += end - first;
-      if (looked < keysPerClockCheck) continue;
-      looked = 0;
+      visited += end - first;
+      if (visited < keysPerClockCheck) continue;
+      visited = 0;
       if (slicer.isDue) await slicer.pause();
     }
   }

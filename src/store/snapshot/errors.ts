@@ -3,7 +3,7 @@
  * changed.
  */
 export class SnapshotRejectedError extends Error {
-  override readonly name = "SnapshotRefusedError";
+  override readonly name = "SnapshotRejectedError";
   readonly code = "snapshot-refused";
 
   constructor(reason: string, options?: ErrorOptions) {

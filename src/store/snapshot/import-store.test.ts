@@ -72,7 +72,7 @@ test("key-values of every known bucket are kept unchanged, and unknown buckets a
 });
 
 test("a store newer than its snapshot, or not an etcd store, is rejected", async () => {
-  const refused = { name: "SnapshotRefusedError" };
+  const refused = { name: "SnapshotRejectedError" };
   await assert.rejects(importInto(await boltOf({ key: [] })), refused);
   await assert.rejects(importInto(await boltOf({ meta: [], other: [] })), refused);
   const late = { key: [], meta: [["consistent_index", indexAt(101)]] as Pairs };
@@ -100,7 +100,7 @@ test("an image with flipped bits or a truncated end is rejected or read complete
       const backend = await importInto(await openImage(given));
       assert.deepEqual(backend.consistentIndex, { index: 100, term: 4 });
     } catch (error) {
-      assert.match((error as Error).name, /^(BoltError|RevisionPairError|SnapshotRefusedError)$/);
+      assert.match((error as Error).name, /^(BoltError|RevisionPairError|SnapshotRejectedError)$/);
       refused++;
     }
   }

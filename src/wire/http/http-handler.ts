@@ -36,7 +36,7 @@ export type HttpHandler = (request: HttpRequest) => HttpResponse | Promise<HttpR
 
 /** The plain HTTP side of a port. */
 export interface HttpEndpoints {
-  readonly answer: HttpHandler;
+  readonly handle: HttpHandler;
   /**
    * Whether the path accepts websockets. Their messages form the body, and each line of the response becomes a message.
    */

@@ -12,7 +12,7 @@ const logger: Logger = { debug: nobody, info: nobody, warn: nobody, error: nobod
 /** A connection to an HTTP server that gets its sockets from another one. */
 async function connected(t: TestContext, handler: HttpHandler, options: Parameters<typeof http1Server>[2] = {}) {
   const errors: unknown[] = [];
-  const http = http1Server({ answer: handler, acceptsWebsocket: () => false }, logger, {
+  const http = http1Server({ handle: handler, acceptsWebsocket: () => false }, logger, {
     onInternalError: (error) => void errors.push(error),
     ...options,
   });

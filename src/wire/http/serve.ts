@@ -65,7 +65,7 @@ export function http1Server(
   logger: Logger,
   { onInternalError = logInternalErrors(logger), headTimeout = defaultHeadTimeout }: Http1Options = {},
 ): Server {
-  const respond = (request: HttpRequest) => callHandler(endpoints.answer, { request, onInternalError });
+  const respond = (request: HttpRequest) => callHandler(endpoints.handle, { request, onInternalError });
   const websockets = new Websockets(respond, onInternalError);
   const options: ServerOptions = {
     headersTimeout: headTimeout.timeoutMs,

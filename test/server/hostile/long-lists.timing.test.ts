@@ -46,7 +46,7 @@ test("the keys of a lease are sent and read in parts", async (t) => {
   const items = Array.from({ length: many }, (_, n) => `key/${String(n).padStart(8, "0")}`);
   const rest = LeaseTimeToLiveResponse.create({ id: 7n, ttl: 9n });
   const response = await assertNonBlocking(t, "encoding", () =>
-    new LongLists(clock).answer(LeaseTimeToLiveResponse, {
+    new LongLists(clock).respond(LeaseTimeToLiveResponse, {
       items,
       rest,
       fields: (some) => ({ keys: some.map((key) => Buffer.from(key, "latin1")) }),

@@ -91,13 +91,13 @@ export class AccountClient {
 
   #verifyUser(user: string): Promise<void> {
     return this.#compare(user, this.#model.rolesOf(user), (member) =>
-      member.users.ask(anonymous, { to: "see user", name: user }, (auth) => auth.rolesOf(user)),
+      member.users.readAuthorized(anonymous, { to: "see user", name: user }, (auth) => auth.rolesOf(user)),
     );
   }
 
   #verifyRole(role: string): Promise<void> {
     return this.#compare(role, this.#model.keysOf(role), (member) =>
-      member.users.ask(anonymous, { to: "see role", name: role }, (auth) =>
+      member.users.readAuthorized(anonymous, { to: "see role", name: role }, (auth) =>
         auth.permissionsOf(role).map(({ key }) => key.toString()),
       ),
     );

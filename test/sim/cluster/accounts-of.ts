@@ -8,7 +8,7 @@ export async function accountsOf({ name, running }: Machine, state: StateChecker
   if (running === undefined) return undefined;
   const { member, life } = running;
   try {
-    const found = await member.users.ask(anonymous, { to: "administer" }, (auth) => ({
+    const found = await member.users.readAuthorized(anonymous, { to: "administer" }, (auth) => ({
       revision: auth.revision,
       accounts: describe(auth),
     }));

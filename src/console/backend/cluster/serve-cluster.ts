@@ -37,7 +37,7 @@ export async function serveCluster(options: ServeOptions): Promise<Server> {
   const console = consoleHandler({ files, api });
   const sessions = password === undefined ? undefined : new Sessions({ password, port, clock });
   const cluster = gateway.handler();
-  const answer: HttpHandler = async (request) => {
+  const handle: HttpHandler = async (request) => {
     const { host, isWebsocket, path } = request;
     // A websocket was already authorized at the upgrade.
     if (isWebsocket) return cluster(request);
@@ -53,7 +53,7 @@ export async function serveCluster(options: ServeOptions): Promise<Server> {
     return reason === undefined ? withSecurityHeaders(await cluster(request)) : forbidden(reason);
   };
   const endpoints = {
-    answer,
+    handle,
     acceptsWebsocket: (request: Parameters<HttpHandler>[0]) =>
       request.path.startsWith("/v3/") &&
       isKnownHost(request.host, hostNames) &&

@@ -20,15 +20,15 @@ function missingBecause(app: App, error: unknown): string | undefined {
 
 interface ReportProps {
   readonly title: string;
-  readonly question: ConsoleQuery;
+  readonly query: ConsoleQuery;
   readonly loaded: Loaded<unknown>;
   readonly children: ComponentChildren;
 }
 
-function Report({ title, question, loaded, children }: ReportProps) {
+function Report({ title, query, loaded, children }: ReportProps) {
   const app = useApp();
   const { t, host } = app;
-  const reason = host.unanswered[question];
+  const reason = host.unanswered[query];
   const { error } = loaded;
   const missing = missingBecause(app, error);
   return (
@@ -49,17 +49,17 @@ function Report({ title, question, loaded, children }: ReportProps) {
   );
 }
 
-function useReport<T>(question: ConsoleQuery, request?: object): Loaded<T | undefined> {
+function useReport<T>(query: ConsoleQuery, request?: object): Loaded<T | undefined> {
   const { gateway, host } = useApp();
   return useLoad(async (signal) => {
-    if (host.unanswered[question] !== undefined) return undefined;
-    return gateway.callHost<T>(question, request, { signal });
+    if (host.unanswered[query] !== undefined) return undefined;
+    return gateway.callHost<T>(query, request, { signal });
   }, []);
 }
 
 const findingKinds = { fine: "good", note: "plain", warning: "warning", problem: "bad" } as const;
 
-function isComplaint({ severity }: ConsoleFinding): boolean {
+function needsAttention({ severity }: ConsoleFinding): boolean {
   return severity !== "fine";
 }
 
@@ -67,12 +67,12 @@ export function Findings() {
   const { t, format } = useApp();
   const loaded = useReport<ConsoleFindings>("doctor", {});
   const findings = (loaded.value?.findings ?? []).map((finding) => t.finding(finding, format));
-  const fine = findings.filter((finding) => !isComplaint(finding));
+  const fine = findings.filter((finding) => !needsAttention(finding));
   return (
-    <Report title={t.findings} question="doctor" loaded={loaded}>
-      {loaded.value !== undefined && !findings.some(isComplaint) && <Note kind="good">{t.allWell}</Note>}
+    <Report title={t.findings} query="doctor" loaded={loaded}>
+      {loaded.value !== undefined && !findings.some(needsAttention) && <Note kind="good">{t.allWell}</Note>}
       <ul class="plain">
-        {findings.filter(isComplaint).map(({ severity, about, text, remedy }, at) => (
+        {findings.filter(needsAttention).map(({ severity, about, text, remedy }, at) => (
           <li key={at}>
             <Note kind={findingKinds[severity]}>
               <div>
@@ -107,7 +107,7 @@ export function Certificates() {
   const loaded = useReport<ConsoleCertificates>("certificates");
   const { certificates = [], failures = [] } = loaded.value ?? {};
   return (
-    <Report title={t.certificates} question="certificates" loaded={loaded}>
+    <Report title={t.certificates} query="certificates" loaded={loaded}>
       {loaded.value !== undefined && certificates.length === 0 && failures.length === 0 && (
         <p class="faint">{t.noCertificates}</p>
       )}
@@ -151,7 +151,7 @@ export function Backups() {
   const loaded = useReport<ConsoleBackups>("backups");
   const backups = loaded.value?.backups ?? [];
   return (
-    <Report title={t.backups} question="backups" loaded={loaded}>
+    <Report title={t.backups} query="backups" loaded={loaded}>
       {loaded.value !== undefined && (
         <p class="small faint">
           {backups.length === 0 ? t.noBackups : t.backupsIn} <span class="code">{loaded.value.place}</span>

@@ -68,7 +68,7 @@ export function ImportDialog({ prefix, onClose, onChange }: ImportDialogProps) {
           />
           <small>{t.importHint}</small>
         </div>
-        {file?.kind === "mistake" && <Note kind="bad">{describeImportError(t, file.error)}</Note>}
+        {file?.kind === "invalid" && <Note kind="bad">{describeImportError(t, file.error)}</Note>}
         {read !== undefined && (
           <>
             <p>{t.keysInFile(read.keys.length, format.number(read.keys.length))}</p>

@@ -42,7 +42,7 @@ test("invisible and bidirectional control characters are escaped", () => {
 });
 
 test("an invalid escape sequence is reported with its position", () => {
-  assert.deepEqual(parseBytes("ab\\q"), { kind: "mistake", at: 2 });
-  assert.deepEqual(parseBytes("a\\u{110000}"), { kind: "mistake", at: 1 });
+  assert.deepEqual(parseBytes("ab\\q"), { kind: "invalid", at: 2 });
+  assert.deepEqual(parseBytes("a\\u{110000}"), { kind: "invalid", at: 1 });
   assert.equal(toText(fromText("é")), "é");
 });

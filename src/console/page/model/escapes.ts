@@ -49,17 +49,17 @@ const shortMeanings: Readonly<Record<string, string>> = { "\\": "\\", n: "\n", r
 type ParsedBytes =
   | { readonly kind: "bytes"; readonly bytes: ByteText }
   /** @param at position of the invalid escape */
-  | { readonly kind: "mistake"; readonly at: number };
+  | { readonly kind: "invalid"; readonly at: number };
 
 export function parseBytes(text: string): ParsedBytes {
   let bytes = "";
   escapeOrText.lastIndex = 0;
   for (let at = 0; at < text.length; at = escapeOrText.lastIndex) {
     const match = escapeOrText.exec(text);
-    if (match === null) return { kind: "mistake", at };
+    if (match === null) return { kind: "invalid", at };
     const [, byte, shortCode, longCode, letter, plain] = match;
     const code = Number.parseInt(shortCode ?? longCode ?? "0", 16);
-    if (code > 0x10ffff) return { kind: "mistake", at };
+    if (code > 0x10ffff) return { kind: "invalid", at };
     if (byte !== undefined) bytes += String.fromCharCode(Number.parseInt(byte, 16));
     else if (letter !== undefined) bytes += shortMeanings[letter.toLowerCase()];
     else bytes += fromText(plain ?? String.fromCodePoint(code));

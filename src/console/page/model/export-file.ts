@@ -41,27 +41,27 @@ export type ImportError =
 
 export type ImportFile =
   | { readonly kind: "file"; readonly prefix: ByteText; readonly keys: readonly PendingPut[] }
-  | { readonly kind: "mistake"; readonly error: ImportError };
+  | { readonly kind: "invalid"; readonly error: ImportError };
 
 export function parseImport(text: string): ImportFile {
   let json: unknown;
   try {
     json = JSON.parse(text);
   } catch (error) {
-    return { kind: "mistake", error: { kind: "noJson", reason: (error as Error).message } };
+    return { kind: "invalid", error: { kind: "noJson", reason: (error as Error).message } };
   }
   const file = (typeof json === "object" && json !== null ? json : {}) as { readonly [name: string]: unknown };
   const isOfEtcdctl = Array.isArray(file.kvs);
   const list = isOfEtcdctl ? file.kvs : file.keys;
-  if (!Array.isArray(list)) return { kind: "mistake", error: { kind: "noKeys" } };
+  if (!Array.isArray(list)) return { kind: "invalid", error: { kind: "noKeys" } };
   const keys = new Map<ByteText, PendingPut>();
   for (const [at, entry] of list.entries()) {
     const wanted = readEntry(entry, isOfEtcdctl);
     if (wanted === undefined) {
-      return { kind: "mistake", error: { kind: "badEntry", number: at + 1 } };
+      return { kind: "invalid", error: { kind: "badEntry", number: at + 1 } };
     }
     if (keys.has(wanted.key)) {
-      return { kind: "mistake", error: { kind: "doubleKey", key: wanted.key } };
+      return { kind: "invalid", error: { kind: "doubleKey", key: wanted.key } };
     }
     keys.set(wanted.key, wanted);
   }

@@ -31,7 +31,7 @@ function parseAddress(hash: string): Route {
   } catch {
     // The URL is truncated or malformed.
   }
-  if (parsed.kind === "mistake") return { view, target: undefined };
+  if (parsed.kind === "invalid") return { view, target: undefined };
   return { view, target: { kind: kind as Target["kind"], bytes: parsed.bytes } };
 }
 

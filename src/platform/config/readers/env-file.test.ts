@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../base/testing/fast-check.ts";
-import { variableOf } from "../table/setting.ts";
+import { toVariableName } from "../table/setting.ts";
 import { flagsOf, rowOf, settingNames } from "../table/settings-table.ts";
 import { readEnvironmentFile } from "./env-file.ts";
 
 test("every setting but version is read from a line of its variable", () => {
   for (const name of settingNames.filter((n) => rowOf(n).environment !== false)) {
     for (const flag of flagsOf(name)) {
-      const variable = variableOf(flag);
+      const variable = toVariableName(flag);
       const { givens } = readEnvironmentFile(`# c\n${variable}='a b'\n`, "etcd.conf");
       const source = { kind: "file", style: "environment", path: "etcd.conf", line: 2 } as const;
       assert.deepEqual(givens, [{ setting: name, flag, text: "a b", source: { ...source, key: variable } }]);

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { variableOf } from "../table/setting.ts";
+import { toVariableName } from "../table/setting.ts";
 import { flagsOf, ignoredFlags, rowOf, settingNames } from "../table/settings-table.ts";
 import { readEnvironment } from "./variables.ts";
 
 test("every setting but version is read from its variable, old names too", () => {
   for (const name of settingNames) {
     for (const flag of flagsOf(name)) {
-      const { givens } = readEnvironment({ [variableOf(flag)]: "v" });
+      const { givens } = readEnvironment({ [toVariableName(flag)]: "v" });
       const expected = rowOf(name).environment === false ? [] : [[name, flag, "v"]];
       assert.deepEqual(
         givens.map((given) => [given.setting, given.flag, given.text]),
@@ -41,7 +41,7 @@ test("an unknown variable causes a warning with the nearest name", () => {
 });
 
 test("variables of flags without effect cause a warning that says so", () => {
-  const names = [...ignoredFlags.map(variableOf), "ETCD_VERSION"];
+  const names = [...ignoredFlags.map(toVariableName), "ETCD_VERSION"];
   for (const name of names) {
     const { givens, warnings } = readEnvironment({ [name]: "x" });
     assert.deepEqual(givens, []);

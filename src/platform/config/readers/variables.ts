@@ -1,7 +1,7 @@
 // ETCD_* variables, from the process environment or from a file of such lines.
 import { nearestName } from "../nearest-name.ts";
 import type { Source } from "../source.ts";
-import { variableOf } from "../table/setting.ts";
+import { toVariableName } from "../table/setting.ts";
 import { ignoredFlags, settingByVariable } from "../table/settings-table.ts";
 import type { ConfigWarning, Given, ParsedSource } from "./parsed-source.ts";
 
@@ -18,7 +18,7 @@ export interface Variable {
 const withoutEffect: ReadonlySet<string> = new Set([
   "ETCD_UNSUPPORTED_ARCH",
   "ETCD_VERSION",
-  ...ignoredFlags.map(variableOf),
+  ...ignoredFlags.map(toVariableName),
 ]);
 
 /** Prefix of the variables of the backup service, which reads the same files. */

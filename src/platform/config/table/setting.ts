@@ -104,6 +104,6 @@ export function noEffectSetting<T>(row: Setting<T>, consequence: string): Settin
 }
 
 /** ETCD_ and the flag's name in capitals, with underscores for dashes. */
-export function variableOf(flag: string): string {
+export function toVariableName(flag: string): string {
   return `ETCD_${flag.toUpperCase().replaceAll("-", "_").replaceAll(".", "_")}`;
 }

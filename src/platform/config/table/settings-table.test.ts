@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { groups, variableOf } from "./setting.ts";
+import { groups, toVariableName } from "./setting.ts";
 import {
   flagsOf,
   ignoredFlags,
@@ -124,5 +124,5 @@ test("no default is rejected as unsupported", () => {
 });
 
 test("a variable is the flag in capitals", () => {
-  assert.equal(variableOf("listen-client-urls"), "ETCD_LISTEN_CLIENT_URLS");
+  assert.equal(toVariableName("listen-client-urls"), "ETCD_LISTEN_CLIENT_URLS");
 });

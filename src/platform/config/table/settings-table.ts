@@ -5,7 +5,7 @@ import { memberSettings } from "./member.ts";
 import { operationsSettings } from "./operations.ts";
 import { requestSettings } from "./requests.ts";
 import { securitySettings } from "./security.ts";
-import { type Setting, variableOf } from "./setting.ts";
+import { type Setting, toVariableName } from "./setting.ts";
 
 /** Every setting of etcd 3.4, 3.5 and 3.6, keyed by the property that carries its value. */
 export const settingsTable = {
@@ -94,7 +94,7 @@ export function flagsOf(name: SettingName): readonly string[] {
 export const settingByFlag = index((name) => flagsOf(name).map((flag) => [flag, flag]));
 
 export const settingByVariable = index((name) =>
-  rowOf(name).environment === false ? [] : flagsOf(name).map((flag) => [variableOf(flag), flag] as const),
+  rowOf(name).environment === false ? [] : flagsOf(name).map((flag) => [toVariableName(flag), flag] as const),
 );
 
 /** By dotted path in a YAML file. */

@@ -31,7 +31,7 @@ export async function ownResponse(request: OwnRequest, source: OwnSource): Promi
 /** Only the proxy's own paths. */
 export function ownEndpoints(source: OwnSource): HttpEndpoints {
   return {
-    answer: (request) => (isOwnPath(request.path) ? ownResponse(request, source) : notFound),
+    handle: (request) => (isOwnPath(request.path) ? ownResponse(request, source) : notFound),
     acceptsWebsocket: () => false,
   };
 }

@@ -55,19 +55,19 @@ function get(url: string, more: Partial<HttpRequest> = {}): HttpRequest {
 }
 
 test("/version names server, cluster and the layout of the store", async () => {
-  const response = await clientEndpoints(source(), openRules).answer(get("/version"));
+  const response = await clientEndpoints(source(), openRules).handle(get("/version"));
   assert.equal(response.body, '{"etcdserver":"3.5.17","etcdcluster":"3.5.0","storage":"3.5.0"}');
   assert.equal(response.headers["Access-Control-Allow-Origin"], "*");
 });
 
 test("/debug/vars has the variables of Go programs", async () => {
-  const response = await clientEndpoints(source(), openRules).answer(get("/debug/vars"));
+  const response = await clientEndpoints(source(), openRules).handle(get("/debug/vars"));
   assert.equal(response.body, '{\n"cmdline": ["etcd"],\n"file_descriptor_limit": 7\n}\n');
 });
 
 test("/health responds as etcd does", async () => {
   const ask = async (health: Partial<HealthSource>, url = "/health") => {
-    const { status, body } = await clientEndpoints(source(health), openRules).answer(get(url));
+    const { status, body } = await clientEndpoints(source(health), openRules).handle(get(url));
     return [status, body];
   };
   const alarm = { activeAlarms: () => [{ memberId: 1n, alarm: 1, unknown: undefined }] as const };
@@ -89,7 +89,7 @@ test("/health responds as etcd does", async () => {
 test("/readyz lists its checks, and each has its own path", async () => {
   const trouble = { diskTrouble: () => "no space left on device" };
   const ask = async (url: string, health: Partial<HealthSource> = {}) =>
-    String((await clientEndpoints(source(health), openRules).answer(get(url))).body);
+    String((await clientEndpoints(source(health), openRules).handle(get(url))).body);
   assert.equal(await ask("/readyz"), "ok\n");
   assert.match(await ask("/readyz?verbose"), /^\[\+\]data_corruption ok\n[\s\S]*\nok\n$/);
   assert.match(await ask("/readyz", trouble), /\[-\]disk_writable failed: no space left on device\n/);
@@ -103,7 +103,7 @@ test("/readyz lists its checks, and each has its own path", async () => {
 });
 
 test("other methods and paths are rejected", async () => {
-  const handler = clientEndpoints(source(), openRules).answer;
+  const handler = clientEndpoints(source(), openRules).handle;
   const posted = await handler(get("/health", { method: "POST" }));
   assert.deepEqual([posted.status, posted.headers.Allow], [405, "GET"]);
   assert.equal((await handler(get("/constructor"))).status, 404);
@@ -111,7 +111,7 @@ test("other methods and paths are rejected", async () => {
 });
 
 test("a host that is not listed is rejected on plain HTTP only", async () => {
-  const handler = clientEndpoints(source(), { corsOrigins: ["*"], hosts: ["etcd.example"] }).answer;
+  const handler = clientEndpoints(source(), { corsOrigins: ["*"], hosts: ["etcd.example"] }).handle;
   assert.equal((await handler(get("/version"))).status, 421);
   assert.equal((await handler(get("/version", { isTls: true }))).status, 200);
   assert.equal((await handler(get("/version", { host: "etcd.example:2379" }))).status, 200);
@@ -120,7 +120,7 @@ test("a host that is not listed is rejected on plain HTTP only", async () => {
 test("a listed origin is echoed, another one gets no header", async () => {
   const rules = { corsOrigins: ["https://a.example"], hosts: ["*"] };
   const ask = (origin: string) =>
-    clientEndpoints(source(), rules).answer(get("/version", { headers: new Map([["origin", origin]]) }));
+    clientEndpoints(source(), rules).handle(get("/version", { headers: new Map([["origin", origin]]) }));
   const header = "Access-Control-Allow-Origin";
   assert.equal((await ask("https://a.example")).headers[header], "https://a.example");
   assert.equal((await ask("https://b.example")).headers[header], undefined);
@@ -128,9 +128,9 @@ test("a listed origin is echoed, another one gets no header", async () => {
 
 test("the gateway serves /v3/ and its former paths, and nothing if it is disabled", async () => {
   const gateway = ({ path }: HttpRequest) => ({ status: 200, headers: {}, body: path });
-  const { answer, acceptsWebsocket } = clientEndpoints({ ...source(), gateway }, openRules);
+  const { handle, acceptsWebsocket } = clientEndpoints({ ...source(), gateway }, openRules);
   const ask = async (path: string) => {
-    const { status, headers, body } = await answer(get(path, { method: "POST", path }));
+    const { status, headers, body } = await handle(get(path, { method: "POST", path }));
     return [status, headers.Location ?? body];
   };
   assert.deepEqual(await ask("/v3/kv/put"), [200, "/v3/kv/put"]);
@@ -140,7 +140,7 @@ test("the gateway serves /v3/ and its former paths, and nothing if it is disable
   assert.deepEqual(await ask("//v3/./kv//put"), [307, "/v3/kv/put"]);
   assert.deepEqual([get("/v3/watch"), get("/health")].map(acceptsWebsocket), [true, false]);
   const off = clientEndpoints(source(), openRules);
-  assert.equal((await off.answer(get("/v3/kv/put"))).status, 404);
+  assert.equal((await off.handle(get("/v3/kv/put"))).status, 404);
   assert.ok(!off.acceptsWebsocket(get("/v3/watch")));
   const strict = clientEndpoints({ ...source(), gateway }, { ...openRules, hosts: ["other"] });
   assert.ok(!strict.acceptsWebsocket(get("/v3/watch")));

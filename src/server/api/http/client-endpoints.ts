@@ -65,7 +65,7 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
   };
   const open = withAccessRules(rules, (request) => routed(rewriteLegacyPath(request)));
   return {
-    answer(request) {
+    handle(request) {
       // The console serves only its own page, so --cors does not apply.
       if (console === undefined || !/^\/console(\/|$)/.test(request.path)) return open(request);
       return hostRejection(rules, request) ?? console(request);
@@ -112,7 +112,7 @@ function redirect({ method, query }: HttpRequest, path: string): HttpResponse {
  * The endpoints of `--listen-metrics-urls`: metrics and health, without access rules, as only operators can reach them.
  */
 export function metricsEndpoints(source: MonitoringSource): HttpEndpoints {
-  return { answer: route(monitoringRoutes(source)), acceptsWebsocket: () => false };
+  return { handle: route(monitoringRoutes(source)), acceptsWebsocket: () => false };
 }
 
 type MonitoringSource = Pick<EndpointSource, "health" | "metrics">;

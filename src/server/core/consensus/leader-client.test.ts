@@ -30,19 +30,19 @@ function startQuestions(leader = 0n) {
     raft.leader = to;
     leaderWatch.changed();
   };
-  return { clock, asked, answers: responses, elect, ask: () => leaderClient.ask(leaderCall) };
+  return { clock, asked, answers: responses, elect, call: () => leaderClient.call(leaderCall) };
 }
 
 test("the leader serves its own requests locally", async () => {
-  const { asked, ask } = startQuestions(ownId);
-  assert.equal(await ask(), "own answer");
+  const { asked, call } = startQuestions(ownId);
+  assert.equal(await call(), "own answer");
   assert.deepEqual(asked, []);
 });
 
 test("a request is retried at the current leader until it responds", async () => {
-  const { clock, asked, answers: responses, elect, ask } = startQuestions(2n);
+  const { clock, asked, answers: responses, elect, call } = startQuestions(2n);
   responses.push(new Error("connection refused"), etcdError("NotLeader"), "its answer");
-  const response = ask();
+  const response = call();
   await clock.yield();
   await clock.advance(50);
   elect(3n);
@@ -53,8 +53,8 @@ test("a request is retried at the current leader until it responds", async () =>
 });
 
 test("a member that becomes the leader meanwhile serves the request locally", async () => {
-  const { clock, elect, ask } = startQuestions();
-  const response = ask();
+  const { clock, elect, call } = startQuestions();
+  const response = call();
   await clock.yield();
   await clock.advance(3_000);
   elect(ownId);
@@ -64,20 +64,20 @@ test("a member that becomes the leader meanwhile serves the request locally", as
 });
 
 test("a request that the leader rejects is not retried", async () => {
-  const { asked, answers: responses, ask } = startQuestions(2n);
+  const { asked, answers: responses, call } = startQuestions(2n);
   responses.push(etcdError("LearnerNotReady"));
-  await assert.rejects(ask(), { kind: "LearnerNotReady" });
+  await assert.rejects(call(), { kind: "LearnerNotReady" });
   assert.deepEqual(asked, [2n]);
 });
 
 test("without a leader, or without its response, a request times out", async () => {
   const alone = startQuestions();
-  const unanswered = assert.rejects(alone.ask(), { kind: "NoLeader" });
+  const unanswered = assert.rejects(alone.call(), { kind: "NoLeader" });
   await alone.clock.yield();
   await alone.clock.advance(7_000);
   await unanswered;
   const unheard = startQuestions(2n);
-  const timedOut = assert.rejects(unheard.ask(), { kind: "Timeout" });
+  const timedOut = assert.rejects(unheard.call(), { kind: "Timeout" });
   await unheard.clock.yield();
   await unheard.clock.advance(7_100);
   await timedOut;

@@ -33,7 +33,7 @@ export class LeaderClient {
   }
 
   /** @throws {EtcdError} the leader's error; NoLeader, Timeout, Stopped. */
-  async ask<Response>(call: LeaderCall<Response>): Promise<Response> {
+  async call<Response>(call: LeaderCall<Response>): Promise<Response> {
     const { clock, ownId, timeoutMs } = this.#deps;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     for (;;) {

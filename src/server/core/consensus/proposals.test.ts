@@ -10,7 +10,7 @@ function startProposals() {
   const lost: bigint[] = [];
   const proposals = new Proposals({ clock, timeoutError: () => etcdError("Timeout"), lost: ({ id }) => lost.push(id) });
   let lastId = 0n;
-  const propose = (data = Buffer.from("x")): { proposal: Proposal; answer: Promise<unknown> } => {
+  const propose = (data = Buffer.from("x")): { proposal: Proposal; response: Promise<unknown> } => {
     const { promise: response, resolve, reject } = Promise.withResolvers<unknown>();
     const startedMs = clock.monotonicMs();
     const proposal = {
@@ -23,14 +23,14 @@ function startProposals() {
       resolve,
       reject,
     };
-    return { proposal, answer: response };
+    return { proposal, response };
   };
   return { clock, proposals, propose, lost };
 }
 
 test("a leader's proposal is only resolved by the entry with its index and term", async () => {
   const { proposals, propose, lost } = startProposals();
-  const { proposal, answer: response } = propose();
+  const { proposal, response } = propose();
   proposals.logged(proposal, { index: 5, term: 2 });
   assert.equal(proposals.take({ index: 6, term: 2 }), undefined);
   assert.equal(proposals.take({ index: 5, term: 2 }), proposal);
@@ -65,7 +65,7 @@ test("proposals time out in any state, and leave no timer", async () => {
   proposals.logged(ways[0].proposal, { index: 1, term: 1 });
   proposals.forwarded(ways[1].proposal);
   proposals.leaderless(ways[2].proposal);
-  const responses = ways.map(({ answer: response }, way) =>
+  const responses = ways.map(({ response }, way) =>
     assert.rejects(response, way === 2 ? /^EtcdError: context deadline exceeded$/ : /request timed out/),
   );
   await clock.advance(7_500);
@@ -76,7 +76,7 @@ test("proposals time out in any state, and leave no timer", async () => {
 
 test("a proposal that waited for a leader keeps its deadline", async () => {
   const { clock, proposals, propose } = startProposals();
-  const { proposal, answer: response } = propose();
+  const { proposal, response } = propose();
   proposals.leaderless(proposal);
   await clock.advance(6_000);
   for (const waiting of proposals.takeLeaderless()) proposals.forwarded(waiting);
@@ -95,7 +95,7 @@ test("proposals sent to a lost leader fail once an entry of the next term is app
   proposals.appliedTerm(4);
   assert.equal(proposals.takeForwarded(answered.proposal.id), answered.proposal);
   assert.equal(proposals.count, 2);
-  const told = assert.rejects(lost.answer, /timed out, possibly due to previous leader failure/);
+  const told = assert.rejects(lost.response, /timed out, possibly due to previous leader failure/);
   proposals.appliedTerm(5);
   await told;
   assert.equal(proposals.takeForwarded(later.proposal.id), later.proposal);
@@ -108,7 +108,7 @@ test("proposals sent to a lost leader fail once an entry of the next term is app
 test("waiting bytes are limited, in any state", async () => {
   const { proposals, propose } = startProposals();
   assert.ok(proposals.hasRoomFor(pendingProposalBytesMax));
-  const { proposal, answer: response } = propose(Buffer.alloc(10));
+  const { proposal, response } = propose(Buffer.alloc(10));
   proposals.leaderless(proposal);
   assert.ok(!proposals.hasRoomFor(pendingProposalBytesMax));
   for (const waiting of proposals.takeLeaderless()) proposals.forwarded(waiting);
@@ -122,7 +122,7 @@ test("waiting bytes are limited, in any state", async () => {
 test("the number of requests that wait for a leader is limited", async () => {
   const { proposals, propose } = startProposals();
   for (let n = 0; n < leaderlessRequestsMax; n++) proposals.leaderless(propose().proposal);
-  const { proposal, answer: response } = propose();
+  const { proposal, response } = propose();
   proposals.leaderless(proposal);
   await assert.rejects(response, /too many requests/);
   assert.equal(proposals.count, leaderlessRequestsMax);

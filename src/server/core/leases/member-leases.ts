@@ -136,7 +136,7 @@ export class MemberLeases {
     const { leaderClient, queries, state } = this.#deps;
     state.auth.check(who, { to: "enter" });
     state.auth.check(who, { to: "write all", keys: state.lessor.keysOf(id) });
-    return leaderClient.ask({
+    return leaderClient.call({
       what: "renewal of a lease",
       runLocally: () => this.#renewHere(id),
       forwardTo: (member) => queries.renewLease(member, id).catch(zeroIfGone),
@@ -191,7 +191,7 @@ export class MemberLeases {
   async timeToLive(query: LeaseQuery, who: Identity = anonymous): Promise<PeerLease> {
     const { leaderClient, queries, barrier, state } = this.#deps;
     state.auth.check(who, { to: "enter" });
-    const response = await leaderClient.ask({
+    const response = await leaderClient.call({
       what: "time to live of a lease",
       runLocally: async () => {
         if (!state.lessor.isPrimary) return undefined;

@@ -119,7 +119,7 @@ export class MemberChanges {
   /** Only the leader knows the progress of a learner: others forward the promotion to it, with the client's token. */
   promote(id: bigint, token?: string): Promise<Members> {
     const { leaderClient, queries, barrier } = this.#deps;
-    return leaderClient.ask({
+    return leaderClient.call({
       what: "promotion of a learner",
       runLocally: () => this.#promoteHere(id),
       forwardTo: async (member) => {

@@ -40,12 +40,12 @@ async function startApplier({ consistentIndex = 0, ...options }: StartOptions = 
     timeoutError: () => etcdError("Timeout"),
     lost: (proposal) => lost.push(proposal),
   });
-  const propose = (data: Buffer, id = 0n): { proposal: Proposal; answer: Promise<unknown> } => {
+  const propose = (data: Buffer, id = 0n): { proposal: Proposal; response: Promise<unknown> } => {
     const { promise: response, resolve, reject } = Promise.withResolvers<unknown>();
     const times = { startedMs: 0, deadlineMs: 7_000 };
     const nowhere = () => ({ kind: "dropped", reason: "noLeader" }) as const;
     const proposal = { id, data, asLeader: false, ...times, propose: nowhere, resolve, reject };
-    return { proposal, answer: response };
+    return { proposal, response };
   };
   const failures: unknown[] = [];
   const applier = new EntryApplier({
@@ -112,7 +112,7 @@ test("a proposal gets the result of its own entry, and is lost if another entry 
   const unlucky = propose(put("b"));
   proposals.logged(unlucky.proposal, { index: 2, term: 1 });
   applier.enqueue([entryOf(1, put("a")), entryOf(2, put("of another leader"))]);
-  assert.equal(((await own.answer) as { readonly revision: number }).revision, 2);
+  assert.equal(((await own.response) as { readonly revision: number }).revision, 2);
   assert.deepEqual(lost, [unlucky.proposal]);
   assert.equal(proposals.count, 0);
 });
@@ -125,7 +125,7 @@ test("a proposal sent to the leader gets the result of the entry with its id", a
   const own = propose(data, 7n);
   proposals.forwarded(own.proposal);
   applier.enqueue([entryOf(1, put("b")), entryOf(2, Buffer.from(data)), entryOf(3, data)]);
-  assert.equal(((await own.answer) as { readonly revision: number }).revision, 3);
+  assert.equal(((await own.response) as { readonly revision: number }).revision, 3);
 });
 
 test("v2 requests and configuration changes are identified by their ids too", async () => {
@@ -137,15 +137,15 @@ test("v2 requests and configuration changes are identified by their ids too", as
   proposals.forwarded(publication.proposal);
   proposals.forwarded(addition.proposal);
   applier.enqueue([entryOf(1, change, EntryType.confChange), entryOf(2, legacy)]);
-  await publication.answer;
-  assert.equal(await addition.answer, "changed");
+  await publication.response;
+  assert.equal(await addition.response, "changed");
 });
 
 test("a rejected entry changes nothing, and only its proposer gets the error", async () => {
   const { state, proposals, propose, applier, failures } = await startApplier();
   const request = PutRequest.create({ key: Buffer.from("a"), lease: 404n });
   const data = InternalRaftRequest.encode(InternalRaftRequest.create({ put: request }));
-  const { proposal, answer: response } = propose(data);
+  const { proposal, response } = propose(data);
   proposals.logged(proposal, { index: 1, term: 2 });
   applier.enqueue([entryOf(1, data)]);
   await assert.rejects(response, { message: "etcdserver: requested lease not found" });
@@ -187,7 +187,7 @@ test("an entry that takes long is logged once, with its index and type", async (
 test("an entry above the quota is applied, but its proposer and the member are notified", async () => {
   const { state, proposals, propose, applier, seen } = await startApplier({ quotaBytes: 300 });
   const data = put("a", "x".repeat(100));
-  const { proposal, answer: response } = propose(data);
+  const { proposal, response } = propose(data);
   proposals.logged(proposal, { index: 1, term: 2 });
   applier.enqueue([entryOf(1, data)]);
   await assert.rejects(response, { message: "etcdserver: mvcc: database space exceeded", createdRevision: 2 });
@@ -237,13 +237,13 @@ async function startDeleting() {
   proposals.logged(own.proposal, { index: 7, term: 2 });
   seen.length = 0;
   applier.enqueue([entryOf(6, put("f")), entryOf(7, deletion("a", "z", true)), entryOf(8, put("g"))]);
-  return { ...started, answer: own.answer };
+  return { ...started, response: own.response };
 }
 
 const everything = { key: "a", end: "z", revision: 0, limit: 0, countOnly: false };
 
 test("a delete of many keys runs in steps, and is visible only after the last", async () => {
-  const { state, applier, clock, seen, answer: response } = await startDeleting();
+  const { state, applier, clock, seen, response } = await startDeleting();
   const { store, backend } = state;
   const hashBefore = store.hashKv(7);
   const writes: string[] = [];
@@ -291,7 +291,7 @@ test("requests for the whole state wait for the end of a delete", async () => {
 });
 
 test("an applier stopped during a delete finishes it first, and resolves its proposal", async () => {
-  const { state, applier, clock, answer: response } = await startDeleting();
+  const { state, applier, clock, response } = await startDeleting();
   const committed = state.backend.commit({ sync: true });
   await applier.stop();
   assert.deepEqual([applier.applied, state.backend.consistentIndex.index], [7, 7]);

@@ -261,7 +261,7 @@ export class MemberUsers {
   }
 
   /** A linearizable read of users and roles, if the caller has the permission `need`. */
-  async ask<Response>(who: Identity, need: Need, read: (auth: AuthStore) => Response): Promise<Response> {
+  async readAuthorized<Response>(who: Identity, need: Need, read: (auth: AuthStore) => Response): Promise<Response> {
     const { state, barrier } = this.#deps;
     await barrier.wait();
     state.auth.check(who, need);

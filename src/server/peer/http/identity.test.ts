@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { test } from "node:test";
 import { formatHexId, parseHexId } from "../../../platform/base/index.ts";
 import { remoteUrlsMax } from "../limits.ts";
-import { findRejection, headerOf, type PeerIdentity, requestHeaders, senderUrls } from "./identity.ts";
+import { findRejection, type PeerIdentity, readHeader, requestHeaders, senderUrls } from "./identity.ts";
 
 const own: PeerIdentity = {
   memberId: 0xabcn,
@@ -20,8 +20,8 @@ function received(headers: NodeJS.Dict<number | string | string[]>): IncomingHtt
 test("two members of one cluster accept each other", () => {
   const headers = received(requestHeaders(own));
   assert.equal(findRejection(headers, own), undefined);
-  assert.equal(headerOf(headers, "X-Server-From"), "abc");
-  assert.equal(headerOf(headers, "X-Etcd-Cluster-ID"), "123456789abcdef");
+  assert.equal(readHeader(headers, "X-Server-From"), "abc");
+  assert.equal(readHeader(headers, "X-Etcd-Cluster-ID"), "123456789abcdef");
   assert.deepEqual(senderUrls(headers), ["http://a:1", "http://[::1]:2"]);
 });
 

@@ -42,14 +42,14 @@ export function requestHeaders(own: PeerIdentity): OutgoingHttpHeaders {
   };
 }
 
-export function headerOf(headers: IncomingHttpHeaders, name: string): string | undefined {
+export function readHeader(headers: IncomingHttpHeaders, name: string): string | undefined {
   const value = headers[name.toLowerCase()];
   return Array.isArray(value) ? value[0] : value;
 }
 
 /** The sender's own URLs. */
 export function senderUrls(headers: IncomingHttpHeaders): readonly string[] {
-  const text = headerOf(headers, "X-PeerURLs") ?? "";
+  const text = readHeader(headers, "X-PeerURLs") ?? "";
   const urls = text.split(",", remoteUrlsMax);
   return urls.filter((url) => URL.canParse(url));
 }
@@ -62,8 +62,8 @@ function parseMinor(version: string): number | undefined {
 
 /** Whether two members are compatible: neither is older than the oldest version that the other accepts. */
 function isCompatible(headers: IncomingHttpHeaders, serverVersion: string): boolean {
-  const remote = parseMinor(headerOf(headers, serverVersionHeader) || unknownVersion);
-  const remoteMin = parseMinor(headerOf(headers, "X-Min-Cluster-Version") || unknownVersion);
+  const remote = parseMinor(readHeader(headers, serverVersionHeader) || unknownVersion);
+  const remoteMin = parseMinor(readHeader(headers, "X-Min-Cluster-Version") || unknownVersion);
   const local = parseMinor(serverVersion);
   const localMin = parseMinor(minClusterVersion);
   if (remote === undefined || remoteMin === undefined) return false;
@@ -73,13 +73,13 @@ function isCompatible(headers: IncomingHttpHeaders, serverVersion: string): bool
 /** Why a request does not belong to this cluster; undefined if it does. */
 export function findRejection(headers: IncomingHttpHeaders, own: PeerIdentity): Rejection | undefined {
   if (!isCompatible(headers, own.serverVersion)) return rejections.incompatibleVersion;
-  const isAppliance = headerOf(headers, clusterIdHeader) === formatHexId(own.clusterId);
+  const isAppliance = readHeader(headers, clusterIdHeader) === formatHexId(own.clusterId);
   return isAppliance ? undefined : rejections.clusterIdMismatch;
 }
 
 /** Only a member of the same cluster can say that this one was removed from it. */
 export function isSameCluster(headers: IncomingHttpHeaders, own: PeerIdentity): boolean {
-  return headerOf(headers, clusterIdHeader) === formatHexId(own.clusterId);
+  return readHeader(headers, clusterIdHeader) === formatHexId(own.clusterId);
 }
 
 // The appliance's own header says that a member accepts a store as the files of its database. It is sent with requests
@@ -95,7 +95,7 @@ const filesVersion = "leveldb-files/4";
 export const takesFilesHeader = { [snapshotFormatHeader]: filesVersion } as const;
 
 export function takesFiles(headers: IncomingHttpHeaders): boolean {
-  return headerOf(headers, snapshotFormatHeader) === filesVersion;
+  return readHeader(headers, snapshotFormatHeader) === filesVersion;
 }
 
 /** Sent with a snapshot. */
@@ -105,7 +105,7 @@ export function formatHeader(format: SnapshotFormat): Readonly<Record<string, st
 
 /** undefined for an unknown format */
 export function parseFormat(headers: IncomingHttpHeaders): SnapshotFormat | undefined {
-  const text = headerOf(headers, snapshotFormatHeader);
+  const text = readHeader(headers, snapshotFormatHeader);
   if (text === undefined) return "bolt";
   return text === filesVersion ? "files" : undefined;
 }

@@ -32,10 +32,10 @@ export class HttpServer {
 
   constructor(
     listener: RequestListener,
-    { clock, complaints }: { readonly clock: Clock; readonly complaints: PeerLogLimiter },
+    { clock, logLimiter }: { readonly clock: Clock; readonly logLimiter: PeerLogLimiter },
   ) {
     this.#clock = clock;
-    this.#logLimiter = complaints;
+    this.#logLimiter = logLimiter;
     // This class enforces the timeouts; a stream or a large snapshot may take longer than any of Node's.
     const times = { headersTimeout: 0, requestTimeout: 0, keepAliveTimeout: 0 };
     this.#server = createServer({ ...times, maxHeaderSize: requestHeadBytesMax }, (request, response) => {

@@ -6,8 +6,8 @@ import { decodeMessage } from "../codec/message.ts";
 import {
   clusterIdHeader,
   findRejection,
-  headerOf,
   type PeerIdentity,
+  readHeader,
   senderUrls,
   serverVersionHeader,
   takesFiles,
@@ -38,7 +38,7 @@ export interface RaftEndpointOptions {
   readonly own: PeerIdentity;
   readonly handler: PeerHandler;
   readonly directory: PeerDirectory;
-  readonly complaints: PeerLogLimiter;
+  readonly logLimiter: PeerLogLimiter;
   readonly clock: Clock;
   readonly bodies: BodiesInMemory;
   readonly metrics: PeerMetrics;
@@ -46,28 +46,28 @@ export interface RaftEndpointOptions {
 
 /** Sets the headers of every response to raft traffic, and rejects senders that do not belong to the cluster. */
 export function admit(
-  { own, complaints }: Pick<RaftEndpointOptions, "own" | "complaints">,
+  { own, logLimiter }: Pick<RaftEndpointOptions, "own" | "logLimiter">,
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
   response.setHeader(clusterIdHeader, formatHexId(own.clusterId));
   const rejection = findRejection(request.headers, own);
   if (rejection === undefined) return;
-  const from = headerOf(request.headers, "X-Server-From") ?? "unknown";
-  complaints.warn("rejected a request from another member", `${from} ${rejection}`, {
+  const from = readHeader(request.headers, "X-Server-From") ?? "unknown";
+  logLimiter.warn("rejected a request from another member", `${from} ${rejection}`, {
     error: rejection,
     "local-member-id": formatHexId(own.memberId),
     "local-member-cluster-id": formatHexId(own.clusterId),
     "remote-peer-id": from,
-    "remote-peer-cluster-id": headerOf(request.headers, clusterIdHeader) ?? "unknown",
-    "remote-peer-server-version": headerOf(request.headers, serverVersionHeader) ?? "unknown",
+    "remote-peer-cluster-id": readHeader(request.headers, clusterIdHeader) ?? "unknown",
+    "remote-peer-server-version": readHeader(request.headers, serverVersionHeader) ?? "unknown",
   });
   throw new RequestError(412, rejection);
 }
 
 /** Remembers the URLs at which a sender expects responses. */
 export function rememberSender(directory: PeerDirectory, { headers }: IncomingMessage): void {
-  const from = parseHexId(headerOf(headers, "X-Server-From"));
+  const from = parseHexId(readHeader(headers, "X-Server-From"));
   const urls = senderUrls(headers);
   if (from !== undefined && urls.length > 0) directory.addRemote(from, urls);
 }
@@ -89,7 +89,7 @@ export function isAddressed(
 
 /** `GET /raft/stream/<kind>/<id of the reader>`: a response that continues until one side closes it. */
 export function serveStream(options: RaftEndpointOptions, request: IncomingMessage, response: ServerResponse): void {
-  const { own, handler, directory, complaints } = options;
+  const { own, handler, directory, logLimiter } = options;
   requireMethod(request, response, "GET");
   response.setHeader(serverVersionHeader, own.serverVersion);
   admit(options, request, response);
@@ -99,19 +99,19 @@ export function serveStream(options: RaftEndpointOptions, request: IncomingMessa
   if (from === undefined) throw new RequestError(404, "invalid from");
   const fields = { "local-member-id": formatHexId(own.memberId), "remote-peer-id": formatHexId(from) };
   if (handler.isRemoved(from)) {
-    complaints.warn("rejected stream from remote peer because it was removed", formatHexId(from), fields);
+    logLimiter.warn("rejected stream from remote peer because it was removed", formatHexId(from), fields);
     throw new RequestError(410, "removed member");
   }
   if (!directory.isMember(from)) {
     const urls = senderUrls(request.headers);
     if (urls.length > 0) directory.addRemote(from, urls);
-    complaints.warn("failed to find remote peer in cluster", formatHexId(from), fields);
+    logLimiter.warn("failed to find remote peer in cluster", formatHexId(from), fields);
     throw new RequestError(404, "error sender not found");
   }
-  const to = headerOf(request.headers, "X-Raft-To");
+  const to = readHeader(request.headers, "X-Raft-To");
   if (to !== formatHexId(own.memberId)) {
     const wanted = { ...fields, "remote-peer-id-header": to ?? "unknown" };
-    complaints.warn("ignored streaming request; ID mismatch", formatHexId(from), wanted);
+    logLimiter.warn("ignored streaming request; ID mismatch", formatHexId(from), wanted);
     throw new RequestError(412, "to field mismatch");
   }
   response.writeHead(200, takesFilesHeader);
@@ -126,7 +126,7 @@ export async function serveMessage(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  const { own, handler, directory, complaints, metrics } = options;
+  const { own, handler, directory, logLimiter, metrics } = options;
   requireMethod(request, response, "POST");
   admit(options, request, response);
   rememberSender(directory, request);
@@ -135,14 +135,14 @@ export async function serveMessage(
   const from = formatHexId(message.from);
   metrics.receivedBytes(from, body.length);
   if (handler.isRemoved(message.from)) {
-    complaints.warn("rejected Raft message from removed member", from, {
+    logLimiter.warn("rejected Raft message from removed member", from, {
       "local-member-id": formatHexId(own.memberId),
       "removed-member-id": from,
     });
     throw new RequestError(403, "cannot process message from removed member");
   }
   if (message.to !== own.memberId) {
-    complaints.warn("rejected Raft message to mismatch member", from, {
+    logLimiter.warn("rejected Raft message to mismatch member", from, {
       "local-member-id": formatHexId(own.memberId),
       "mismatch-member-id": formatHexId(message.to),
     });
@@ -152,14 +152,14 @@ export async function serveMessage(
   if (message.type === MessageType.snap) {
     throw new RequestError(400, "a snapshot message must be sent to /raft/snapshot, with its database");
   }
-  const sender = parseHexId(headerOf(request.headers, "X-Server-From"));
+  const sender = parseHexId(readHeader(request.headers, "X-Server-From"));
   if (sender !== undefined) directory.saidTakesFiles(sender, takesFiles(request.headers));
   directory.receive(message);
   respondNoContent(response);
 }
 
 async function readMessage(
-  { clock, bodies, complaints, metrics }: RaftEndpointOptions,
+  { clock, bodies, logLimiter, metrics }: RaftEndpointOptions,
   request: IncomingMessage,
 ): Promise<Buffer> {
   try {
@@ -168,13 +168,13 @@ async function readMessage(
     if (!(error instanceof RequestError)) throw error;
     const remote = request.socket.remoteAddress ?? "unknown";
     metrics.receiveFailed(remote);
-    complaints.warn("failed to read Raft message", remote, { "remote-addr": remote, error: error.message });
+    logLimiter.warn("failed to read Raft message", remote, { "remote-addr": remote, error: error.message });
     throw error;
   }
 }
 
 function decodeBody(
-  { complaints, metrics }: RaftEndpointOptions,
+  { logLimiter, metrics }: RaftEndpointOptions,
   { socket }: IncomingMessage,
   body: Buffer,
 ): ReceivedMessage {
@@ -184,7 +184,7 @@ function decodeBody(
     if (!(error instanceof ProtobufError)) throw error;
     const remote = socket.remoteAddress ?? "unknown";
     metrics.receiveFailed(remote);
-    complaints.warn("failed to unmarshal Raft message", remote, { "remote-addr": remote, error: error.message });
+    logLimiter.warn("failed to unmarshal Raft message", remote, { "remote-addr": remote, error: error.message });
     throw new RequestError(400, "error unmarshalling raft message", { cause: error });
   }
 }

@@ -31,7 +31,7 @@ export interface LinkDeps {
   readonly logger: Logger;
   readonly dial: PeerDialer;
   readonly metrics: PeerMetrics;
-  readonly complaints: PeerLogLimiter;
+  readonly logLimiter: PeerLogLimiter;
 }
 
 interface LinkOptions {
@@ -104,7 +104,7 @@ export class PeerLink {
   attach(kind: StreamKind, response: ServerResponse): void {
     this.#writers[kind].attach(response);
     const { deps, peerId } = this.#options;
-    deps.complaints.info(
+    deps.logLimiter.info(
       "established TCP streaming connection with remote peer",
       `${kind} ${formatHexId(peerId)}`,
       this.#writerFields(kind),
@@ -140,7 +140,7 @@ export class PeerLink {
       onSent: (bytes) => deps.metrics.sentBytes(formatHexId(peerId), bytes),
       onClosed: (reason, lost) => {
         // A close by this member is not a loss.
-        deps.complaints[this.#isStopping ? "info" : "warn"](
+        deps.logLimiter[this.#isStopping ? "info" : "warn"](
           "lost TCP streaming connection with remote peer",
           `${kind} ${formatHexId(peerId)}`,
           { ...this.#writerFields(kind), error: reason },

@@ -14,9 +14,9 @@ import type { PeerDialer, UrlPicker } from "../http/client.ts";
 import { peerUrl } from "../http/client.ts";
 import {
   clusterIdHeader,
-  headerOf,
   isSameCluster,
   type PeerIdentity,
+  readHeader,
   rejections,
   requestHeaders,
   takesFiles,
@@ -166,7 +166,7 @@ export class StreamReader {
       this.#ended(attempt, "this member was removed from the cluster", dialRetryRefusedMs);
       onRemoved();
     } else if (reason === rejections.clusterIdMismatch) {
-      const theirs = headerOf(headers, clusterIdHeader) ?? "unknown";
+      const theirs = readHeader(headers, clusterIdHeader) ?? "unknown";
       this.#ended(attempt, `${reason}: the remote's is ${theirs}`, dialRetryRefusedMs);
     } else if (reason === rejections.incompatibleVersion) {
       this.#ended(attempt, reason, dialRetryRefusedMs);

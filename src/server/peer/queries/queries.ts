@@ -20,7 +20,7 @@ import {
   readResponse,
   type UrlPicker,
 } from "../http/client.ts";
-import { clusterIdHeader, headerOf, type PeerIdentity, requestHeaders } from "../http/identity.ts";
+import { clusterIdHeader, type PeerIdentity, readHeader, requestHeaders } from "../http/identity.ts";
 import { hashTimeoutMs, probeIntervalMs, promotionTimeoutMs, versionTimeoutMs } from "../limits.ts";
 import type { PeerHash, PeerLease, PeerMetrics, PeerQueries, PeerVersions } from "../port.ts";
 
@@ -252,7 +252,7 @@ interface FetchedMembers {
 /** `GET /members` at a peer URL. Rejects with an Error that names the URL. */
 export async function fetchMembers(url: string, options: FetchOptions): Promise<FetchedMembers> {
   const response = await fetchOk(url, "/members", options);
-  const clusterId = parseHexId(headerOf(response.headers, clusterIdHeader));
+  const clusterId = parseHexId(readHeader(response.headers, clusterIdHeader));
   if (clusterId === undefined) throw new Error(`${url}/members returned no cluster ID`);
   return { clusterId, membersJson: response.body.toString() };
 }

@@ -4,7 +4,7 @@ import { MessageType, type ReceivedMessage } from "../../../raft/index.ts";
 import { ByteQueue } from "../codec/byte-queue.ts";
 import { decodeMessage } from "../codec/message.ts";
 import { asProtocolError, PeerProtocolError, readLength } from "../codec/msgapp.ts";
-import { headerOf, parseFormat, snapshotFormatHeader } from "../http/identity.ts";
+import { parseFormat, readHeader, snapshotFormatHeader } from "../http/identity.ts";
 import { RequestBody } from "../http/request-body.ts";
 import { RequestError, requireMethod, respondNoContent } from "../http/server.ts";
 import { incomingSnapshotsMax, snapshotMessageBytesMax } from "../limits.ts";
@@ -79,10 +79,10 @@ export class SnapshotEndpoint {
     const format = parseFormat(headers);
     if (format !== undefined) return format;
     const error = `unknown ${snapshotFormatHeader}`;
-    const from = headerOf(headers, "X-Server-From") ?? "unknown";
-    this.#options.complaints.warn("rejected a database snapshot", `${from} ${error}`, {
+    const from = readHeader(headers, "X-Server-From") ?? "unknown";
+    this.#options.logLimiter.warn("rejected a database snapshot", `${from} ${error}`, {
       "remote-snapshot-sender-id": from,
-      format: headerOf(headers, snapshotFormatHeader),
+      format: readHeader(headers, snapshotFormatHeader),
       error,
     });
     throw new RequestError(400, error);
@@ -101,17 +101,17 @@ export class SnapshotEndpoint {
       }
     } catch (error) {
       const text = formatError(error);
-      this.#options.complaints.warn("failed to decode Raft message", text, { error: text });
+      this.#options.logLimiter.warn("failed to decode Raft message", text, { error: text });
       throw new RequestError(400, `failed to decode raft message (${text})`, { cause: error });
     }
   }
 
   /** @throws {RequestError} */
   #check(message: ReceivedMessage): void {
-    const { own, handler, complaints } = this.#options;
+    const { own, handler, logLimiter } = this.#options;
     const from = formatHexId(message.from);
     const reject = (status: number, error: string): never => {
-      complaints.warn("rejected a database snapshot", `${from} ${error}`, {
+      logLimiter.warn("rejected a database snapshot", `${from} ${error}`, {
         "remote-snapshot-sender-id": from,
         "message-type": message.type,
         error,

@@ -10,7 +10,7 @@ import {
 } from "../../../platform/base/index.ts";
 import { identifyCaller } from "../http/caller.ts";
 import { type PeerDialer, peerUrl } from "../http/client.ts";
-import { headerOf, type PeerIdentity, requestHeaders } from "../http/identity.ts";
+import { type PeerIdentity, readHeader, requestHeaders } from "../http/identity.ts";
 import { RequestBody, Watchdog } from "../http/request-body.ts";
 import { RequestError, requireMethod } from "../http/server.ts";
 import { snapshotKeepAliveMs, snapshotSilenceMaxMs, storePlanTimeoutMs } from "../limits.ts";
@@ -85,7 +85,7 @@ async function sendChunks(response: ServerResponse, copy: StoreCopy, clock: Cloc
 
 /** @throws {RequestError} if the sender is not a member */
 function senderOf({ handler, directory }: StoreEndpointOptions, request: IncomingMessage): bigint {
-  const from = parseHexId(headerOf(request.headers, "X-Server-From"));
+  const from = parseHexId(readHeader(request.headers, "X-Server-From"));
   if (from === undefined) throw new RequestError(404, "invalid from");
   if (handler.isRemoved(from)) throw new RequestError(410, "removed member");
   if (!directory.isMember(from)) throw new RequestError(404, "error sender not found");

@@ -99,7 +99,7 @@ export class TestPeer {
   }
 
   /** Lines with this message, at the level of a warning or above. */
-  complaints(message: string): readonly LogLine[] {
+  logLimiter(message: string): readonly LogLine[] {
     return this.log.filter((line) => line.level !== "info" && line.message === message);
   }
 

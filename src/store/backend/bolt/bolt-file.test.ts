@@ -108,7 +108,7 @@ test("a truncated file is rejected, and the error names both sizes", async () =>
   const file = await image();
   await assert.rejects(
     readAll(file.subarray(0, file.length - 1)),
-    refused("corrupt", new RegExp(`${file.length - 1} bytes, its .* need ${file.length}`)),
+    refused("corrupt", new RegExp(`${file.length - 1} bytes, but its .* need ${file.length}`)),
   );
   const source: BoltSource = { ...sourceOf(file), read: async () => file.subarray(0, 100) };
   await assert.rejects(openBolt(source), refused("corrupt", /Unexpected end of the bbolt file at byte 100;/));

@@ -19,7 +19,7 @@ const httpStatuses: Readonly<Partial<Record<StatusCode, number>>> = {
   [StatusCode.unauthenticated]: 401,
 };
 
-export function httpStatusOf(code: StatusCode): number {
+export function toHttpStatus(code: StatusCode): number {
   return httpStatuses[code] ?? 500;
 }
 
@@ -31,7 +31,7 @@ export function errorText({ code, message }: Pick<StatusError, "code" | "message
 export function errorResponse(error: Pick<StatusError, "code" | "message">): HttpResponse {
   const { code, message } = error;
   return {
-    status: httpStatusOf(code),
+    status: toHttpStatus(code),
     headers: {
       "Content-Type": "application/json",
       ...(code === StatusCode.unauthenticated && { "WWW-Authenticate": headerText(message) }),

@@ -21,7 +21,7 @@ import {
   textResponse,
 } from "../http-handler.ts";
 import { pieceBytes } from "../limits.ts";
-import { errorResponse, errorText, httpStatusOf } from "./errors.ts";
+import { errorResponse, errorText, toHttpStatus } from "./errors.ts";
 import { RequestDecoder } from "./request-decoder.ts";
 import { escapedForHtml, messageText } from "./response-text.ts";
 import { routes } from "./routes.ts";
@@ -184,7 +184,7 @@ class GatewayCall {
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
       const headers = { "Content-Type": "application/json" };
-      return { status: httpStatusOf(error.code), headers, body: errorLine(error) };
+      return { status: toHttpStatus(error.code), headers, body: errorLine(error) };
     }
   }
 

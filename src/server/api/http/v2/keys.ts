@@ -69,7 +69,7 @@ export async function serveKeys(deps: KeyDeps, request: HttpRequest, path: strin
     release = deps.userLimits?.admitV2(user, { bytes: key.length + parsed.request.val.length, isWatch });
     if (isWatch) {
       metrics.waits();
-      return { ...waits.answer(parsed.request, request, headers), ...(release && { release }) };
+      return { ...waits.respond(parsed.request, request, headers), ...(release && { release }) };
     }
     const recordStatus = metrics.received(parsed.request);
     const response = await executeKeyRequest(parsed, deps, headers).catch((error: unknown) => keyError(error, headers));
@@ -94,7 +94,7 @@ async function executeKeyRequest(
     const reading = isQuorumRead
       ? await member.v2.readQuorum(request)
       : member.v2.read(path, { isRecursive, isSorted });
-    return snapshots.answer(reading, { ...headers, ...raftHeaders(member, reading.index) });
+    return snapshots.respond(reading, { ...headers, ...raftHeaders(member, reading.index) });
   }
   const event = await member.v2.write(request);
   const json = isBrief && isShortened(event) ? `{"action":"${event.action}"}` : undefined;

@@ -2,7 +2,7 @@
 import { EtcdError, formatHexId, goJsonString, goJsonStrings } from "../../../../platform/base/index.ts";
 import { type HttpRequest, type HttpResponse, textResponse } from "../../../../wire/http/index.ts";
 import type { ClusterMember, Member } from "../../../core/index.ts";
-import { readPeerUrls, rejectionOf } from "./peer-urls.ts";
+import { formatRejection, readPeerUrls } from "./peer-urls.ts";
 import { type Headers, jsonLine, messageResponse, rejectMethod } from "./responses.ts";
 import type { V2Users } from "./users.ts";
 
@@ -48,7 +48,7 @@ async function show({ members, raft }: MembersDeps["member"], name: string, head
 
 async function add(member: MembersDeps["member"], request: HttpRequest, headers: Headers): Promise<HttpResponse> {
   const peerUrls = await readPeerUrls(request);
-  if (!Array.isArray(peerUrls)) return messageResponse(...rejectionOf(peerUrls), headers);
+  if (!Array.isArray(peerUrls)) return messageResponse(...formatRejection(peerUrls), headers);
   return runMembershipChange(member, { headers }, async () => {
     const { member: added } = await member.members.add({ peerUrls, isLearner: false });
     return jsonLine(201, memberJson(added), headers);
@@ -61,7 +61,7 @@ async function update(
   { request, headers }: { readonly request: HttpRequest; readonly headers: Headers },
 ): Promise<HttpResponse> {
   const peerUrls = await readPeerUrls(request);
-  if (!Array.isArray(peerUrls)) return messageResponse(...rejectionOf(peerUrls), headers);
+  if (!Array.isArray(peerUrls)) return messageResponse(...formatRejection(peerUrls), headers);
   return runMembershipChange(member, { headers, id }, async () => {
     await member.members.update(id, peerUrls);
     return { status: 204, headers, body: "" };

@@ -15,7 +15,7 @@ export class NodeSnapshotResponder {
   }
 
   /** @throws {EtcdError} RequestTooManyRequests */
-  answer(snapshot: NodeSnapshot, headers: Headers): HttpResponse {
+  respond(snapshot: NodeSnapshot, headers: Headers): HttpResponse {
     if (snapshot.isShort) return jsonLine(200, [...snapshot.json()].join(""), headers);
     if (this.#long >= largeReadsMax) throw etcdError("RequestTooManyRequests");
     return { status: 200, headers: { ...headers, "Content-Type": "application/json" }, body: this.#text(snapshot) };

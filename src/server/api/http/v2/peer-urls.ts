@@ -9,7 +9,7 @@ interface Rejection {
   readonly message: string;
 }
 
-export function rejectionOf({ status, message }: Rejection): readonly [number, string] {
+export function formatRejection({ status, message }: Rejection): readonly [number, string] {
   return [status, message];
 }
 

@@ -16,7 +16,7 @@ export class KeyWaits {
   }
 
   /** Sends the headers immediately, and the event when it occurs. @throws {V2Error | EtcdError} */
-  answer(
+  respond(
     { path, recursive, stream, since }: etcdserverpb.Request,
     { onGone }: Pick<HttpRequest, "onGone">,
     headers: Headers,
