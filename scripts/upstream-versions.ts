@@ -1,7 +1,7 @@
 // npm run upstream -- 3.5.35 3.6.16
 //
 // Builds upstream etcd, etcdctl and etcdutl of these versions with Go, once, and prints the path of each etcd, for
-// ETCD_UPSTREAM of tests and benchmarks. ETCD_UPSTREAM_CACHE replaces the cache ~/.cache/etcd-appliance/official.
+// ETCD_UPSTREAM of tests and benchmarks. ETCD_UPSTREAM_CACHE replaces the cache ~/.cache/etcd-appliance/upstream.
 import { join } from "node:path";
 import { buildUpstream } from "./upstream/build-upstream.ts";
 

@@ -20,7 +20,7 @@ export const identity = {
   summary: "highly available key-value store, with its client tools",
   description: [
     "A server that is wire-compatible with upstream etcd: its clients, members and",
-    "tools work with it unchanged. Acknowledged writes survive a crash at any moment.",
+    "tools work with it unchanged. Acknowledged writes survive any crash.",
     "The package includes etcdctl, etcdutl, the runtime they need, units for",
     "systemd, alert rules for Prometheus and a dashboard for Grafana.",
   ],

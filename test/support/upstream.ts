@@ -1,7 +1,7 @@
 // Upstream programs that tests compare with. Where one is missing its tests are reported as skipped, by name; in CI
 // they fail instead, because there .ci/run installs all of them.
 //
-// ETCD_UPSTREAM (or ETCD_OFFICIAL) names another etcd than Debian's, with etcdctl beside it, as `npm run official`
+// ETCD_UPSTREAM (or ETCD_OFFICIAL) names another etcd than Debian's, with etcdctl beside it, as `npm run upstream`
 // builds them.
 import { type ChildProcess, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";

@@ -54,7 +54,7 @@ export function hasStarted({ clientUrls, status }: MemberReport): boolean {
 /** Waits until the learner has started and caught up, then promotes it. @throws {AdminError} */
 export async function promoteLearner(access: ClusterAccess, id: bigint, timeoutMs: number): Promise<undefined> {
   const deadlineMs = performance.now() + timeoutMs;
-  // It can catch up before it is listed as started. A repeated command would then problem a voter for a new member, and
+  // It can catch up before it is listed as started. A repeated command would then mistake a voter for a new member, and
   // set its data aside.
   await pollUntil({
     what: "the new member to start",

@@ -30,7 +30,7 @@ export function memberConnections(tls: ProxyTls, env: Environment): MemberConnec
   const plain = new Agent(pooling);
   const secure = tls.makeMemberAgent(pooling, tunnelTo);
   const peers = peerDialer((options) => tls.makePeerAgent(options, tunnelTo));
-  /** Agents by HTTP proxy URL. Requests to a HTTP proxy carry absolute URLs (RFC 9112 section 3.2.2). */
+  /** Agents by HTTP proxy URL. Requests to an HTTP proxy carry absolute URLs (RFC 9112 section 3.2.2). */
   const throughProxy = new Map<string, Agent>();
   const plainAgentFor = (url: URL): Agent => {
     const proxy = findHttpProxy(url, env)?.href;
@@ -60,7 +60,7 @@ const keepAliveMs = 15_000;
 
 /**
  * Connects to a client URL of a member.
- * @param tunnelTo for a machine whose connections go through a HTTP proxy @throws the system's error, or that of TLS
+ * @param tunnelTo for a machine whose connections go through an HTTP proxy @throws the system's error, or that of TLS
  */
 async function dialMember(
   url: string,

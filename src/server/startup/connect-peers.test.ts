@@ -51,8 +51,8 @@ async function connect(t: TestContext, moved?: MovedMembers) {
   const logger = log.logger("tls");
   const tls = await openMemberTls(resolution, { clock, logger, metrics: metrics.etcd });
   t.after(() => tls.stop());
-  const surroundings = { clock, log, metrics, listeners: doors, tls, moved };
-  const transport = connectPeers(resolution.settings, surroundings)(identity, handler);
+  const deps = { clock, log, metrics, listeners: doors, tls, moved };
+  const transport = connectPeers(resolution.settings, deps)(identity, handler);
   t.after(async () => {
     await transport.stop();
     await log.close();

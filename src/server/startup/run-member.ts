@@ -64,7 +64,7 @@ export function runMember(resolution: RunResolution, environment: Environment): 
   const start = { settings, env: environment.env, caller: "bin/run-member.ts" };
   return startServer(start, async ({ clock, log }) => {
     try {
-      await serve(resolution, { clock, log, surroundings: environment });
+      await serve(resolution, { clock, log, environment });
       return undefined;
     } catch (error) {
       // As in etcd, this is for v2 discovery only.
@@ -83,8 +83,8 @@ async function serve(
   {
     clock,
     log,
-    surroundings: environment,
-  }: { readonly clock: Clock; readonly log: Log; readonly surroundings: Environment },
+    environment,
+  }: { readonly clock: Clock; readonly log: Log; readonly environment: Environment },
 ): Promise<void> {
   const { settings } = resolution;
   const logger = log.logger("bin/run-member.ts");
