@@ -160,5 +160,5 @@ test("lazily loaded modules of a server are loaded before it serves", async () =
     const text = await readFile(join(root, path), "utf8");
     if (/\bimport\(\s*"\./.test(text)) found.push(path);
   }
-  assert.deepEqual(found.sort(), Object.keys(lazy));
+  assert.deepEqual(found.sort(), Object.keys(lazy).sort());
 });

@@ -1,4 +1,5 @@
 import { applyUndo, type Difference, describeReverted, planUndo } from "../../admin/restore/undo.ts";
+import { shellQuote } from "../../platform/base/index.ts";
 import { badArguments, type CliInvocation, goQuote, unsupported } from "../../platform/cli/index.ts";
 import { loadCommandConfig, withClientFor } from "./connection.ts";
 import { confirm, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
@@ -41,13 +42,9 @@ export async function undo(invocation: CliInvocation): Promise<void> {
     if (flags.bool("dry-run")) return print("Nothing was changed: this was a dry run.");
     await confirm(invocation, "Write this?");
     await applyUndo(connection, differences);
-    const command = `etcdctl undo ${isPrefix ? "--prefix " : ""}${shellWord(name)} --revision ${currentRevision}`;
+    const command = `etcdctl undo ${isPrefix ? "--prefix " : ""}${shellQuote(name)} --revision ${currentRevision}`;
     print(`${describeReverted(differences.length)}. To undo this: ${command}`);
   });
-}
-
-function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 /** `+` is restored, `-` is deleted, `~` changes. */

@@ -1,7 +1,7 @@
 import { access } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { type ClientOptions, LightClient, tlsOfFlags } from "../../client/light/index.ts";
-import { formatHexId, humanBytes } from "../../platform/base/index.ts";
+import { formatHexId, humanBytes, shellQuote } from "../../platform/base/index.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, readCredentials } from "../../platform/cli/index.ts";
 import { makeDurableDirectory, writeNewFile } from "../../platform/host/index.ts";
 import {
@@ -178,7 +178,7 @@ function buildCommands(member: ClusterMember, plan: Plan): string[] {
 }
 
 function shellLine(words: readonly string[]): string {
-  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`)).join(" ");
+  return words.map(shellQuote).join(" ");
 }
 
 async function rejectExisting(path: string): Promise<void> {

@@ -15,6 +15,7 @@ export * from "./ports.ts";
 export * from "./redact.ts";
 export * from "./semaphore.ts";
 export * from "./sharded-map.ts";
+export { shellQuote } from "./shell-quote.ts";
 export * from "./transient-map.ts";
 export * from "./version.ts";
 export * from "./write-file.ts";

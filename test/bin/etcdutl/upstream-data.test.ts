@@ -86,7 +86,7 @@ test("data that upstream's restore has just created starts as it is, but not aft
   const old = join(directory, "old-log");
   await cp(join(lived, "member", "wal"), old, { recursive: true });
   const mixed = ["--import-upstream-data", "--wal-dir", old];
-  await assert.rejects(appliance(await restore("mixed"), ...mixed), /another one next to the backend/);
+  await assert.rejects(appliance(await restore("mixed"), ...mixed), /found a WAL in both .*old-log/);
 });
 
 test("a separate WAL directory is imported in place, and the original kept beside it", async (t) => {

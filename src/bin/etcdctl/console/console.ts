@@ -6,6 +6,7 @@ import { createServer as createSecureServer } from "node:tls";
 import { listCertificates } from "../../../admin/certs/show.ts";
 import { ClusterGateway, serveCluster } from "../../../console/backend/cluster/index.ts";
 import { ClusterConsoleApi } from "../../../console/index.ts";
+import { shellQuote } from "../../../platform/base/index.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, type FlagValues } from "../../../platform/cli/index.ts";
 import { openListener, parseListenUrl, RealClock, resolveListenUrl } from "../../../platform/host/index.ts";
 import { readCertPaths } from "../cert-paths.ts";
@@ -81,15 +82,10 @@ const connecting = [
 /** The beginning of a command for the same cluster, without the password. */
 function formatCommand(flags: FlagValues): string {
   const given = connecting.flatMap((name) =>
-    flags.isGiven(name) ? [`--${name}=${quoted(String(flags.shown(name)))}`] : [],
+    flags.isGiven(name) ? [`--${name}=${shellQuote(String(flags.shown(name)))}`] : [],
   );
   const [user = ""] = flags.text("user").split(":");
-  return ["etcdctl", ...given, ...(user === "" ? [] : [`--user=${quoted(user)}`])].join(" ");
-}
-
-/** Quotes text for a shell. */
-function quoted(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+  return ["etcdctl", ...given, ...(user === "" ? [] : [`--user=${shellQuote(user)}`])].join(" ");
 }
 
 /** Where the page is served, and to whom. */
