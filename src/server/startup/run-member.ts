@@ -80,11 +80,7 @@ export function runMember(resolution: RunResolution, environment: Environment): 
 
 async function serve(
   resolution: RunResolution,
-  {
-    clock,
-    log,
-    environment,
-  }: { readonly clock: Clock; readonly log: Log; readonly environment: Environment },
+  { clock, log, environment }: { readonly clock: Clock; readonly log: Log; readonly environment: Environment },
 ): Promise<void> {
   const { settings } = resolution;
   const logger = log.logger("bin/run-member.ts");

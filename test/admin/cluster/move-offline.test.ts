@@ -81,7 +81,7 @@ test("members swap addresses while all are down, interrupted after every change"
   }
   await machines.ready();
   const back = machines.members.findLast(({ name }) => name === "m3")!;
-  assert.match(back.log, /the backend is damaged and will be rebuilt/);
+  assert.match(back.log, /rebuilt the backend from another member/);
   await load.goesOn();
   await load.finish();
   const again = await operator.run(...moveOn("m1"));
