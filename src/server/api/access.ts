@@ -3,8 +3,8 @@ import type { Need } from "../../store/auth/index.ts";
 import type { MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 
 /**
- * "per request": the permission depends on the request, so the handler passes the caller to the member, which checks it. A
- * caller without a user may do nothing.
+ * "per request": the permission depends on the request, so the handler passes the caller to the member, which checks
+ * it. A caller without a user may do nothing.
  */
 type Access = "open" | "per request" | Extract<Need["to"], "enter" | "administer">;
 

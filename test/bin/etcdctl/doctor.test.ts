@@ -44,7 +44,7 @@ function faults({ findings }: Diagnosis): string[] {
     .filter(({ severity, text }) => severity !== "fine" && !/^(WAL fsync|backend commit) p99 /.test(text))
     .map(({ severity, about, text }) => `${severity} ${about}: ${text}`);
 }
-const noBackup = "note backups: their age is unknown";
+const noBackup = "note backups: none found on this machine";
 const hourMs = 3_600 * 1_000;
 const daySeconds = 24 * 3_600;
 const appliance = { kind: "appliance" } as const;
@@ -145,7 +145,7 @@ test("the doctor finds certificates that expire soon, the servers' and its own",
   assert.deepEqual(
     warnings.map(({ severity, about, text }) => `${severity} ${about}: ${text}`),
     [
-      `warning ${endpoint}: ${ends("its certificate")}`,
+      `warning ${endpoint}: ${ends("the certificate")}`,
       `warning etcdctl: ${ends(`the certificate ${ending.cert}`)}`,
       // The test's CA expires in an hour.
       `warning etcdctl: the certificate ${ca.caFile} expires in 0 days, on ${new Date(Date.now() + hourMs).toISOString().slice(0, 10)}`,
