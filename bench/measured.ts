@@ -12,15 +12,14 @@ export interface Measured {
 }
 
 /** Runs `load` and adds the resources used by the server or cluster meanwhile. */
-export async function used(
+export async function measureUsage(
   subject: { readonly kind: ServerKind; usage(): Usage },
   load: () => Promise<LoadResult>,
 ): Promise<Measured & { readonly result: LoadResult }> {
   const before = subject.usage();
   const result = await load();
   const after = subject.usage();
-  if (result.failed > 0)
-    throw new Error(`${result.failed} requests to the ${subject.kind} servers failed`);
+  if (result.failed > 0) throw new Error(`${result.failed} requests to the ${subject.kind} servers failed`);
   return {
     result,
     value: result.requestsPerSecond,

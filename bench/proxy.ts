@@ -1,15 +1,16 @@
-// What is measured of a proxy: `etcd --proxy=on` beside upstream's `etcd grpc-proxy start`, each in front of the same appliance.
+// Proxy benchmarks: `etcd --proxy=on` beside upstream's `etcd grpc-proxy start`, each in front of the same
+// appliance.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { reservePort } from "../src/base/testing/reserve-port.ts";
+import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
 import { etcdserverpb } from "../src/wire/protobuf/index.ts";
 import { runH2load } from "./h2load.ts";
 import { runLoad } from "./load/closed-loop.ts";
 import { H2Client } from "./load/h2-client.ts";
-import { type Measured, used } from "./measured.ts";
+import { type Measured, measureUsage } from "./measured.ts";
 import { paths, putMessage, rangeMessage } from "./messages.ts";
 import type { Row } from "./row.ts";
 import { processUsage, programOf, Server, type ServerKind, type Usage } from "./servers.ts";
@@ -38,18 +39,24 @@ class ProxyProcess {
     const flags =
       kind === "appliance"
         ? [
-            ...["--proxy=on", `--data-dir=${dir}/data`, "--log-level=error"],
-            ...[`--proxy-endpoints=http://${member}`],
+            "--proxy=on",
+            `--data-dir=${dir}/data`,
+            "--log-level=error",
+            `--proxy-endpoints=http://${member}`,
             `--listen-client-urls=http://127.0.0.1:${port}`,
           ]
         : [
-            ...["grpc-proxy", "start", `--endpoints=${member}`, `--data-dir=${dir}/data`],
-            ...[`--listen-addr=127.0.0.1:${port}`, `--advertise-client-url=127.0.0.1:${port}`],
+            "grpc-proxy",
+            "start",
+            `--endpoints=${member}`,
+            `--data-dir=${dir}/data`,
+            `--listen-addr=127.0.0.1:${port}`,
+            `--advertise-client-url=127.0.0.1:${port}`,
           ];
     const child = spawn(programOf(kind), flags, { stdio: "ignore" });
     const proxy = new ProxyProcess(kind, port, { child, dir });
     const deadlineMs = performance.now() + startWithinMs;
-    while (!(await answers(port))) {
+    while (!(await isServing(port))) {
       if (performance.now() > deadlineMs) throw new Error(`The ${kind} proxy did not start`);
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
@@ -68,10 +75,10 @@ class ProxyProcess {
   }
 }
 
-async function answers(port: number): Promise<boolean> {
+async function isServing(port: number): Promise<boolean> {
   try {
-    const answer = await fetch(`http://127.0.0.1:${port}/health`);
-    return (await answer.text()).includes('"health":"true"');
+    const response = await fetch(`http://127.0.0.1:${port}/health`);
+    return (await response.text()).includes('"health":"true"');
   } catch {
     return false;
   }
@@ -99,7 +106,7 @@ function requests(load: { readonly path: string; readonly message: Buffer }): Ro
     withProxy(kind, async (proxy) => {
       const all = { ports: [proxy.port], connections: 10, concurrency: 100, ...load };
       await runH2load({ ...all, requests: 20_000 });
-      return used(proxy, () => runH2load({ ...all, requests: 100_000 }));
+      return measureUsage(proxy, () => runH2load({ ...all, requests: 100_000 }));
     });
 }
 
@@ -113,7 +120,7 @@ function addedLatency(load: { path: string; message: (n: number) => Buffer }): R
         return runLoad({ ...all, ports: [port], requests: 5_000 });
       };
       const direct = await measure(server.port);
-      const measured = await used(proxy, () => measure(proxy.port));
+      const measured = await measureUsage(proxy, () => measure(proxy.port));
       return { ...measured, value: measured.result.p50Ms - direct.p50Ms };
     });
 }
@@ -127,9 +134,7 @@ function idle(clients: number): Row["run"] {
   return (kind) =>
     withProxy(kind, async (proxy) => {
       const opened = await Promise.all(
-        Array.from({ length: clients }, () =>
-          H2Client.open(proxy.port, { path: "/etcdserverpb.Watch/Watch" }),
-        ),
+        Array.from({ length: clients }, () => H2Client.open(proxy.port, { path: "/etcdserverpb.Watch/Watch" })),
       );
       let created = 0;
       await new Promise<void>((resolve) => {

@@ -1,14 +1,14 @@
-// `npm run bench`: the appliance beside upstream etcd in one run, on the same machine, with the same load and fsync on. Prints each row as
-// soon as it is measured. docs/benchmarks.md explains the options.
+// `npm run bench`: the appliance beside upstream etcd in one run, on the same machine, with the same load and fsync on.
+// Prints each row as soon as it is measured. docs/benchmarks.md explains the options.
 import { readFileSync, writeFileSync } from "node:fs";
 import { cpus, release, totalmem } from "node:os";
-import { applianceVersion } from "../src/base/index.ts";
+import { applianceVersion } from "../src/platform/base/index.ts";
 import { clusterRows } from "./cluster/rows.ts";
 import { rows as manyKeysRows } from "./many-keys.ts";
 import type { Measured } from "./measured.ts";
 import { options } from "./options.ts";
 import { rows as proxyRows } from "./proxy.ts";
-import { lineOf, type Outcome, pageWith, ratioOf, tableHead } from "./report.ts";
+import { addResultToPage, formatRow, type Outcome, ratioOf, tableHead } from "./report.ts";
 import type { Row } from "./row.ts";
 import { rows } from "./rows.ts";
 import { type ServerKind, upstreamVersion } from "./servers.ts";
@@ -24,7 +24,7 @@ const allRows = [rows, manyKeysRows, tlsRows, userRows, toolRows, proxyRows, clu
 async function measure(row: Row): Promise<Outcome> {
   const runs: Record<ServerKind, Measured[]> = { upstream: [], appliance: [] };
   const rounds = options.rounds ?? row.rounds ?? roundsDefault;
-  // In turn, so that changes in the machine's speed affect both.
+  // Interleaved, so that changes in the machine's speed affect both.
   for (let round = 0; round < rounds; round++) {
     for (const kind of kinds) runs[kind].push(await row.run(kind, round));
   }
@@ -50,34 +50,23 @@ function describeConditions(): string {
 }
 
 function describeCommand(): string {
-  const words = process.argv
-    .slice(2)
-    .map((word) => (/^[\w./=-]+$/.test(word) ? word : `"${word}"`));
+  const words = process.argv.slice(2).map((word) => (/^[\w./=-]+$/.test(word) ? word : `"${word}"`));
   return ["npm run bench --", ...words].join(" ");
 }
 
 function figuresOf(outcome: Outcome): object {
   const { name, unit, target } = outcome.row;
-  const { upstream: official, appliance: ours } = outcome;
-  return { name, unit, target, ratio: ratioOf(outcome), official, ours };
+  const { upstream, appliance } = outcome;
+  return { name, unit, target, ratio: ratioOf(outcome), upstream, appliance };
 }
 
 const order = allRows.map(({ name }) => name);
-const chosen = allRows.filter(
-  ({ name, isLeftOut }) => !isLeftOut && options.only.some((text) => name.includes(text)),
-);
+const chosen = allRows.filter(({ name, isLeftOut }) => !isLeftOut && options.only.some((text) => name.includes(text)));
 if (chosen.length === 0) {
-  console.error(
-    `--only matches no row. Those of ten million keys need --large. The rows are:\n${order.join("\n")}`,
-  );
+  console.error(`--only matches no row. Those of ten million keys need --large. The rows are:\n${order.join("\n")}`);
   process.exit(2);
 }
-const run = {
-  conditions: describeConditions(),
-  machine: describeMachine(),
-  command: describeCommand(),
-  order,
-};
+const run = { conditions: describeConditions(), machine: describeMachine(), command: describeCommand(), order };
 console.log(`${run.conditions}\nMachine 1: ${run.machine}\n${run.command}\n\n${tableHead}`);
 const figures: object[] = [];
 for (const row of chosen) {
@@ -92,9 +81,9 @@ for (const row of chosen) {
     return undefined;
   });
   if (outcome === undefined) continue;
-  console.log(lineOf(outcome));
+  console.log(formatRow(outcome));
   figures.push(figuresOf(outcome));
-  if (options.write) writeFileSync(page, pageWith(readFileSync(page, "utf8"), { ...run, outcome }));
+  if (options.write) writeFileSync(page, addResultToPage(readFileSync(page, "utf8"), { ...run, outcome }));
   if (options.json !== undefined) writeFileSync(options.json, JSON.stringify(figures, null, 2));
 }
 // The clients of a row that failed may still be connecting.

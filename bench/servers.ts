@@ -6,19 +6,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { fileURLToPath } from "node:url";
-import { officialFolder } from "../scripts/official/build-official.ts";
-import { reservePort } from "../src/base/testing/reserve-port.ts";
+import { upstreamDirectory } from "../scripts/upstream/build-upstream.ts";
+import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
 
 export type ServerKind = "upstream" | "appliance";
 
 /** ETCD_APPLIANCE selects another build to compare with. */
-const applianceProgram =
-  process.env.ETCD_APPLIANCE ?? fileURLToPath(new URL("../dist/bin/etcd", import.meta.url));
-/** The program built by `npm run official`. */
+const applianceProgram = process.env.ETCD_APPLIANCE ?? fileURLToPath(new URL("../dist/bin/etcd", import.meta.url));
+/** The program built by `npm run upstream`. */
 const builtVersion = "3.6.16";
 const upstreamProgram =
+  process.env.ETCD_UPSTREAM ??
   process.env.ETCD_OFFICIAL ??
-  [join(officialFolder(builtVersion), "etcd")].find((path) => existsSync(path)) ??
+  [join(upstreamDirectory(builtVersion), "etcd")].find((path) => existsSync(path)) ??
   // Path in Debian's packages.
   "/usr/bin/etcd";
 /** Ticks a second of the times in /proc/<pid>/stat: fixed at 100 for user space on Linux. */
@@ -71,8 +71,7 @@ export class Server {
     { members, flags, hasTls = false, started }: ClusterOptions,
   ): Promise<Server[]> {
     const program = programOf(kind);
-    if (!existsSync(program))
-      throw new Error(`Cannot start the ${kind} server: ${program} is missing`);
+    if (!existsSync(program)) throw new Error(`Cannot start the ${kind} server: ${program} is missing`);
     const servers: Server[] = [];
     for (let n = 0; n < members; n++) {
       const ports = [await reservePort(), await reservePort(), await reservePort()] as const;
@@ -106,19 +105,15 @@ export class Server {
         `--initial-advertise-peer-urls=${this.peerUrl}`,
         "--quota-backend-bytes=8589934592",
         ...this.#clusterFlags,
-        ...(this.kind === "appliance"
-          ? ["--log-level=error"]
-          : ["--logger=zap", "--log-level=error"]),
+        ...(this.kind === "appliance" ? ["--log-level=error"] : ["--logger=zap", "--log-level=error"]),
       ],
       // Upstream etcd logs every disconnected client, thousands of times.
       { stdio: ["ignore", "ignore", this.kind === "appliance" ? "inherit" : "ignore"] },
     );
     if (this.#child.pid !== undefined) this.#started(this.#child.pid);
     while (!(await isHealthy(client))) {
-      if (this.#child.exitCode !== null)
-        throw new Error(`The ${this.kind} server exited at its start`);
-      if (performance.now() - startedMs > startTimeoutMs)
-        throw new Error(`The ${this.kind} server did not start`);
+      if (this.#child.exitCode !== null) throw new Error(`The ${this.kind} server exited at its start`);
+      if (performance.now() - startedMs > startTimeoutMs) throw new Error(`The ${this.kind} server did not start`);
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
     return (performance.now() - startedMs) / 1000;
@@ -140,7 +135,7 @@ export class Server {
     return this.#end("SIGTERM");
   }
 
-  /** Like a crash: resolves when the process has ended, some milliseconds after the signal. */
+  /** Like a crash: resolves when the process has exited, some milliseconds after the signal. */
   kill(): Promise<void> {
     return this.#end("SIGKILL");
   }
@@ -165,9 +160,7 @@ export class Server {
 }
 
 /** One member is started for the work, and removed after it. */
-export function onServer<Figures>(
-  work: (server: Server) => Promise<Figures>,
-): (kind: ServerKind) => Promise<Figures> {
+export function onServer<Figures>(work: (server: Server) => Promise<Figures>): (kind: ServerKind) => Promise<Figures> {
   return async (kind) => {
     const server = await Server.start(kind);
     return work(server).finally(() => server.remove());
@@ -186,8 +179,8 @@ export function programOf(kind: ServerKind): string {
 
 async function isHealthy(url: string): Promise<boolean> {
   try {
-    const answer = await fetch(`${url}/health`);
-    return (await answer.text()).includes('"health":"true"');
+    const response = await fetch(`${url}/health`);
+    return (await response.text()).includes('"health":"true"');
   } catch {
     return false;
   }

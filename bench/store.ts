@@ -2,10 +2,10 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Backend, openLevelBackend } from "../src/backend/index.ts";
-import type { Clock } from "../src/base/index.ts";
-import { hostDisk } from "../src/host/index.ts";
-import { openStore, type Store } from "../src/mvcc/index.ts";
+import type { Clock } from "../src/platform/base/index.ts";
+import { hostDisk } from "../src/platform/host/index.ts";
+import { type Backend, openLevelBackend } from "../src/store/backend/index.ts";
+import { openStore, type Store } from "../src/store/mvcc/index.ts";
 
 const keys = Number(process.argv[2] ?? 1_000_000);
 const valueBytes = 256;
@@ -22,8 +22,8 @@ const clock: Clock = {
   yield: () => new Promise((resolve) => setImmediate(resolve)),
 };
 
-/** Processor time of this thread in milliseconds: other programs on the machine do not count. */
-function workedMs(): number {
+/** CPU time of this thread in milliseconds: other programs on the machine do not count. */
+function threadCpuMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;
 }
@@ -68,13 +68,13 @@ async function putAll(store: Store, backend: Backend): Promise<number> {
   let commit = Promise.resolve();
   let putMs = 0;
   for (let n = 0; n < keys; ) {
-    const startMs = workedMs();
+    const startMs = threadCpuMs();
     for (const end = Math.min(keys, n + commitEveryPuts); n < end; n++) {
       const txn = store.write();
       txn.put(keyOf(n), value, 0n);
       txn.end();
     }
-    putMs += workedMs() - startMs;
+    putMs += threadCpuMs() - startMs;
     await commit;
     commit = backend.commit();
     await clock.yield();
@@ -84,13 +84,13 @@ async function putAll(store: Store, backend: Backend): Promise<number> {
 }
 
 function rangeMicroseconds(store: Store, rounds: number, revision: number): number {
-  const startMs = workedMs();
+  const startMs = threadCpuMs();
   for (let n = 0; n < rounds; n++) {
     const query = { key: keyOf(n), end: "", revision, limit: 0, countOnly: false };
     const found = store.range(query);
     if (found.kind !== "found" || found.count !== 1) throw new Error("a key is missing");
   }
-  return ((workedMs() - startMs) * 1000) / rounds;
+  return ((threadCpuMs() - startMs) * 1000) / rounds;
 }
 
 async function main(): Promise<void> {
@@ -108,9 +108,7 @@ async function main(): Promise<void> {
   });
   report("loaded", await memory());
   report("range", { microseconds: rangeMicroseconds(store, 200_000, 0) });
-  report("range at an old revision", {
-    microseconds: rangeMicroseconds(store, 10_000, Math.max(2, keys)),
-  });
+  report("range at an old revision", { microseconds: rangeMicroseconds(store, 10_000, Math.max(2, keys)) });
   report("overwrite", { putMicroseconds: ((await putAll(store, backend)) * 1000) / keys });
   report("overwritten", await memory());
   const compactMs = performance.now();

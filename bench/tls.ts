@@ -1,4 +1,4 @@
-// What is measured of one member that speaks TLS. Both kinds have the same certificates.
+// Benchmarks of one member with TLS. Both kinds have the same certificates.
 import { execFile, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { runH2load } from "./h2load.ts";
-import { type Measured, used } from "./measured.ts";
+import { type Measured, measureUsage } from "./measured.ts";
 import { paths, putMessage, rangeMessage } from "./messages.ts";
 import type { Row } from "./row.ts";
 import { Server, type ServerKind } from "./servers.ts";
@@ -16,32 +16,41 @@ const execute = promisify(execFile);
 const clientSource = fileURLToPath(new URL("load/connections", import.meta.url));
 
 interface Files {
-  readonly folder: string;
+  readonly directory: string;
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
 }
 
 /** `etcdctl certs` makes the first kind, kubeadm the second. */
-const keyKinds = {
-  "ECDSA P-256": ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"],
-  "RSA 2048": ["rsa:2048"],
-} as const;
+const keyKinds = { "ECDSA P-256": ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"], "RSA 2048": ["rsa:2048"] } as const;
 type KeyKind = keyof typeof keyKinds;
 
-/** An authority, and one certificate for the server and its clients. */
+/** A CA, and one certificate for the server and its clients. */
 async function makeFiles(keys: KeyKind): Promise<Files> {
-  const folder = mkdtempSync(join(tmpdir(), "etcd-bench-tls-"));
+  const directory = mkdtempSync(join(tmpdir(), "etcd-bench-tls-"));
   const request = ["req", "-x509", "-nodes", "-newkey", ...keyKinds[keys]];
-  const issue = (args: string[]) => execute("openssl", [...request, ...args], { cwd: folder });
+  const issue = (args: string[]) => execute("openssl", [...request, ...args], { cwd: directory });
   await issue(["-subj", "/CN=bench", "-out", "ca", "-keyout", "ca-key"]);
   await issue([
-    ...["-subj", "/CN=member", "-out", "cert", "-keyout", "key", "-CA", "ca", "-CAkey", "ca-key"],
-    ...["-addext", "subjectAltName=IP:127.0.0.1,DNS:localhost"],
-    ...["-addext", "extendedKeyUsage=serverAuth,clientAuth"],
-    ...["-addext", "basicConstraints=CA:FALSE"],
+    "-subj",
+    "/CN=member",
+    "-out",
+    "cert",
+    "-keyout",
+    "key",
+    "-CA",
+    "ca",
+    "-CAkey",
+    "ca-key",
+    "-addext",
+    "subjectAltName=IP:127.0.0.1,DNS:localhost",
+    "-addext",
+    "extendedKeyUsage=serverAuth,clientAuth",
+    "-addext",
+    "basicConstraints=CA:FALSE",
   ]);
-  return { folder, ca: join(folder, "ca"), cert: join(folder, "cert"), key: join(folder, "key") };
+  return { directory, ca: join(directory, "ca"), cert: join(directory, "cert"), key: join(directory, "key") };
 }
 
 interface Setup {
@@ -65,7 +74,7 @@ async function withServer(
       await server!.remove();
     }
   } finally {
-    rmSync(files.folder, { recursive: true, force: true });
+    rmSync(files.directory, { recursive: true, force: true });
   }
 }
 
@@ -74,7 +83,7 @@ function requestsOver(load: { readonly path: string; readonly message: Buffer })
     withServer({ kind, keys: "ECDSA P-256", isMutual: false }, (server) => {
       const all = { ports: [server.securePort], isTls: true, connections: 10, concurrency: 100 };
       const run = (requests: number) => runH2load({ ...all, ...load, requests });
-      return run(20_000).then(() => used(server, () => run(200_000)));
+      return run(20_000).then(() => measureUsage(server, () => run(200_000)));
     });
 }
 
@@ -88,30 +97,38 @@ interface Connections {
   readonly p99Ms: number;
 }
 
-/** Clients that connect, show their certificate, make one request and go, over and over again. */
+/** Clients that connect, present their certificate, make one request and disconnect, in a loop. */
 function newConnections(keys: KeyKind, protocol: "gRPC" | "HTTP/1.1"): Row {
   const run: Row["run"] = (kind) =>
-    withServer({ kind, keys, isMutual: true }, async (server, { folder, ca, cert, key }) => {
-      const program = join(folder, "connections");
+    withServer({ kind, keys, isMutual: true }, async (server, { directory, ca, cert, key }) => {
+      const program = join(directory, "connections");
       await execute("go", ["build", "-C", clientSource, "-o", program, "."]);
       const connect = async (seconds: number) => {
         const { stdout } = await execute(program, [
-          ...["-address", `127.0.0.1:${server.securePort}`, "-duration", `${seconds}s`],
-          ...["-ca", ca, "-cert", cert, "-key", key, `-grpc=${protocol === "gRPC"}`],
+          "-address",
+          `127.0.0.1:${server.securePort}`,
+          "-duration",
+          `${seconds}s`,
+          "-ca",
+          ca,
+          "-cert",
+          cert,
+          "-key",
+          key,
+          `-grpc=${protocol === "gRPC"}`,
         ]);
         const { made, ...rest } = JSON.parse(stdout) as Connections;
         return { ...rest, requestsPerSecond: made / rest.seconds };
       };
       await connect(connectionSeconds);
-      return used(server, () => connect(connectionSeconds));
+      return measureUsage(server, () => connect(connectionSeconds));
     });
   return {
     name: `TLS: new connections with client certificates, 100 clients, ${keys}, ${protocol}`,
     unit: "connections/s",
     better: "more",
     target: 1,
-    unavailable: () =>
-      spawnSync("go", ["version"]).status === 0 ? undefined : "go is not installed",
+    unavailable: () => (spawnSync("go", ["version"]).status === 0 ? undefined : "go is not installed"),
     run,
   };
 }

@@ -1,4 +1,4 @@
-// What authentication costs those who write, and what many logins cost everybody else.
+// The cost of authentication for writers, and the effect of many logins on other clients.
 import { LightClient } from "../src/client/light/index.ts";
 import { authpb, etcdserverpb, services } from "../src/wire/protobuf/index.ts";
 import { runLoad } from "./load/closed-loop.ts";
@@ -47,18 +47,15 @@ async function addUsers(client: LightClient): Promise<void> {
   await client.unary(Auth.RoleGrantPermission, request);
 }
 
-async function tokenOf(client: LightClient, { user, password }: typeof root): Promise<string> {
+async function authenticate(client: LightClient, { user, password }: typeof root): Promise<string> {
   const request = AuthenticateRequest.create({ name: user, password });
   return (await client.unary(Auth.Authenticate, request)).token;
 }
 
-/** In turn, so that a machine that gets slower or faster meanwhile does so for both. */
+/** Interleaved, so that changes in the machine's speed affect both. */
 async function shareWithToken(server: Server): Promise<number> {
   const endpoints = [`127.0.0.1:${server.port}`];
-  const [nobody, admin] = [
-    new LightClient({ endpoints }),
-    new LightClient({ endpoints, credentials: root }),
-  ];
+  const [nobody, admin] = [new LightClient({ endpoints }), new LightClient({ endpoints, credentials: root })];
   try {
     await addUsers(nobody);
     const seconds = { without: 0, with: 0 };
@@ -67,7 +64,7 @@ async function shareWithToken(server: Server): Promise<number> {
     for (let turn = 0; turn < turns; turn++) {
       seconds.without += (await runLoad(puts)).seconds;
       await nobody.unary(Auth.AuthEnable, AuthEnableRequest.create());
-      const token = await tokenOf(nobody, writer);
+      const token = await authenticate(nobody, writer);
       const result = await runLoad({ ...puts, token });
       if (result.failed > 0) throw new Error(`${result.failed} puts with a token failed`);
       seconds.with += result.seconds;
@@ -80,7 +77,7 @@ async function shareWithToken(server: Server): Promise<number> {
   }
 }
 
-/** Clients that log in all the time. They go while their last logins are still under way. */
+/** Clients that log in all the time. They disconnect while their last logins are still in flight. */
 async function stormOfLogins(ports: readonly number[]): Promise<void> {
   const clients = await Promise.all(
     Array.from({ length: clientsLoggingIn }, (_, n) =>
@@ -108,9 +105,7 @@ async function lateHeartbeats(kind: Server["kind"]): Promise<Measured> {
     const pages = await Promise.all(
       ports.map(async (port) => (await fetch(`http://127.0.0.1:${port}/metrics`)).text()),
     );
-    const counts = pages.map((page) =>
-      /^etcd_server_heartbeat_send_failures_total (\d+)/m.exec(page),
-    );
+    const counts = pages.map((page) => /^etcd_server_heartbeat_send_failures_total (\d+)/m.exec(page));
     return counts.reduce((sum, found) => sum + Number(found?.[1] ?? 0), 0);
   };
   try {
@@ -132,9 +127,13 @@ async function delayByLogins(server: Server): Promise<Measured> {
   try {
     await addUsers(client);
     await client.unary(Auth.AuthEnable, AuthEnableRequest.create());
-    const token = await tokenOf(client, writer);
+    const token = await authenticate(client, writer);
     const puts = await PacedLoad.start({
-      ...{ ports, path: paths.put, token, connections: 10, perSecond: 1_000 },
+      ports,
+      path: paths.put,
+      token,
+      connections: 10,
+      perSecond: 1_000,
       message: (n) => putMessage(n % 10_000),
     });
     const quiet = () => new Promise((resolve) => setTimeout(resolve, quietMs));
@@ -143,9 +142,8 @@ async function delayByLogins(server: Server): Promise<Measured> {
     const before = await puts.during(quiet());
     const { p50Ms, p99Ms } = await puts.during(stormOfLogins(ports));
     await puts.stop();
-    // Upstream etcd refuses some on a busy machine.
-    if (puts.failed > 0 && server.kind === "appliance")
-      throw new Error(`${puts.failed} puts failed`);
+    // Upstream etcd rejects some on a busy machine.
+    if (puts.failed > 0 && server.kind === "appliance") throw new Error(`${puts.failed} puts failed`);
     return { value: p99Ms / before.p99Ms, p50Ms, p99Ms, ...server.usage() };
   } finally {
     client.close();

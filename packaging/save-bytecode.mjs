@@ -1,6 +1,6 @@
-// Loaded before a program (`NODE_OPTIONS=--import=<this file> etcd`), it saves V8's bytecode of all functions that the program has run, for
-// its next starts: see start-program.cjs. Further runs add what they need. Without arguments, etcd starts a member without data until it
-// serves. Nobody can connect to it, and nothing is left behind.
+// Loaded before a program (`NODE_OPTIONS=--import=<this file> etcd`), it saves V8's bytecode of all functions that the
+// program has run, for its next starts: see start-program.cjs. Further runs add what they need. Without arguments, etcd
+// starts a member without data until it serves. Nobody can connect to it, and nothing is left behind.
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
@@ -10,7 +10,7 @@ import vm from "node:vm";
 const { Script } = vm;
 const { setFlagsFromString } = v8;
 const isBrief = process.argv.length === 2;
-/** Does its work once. */
+/** Saves only on the first call. */
 let save = () => undefined;
 
 vm.Script = class extends Script {
@@ -23,13 +23,13 @@ vm.Script = class extends Script {
   }
 };
 
-/** Programs also start without it, as where only others may write. */
+/** Errors are ignored, such as a read-only directory: programs also start without the cache. */
 function write(filename, bytecode) {
-  const folder = join(dirname(filename), "compile-cache");
-  const file = join(folder, `${basename(filename, ".code")}-${process.version}`);
+  const directory = join(dirname(filename), "compile-cache");
+  const file = join(directory, `${basename(filename, ".code")}-${process.version}`);
   const unfinished = `${file}.${process.pid}`;
   try {
-    mkdirSync(folder, { recursive: true });
+    mkdirSync(directory, { recursive: true });
     writeFileSync(unfinished, bytecode);
     renameSync(unfinished, file);
   } catch {}
@@ -47,14 +47,23 @@ v8.setFlagsFromString = (flag) => {
 };
 
 if (isBrief) {
-  const folder = mkdtempSync(join(tmpdir(), "etcd-bytecode-"));
-  process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
+  const directory = mkdtempSync(join(tmpdir(), "etcd-bytecode-"));
+  process.on("exit", () => rmSync(directory, { recursive: true, force: true }));
   const nobody = "http://localhost:0";
   process.argv.push(
-    ...["--data-dir", join(folder, "data"), "--log-outputs", "/dev/null"],
-    ...["--listen-client-urls", `unix://${join(folder, "clients")}`],
-    ...["--listen-peer-urls", `unix://${join(folder, "peers")}`],
-    ...["--advertise-client-urls", nobody, "--initial-advertise-peer-urls", nobody],
-    ...["--initial-cluster", `default=${nobody}`],
+    "--data-dir",
+    join(directory, "data"),
+    "--log-outputs",
+    "/dev/null",
+    "--listen-client-urls",
+    `unix://${join(directory, "clients")}`,
+    "--listen-peer-urls",
+    `unix://${join(directory, "peers")}`,
+    "--advertise-client-urls",
+    nobody,
+    "--initial-advertise-peer-urls",
+    nobody,
+    "--initial-cluster",
+    `default=${nobody}`,
   );
 }

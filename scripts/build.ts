@@ -1,6 +1,6 @@
 // `npm run build [-- --out <dir>]`: programs that run from any directory without npm, as packages install them.
 //
-//   dist/bin/etcd                      launcher: finds its own folder, then becomes the program (same process id)
+//   dist/bin/etcd                      launcher: finds its own directory, then execs the program (same process id)
 //   dist/lib/etcd/node                 the Node that this was built and tested with
 //   dist/lib/etcd/etcd.js              runs etcd.code, all code of the program in one file: build/bundle-programs.ts
 //   dist/lib/etcd/grpc-js.cjs          a library for the few commands that need it
@@ -11,17 +11,7 @@
 //   dist/lib/etcd/THIRD-PARTY-LICENSES
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import {
-  chmod,
-  copyFile,
-  link,
-  mkdir,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  writeFile,
-} from "node:fs/promises";
+import { chmod, copyFile, link, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -36,12 +26,13 @@ const packages = join(root, "node_modules");
 const programs = ["etcd", "etcdctl", "etcdutl"];
 
 /**
- * A script rather than a binary, because it costs only 1 ms and is readable. readlink is called only if the launcher was started
- * through a link. Threads: the log's disk, the store and DNS look-ups share Node's pool, whose four threads are too few when one
- * waits for a slow disk. Memory: two malloc arenas instead of one per thread, and a young generation that fits the processor's
- * cache, save 60 to 80 MB of resident memory after a million puts, without costing processor time. V8 collects its whole heap when
- * that exceeds a limit, which is low at first: starting at 64 MB, it does so a fifth as often while many keys are written, which
- * takes a tenth less processor time. etcdctl does without: the flag costs a tenth of a short command's time.
+ * A script rather than a binary, because it costs only 1 ms and is readable. readlink is called only if the launcher
+ * was started through a link. Threads: WAL I/O, the backend and DNS lookups share Node's pool, whose four threads
+ * are too few when one waits for a slow disk. Memory: two malloc arenas instead of one per thread, and a young
+ * generation that fits the CPU cache, save 60 to 80 MB of resident memory after a million puts, without costing
+ * CPU time. V8 collects its whole heap when that exceeds a limit, which is low at first: starting at 64 MB, it
+ * does so a fifth as often while many keys are written, which takes a tenth less CPU time. etcdctl does without:
+ * the flag costs a tenth of a short command's time.
  */
 function launcher(program: string): string {
   const heap = program === "etcdctl" ? "" : " --initial-heap-size=64";
@@ -73,17 +64,17 @@ const nativeModules: Plugin = {
 const shippedConfInside: Plugin = {
   name: "shipped-conf-inside",
   setup({ onLoad }) {
-    onLoad({ filter: /\/ctl\/init\/shipped-conf\.ts$/ }, async () => {
+    onLoad({ filter: /\/admin\/init\/shipped-conf\.ts$/ }, async () => {
       const conf = await readFile(join(root, "etc", "etcd.conf"), "utf8");
-      return {
-        contents: `export const shippedConf = () => ${JSON.stringify(conf)};`,
-        loader: "js",
-      };
+      return { contents: `export const shippedConf = () => ${JSON.stringify(conf)};`, loader: "js" };
     });
   },
 };
 
-/** Embeds what threads run: `x-code.ts` exports the code of `x-work.ts` as `xCode`. See `credentials/password-code.ts`. */
+/**
+ * Embeds what threads run: `x-code.ts` exports the code of `x-work.ts` as `xCode`. See
+ * `server/tokens/password-code.ts`.
+ */
 const threadCodeInside: Plugin = {
   name: "thread-code-inside",
   setup({ onLoad }) {
@@ -130,29 +121,25 @@ export function isLoadable(module: string): boolean {
 }
 
 /** What to do about a missing sd-notify. */
-export const howToHaveSdNotify =
+export const sdNotifyInstallHint =
   'install libsystemd-dev and a C++ compiler, remove node_modules, and run "npm run build"';
 
 const withoutSdNotify = `built without sd-notify, which cannot be compiled here. Missing is, for services of Type=notify as in systemd/: the
 word that etcd is ready, so that systemd stops it again, the watchdog and the status. Whoever runs etcd otherwise misses nothing.
-To have it: ${howToHaveSdNotify}`;
+To have it: ${sdNotifyInstallHint}`;
 
 /**
- * The module that talks to systemd; undefined if it cannot be compiled. If the dependencies were installed with another Node, it is
- * compiled again.
+ * The module that talks to systemd; undefined if it cannot be compiled. If the dependencies were installed with another
+ * Node, it is compiled again.
  */
 export function compiledSdNotify(root = dirname(packages)): string | undefined {
-  const folder = join(root, "node_modules", "sd-notify");
-  const compiled = join(folder, "build", "Release", "notify.node");
+  const directory = join(root, "node_modules", "sd-notify");
+  const compiled = join(directory, "build", "Release", "notify.node");
   if (existsSync(compiled) && isLoadable(compiled)) return compiled;
-  if (!existsSync(folder)) return undefined;
+  if (!existsSync(directory)) return undefined;
   console.error("Compiling sd-notify for the shipped Node ...");
   const env = { ...process.env, npm_config_nodedir: dirname(dirname(shippedNode())) };
-  const { status } = spawnSync("npm", ["rebuild", "sd-notify"], {
-    cwd: root,
-    env,
-    stdio: "ignore",
-  });
+  const { status } = spawnSync("npm", ["rebuild", "sd-notify"], { cwd: root, env, stdio: "ignore" });
   return status === 0 && existsSync(compiled) && isLoadable(compiled) ? compiled : undefined;
 }
 
@@ -185,20 +172,17 @@ function bundledPackages(metafiles: readonly Metafile[]): string[] {
 async function writeLicenses(lib: string, names: readonly string[]): Promise<void> {
   const parts: string[] = [];
   for (const name of names) {
-    const folder = join(packages, name);
-    if (!existsSync(folder)) continue;
-    const manifest = JSON.parse(await readFile(join(folder, "package.json"), "utf8")) as {
+    const directory = join(packages, name);
+    if (!existsSync(directory)) continue;
+    const manifest = JSON.parse(await readFile(join(directory, "package.json"), "utf8")) as {
       version: string;
       license?: string;
     };
-    const file = (await readdir(folder)).find((entry) => /^licen[cs]e/i.test(entry));
-    const text = file === undefined ? "" : await readFile(join(folder, file), "utf8");
+    const file = (await readdir(directory)).find((entry) => /^licen[cs]e/i.test(entry));
+    const text = file === undefined ? "" : await readFile(join(directory, file), "utf8");
     parts.push(`${name} ${manifest.version} (${manifest.license ?? "see text"})\n\n${text.trim()}`);
   }
-  await writeFile(
-    join(lib, "THIRD-PARTY-LICENSES"),
-    `${parts.join(`\n\n${"-".repeat(80)}\n\n`)}\n`,
-  );
+  await writeFile(join(lib, "THIRD-PARTY-LICENSES"), `${parts.join(`\n\n${"-".repeat(80)}\n\n`)}\n`);
 }
 
 export interface BuildOptions {
@@ -252,9 +236,7 @@ export async function buildFromSource(outDir: string): Promise<string[]> {
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({
-    options: { out: { type: "string", default: join(root, "dist") } },
-  });
+  const { values } = parseArgs({ options: { out: { type: "string", default: join(root, "dist") } } });
   const names = await buildFromSource(values.out);
   const built = names.map((name) => relative(root, join(values.out, "bin", name)));
   console.log(`built ${built.join(", ")}`);

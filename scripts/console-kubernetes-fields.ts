@@ -1,5 +1,6 @@
-// `node scripts/console-kubernetes-fields.ts` writes the names of the fields of Kubernetes' stored objects, for the console, which shows such
-// objects as YAML. They come from the .proto files of Kubernetes' Go modules (Copyright The Kubernetes Authors, Apache-2.0). Needs Go.
+// `node scripts/console-kubernetes-fields.ts` writes the names of the fields of Kubernetes' stored objects, for the
+// console, which shows such objects as YAML. They come from the .proto files of Kubernetes' Go modules (Copyright The
+// Kubernetes Authors, Apache-2.0). Needs Go.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,10 +11,7 @@ import type { FieldTable } from "../src/console/page/kubernetes/field-table.ts";
 
 const version = "v0.37.4";
 const modules = ["k8s.io/api", "k8s.io/apimachinery", "k8s.io/apiextensions-apiserver"];
-const output = join(
-  dirname(fileURLToPath(import.meta.url)),
-  "../src/console/page/kubernetes/generated/fields.json",
-);
+const output = join(dirname(fileURLToPath(import.meta.url)), "../src/console/page/kubernetes/generated/fields.json");
 
 /** Group and version as objects name them, and the package of their messages. */
 const packages: Readonly<Record<string, string>> = {
@@ -49,31 +47,31 @@ const specialTypes = [
 ];
 
 function fetchModules(): Map<string, string> {
-  const folder = mkdtempSync(join(tmpdir(), "kubernetes-fields-"));
+  const directory = mkdtempSync(join(tmpdir(), "kubernetes-fields-"));
   try {
-    writeFileSync(join(folder, "go.mod"), "module fields\n");
+    writeFileSync(join(directory, "go.mod"), "module fields\n");
     return new Map(
       modules.map((module) => {
-        const answer = execFileSync("go", ["mod", "download", "-json", `${module}@${version}`], {
-          cwd: folder,
+        const response = execFileSync("go", ["mod", "download", "-json", `${module}@${version}`], {
+          cwd: directory,
           encoding: "utf8",
         });
-        return [module, (JSON.parse(answer) as { Dir: string }).Dir];
+        return [module, (JSON.parse(response) as { Dir: string }).Dir];
       }),
     );
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }
 
-const folders = fetchModules();
+const directories = fetchModules();
 
 function fileOf(path: string): string {
   const module = modules.find((name) => path.startsWith(`${name}/`));
-  return module === undefined ? path : folders.get(module)! + path.slice(module.length);
+  return module === undefined ? path : directories.get(module)! + path.slice(module.length);
 }
 
-/** Fields whose own fields stand in their place, as `Deployment.spec`. Only the Go sources tell. */
+/** Fields that are inlined into their parent, as `Deployment.spec`. Only the Go sources have this information. */
 function findInlineFields(): ReadonlySet<string> {
   const found = new Set<string>();
   for (const path of Object.values(packages)) {
@@ -125,8 +123,7 @@ class TableWriter {
 
   #fieldText(field: protobuf.Field): string {
     const { resolvedType } = field;
-    const code =
-      resolvedType instanceof protobuf.Type ? this.indexOf(resolvedType) : scalarCodes[field.type];
+    const code = resolvedType instanceof protobuf.Type ? this.indexOf(resolvedType) : scalarCodes[field.type];
     if (code === undefined) throw new Error(`${field.fullName} has the unknown type ${field.type}`);
     const isInline = inlineFields.has(`${field.parent?.name}.${field.name}`);
     const many = isInline ? "!" : field.map ? "%" : field.repeated ? "*" : "";
@@ -144,9 +141,7 @@ const root = loadMessages();
 const writer = new TableWriter();
 const kinds: Record<string, number> = {};
 for (const [apiVersion, path] of Object.entries(packages)) {
-  const namespace = root.lookup(
-    path.replaceAll("/", ".").replaceAll("-", "_"),
-  ) as protobuf.Namespace;
+  const namespace = root.lookup(path.replaceAll("/", ".").replaceAll("-", "_")) as protobuf.Namespace;
   for (const type of namespace.nestedArray) {
     if (!(type instanceof protobuf.Type)) continue;
     const isObject = type.fields.metadata?.resolvedType?.name === "ObjectMeta";

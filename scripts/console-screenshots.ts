@@ -1,19 +1,18 @@
-// `node scripts/console-screenshots.ts` makes the pictures of the console in docs/images, with the data of a small shop. Needs Debian's
-// chromium.
+// `node scripts/console-screenshots.ts` takes the screenshots of the console in docs/images, with the data of a small
+// shop. Needs Debian's chromium.
 import { mkdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
-import { Cluster } from "../test/cluster/support/cluster.ts";
 import { startBrowser } from "../test/console/page/browser.ts";
-import { ask, putAll, ServedPage, toBase64 } from "../test/console/page/served-page.ts";
+import { callApi, putAll, ServedPage, toBase64 } from "../test/console/page/served-page.ts";
+import { Cluster } from "../test/support/cluster/cluster.ts";
 
-const folder = process.argv[2] ?? fileURLToPath(new URL("../docs/images", import.meta.url));
+const directory = process.argv[2] ?? fileURLToPath(new URL("../docs/images", import.meta.url));
 const bytesMax = 150_000;
 const size = { width: 1200, height: 680 };
 
-const limits = (cpu: number) =>
-  JSON.stringify({ cpu, memory: "4Gi", burst: { cpu: 8, seconds: 30 } });
+const limits = (cpu: number) => JSON.stringify({ cpu, memory: "4Gi", burst: { cpu: 8, seconds: 30 } });
 
 const entries: readonly (readonly [string, string])[] = [
   ["/config/checkout/limits.json", limits(2)],
@@ -31,9 +30,9 @@ async function putLeased(
   endpoint: string,
   { name, value, seconds }: { name: (lease: string) => string; value: string; seconds: number },
 ): Promise<void> {
-  const { ID } = await ask<{ ID: string }>(endpoint, "lease/grant", { TTL: seconds });
+  const { ID } = await callApi<{ ID: string }>(endpoint, "lease/grant", { TTL: seconds });
   const key = toBase64(name(BigInt(ID).toString(16)));
-  await ask(endpoint, "kv/put", { key, value: toBase64(value), lease: ID });
+  await callApi(endpoint, "kv/put", { key, value: toBase64(value), lease: ID });
 }
 
 async function fill(endpoint: string): Promise<void> {
@@ -44,11 +43,7 @@ async function fill(endpoint: string): Promise<void> {
     const name = (lease: string) => `/locks/nightly-report/${lease}`;
     await putLeased(endpoint, { name, value: `worker-${number + 1}`, seconds });
   }
-  await putLeased(endpoint, {
-    name: (id) => `/election/billing/${id}`,
-    value: "billing-2",
-    seconds: 60,
-  });
+  await putLeased(endpoint, { name: (id) => `/election/billing/${id}`, value: "billing-2", seconds: 60 });
 }
 
 const views: readonly {
@@ -73,15 +68,11 @@ const views: readonly {
       await page.locator(".line.added").first().waitFor();
     },
   },
-  {
-    file: "console-leases.png",
-    address: "/leases",
-    show: (page) => page.getByText("/services/web/2").waitFor(),
-  },
+  { file: "console-leases.png", address: "/leases", show: (page) => page.getByText("/services/web/2").waitFor() },
   {
     file: "console-cluster.png",
     address: "/cluster",
-    // What the doctor finds below depends on the machine that makes the picture.
+    // What the doctor finds below depends on the machine that takes the screenshot.
     height: 385,
     show: async (page) => {
       await page.getByText("leader", { exact: true }).waitFor();
@@ -91,12 +82,12 @@ const views: readonly {
 ];
 
 const names = ["etcd-1", "etcd-2", "etcd-3"];
-const cluster = await Cluster.start({ members: names.map((name) => ({ kind: "ours", name })) });
+const cluster = await Cluster.start({ members: names.map((name) => ({ kind: "appliance", name })) });
 const endpoints = cluster.members.map(({ clientUrl }) => clientUrl);
 const served = await ServedPage.start(endpoints.join(","));
 const browser = await startBrowser(size);
 try {
-  await mkdir(folder, { recursive: true });
+  await mkdir(directory, { recursive: true });
   await fill(new URL(endpoints[0]!).host);
   const page = await browser.context.newPage();
   for (const { file, address, scheme = "light", height = size.height, show } of views) {
@@ -104,10 +95,10 @@ try {
     await page.goto("about:blank");
     await page.goto(`${served.url}#${address}`);
     await show(page);
-    const path = join(folder, file);
+    const path = join(directory, file);
     await page.screenshot({ path, clip: { x: 0, y: 0, width: size.width, height } });
     const { size: bytes } = await stat(path);
-    if (bytes > bytesMax) throw new Error(`${path} has ${bytes} bytes, want at most ${bytesMax}`);
+    if (bytes > bytesMax) throw new Error(`${path} has ${bytes} bytes; expected at most ${bytesMax}`);
     console.log(`${path}: ${bytes} bytes`);
   }
 } finally {

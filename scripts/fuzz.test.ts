@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { testSeed as seed } from "../src/base/testing/test-run.ts";
+import { testSeed as seed } from "../src/platform/base/testing/test-run.ts";
 import { runTarget } from "./fuzz/run-target.ts";
 import { fuzzTargets } from "./fuzz/targets.ts";
 
 const inputs = 100;
 
-test("every decoder accepts its input or refuses it", async (t) => {
+test("every decoder accepts its input or rejects it", async (t) => {
   t.diagnostic(`TEST_SEED=${seed}`);
   for (const target of await fuzzTargets()) {
     const { failure } = await runTarget(target, { seed, inputs });

@@ -1,5 +1,6 @@
-// `npm run image [-- --arch amd64] [-- --out <dir>] [-- --compression none]`: creates dist/images/etcd-appliance_<version>_<arch>.tar, an OCI
-// image with the programs of the packages. It needs no daemon, and the same commit and Debian packages give the same bytes.
+// `npm run image [-- --arch amd64] [-- --out <dir>] [-- --compression none]`: creates
+// dist/images/etcd-appliance_<version>_<arch>.tar, an OCI image with the programs of the packages. It needs no daemon,
+// and the same commit and Debian packages give the same bytes.
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -9,7 +10,7 @@ import { debianPackages } from "./image/debian-packages.ts";
 import { imageCompressions, ociArchive } from "./image/oci-archive.ts";
 import { systemFiles, usedPackages } from "./image/system-files.ts";
 import type { TarEntry } from "./image/tar.ts";
-import { chosen, sourceEpoch } from "./package/arguments.ts";
+import { selectValues, sourceEpoch } from "./package/arguments.ts";
 import { packageContents } from "./package/contents.ts";
 import type { Entry } from "./package/entries.ts";
 import { type Architecture, architectures, identity, root } from "./package/identity.ts";
@@ -17,14 +18,13 @@ import { platformParts } from "./package/platform-parts.ts";
 
 const repository = "etcd-appliance";
 
-/** Of the package's programs, what serves systemd and upgrades of the package. */
+/** Package files that are only needed for systemd and package upgrades. */
 const leftOut =
-  /^usr\/lib\/etcd\/(node_modules\/sd-notify\/|(import-official-data|make-compile-cache|own-data|save-bytecode\.mjs|say-restart)$)/;
+  /^usr\/lib\/etcd\/(node_modules\/sd-notify\/|(import-(official|upstream)-data|make-compile-cache|own-data|save-bytecode\.mjs|say-restart)$)/;
 
-const isInImage = ({ path }: Entry): boolean =>
-  /^usr\/(bin|lib\/etcd)\//.test(path) && !leftOut.test(path);
+const isInImage = ({ path }: Entry): boolean => /^usr\/(bin|lib\/etcd)\//.test(path) && !leftOut.test(path);
 
-/** Where people's files expect the programs: first upstream's image, then Bitnami's. */
+/** Where existing manifests expect the programs: first upstream's image, then Bitnami's. */
 const links = {
   "usr/local/bin/etcdctl": "/usr/bin/etcdctl",
   "usr/local/bin/etcdutl": "/usr/bin/etcdutl",
@@ -45,22 +45,16 @@ interface BuildOptions {
 async function programFiles({ machine, dist, work, epoch }: BuildOptions): Promise<TarEntry[]> {
   const parts = await platformParts(machine, work);
   const entries = await packageContents({ format: "deb", machine, dist, parts, epoch });
-  const fromPackage = entries
-    .filter(isInImage)
-    .map(async ({ path, mode, content }): Promise<TarEntry> => {
-      const bytes = Buffer.isBuffer(content) ? content : await readFile(content.file);
-      return { kind: "file", path, mode, content: bytes };
-    });
+  const fromPackage = entries.filter(isInImage).map(async ({ path, mode, content }): Promise<TarEntry> => {
+    const bytes = Buffer.isBuffer(content) ? content : await readFile(content.file);
+    return { kind: "file", path, mode, content: bytes };
+  });
   const own = { "enter-container": join(root, "src/bin/enter-container.ts") };
   await bundleFiles({ root, entryPoints: own, outDir: work, plugins: [] });
   const added = [
     ["usr/lib/etcd/enter-container.cjs", join(work, "enter-container.cjs"), 0o644],
     ["usr/local/bin/etcd", join(root, "packaging/container/etcd"), 0o755],
-    [
-      "opt/bitnami/scripts/etcd/healthcheck.sh",
-      join(root, "packaging/container/healthcheck.sh"),
-      0o755,
-    ],
+    ["opt/bitnami/scripts/etcd/healthcheck.sh", join(root, "packaging/container/healthcheck.sh"), 0o755],
     [`usr/share/doc/${repository}/copyright`, join(root, "LICENSE"), 0o644],
   ] as const;
   return [
@@ -75,16 +69,13 @@ async function programFiles({ machine, dist, work, epoch }: BuildOptions): Promi
 }
 
 /** As in upstream's image: no entry point, so that a command is a program with its arguments. */
-function configOf(versions: readonly string[]): object {
+function buildImageConfig(versions: readonly string[]): object {
   return {
     Cmd: ["/usr/local/bin/etcd"],
     WorkingDir: "/var/lib/etcd",
     ExposedPorts: { "2379/tcp": {}, "2380/tcp": {} },
-    // Data that upstream's images have left in a volume are taken over, and kept beside it.
-    Env: [
-      "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-      "ETCD_IMPORT_OFFICIAL_DATA=true",
-    ],
+    // Data that an upstream image left in a volume is imported, and the original is kept.
+    Env: ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "ETCD_IMPORT_OFFICIAL_DATA=true"],
     StopSignal: "SIGTERM",
     Labels: {
       "org.opencontainers.image.title": repository,
@@ -98,15 +89,11 @@ function configOf(versions: readonly string[]): object {
 
 async function main(): Promise<void> {
   const { values } = parseArgs({
-    options: {
-      out: { type: "string" },
-      arch: { type: "string" },
-      compression: { type: "string", default: "gzip" },
-    },
+    options: { out: { type: "string" }, arch: { type: "string" }, compression: { type: "string", default: "gzip" } },
   });
   const names = architectures.map(({ deb }) => deb);
-  const archs = chosen("architecture", values.arch, names);
-  const compression = chosen("compression", values.compression, imageCompressions)[0]!;
+  const archs = selectValues("architecture", values.arch, names);
+  const compression = selectValues("compression", values.compression, imageCompressions)[0]!;
   const outDir = resolve(values.out ?? join(root, "dist", "images"));
   const work = `${outDir}.work`;
   const epoch = sourceEpoch();
@@ -114,19 +101,22 @@ async function main(): Promise<void> {
   const dist = join(work, "programs");
   await buildFromSource(dist);
   for (const machine of architectures.filter(({ deb }) => archs.includes(deb))) {
-    const folder = join(work, machine.deb);
-    const programs = await programFiles({ machine, dist, work: folder, epoch });
-    const packages = await debianPackages(usedPackages, { machine, work: folder });
+    const directory = join(work, machine.deb);
+    const programs = await programFiles({ machine, dist, work: directory, epoch });
+    const packages = await debianPackages(usedPackages, { machine, work: directory });
     const isRuntime = ({ path }: TarEntry): boolean => path === "usr/lib/etcd/node";
     const archive = ociArchive({
-      ...{ machine, compression, epoch, name: `${repository}:${identity.version}` },
+      machine,
+      compression,
+      epoch,
+      name: `${repository}:${identity.version}`,
       // What changes least comes first: an upgrade transfers only the last one.
       layers: [
         { purpose: "parts of Debian", entries: await systemFiles(packages) },
         { purpose: "Node", entries: programs.filter(isRuntime) },
         { purpose: "etcd, etcdctl, etcdutl", entries: programs.filter((file) => !isRuntime(file)) },
       ],
-      config: configOf(packages.map(({ name, version }) => `${name}=${version}`)),
+      config: buildImageConfig(packages.map(({ name, version }) => `${name}=${version}`)),
     });
     const target = join(outDir, `${repository}_${identity.version}_${machine.deb}.tar`);
     await writeFile(target, archive);

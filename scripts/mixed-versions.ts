@@ -1,14 +1,15 @@
 // npm run mixed-versions -- [--suite <part of a name>] [version ...]
 //
-// Runs the test files that have the line `// @mixed-versions` with each version of upstream etcd, which is built first: see
-// official-versions.ts. Debian's 3.4 is not among the versions, as all tests use it by default. Exit 1 if a test failed.
+// Runs the test files that have the line `// @mixed-versions` with each version of upstream etcd, which is built first:
+// see upstream-versions.ts. Debian's 3.4 is not among the versions, as all tests use it by default. Exit 1 if a test
+// failed.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { buildOfficial } from "./official/build-official.ts";
 import { runFiles } from "./test/run-files.ts";
 import { Steps } from "./test/steps.ts";
 import { findTestFiles } from "./test/tiers.ts";
+import { buildUpstream } from "./upstream/build-upstream.ts";
 
 const root = join(import.meta.dirname, "..");
 const versionsDefault = ["3.5.35", "3.6.16", "3.7.4"];
@@ -30,7 +31,7 @@ const steps = new Steps();
 for (const version of positionals.length > 0 ? positionals : versionsDefault) {
   await steps.run(`with upstream ${version}`, () => {
     // Random tests have the size of the gate, as they run once for each version.
-    const env = { ETCD_OFFICIAL: join(buildOfficial(version), "etcd"), TEST_TIER: "gate" };
+    const env = { ETCD_UPSTREAM: join(buildUpstream(version), "etcd"), TEST_TIER: "gate" };
     return runFiles(files, { env });
   });
 }

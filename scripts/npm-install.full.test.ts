@@ -1,4 +1,5 @@
-// The repository as a dependency: npm installs it from a tarball and from git, in clean folders outside the checkout.
+// The repository as a dependency: npm installs it from a tarball and from git, in clean directories outside the
+// checkout.
 
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
@@ -7,7 +8,7 @@ import { chmod, cp, mkdir, readdir, readFile, writeFile } from "node:fs/promises
 import { delimiter, dirname, join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { reservePort } from "../src/base/testing/reserve-port.ts";
+import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -30,10 +31,7 @@ interface Place {
 
 async function run(place: Place, ...command: readonly [string, ...string[]]): Promise<string> {
   const [program, ...args] = command;
-  const { stdout } = await promisify(execFile)(program, args, {
-    cwd: place.cwd,
-    env: environment(place),
-  });
+  const { stdout } = await promisify(execFile)(program, args, { cwd: place.cwd, env: environment(place) });
   return stdout;
 }
 
@@ -41,20 +39,20 @@ function environment({ path = "" }: Place): NodeJS.ProcessEnv {
   return { ...process.env, PATH: [path, process.env.PATH].join(delimiter) };
 }
 
-async function cleanFolder(parent: string, name: string): Promise<string> {
-  const folder = join(parent, name);
-  await mkdir(folder);
-  await writeFile(join(folder, "package.json"), '{ "private": true }\n');
-  return folder;
+async function cleanDirectory(parent: string, name: string): Promise<string> {
+  const directory = join(parent, name);
+  await mkdir(directory);
+  await writeFile(join(directory, "package.json"), '{ "private": true }\n');
+  return directory;
 }
 
 /** A fake Node that reports a version that is too old. */
 async function oldNode(parent: string): Promise<string> {
-  const folder = join(parent, "old-node");
-  await mkdir(folder);
-  await writeFile(join(folder, "node"), "#!/bin/sh\necho v20.0.0\n");
-  await chmod(join(folder, "node"), 0o755);
-  return folder;
+  const directory = join(parent, "old-node");
+  await mkdir(directory);
+  await writeFile(join(directory, "node"), "#!/bin/sh\necho v20.0.0\n");
+  await chmod(join(directory, "node"), 0o755);
+  return directory;
 }
 
 /** Every command prints its version, and the server serves a client of the same package. */
@@ -63,17 +61,25 @@ async function assertWorking(place: Place): Promise<string> {
   const version = await run(place, join(bin, "etcd"), "--version");
   assert.match(version, /^etcd Version: 3\.\d+\.\d+$/m);
   assert.match(await run(place, join(bin, "etcdutl"), "version"), /^etcdutl version: 3\./);
-  const [client, peer] = [await reservePort(), await reservePort()].map(
-    (n) => `http://127.0.0.1:${n}`,
-  );
-  // So long that a thread reads it.
+  const [client, peer] = [await reservePort(), await reservePort()].map((n) => `http://127.0.0.1:${n}`);
+  // Large enough to be parsed in a worker thread.
   const limits = join(place.cwd, "limits.yaml");
   await writeFile(limits, `${"# comment\n".repeat(10_000)}default:\n  watches: 1000\n`);
   const flags = [
-    ...["--limits-file", limits],
-    ...["--listen-client-urls", client!, "--advertise-client-urls", client!],
-    ...["--listen-peer-urls", peer!, "--initial-advertise-peer-urls", peer!],
-    ...["--initial-cluster", `default=${peer}`, "--data-dir", join(place.cwd, "data")],
+    "--limits-file",
+    limits,
+    "--listen-client-urls",
+    client!,
+    "--advertise-client-urls",
+    client!,
+    "--listen-peer-urls",
+    peer!,
+    "--initial-advertise-peer-urls",
+    peer!,
+    "--initial-cluster",
+    `default=${peer}`,
+    "--data-dir",
+    join(place.cwd, "data"),
   ];
   const server = spawn(join(bin, "etcd"), flags, { env: environment(place), stdio: "ignore" });
   const exited = once(server, "exit");
@@ -89,7 +95,7 @@ async function assertWorking(place: Place): Promise<string> {
 
 /** A project imports the library with types, which need nothing that the package does not bring. */
 async function assertUsable(place: Place, node: string): Promise<void> {
-  await cp(join(root, "test/client-library/project"), place.cwd, { recursive: true });
+  await cp(join(root, "test/client/library/project"), place.cwd, { recursive: true });
   await writeFile(join(place.cwd, "package.json"), '{ "private": true, "type": "module" }\n');
   const compiler = join(root, "node_modules", "typescript", "bin", "tsc");
   await run(place, process.execPath, compiler);
@@ -97,9 +103,7 @@ async function assertUsable(place: Place, node: string): Promise<void> {
   const browsers = ["--types", "", "--lib", "es2022,dom", "--noEmit"];
   await run(place, process.execPath, compiler, ...browsers);
   const printed = await run(place, node, join("built", "main.js"));
-  assert.deepEqual(printed.trim().split("\n"), [
-    ...["stored 5", "seen 5", "locked 42", "refused FUTURE_REVISION useless"],
-  ]);
+  assert.deepEqual(printed.trim().split("\n"), ["stored 5", "seen 5", "locked 42", "refused FUTURE_REVISION useless"]);
   assert.equal(await run(place, node, join("built", "common.cjs")), "closed\n");
 }
 
@@ -107,7 +111,7 @@ test("a tarball contains the programs, which run on the machine's own Node, and 
   const parent = await temporaryDirectory(t);
   await run({ cwd: root }, "npm", "pack", "--loglevel=error", "--pack-destination", parent);
   const tarball = (await readdir(parent)).find((name) => name.endsWith(".tgz"));
-  const cwd = await cleanFolder(parent, "project");
+  const cwd = await cleanDirectory(parent, "project");
   const archive = join(parent, tarball!);
   await run({ cwd }, "npm", "install", ...quick, "--omit=optional", archive);
   const installed = join(cwd, "node_modules", "etcd-appliance");
@@ -116,8 +120,13 @@ test("a tarball contains the programs, which run on the machine's own Node, and 
   assert.deepEqual(
     extra.map(({ name }) => name).sort(),
     [
-      ...["LICENSE", "README.md", "etcd.conf", "package.json"],
-      ...["member.cjs", "member.code", "save-bytecode.mjs"],
+      "LICENSE",
+      "README.md",
+      "etcd.conf",
+      "package.json",
+      "member.cjs",
+      "member.code",
+      "save-bytecode.mjs",
       ...programs,
       ...consoleFiles,
     ].sort(),
@@ -135,10 +144,8 @@ test("an installation from git builds the programs, and brings a Node if the mac
   }
   const manifest = JSON.parse(await readFile(join(root, "package.json"), "utf8")) as Manifest;
   // Development dependencies take minutes to install, and only these are needed to build.
-  const isForBuilding = /^(esbuild|typescript|preact|@codemirror\/.*|@lezer\/.*)$/;
-  const needed = Object.entries(manifest.devDependencies).filter(([name]) =>
-    isForBuilding.test(name),
-  );
+  const isForBuilding = /^(diff|esbuild|typescript|preact|@codemirror\/.*|@lezer\/.*)$/;
+  const needed = Object.entries(manifest.devDependencies).filter(([name]) => isForBuilding.test(name));
   const building = { ...manifest, devDependencies: Object.fromEntries(needed) };
   await writeFile(join(source, "package.json"), JSON.stringify(building));
   const git = (...args: string[]) =>
@@ -146,7 +153,7 @@ test("an installation from git builds the programs, and brings a Node if the mac
   await git("init", "--quiet");
   await git("add", "--all");
   await git("commit", "--quiet", "--message", "all");
-  const cwd = await cleanFolder(parent, "project");
+  const cwd = await cleanDirectory(parent, "project");
   await run({ cwd }, "npm", "install", ...quick, `git+file://${source}`);
   const shipped = manifest.optionalDependencies[`node-linux-${process.arch}`];
   assert.equal(await assertWorking({ cwd, path: await oldNode(parent) }), `v${shipped}`);

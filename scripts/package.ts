@@ -1,11 +1,11 @@
-// `npm run package [-- --arch amd64] [-- --format deb] [-- --out <dir>] [-- --compression none]`: creates dist/packages/*.deb and
-// *.rpm, which are identical to the byte for the same commit and tools.
+// `npm run package [-- --arch amd64] [-- --format deb] [-- --out <dir>] [-- --compression none]`: creates
+// dist/packages/*.deb and *.rpm, which are identical to the byte for the same commit and tools.
 import { mkdir, rm, stat } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { buildFromSource } from "./build.ts";
-import { chosen, sourceEpoch } from "./package/arguments.ts";
+import { selectValues, sourceEpoch } from "./package/arguments.ts";
 import { type Format, packageContents } from "./package/contents.ts";
 import { buildDeb, compressions } from "./package/deb.ts";
 import { architectures, root } from "./package/identity.ts";
@@ -24,9 +24,9 @@ async function main(): Promise<void> {
     },
   });
   const names = architectures.map(({ deb }) => deb);
-  const archs = chosen("architecture", values.arch, names);
-  const formats = chosen<Format>("format", values.format, ["deb", "rpm"]);
-  const compression = chosen("compression", values.compression, compressions)[0]!;
+  const archs = selectValues("architecture", values.arch, names);
+  const formats = selectValues<Format>("format", values.format, ["deb", "rpm"]);
+  const compression = selectValues("compression", values.compression, compressions)[0]!;
   const outDir = resolve(values.out ?? join(root, "dist", "packages"));
   const work = `${outDir}.work`;
   const epoch = sourceEpoch();
@@ -38,15 +38,8 @@ async function main(): Promise<void> {
     const parts = await platformParts(machine, join(work, machine.node));
     for (const format of formats) {
       const entries = await packageContents({ format, machine, dist, parts, epoch });
-      const folder = join(work, `${format}-${machine.node}`);
-      const made = await packers[format]({
-        machine,
-        entries,
-        epoch,
-        compression,
-        outDir,
-        work: folder,
-      });
+      const directory = join(work, `${format}-${machine.node}`);
+      const made = await packers[format]({ machine, entries, epoch, compression, outDir, work: directory });
       const { size } = await stat(made);
       console.log(`${relative(root, made)}  ${(size / 1e6).toFixed(1)} MB`);
     }

@@ -1,5 +1,6 @@
-// Builds what npm installs of this repository, from a tarball or from git: dist/npm, in JavaScript, as Node runs no TypeScript from
-// an installed package. npm runs this after every installation here and before packing (script `prepare`), on any Node >= 20.
+// Builds what npm installs of this repository, from a tarball or from git: dist/npm, in JavaScript, as Node runs no
+// TypeScript from an installed package. npm runs this after every installation here and before packing (script
+// `prepare`), on any Node >= 20.
 import { chmod, copyFile, mkdir, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -11,11 +12,11 @@ const programs = ["etcd", "etcdctl", "etcdutl"];
 
 const { build } = await import("esbuild").catch((error) => {
   if (error.code !== "ERR_MODULE_NOT_FOUND") throw error;
-  console.error("esbuild is not installed: this folder cannot be packed or installed by npm");
+  console.error("esbuild is not installed: this directory cannot be packed or installed by npm");
   process.exit(0);
 });
 
-/** What a thread runs is a file of its own: `x-code.ts` exports the place of `x-work.ts` as `xCode`. */
+/** Each worker thread's code is a separate file: `x-code.ts` exports the location of `x-work.ts` as `xCode`. */
 const threadCodeBeside = {
   name: "thread-code-beside",
   setup({ onLoad }) {
@@ -30,10 +31,7 @@ const threadCodeBeside = {
 await rm(target, { recursive: true, force: true });
 await build({
   absWorkingDir: root,
-  entryPoints: {
-    ...Object.fromEntries(programs.map((name) => [name, `src/bin/${name}.ts`])),
-    ...threadSources,
-  },
+  entryPoints: { ...Object.fromEntries(programs.map((name) => [name, `src/bin/${name}.ts`])), ...threadSources },
   // At the depth of the sources, as etc/etcd.conf is read from there.
   outdir: join(target, "lib"),
   bundle: true,

@@ -1,5 +1,5 @@
-// An upgrade replaces the files of a running member, which continues until it is restarted: once it serves, it must load nothing
-// more, whatever the request.
+// An upgrade replaces the files of a running member, which continues until it is restarted: once it serves, it must
+// load nothing more, whatever the request.
 
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
@@ -7,10 +7,10 @@ import { once } from "node:events";
 import { glob, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { reservePort } from "../src/base/testing/reserve-port.ts";
-import { fakeWorld } from "../src/cli/testing/fake-world.ts";
-import { Client } from "../src/client/index.ts";
-import { runEtcdctl } from "../src/ctl/index.ts";
+import { runEtcdctl } from "../src/bin/etcdctl/index.ts";
+import { Client } from "../src/client/core/index.ts";
+import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
+import { fakeIo } from "../src/platform/cli/testing/fake-io.ts";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../src/wire/protobuf/index.ts";
 import { temporaryDirectory } from "../test/support/temporary-directory.ts";
 import { buildPrograms } from "./build.ts";
@@ -63,26 +63,35 @@ class BuiltMember {
 }
 
 async function ctl(url: string, ...args: readonly string[]): Promise<string> {
-  const world = fakeWorld();
-  const exit = await runEtcdctl([...args, "--endpoints", url], world);
-  assert.equal(exit, 0, `${args.join(" ")}: ${world.stderrText}`);
-  return world.stdoutText;
+  const io = fakeIo();
+  const exit = await runEtcdctl([...args, "--endpoints", url], io);
+  assert.equal(exit, 0, `${args.join(" ")}: ${io.stderrText}`);
+  return io.stdoutText;
 }
 
 test("a member without its program files serves everything, and stops cleanly", async (t) => {
-  const folder = await temporaryDirectory(t);
-  const outDir = join(folder, "dist");
+  const directory = await temporaryDirectory(t);
+  const outDir = join(directory, "dist");
   const source = join(import.meta.dirname, "../src/bin/etcd.ts");
   await buildPrograms({ outDir, entryPoints: { etcd: source } });
-  const [url, peer] = [
-    `http://127.0.0.1:${await reservePort()}`,
-    `http://127.0.0.1:${await reservePort()}`,
-  ];
+  const [url, peer] = [`http://127.0.0.1:${await reservePort()}`, `http://127.0.0.1:${await reservePort()}`];
   const member = new BuiltMember(join(outDir, "bin/etcd"), url, [
-    ...["--data-dir", join(folder, "data"), "--name", "m1"],
-    ...["--listen-client-urls", url, "--advertise-client-urls", url],
-    ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
-    ...["--initial-cluster", `m1=${peer}`, "--snapshot-count", "20"],
+    "--data-dir",
+    join(directory, "data"),
+    "--name",
+    "m1",
+    "--listen-client-urls",
+    url,
+    "--advertise-client-urls",
+    url,
+    "--listen-peer-urls",
+    peer,
+    "--initial-advertise-peer-urls",
+    peer,
+    "--initial-cluster",
+    `m1=${peer}`,
+    "--snapshot-count",
+    "20",
   ]);
   t.after(() => member.stop("SIGKILL"));
   await member.ready();
@@ -116,7 +125,7 @@ test("a member without its program files serves everything, and stops cleanly", 
   }
   for (const command of ["endpoint status", "endpoint hashkv", "defrag", "alarm list", "doctor"])
     await ctl(url, ...command.split(" "));
-  const file = join(folder, "snapshot.db");
+  const file = join(directory, "snapshot.db");
   await ctl(url, "snapshot", "save", file);
   assert.ok((await readFile(file)).length > 0);
 
@@ -127,19 +136,21 @@ test("a member without its program files serves everything, and stops cleanly", 
 
 /** Files with lazily loaded modules, and why each is loaded before a member serves. */
 const lazy: Readonly<Record<string, string>> = {
-  "src/bin/open-store.ts": "a damaged store is rebuilt, at the start",
-  "src/bin/run-etcd.ts": "chosen by the command line",
-  "src/bin/run-member.ts": "data of upstream etcd, at the start",
-  "src/bin/user-limits/keep-limits.ts": "limits are read at the start, too",
-  "src/bootstrap/open-discovery.ts": "a new member looks for its cluster",
-  "src/config/readers/config-file.ts": "settings are read",
-  "src/gateway/command.ts": "chosen by the command line",
-  "src/grpc-proxy/command.ts": "chosen by the command line",
-  "src/grpc-proxy/start.ts": "profiles are prepared at the start",
-  "src/host/metrics/metrics.ts": "prepared before it serves",
+  "src/server/startup/open-store.ts": "a damaged store is rebuilt, at the start",
+  "src/bin/etcd/run-etcd.ts": "chosen by the command line",
+  "src/server/check-config/examine-data-dir.ts": "no server runs",
+  "src/server/startup/import-upstream-data.ts": "data of upstream etcd, at the start",
+  "src/server/startup/run-member.ts": "data of upstream etcd, at the start",
+  "src/server/limits-file/watch-limits-file.ts": "limits are read at the start, too",
+  "src/server/bootstrap/open-discovery.ts": "a new member looks for its cluster",
+  "src/platform/config/readers/config-file.ts": "settings are read",
+  "src/proxy/tcp/command.ts": "chosen by the command line",
+  "src/proxy/grpc/command.ts": "chosen by the command line",
+  "src/proxy/grpc/start.ts": "profiles are prepared at the start",
+  "src/platform/host/metrics/metrics.ts": "prepared before it serves",
 };
 /** Modules of tools, which run for a moment, and of other projects' tests. */
-const tools = /^src\/(cli|ctl|test-member|utl)\//;
+const tools = /^src\/(admin|bin\/etcd(ctl|utl)|client\/test-member|platform\/cli)\//;
 
 test("lazily loaded modules of a server are loaded before it serves", async () => {
   const root = join(import.meta.dirname, "..");
@@ -149,5 +160,5 @@ test("lazily loaded modules of a server are loaded before it serves", async () =
     const text = await readFile(join(root, path), "utf8");
     if (/\bimport\(\s*"\./.test(text)) found.push(path);
   }
-  assert.deepEqual(found.sort(), Object.keys(lazy));
+  assert.deepEqual(found.sort(), Object.keys(lazy).sort());
 });

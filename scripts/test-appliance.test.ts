@@ -5,34 +5,25 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { skipOutsideCi } from "../test/support/skip.ts";
 import { root } from "./package/identity.ts";
-import { isThere } from "./package/tools.ts";
+import { isInstalled } from "./package/tools.ts";
 
 test("shellcheck finds no errors in the test of the packages", (t) => {
-  if (!isThere("shellcheck"))
-    return skipOutsideCi(t, "shellcheck is missing: apt-get install shellcheck");
+  if (!isInstalled("shellcheck")) return skipOutsideCi(t, "shellcheck is missing: apt-get install shellcheck");
   const appliance = join(root, "test/appliance");
   const sections = readdirSync(join(appliance, "sections")).map((name) => `sections/${name}`);
   const files = ["checks", "host", "in-container", "load", "run-section", ...sections];
-  const paths = [
-    join(root, "scripts/test-appliance"),
-    ...files.map((name) => join(appliance, name)),
-  ];
-  const { stdout, status } = spawnSync("shellcheck", ["--external-sources", ...paths], {
-    cwd: root,
-    encoding: "utf8",
-  });
+  const paths = [join(root, "scripts/test-appliance"), ...files.map((name) => join(appliance, name))];
+  const { stdout, status } = spawnSync("shellcheck", ["--external-sources", ...paths], { cwd: root, encoding: "utf8" });
   assert.equal(status, 0, stdout);
 });
 
 test("the test of the packages names a wrong argument and the allowed ones", () => {
   const said = (...args: string[]) => {
-    const { stderr, status } = spawnSync(join(root, "scripts/test-appliance"), args, {
-      encoding: "utf8",
-    });
+    const { stderr, status } = spawnSync(join(root, "scripts/test-appliance"), args, { encoding: "utf8" });
     assert.equal(status, 2);
     return stderr;
   };
   assert.match(said("--only", "nothing"), /^no section 'nothing': there are .*sections\/install /);
-  assert.match(said("--part", "3/2"), /^no part '3\/2': want one such as 1\/2$/m);
+  assert.match(said("--part", "3/2"), /^no part '3\/2': expected <number>\/<parts>, such as 1\/2$/m);
   assert.match(said("--quick"), /^unknown argument --quick: allowed are --only <section>, /);
 });

@@ -1,16 +1,16 @@
-// A member that was away: how long it takes to catch up, and the others' throughput meanwhile.
+// A member that was down: how long it takes to catch up, and the others' throughput meanwhile.
 import { performance } from "node:perf_hooks";
 import { runLoad } from "../load/closed-loop.ts";
 import { PacedLoad } from "../load/paced-load.ts";
 import { SteadyLoad } from "../load/steady-load.ts";
 import type { Measured } from "../measured.ts";
 import { paths, putMessage } from "../messages.ts";
-import { type Cluster, caughtUp } from "./cluster.ts";
+import { type Cluster, waitForCatchUp } from "./cluster.ts";
 
 const beforeMs = 5_000;
 const afterMs = 5_000;
 
-/** Number of puts while the member was away. */
+/** Number of puts while the member was down. */
 export interface Missed {
   readonly puts: number;
   readonly message: (n: number) => Buffer;
@@ -23,7 +23,9 @@ export interface CatchUp {
   readonly perSecond: Measured;
   /** The same, in per cent of the rate before. */
   readonly keptPercent: Measured;
-  /** The same, in per cent of the rate at the same two members of a complete cluster, where each put costs them more. */
+  /**
+   * The same, in per cent of the rate at the same two members of a complete cluster, where each put costs them more.
+   */
   readonly ofThreePercent: Measured;
 }
 
@@ -35,7 +37,7 @@ export async function catchUp(cluster: Cluster, missed: Missed): Promise<CatchUp
   const startedMs = performance.now();
   const perSecondMeanwhile = await during(
     steady,
-    away.run().then(() => caughtUp(away, leader)),
+    away.run().then(() => waitForCatchUp(away, leader)),
   );
   const seconds = (performance.now() - startedMs) / 1000;
   const usage = cluster.usage();
@@ -64,35 +66,26 @@ async function leaveBehind(cluster: Cluster, missed: Missed) {
 
 export interface PacedCatchUp {
   readonly seconds: Measured;
-  /** Puts answered meanwhile, in per cent of those sent. */
+  /** Puts completed meanwhile, in per cent of those sent. */
   readonly keptPercent: Measured;
 }
 
-/** The same with a fixed number of puts per second, whatever their results. */
-export async function catchUpAtPace(
-  cluster: Cluster,
-  missed: Missed,
-  perSecond: number,
-): Promise<PacedCatchUp> {
+/** The same with a fixed number of puts per second, regardless of their results. */
+export async function catchUpAtPace(cluster: Cluster, missed: Missed, perSecond: number): Promise<PacedCatchUp> {
   const { leader, away, load } = await leaveBehind(cluster, missed);
   const message = (n: number) => putMessage(n % 10_000);
   const paced = await PacedLoad.start({ ...load, perSecond, message });
   await sleep(beforeMs);
   const usageBefore = cluster.usage();
   const startedMs = performance.now();
-  const { answeredPercent, ...latencies } = await paced.during(
-    away.run().then(() => caughtUp(away, leader)),
-  );
+  const { answeredPercent, ...latencies } = await paced.during(away.run().then(() => waitForCatchUp(away, leader)));
   const seconds = (performance.now() - startedMs) / 1000;
   const usage = cluster.usage();
   await paced.stop();
   if (paced.failed > 0) throw new Error(`${paced.failed} puts failed`);
   const cpuSeconds = usage.cpuSeconds - usageBefore.cpuSeconds;
   const used = { ...latencies, cpuSeconds, rssBytes: usage.rssBytes };
-  return {
-    seconds: { ...used, value: seconds },
-    keptPercent: { ...used, value: answeredPercent },
-  };
+  return { seconds: { ...used, value: seconds }, keptPercent: { ...used, value: answeredPercent } };
 }
 
 function sleep(ms: number): Promise<void> {

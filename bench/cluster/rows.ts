@@ -1,22 +1,22 @@
-// Measurements of three members. Connections are distributed evenly over all of them, as upstream etcd's own benchmark does with several
-// endpoints, except in rows that say that they go to the leader.
+// Measurements of three members. Connections are distributed evenly over all of them, as upstream etcd's own benchmark
+// does with several endpoints, except in rows that say that they go to the leader.
 import { runH2load } from "../h2load.ts";
 import { runLoad } from "../load/closed-loop.ts";
 import { ordered } from "../load/key-order.ts";
-import { type Measured, used } from "../measured.ts";
+import { type Measured, measureUsage } from "../measured.ts";
 import { largePutMessage, paths, putMessage, rangeMessage } from "../messages.ts";
 import { type Row, sharedRun } from "../row.ts";
 import type { ServerKind } from "../servers.ts";
 import { catchUp, catchUpAtPace, type Missed } from "./catch-up.ts";
 import { Cluster, members } from "./cluster.ts";
+import { CpuQuotas } from "./cpu-quotas.ts";
 import { failover } from "./failover.ts";
 import { followerReads } from "./follower-reads.ts";
 import { largeDelete } from "./large-delete.ts";
-import { OwnProcessors } from "./own-processors.ts";
 
 interface Setup {
   readonly flags?: readonly string[];
-  /** Each member and the load have their own share of the processors; otherwise all share everything. */
+  /** Each member and the load have their own CPU quota; otherwise all share everything. */
   readonly ownProcessors?: boolean;
 }
 
@@ -26,7 +26,7 @@ function onCluster<Figures>(
   { flags = [], ownProcessors = false }: Setup = {},
 ): (kind: ServerKind) => Promise<Figures> {
   return async (kind) => {
-    const processors = ownProcessors ? OwnProcessors.make(members + 1) : undefined;
+    const processors = ownProcessors ? CpuQuotas.make(members + 1) : undefined;
     try {
       processors?.move(process.pid, members);
       const started = (pid: number, member: number): void => processors?.move(pid, member);
@@ -41,9 +41,9 @@ function onCluster<Figures>(
 /** Puts of a single client before those that are measured. */
 const warmUpInSequence = 10_000;
 
-/** A member that is 50,000 entries behind needs a snapshot if logs are cut after 5,000. */
+/** A member that is 50,000 entries behind needs a snapshot if the log is compacted after 5,000. */
 const shortLogs = ["--snapshot-count=5000"];
-/** 400,000 entries behind it does not, if they are cut after a million. */
+/** 400,000 entries behind it does not, if it is compacted after a million. */
 const longLogs = ["--snapshot-count=1000000"];
 
 interface CatchUpKind {
@@ -68,8 +68,8 @@ const catchUps: readonly CatchUpKind[] = [
 const pace = 5_000;
 const atPace = `at ${pace.toLocaleString("en")} puts a second`;
 
-/** Prefix of rows whose members and load have their own processors. */
-const apart = `cluster, ${OwnProcessors.shareOf(members + 1).toFixed(2)} processors each`;
+/** Prefix of rows whose members and load have their own CPU quota. */
+const apart = `cluster, ${CpuQuotas.shareOf(members + 1).toFixed(2)} processors each`;
 
 interface H2loadRow {
   readonly path: string;
@@ -87,10 +87,10 @@ async function warmUp(cluster: Cluster): Promise<void> {
 
 async function h2loadRow(cluster: Cluster, load: H2loadRow): Promise<Measured> {
   await warmUp(cluster);
-  return used(cluster, () => runH2load({ ports: cluster.ports, ...load }));
+  return measureUsage(cluster, () => runH2load({ ports: cluster.ports, ...load }));
 }
 
-/** h2load counts a refusal as a success: the revision shows whether every put was executed. */
+/** h2load counts a gRPC error as a success: the revision shows whether every put was executed. */
 async function h2loadPuts(
   cluster: Cluster,
   load: Omit<H2loadRow, "path" | "message"> & { readonly ports: readonly number[] },
@@ -98,7 +98,7 @@ async function h2loadPuts(
   await warmUp(cluster);
   const before = await cluster.revision();
   const put = { path: paths.put, message: putMessage(1) };
-  const measured = await used(cluster, () => runH2load({ ...put, ...load }));
+  const measured = await measureUsage(cluster, () => runH2load({ ...put, ...load }));
   const done = (await cluster.revision()) - before;
   if (done !== load.requests) throw new Error(`${done} of ${load.requests} puts were done`);
   return measured;
@@ -131,12 +131,7 @@ export const clusterRows: readonly Row[] = [
     better,
     target: 1.5,
     run: onCluster((cluster) =>
-      h2loadPuts(cluster, {
-        ports: cluster.ports,
-        requests: 99_000,
-        connections: 9,
-        concurrency: 99,
-      }),
+      h2loadPuts(cluster, { ports: cluster.ports, requests: 99_000, connections: 9, concurrency: 99 }),
     ),
   },
   {
@@ -145,12 +140,7 @@ export const clusterRows: readonly Row[] = [
     better,
     target: 1.5,
     run: onCluster((cluster) =>
-      h2loadPuts(cluster, {
-        ports: cluster.ports,
-        requests: 149_850,
-        connections: 27,
-        concurrency: 999,
-      }),
+      h2loadPuts(cluster, { ports: cluster.ports, requests: 149_850, connections: 27, concurrency: 999 }),
     ),
   },
   {
@@ -162,7 +152,7 @@ export const clusterRows: readonly Row[] = [
       await warmUp(cluster);
       const load = { path: paths.put, message: ordered(100_000, putMessage) };
       const size = { requests: 100_000, connections: 12, concurrency: 96 };
-      return used(cluster, () => runLoad({ ports: cluster.ports, ...load, ...size }));
+      return measureUsage(cluster, () => runLoad({ ports: cluster.ports, ...load, ...size }));
     }),
   },
   {
@@ -185,9 +175,10 @@ export const clusterRows: readonly Row[] = [
       await warmUp(cluster);
       const ports = [(await cluster.leader()).port];
       const load = { ports, path: paths.put, message: putMessage, connections: 1, concurrency: 1 };
-      // With many clients at once, code that runs once per turn of the event loop rather than per request is hardly compiled.
+      // With many clients at once, code that runs once per event loop iteration rather than per request is hardly
+      // compiled.
       await runLoad({ ...load, requests: warmUpInSequence });
-      return used(cluster, () => runLoad({ ...load, requests: 5_000 }));
+      return measureUsage(cluster, () => runLoad({ ...load, requests: 5_000 }));
     }),
   },
   {
@@ -231,19 +222,11 @@ export const clusterRows: readonly Row[] = [
   },
   ...catchUps.flatMap(({ behind, how, missed, flags }): Row[] => {
     const seconds = { unit: "s", better: "less", target: 1, rounds: 1 } as const;
-    const kept = {
-      unit: "%",
-      better: "more",
-      target: 80,
-      targetOf: "appliance",
-      rounds: 1,
-    } as const;
+    const kept = { unit: "%", better: "more", target: 80, targetOf: "appliance", rounds: 1 } as const;
     const atFullLoad = (cluster: Cluster) => catchUp(cluster, missed);
     const ofFull = sharedRun(onCluster(atFullLoad, { flags }));
     const ofApart = sharedRun(onCluster(atFullLoad, { flags, ownProcessors: true }));
-    const ofPaced = sharedRun(
-      onCluster((cluster) => catchUpAtPace(cluster, missed, pace), { flags }),
-    );
+    const ofPaced = sharedRun(onCluster((cluster) => catchUpAtPace(cluster, missed, pace), { flags }));
     return [
       {
         ...seconds,
@@ -256,7 +239,10 @@ export const clusterRows: readonly Row[] = [
         run: ofFull((figures) => figures.keptPercent),
       },
       {
-        ...{ unit, better, target: 1, rounds: 1 },
+        unit,
+        better,
+        target: 1,
+        rounds: 1,
         name: `cluster: puts a second while one catches up with ${behind}, by ${how}`,
         run: ofFull((figures) => figures.perSecond),
       },
@@ -277,13 +263,13 @@ export const clusterRows: readonly Row[] = [
       },
       {
         ...seconds,
-        unavailable: OwnProcessors.unavailable,
+        unavailable: CpuQuotas.unavailable,
         name: `${apart}: ${behind} behind until caught up, by ${how}`,
         run: ofApart((figures) => figures.seconds),
       },
       {
         ...kept,
-        unavailable: OwnProcessors.unavailable,
+        unavailable: CpuQuotas.unavailable,
         name: `${apart}: puts kept while one catches up with ${behind}, by ${how}`,
         run: ofApart((figures) => figures.keptPercent),
       },

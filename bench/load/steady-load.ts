@@ -30,15 +30,12 @@ export class SteadyLoad {
   }
 
   static async start(load: SteadyLoadOptions): Promise<SteadyLoad> {
-    const ports = Array.from(
-      { length: load.connections },
-      (_, n) => load.ports[n % load.ports.length]!,
-    );
+    const ports = Array.from({ length: load.connections }, (_, n) => load.ports[n % load.ports.length]!);
     const clients = await Promise.all(ports.map((port) => H2Client.open(port, load)));
     return new SteadyLoad(clients, load);
   }
 
-  /** Resolves when all running requests are answered. */
+  /** Resolves when all running requests have completed. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     await Promise.all(this.#lanes);

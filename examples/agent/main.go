@@ -15,7 +15,7 @@ import (
 
 type settings struct {
 	intervalSeconds int
-	// The load that is too much, by the name of the rule.
+	// Load thresholds by rule name.
 	rules map[string]int
 }
 
@@ -30,7 +30,7 @@ func parse(values map[string]string) (settings, error) {
 		case key == "interval-seconds" && err == nil && number >= 1:
 			parsed.intervalSeconds = number
 		default:
-			return parsed, fmt.Errorf("%s is %q, want interval-seconds from 1, or rules/NAME from 0", key, value)
+			return parsed, fmt.Errorf("%s is %q; expected interval-seconds from 1, or rules/NAME from 0", key, value)
 		}
 	}
 	return parsed, nil
@@ -50,7 +50,7 @@ func main() {
 		fmt.Printf("revision %d in use: rules=%d interval=%d\n", snapshot.Revision, len(next.rules), next.intervalSeconds)
 		changes <- next
 	})
-	// Outside of the settings: otherwise every agent would hear of every other one.
+	// Outside of the settings: otherwise every agent would be notified of every other agent's updates.
 	shared.Announce(ctx, client, "/monitoring/alive/"+args[0], "since "+time.Now().UTC().Format(time.RFC3339))
 }
 

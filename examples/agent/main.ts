@@ -6,7 +6,7 @@ import { start } from "../shared/program.ts";
 
 interface Settings {
   readonly intervalSeconds: number;
-  /** The load that is too much, by the name of the rule. */
+  /** Load thresholds by rule name. */
   readonly rules: ReadonlyMap<string, number>;
 }
 
@@ -19,8 +19,8 @@ function parse(values: Snapshot["values"]): Settings {
     if (key.startsWith("rules/") && number >= 0) rules.set(key.slice("rules/".length), number);
     else if (key === "interval-seconds" && number >= 1) intervalSeconds = number;
     else {
-      const wanted = "want interval-seconds from 1, or rules/NAME from 0";
-      throw new RangeError(`${key} is "${value}", ${wanted}`);
+      const wanted = "expected interval-seconds from 1, or rules/NAME from 0";
+      throw new RangeError(`${key} is "${value}"; ${wanted}`);
     }
   }
   return { intervalSeconds, rules };
@@ -49,11 +49,7 @@ async function followSettings(): Promise<void> {
 }
 
 const following = followSettings();
-// Outside of the settings: otherwise every agent would hear of every other one.
-await announce(
-  program,
-  `/monitoring/alive/${program.args[0]}`,
-  `since ${new Date().toISOString()}`,
-);
+// Outside of the settings: otherwise every agent would be notified of every other agent's updates.
+await announce(program, `/monitoring/alive/${program.args[0]}`, `since ${new Date().toISOString()}`);
 await following;
 await program.client.close();

@@ -13,13 +13,13 @@ public final class Program {
         void run(String[] args) throws InterruptedException;
     }
 
-    /** Runs the program. SIGTERM interrupts it, and the JVM ends when it has cleaned up. */
+    /** Runs the program. SIGTERM interrupts it, and the JVM exits when it has cleaned up. */
     public static void run(String usage, String[] args, Work work) {
         if (args.length != usage.split(" ").length - 1) {
             fail("usage: " + usage);
         }
         if (System.getenv().getOrDefault("ETCD_ENDPOINTS", "").isEmpty()) {
-            fail("ETCD_ENDPOINTS is not set: want host:port of each member, separated by commas");
+            fail("ETCD_ENDPOINTS is not set; expected host:port of each member, separated by commas");
         }
         Thread main = Thread.currentThread();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
@@ -65,7 +65,7 @@ public final class Program {
         void run() throws InterruptedException;
     }
 
-    /** Repeats what ends by an error, such as a lost lease, until the thread is interrupted. */
+    /** Retries after errors, such as a lost lease, until the thread is interrupted. */
     public static void forever(String what, Attempt attempt) throws InterruptedException {
         while (true) {
             try {

@@ -1,4 +1,5 @@
-// Bundles the console's page: `node scripts/build/console-page.mjs <folder>`. Plain JavaScript, as the npm package is built on any Node.
+// Bundles the console's page: `node scripts/build/console-page.mjs <directory>`. Plain JavaScript, as the npm package
+// is built on any Node.
 import { cp, mkdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -8,16 +9,16 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "../..");
 const page = join(root, "src", "console", "page");
 
 /**
- * Writes index.html, icon.svg, main.js, main.css and what these load later. Replaces the folder.
+ * Writes index.html, icon.svg, main.js, main.css and what these load later. Replaces the directory.
  * @returns esbuild's list of what is inside
  */
-export async function bundleConsolePage(folder) {
-  await rm(folder, { recursive: true, force: true });
-  await mkdir(folder, { recursive: true });
+export async function bundleConsolePage(directory) {
+  await rm(directory, { recursive: true, force: true });
+  await mkdir(directory, { recursive: true });
   const { metafile } = await build({
     absWorkingDir: root,
     entryPoints: { main: join(page, "main.tsx") },
-    outdir: folder,
+    outdir: directory,
     bundle: true,
     splitting: true,
     minify: true,
@@ -32,7 +33,7 @@ export async function bundleConsolePage(folder) {
     metafile: true,
     logLevel: "warning",
   });
-  for (const name of ["index.html", "icon.svg"]) await cp(join(page, name), join(folder, name));
+  for (const name of ["index.html", "icon.svg"]) await cp(join(page, name), join(directory, name));
   return metafile;
 }
 

@@ -1,7 +1,7 @@
 // Builds what other projects import from the package: JavaScript for Node >= 20, and types that need nothing else.
 //
 //   lib/client.js, lib/testing.js, lib/guard.js, lib/chunk-*.js
-//   types/library/*.d.ts, types/test-member/*.d.ts
+//   types/client/library/*.d.ts, types/client/test-member/*.d.ts
 import { spawnSync } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
@@ -10,15 +10,15 @@ import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
-/** Name in the package to folder in src/, whose index.ts has the public names. */
-const entries = { client: "library", testing: "test-member" };
+/** Name in the package to directory in src/, whose index.ts has the public names. */
+const entries = { client: "client/library", testing: "client/test-member" };
 
-/** `target`: the folder that gets `lib` and `types`. */
+/** `target`: the directory that gets `lib` and `types`. */
 export async function buildLibrary({ root, target }) {
-  const sources = Object.entries(entries).map(([name, folder]) => [name, `src/${folder}/index.ts`]);
+  const sources = Object.entries(entries).map(([name, directory]) => [name, `src/${directory}/index.ts`]);
   await build({
     absWorkingDir: root,
-    entryPoints: { ...Object.fromEntries(sources), guard: "src/test-member/guard.ts" },
+    entryPoints: { ...Object.fromEntries(sources), guard: "src/client/test-member/guard.ts" },
     outdir: join(target, "lib"),
     bundle: true,
     // Dependencies are installed by npm.
@@ -43,8 +43,8 @@ async function writeTypes(target) {
     const { status } = spawnSync(process.execPath, args, { stdio: "inherit" });
     if (status !== 0) throw new Error("Cannot write the types of the library: tsc failed");
     const done = new Set();
-    for (const folder of Object.values(entries)) {
-      await copyTypes(join(all, folder, "index.d.ts"), { all, target, done });
+    for (const directory of Object.values(entries)) {
+      await copyTypes(join(all, directory, "index.d.ts"), { all, target, done });
     }
   } finally {
     await rm(all, { recursive: true, force: true });
@@ -61,10 +61,8 @@ async function copyTypes(file, { all, target, done }) {
     const name = relative(all, file);
     throw new Error(`The library's types need ${name}, which is not public`, { cause });
   });
-  // Older compilers know `AsyncDisposable` only if they are told.
-  const head = text.includes("AsyncDisposable")
-    ? '/// <reference lib="esnext.disposable" />\n'
-    : "";
+  // Older compilers know `AsyncDisposable` only with this reference.
+  const head = text.includes("AsyncDisposable") ? '/// <reference lib="esnext.disposable" />\n' : "";
   const into = join(target, relative(all, file));
   await mkdir(dirname(into), { recursive: true });
   await writeFile(into, head + text.replace(imported, '$1"$2.js"'));

@@ -1,13 +1,16 @@
-// Builds the member that `startEtcd()` of etcd-appliance/testing starts: lib/member.cjs runs lib/member.code. Its start takes half the
-// processor time of lib/etcd.js: one file in CommonJS is loaded faster than a hundred modules, and only what such a member can need is in it.
-// The first one saves its bytecode for the others. Members with flags of their own run lib/etcd.js.
+// Builds the member that `startEtcd()` of etcd-appliance/testing starts: lib/member.cjs runs lib/member.code. Its start
+// takes half the CPU time of lib/etcd.js: one file in CommonJS is loaded faster than a hundred modules, and only
+// what such a member can need is in it. The first one saves its bytecode for the others. Members with flags of their
+// own run lib/etcd.js.
 import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
 import { build } from "esbuild";
 
-/** What the flags in src/test-member/throw-away-member.ts never lead to, and large packages that are loaded when they are needed. */
-const leftOut =
-  /\/(run-proxy|sub-programs|check-config|open-console|settings-mistake|take-over-official-data)\.ts$/;
+/**
+ * Code that is unreachable with the flags in src/client/test-member/throw-away-member.ts, and large packages that are
+ * loaded when they are needed.
+ */
+const leftOut = /\/(run-proxy|sub-programs|check-config|open-console|config-error|import-upstream-data)\.ts$/;
 const packagesApart = /^(node-forge|@grpc\/grpc-js|yaml|sd-notify|classic-level\/package\.json)$/;
 
 const memberAlone = {
@@ -31,8 +34,8 @@ export async function buildTestMember({ root, target, plugins }) {
   await build({
     absWorkingDir: root,
     stdin: {
-      contents: `import "./src/test-member/guard.ts";
-        import { runEtcd } from "./src/bin/run-etcd.ts";
+      contents: `import "./src/client/test-member/guard.ts";
+        import { runEtcd } from "./src/bin/etcd/run-etcd.ts";
         void runEtcd();`,
       resolveDir: root,
       loader: "ts",

@@ -8,7 +8,7 @@ import { EtcdProcess, loneMemberFlags } from "../../test/support/etcd-process.ts
 import { ownCommand } from "../../test/support/own-command.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 
-/** Says whether V8 takes the bytecode that a program gives it, and which modules of Node are loaded late. */
+/** Reports whether V8 accepts a program's cached bytecode, and which modules of Node are loaded late. */
 const observer = `import vm from "node:vm";
 const { getBuiltinModule } = process;
 process.getBuiltinModule = (name) => {
@@ -27,20 +27,20 @@ test("a member's first start uses the bytecode of a whole start, and loads no TL
   const built = process.env.APPLIANCE_TEST_BUILD;
   if (built === undefined) return t.skip("only npm test makes a build for it");
   const [client, peer] = [await freeAddress(), await freeAddress()];
-  const folder = await temporaryDirectory(t);
-  const file = join(folder, "observer.mjs");
+  const directory = await temporaryDirectory(t);
+  const file = join(directory, "observer.mjs");
   await writeFile(file, observer);
   const flags = loneMemberFlags(client, peer, { client, peer });
   const env = { ...process.env, NODE_OPTIONS: `--import=${pathToFileURL(file)}` };
-  const command = [...ownCommand("etcd"), ...flags, "--data-dir", join(folder, "data")];
+  const command = [...ownCommand("etcd"), ...flags, "--data-dir", join(directory, "data")];
   const member = new EtcdProcess(command, { env });
   t.after(() => member.kill());
   const serves = await member.log.shows(/ready to serve client requests/, { withinMs: 60_000 });
   assert.ok(serves, member.log.tail);
-  const told = /bytecode of (\d+) bytes, rejected: false/.exec(member.log.text);
-  assert.ok(told !== null, member.log.text);
+  const match = /bytecode of (\d+) bytes, rejected: false/.exec(member.log.text);
+  assert.ok(match !== null, member.log.text);
   // That of etcd --version alone has less than a fifth of it.
-  assert.ok(Number(told[1]) > 1_500_000, told[0]);
+  assert.ok(Number(match[1]) > 1_500_000, match[0]);
   assert.match(member.log.text, /^loads node:sqlite$/m);
   assert.doesNotMatch(member.log.text, /^loads node:(https|tls)$/m);
 });

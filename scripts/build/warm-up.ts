@@ -31,7 +31,7 @@ const warmUps: Readonly<Record<string, (endpoint: string) => readonly (readonly 
 
 /** @param program path of the launcher @throws {Error} If it fails. */
 export async function warmUp(name: string, program: string): Promise<void> {
-  const server = await startStandIn();
+  const server = await startStubServer();
   try {
     const { port } = server.address() as AddressInfo;
     for (const args of warmUps[name]?.(`127.0.0.1:${port}`) ?? []) {
@@ -54,19 +54,16 @@ const pair = mvccpb.KeyValue.create({ key: Buffer.from("key"), value: Buffer.fro
 const range = RangeResponse.encode(RangeResponse.create({ kvs: [pair], count: 1 }));
 const renewal = LeaseKeepAliveResponse.encode(LeaseKeepAliveResponse.create({ id: 1n, ttl: 1n }));
 
-/** Answers every gRPC call: with a key, or a renewed lease. */
-async function startStandIn(): Promise<Http2Server> {
+/** Responds to every gRPC call: with a key, or a renewed lease. */
+async function startStubServer(): Promise<Http2Server> {
   const server = createServer();
   server.on("stream", (stream: ServerHttp2Stream, headers) => {
     const message = headers[":path"]?.includes("Lease") ? renewal : range;
-    // A program may exit as soon as it has its answer. Its exit code says whether it got one.
+    // A program may exit as soon as it has its response. Its exit code shows whether it got one.
     stream.on("error", () => undefined);
     const head = Buffer.alloc(5);
     head.writeUInt32BE(message.length, 1);
-    stream.respond(
-      { ":status": 200, "content-type": "application/grpc" },
-      { waitForTrailers: true },
-    );
+    stream.respond({ ":status": 200, "content-type": "application/grpc" }, { waitForTrailers: true });
     stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
     stream.end(Buffer.concat([head, message]));
     stream.resume();

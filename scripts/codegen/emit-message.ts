@@ -38,17 +38,23 @@ ${properties.join("\n")}
 `;
 }
 
+/** Descriptors give the type of the value; only the codec knows that a uint64 is encoded as fixed64. */
+function descriptorType(type: FieldSchema["type"]): string {
+  if (type.kind !== "scalar") return type.kind;
+  return type.scalar === "fixed64" ? "uint64" : type.scalar;
+}
+
 function emitDescriptor(field: FieldSchema): string {
   const { type } = field;
   const parts = [
     `protoName: ${JSON.stringify(field.protoName)}`,
     `name: ${JSON.stringify(field.name)}`,
     `number: ${field.number}`,
-    `type: ${JSON.stringify(type.kind === "scalar" ? type.scalar : type.kind)}`,
+    `type: ${JSON.stringify(descriptorType(type))}`,
   ];
   if (type.kind === "enum") parts.push(`values: ${type.target.tsName}`);
   else if (type.kind === "message") parts.push(`codec: () => ${type.target.tsName}`);
-  else if (type.scalar === "int64" || type.scalar === "uint64") parts.push(`held: "${type.held}"`);
+  else if (type.scalar.endsWith("64")) parts.push(`held: "${type.held}"`);
   parts.push(`repeated: ${field.repeated}`, `presence: "${field.presence}"`);
   if (field.oneof !== undefined) parts.push(`oneof: "${field.oneof}"`);
   if (field.mapEntries) parts.push("mapEntries: true");
@@ -93,8 +99,7 @@ function emitFieldSize(field: FieldSchema): string {
       size += ${tagLength} + sizeDelimited(length);
     }`;
   }
-  if (field.repeated)
-    return `for (const item of ${value}) size += ${tagLength} + ${code.size("item")};`;
+  if (field.repeated) return `for (const item of ${value}) size += ${tagLength} + ${code.size("item")};`;
   const step = code.size(value) === "1" ? `${tagLength + 1}` : `${tagLength} + ${code.size(value)}`;
   return guarded(field, `size += ${step};`);
 }
@@ -103,11 +108,8 @@ function emitFieldSize(field: FieldSchema): string {
 function guarded(field: FieldSchema, statement: string): string {
   const value = `message.${field.name}`;
   if (field.presence === "always") return scoped(statement);
-  const condition =
-    field.presence === "explicit" ? `${value} !== undefined` : codeOf(field.type).isSet(value);
-  return /;./.test(statement)
-    ? `if (${condition}) { ${statement} }`
-    : `if (${condition}) ${statement}`;
+  const condition = field.presence === "explicit" ? `${value} !== undefined` : codeOf(field.type).isSet(value);
+  return /;./.test(statement) ? `if (${condition}) { ${statement} }` : `if (${condition}) ${statement}`;
 }
 
 function emitWriteBefore(message: MessageSchema): string {
@@ -183,12 +185,10 @@ function emitCase(message: MessageSchema, field: FieldSchema): string {
   const code = codeOf(field.type);
   const where = JSON.stringify(`${message.fullName}.${field.protoName}`);
   const value = field.recursive ? `reader.recurse(${code.tsType})` : code.read(where);
-  const store = field.repeated
-    ? `(${field.name} ??= []).push(${value});`
-    : `${field.name} = ${value};`;
+  const store = field.repeated ? `(${field.name} ??= []).push(${value});` : `${field.name} = ${value};`;
   const enter = `const outer = reader.enter(${where});`;
   const body = field.type.kind === "message" ? `${enter} ${store} reader.leave(outer);` : store;
-  const statements = `${forgetRivals(message, field)} ${body} break;`;
+  const statements = `${clearOtherOneofFields(message, field)} ${body} break;`;
   const single = `case ${tagOf(field, code.wireType)}: ${scoped(statements)}`;
   if (!field.repeated || code.wireType !== 0) return single;
   return `${single}
@@ -200,7 +200,7 @@ function scoped(statements: string): string {
 }
 
 /** The last member of a oneof on the wire wins. */
-function forgetRivals(message: MessageSchema, field: FieldSchema): string {
+function clearOtherOneofFields(message: MessageSchema, field: FieldSchema): string {
   if (field.oneof === undefined) return "";
   const rivals = message.fields.filter((other) => other.oneof === field.oneof && other !== field);
   return `${rivals.map((rival) => `${rival.name} = `).join("")}undefined;`;

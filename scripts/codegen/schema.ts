@@ -7,7 +7,7 @@ import { camelCase, enumName, messageName } from "./names.ts";
 /** Declares only custom options, and imports a file of protoc's that is not needed here. */
 const optionsFile = "options.proto";
 
-type ScalarType = "bytes" | "string" | "bool" | "uint32" | "int64" | "uint64";
+type ScalarType = "bytes" | "string" | "bool" | "uint32" | "int64" | "uint64" | "fixed64";
 
 /** A message or enum that a field refers to. */
 export interface TypeReference {
@@ -45,11 +45,7 @@ export interface EnumSchema {
   readonly fullName: string;
   readonly tsName: string;
   readonly comment: string | undefined;
-  readonly values: readonly {
-    readonly name: string;
-    readonly number: number;
-    readonly comment: string | undefined;
-  }[];
+  readonly values: readonly { readonly name: string; readonly number: number; readonly comment: string | undefined }[];
 }
 
 interface MethodSchema {
@@ -75,22 +71,22 @@ export interface PackageSchema {
   readonly services: readonly ServiceSchema[];
 }
 
-/** Every message of every file in `folder`, as protobufjs represents it. */
-export function loadRoot(folder: string): protobuf.Root {
+/** Every message of every file in `directory`, as protobufjs represents it. */
+export function loadRoot(directory: string): protobuf.Root {
   const root = new protobuf.Root();
-  for (const file of readdirSync(folder).sort()) {
+  for (const file of readdirSync(directory).sort()) {
     if (!file.endsWith(".proto") || file === optionsFile) continue;
-    const source = readFileSync(join(folder, file), "utf8");
+    const source = readFileSync(join(directory, file), "utf8");
     protobuf.parse(source, root, { keepCase: true, alternateCommentMode: true });
   }
   root.resolveAll();
   return root;
 }
 
-/** The packages of `folder`, sorted by file name. A file has the name of its package. */
-export function loadPackages(folder: string): PackageSchema[] {
-  const root = loadRoot(folder);
-  return readdirSync(folder)
+/** The packages of `directory`, sorted by file name. A file has the name of its package. */
+export function loadPackages(directory: string): PackageSchema[] {
+  const root = loadRoot(directory);
+  return readdirSync(directory)
     .filter((file) => file.endsWith(".proto") && file !== optionsFile)
     .sort()
     .map((file) => packageSchema(root, basename(file, ".proto")));
@@ -163,15 +159,14 @@ function fieldType(field: protobuf.FieldBase, scalarName: string): FieldType {
     case "string":
     case "bool":
     case "uint32":
+    case "fixed64":
     case "int64":
     case "uint64": {
       const held = field.options?.jstype === "JS_NUMBER" ? "number" : "bigint";
       return { kind: "scalar", scalar: scalarName, held };
     }
     default:
-      throw new Error(
-        `Cannot generate ${field.fullName}: type ${scalarName} is not used by etcd's API`,
-      );
+      throw new Error(`Cannot generate ${field.fullName}: type ${scalarName} is not supported`);
   }
 }
 
@@ -207,10 +202,10 @@ function entrySchema(field: protobuf.MapField): MessageSchema {
   };
 }
 
-/** Only numbers are packed, not types with a length prefix. */
+/** Only varints are packed. */
 function isVarint(type: FieldType): boolean {
   if (type.kind !== "scalar") return type.kind === "enum";
-  return type.scalar !== "bytes" && type.scalar !== "string";
+  return type.scalar !== "fixed64" && type.scalar !== "bytes" && type.scalar !== "string";
 }
 
 function fieldSchema(field: protobuf.Field): FieldSchema {

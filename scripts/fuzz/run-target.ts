@@ -1,4 +1,4 @@
-import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
+import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
 import { mutated } from "./mutate.ts";
 import type { FuzzTarget } from "./targets.ts";
 
@@ -36,7 +36,7 @@ export async function runTarget(
     try {
       await target.decode(input);
     } catch (error) {
-      if (!target.refusals.some((refusal) => error instanceof refusal)) {
+      if (!target.refusals.some((rejection) => error instanceof rejection)) {
         return { runs, failure: { target: target.name, seed, runs, inputHex, error } };
       }
     }

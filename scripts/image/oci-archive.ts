@@ -1,8 +1,9 @@
-// An image as one archive: the image layout of OCI, and beside it the manifest.json by which `docker load` has always found its way.
+// An image as one archive: the image layout of OCI, and beside it the manifest.json that all versions of `docker load`
+// read.
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import type { Architecture } from "../package/identity.ts";
-import { type TarEntry, tarOf } from "./tar.ts";
+import { createTar, type TarEntry } from "./tar.ts";
 
 /** `none` is for tests, as compression takes most of the time. */
 export const imageCompressions = ["gzip", "none"] as const;
@@ -42,10 +43,9 @@ export function ociArchive(options: ImageOptions): Buffer {
     blobs.set(path, { kind: "file", path, mode: 0o644, content });
     return { mediaType, digest: `sha256:${digest}`, size: content.length };
   };
-  const addJson = (value: object, mediaType: string): Descriptor =>
-    add(Buffer.from(JSON.stringify(value)), mediaType);
+  const addJson = (value: object, mediaType: string): Descriptor => add(Buffer.from(JSON.stringify(value)), mediaType);
   const created = new Date(epoch * 1000).toISOString();
-  const tars = layers.map(({ entries }) => tarOf(entries, epoch));
+  const tars = layers.map(({ entries }) => createTar(entries, epoch));
   const layerType = `${media}.layer.v1.tar${compression === "gzip" ? "+gzip" : ""}`;
   const packed = tars.map((tar) =>
     // Node writes no time into the header.
@@ -63,10 +63,7 @@ export function ociArchive(options: ImageOptions): Buffer {
     `${media}.config.v1+json`,
   );
   const manifest = { schemaVersion: 2, mediaType: `${media}.manifest.v1+json` };
-  const described = addJson(
-    { ...manifest, config: configured, layers: packed },
-    manifest.mediaType,
-  );
+  const described = addJson({ ...manifest, config: configured, layers: packed }, manifest.mediaType);
   const index = {
     schemaVersion: 2,
     mediaType: `${media}.index.v1+json`,
@@ -88,7 +85,7 @@ export function ociArchive(options: ImageOptions): Buffer {
   };
   const layout = json("oci-layout", { imageLayoutVersion: "1.0.0" });
   const entries = [...blobs.values(), layout, json("index.json", index)];
-  return tarOf([...entries, json("manifest.json", forDocker)], epoch);
+  return createTar([...entries, json("manifest.json", forDocker)], epoch);
 }
 
 function sha256(bytes: Buffer): string {

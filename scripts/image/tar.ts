@@ -1,4 +1,5 @@
-// Archives in the ustar format (POSIX.1-1988) that depend on nothing but their entries: sorted by path, with one time, owned by numbers.
+// Archives in the ustar format (POSIX.1-1988) that depend on nothing but their entries: sorted by path, with one time,
+// owned by numbers.
 //
 //   each entry: a header of 512 bytes, then the content, filled up to 512; the end: 1,024 zero bytes
 
@@ -12,20 +13,20 @@ interface Place {
 export type TarEntry = Place &
   (
     | { readonly kind: "file"; readonly mode: number; readonly content: Buffer }
-    | { readonly kind: "folder"; readonly mode: number }
+    | { readonly kind: "directory"; readonly mode: number }
     | { readonly kind: "link"; readonly target: string }
   );
 
 const blockBytes = 512;
-const typeFlags = { file: "0", link: "2", folder: "5" } as const;
+const typeFlags = { file: "0", link: "2", directory: "5" } as const;
 
-/** Folders that no entry names belong to root. @param epoch seconds since 1970 */
-export function tarOf(entries: readonly TarEntry[], epoch: number): Buffer {
+/** Directories that no entry names belong to root. @param epoch seconds since 1970 */
+export function createTar(entries: readonly TarEntry[], epoch: number): Buffer {
   const named = new Map<string, TarEntry>();
   for (const entry of entries) {
     for (let at = entry.path.lastIndexOf("/"); at > 0; at = entry.path.lastIndexOf("/", at - 1)) {
       const path = entry.path.slice(0, at);
-      if (!named.has(path)) named.set(path, { kind: "folder", path, mode: 0o755 });
+      if (!named.has(path)) named.set(path, { kind: "directory", path, mode: 0o755 });
     }
     named.set(entry.path, entry);
   }
@@ -40,7 +41,7 @@ export function tarOf(entries: readonly TarEntry[], epoch: number): Buffer {
 
 function header(entry: TarEntry, epoch: number): Buffer {
   const block = Buffer.alloc(blockBytes);
-  const [prefix, name] = splitPath(entry.kind === "folder" ? `${entry.path}/` : entry.path);
+  const [prefix, name] = splitPath(entry.kind === "directory" ? `${entry.path}/` : entry.path);
   const [uid, gid] = entry.owner ?? [0, 0];
   const octal = (value: number, digits: number): string => value.toString(8).padStart(digits, "0");
   block.write(name, 0);
@@ -65,12 +66,11 @@ const prefixBytesMax = 155;
 function splitPath(path: string): readonly [prefix: string, name: string] {
   if (Buffer.byteLength(path) <= nameBytesMax) return ["", path];
   const at = path.indexOf("/", path.length - nameBytesMax - 1);
-  if (at < 0 || at > prefixBytesMax)
-    throw new Error(`Cannot put ${path} into an archive: too long`);
+  if (at < 0 || at > prefixBytesMax) throw new Error(`Cannot put ${path} into an archive: too long`);
   return [path.slice(0, at), checked(path.slice(at + 1))];
 }
 
 function checked(name: string): string {
   if (Buffer.byteLength(name) <= nameBytesMax) return name;
-  throw new Error(`Cannot put ${name} into an archive: want at most ${nameBytesMax} bytes`);
+  throw new Error(`Cannot put ${name} into an archive: expected a name of at most ${nameBytesMax} bytes`);
 }

@@ -1,20 +1,20 @@
-// The second half of etc/etcd.conf: every setting that is missing in the first half, which is written by hand. It is generated from
-// the table, so that none is missing and no default is wrong.
-import { notesOf } from "../../src/config/help.ts";
-import { type Group, groups, variableOf } from "../../src/config/table/setting.ts";
-import { rowOf, type SettingName, settingNames } from "../../src/config/table/settings-table.ts";
+// The second half of etc/etcd.conf: every setting that is missing in the first half, which is written by hand. It is
+// generated from the table, so that none is missing and no default is wrong.
+import { formatNotes } from "../../src/platform/config/help.ts";
+import { type Group, groups, toVariableName } from "../../src/platform/config/table/setting.ts";
+import { rowOf, type SettingName, settingNames } from "../../src/platform/config/table/settings-table.ts";
 
 const lineCharsMax = 120;
 
 /** The first line of the second half. */
-export const tailMark = "## Everything else, as the table of settings has it\n";
+export const tailMark = "## All other settings\n";
 
 /** Variables that have an effect in the file. */
 export function fileVariables(): string[] {
-  return settingNames.filter(isOfFile).map((name) => variableOf(rowOf(name).flag));
+  return settingNames.filter(isFileSetting).map((name) => toVariableName(rowOf(name).flag));
 }
 
-function isOfFile(name: SettingName): boolean {
+function isFileSetting(name: SettingName): boolean {
   const { environment, yaml } = rowOf(name);
   return environment !== false && yaml !== null;
 }
@@ -26,17 +26,17 @@ export function withTail(conf: string): string {
   const written = new Set([...head.matchAll(/^#(ETCD_[A-Z0-9_]+)=/gm)].map((match) => match[1]!));
   const sections = (Object.keys(groups) as Group[]).flatMap((group) => {
     const blocks = settingNames
-      .filter((name) => rowOf(name).group === group && isOfFile(name))
-      .filter((name) => !written.has(variableOf(rowOf(name).flag)))
-      .map(blockOf);
+      .filter((name) => rowOf(name).group === group && isFileSetting(name))
+      .filter((name) => !written.has(toVariableName(rowOf(name).flag)))
+      .map(formatSetting);
     return blocks.length === 0 ? [] : [`### ${groups[group]}`, ...blocks];
   });
   return `${[head, tailMark.trimEnd(), ...sections].join("\n\n")}\n`;
 }
 
-function blockOf(name: SettingName): string {
+function formatSetting(name: SettingName): string {
   const row = rowOf(name);
-  return `${commented(`${notesOf(row)}.`)}\n#${variableOf(row.flag)}=${row.default}`;
+  return `${commented(`${formatNotes(row)}.`)}\n#${toVariableName(row.flag)}=${row.default}`;
 }
 
 function commented(text: string): string {

@@ -1,5 +1,5 @@
-// Names and descriptions of the packages. They have the names of Debian's and Fedora's packages, so that the appliance replaces them
-// by an upgrade; the epoch keeps later versions of those from replacing the appliance.
+// Names and descriptions of the packages. They have the names of Debian's and Fedora's packages, so that the appliance
+// replaces them by an upgrade; the epoch keeps later versions of those from replacing the appliance.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -20,7 +20,7 @@ export const identity = {
   summary: "highly available key-value store, with its client tools",
   description: [
     "A server that is wire-compatible with upstream etcd: its clients, members and",
-    "tools work with it unchanged. Acknowledged data survive a crash at any moment.",
+    "tools work with it unchanged. Acknowledged writes survive any crash.",
     "The package includes etcdctl, etcdutl, the runtime they need, units for",
     "systemd, alert rules for Prometheus and a dashboard for Grafana.",
   ],

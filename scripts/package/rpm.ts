@@ -1,4 +1,5 @@
-// Builds a package for Fedora, RHEL and their derivatives, with rpmbuild. The files already exist: the recipe only packs them.
+// Builds a package for Fedora, RHEL and their derivatives, with rpmbuild. The files already exist: the recipe only
+// packs them.
 import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,8 +10,8 @@ import { requireTools, run } from "./tools.ts";
 
 const payloads = { xz: "w6.xzdio", none: "w.ufdio" } as const;
 
-/** Folders that belong to the package, unlike the system's folders that it only puts files into. */
-const ownFolders = [
+/** Directories that belong to the package, unlike the system's directories that it only puts files into. */
+const ownDirectories = [
   "/etc/etcd",
   "/usr/lib/etcd",
   "/usr/share/etcd",
@@ -29,32 +30,22 @@ function fileLine({ path, mode, isConfiguration }: Entry): string {
   return `${kind}%attr(${mode.toString(8).padStart(4, "0")},root,root) "/${path}"`;
 }
 
-function folderLines(entries: readonly Entry[]): string[] {
-  const folders = new Set(ownFolders);
+function directoryLines(entries: readonly Entry[]): string[] {
+  const directories = new Set(ownDirectories);
   for (const { path } of entries) {
     const parts = `/${path}`.split("/").slice(0, -1);
     for (let depth = 2; depth <= parts.length; depth++) {
-      const folder = parts.slice(0, depth).join("/");
-      if (ownFolders.some((own) => folder.startsWith(`${own}/`))) folders.add(folder);
+      const directory = parts.slice(0, depth).join("/");
+      if (ownDirectories.some((own) => directory.startsWith(`${own}/`))) directories.add(directory);
     }
   }
-  return [...folders].sort().map((folder) => `%dir %attr(0755,root,root) "${folder}"`);
+  return [...directories].sort().map((directory) => `%dir %attr(0755,root,root) "${directory}"`);
 }
 
 /** @param recipe packaging/rpm/etcd.spec.in */
 function rpmSpec(recipe: string, entries: readonly Entry[], epoch: number): string {
-  const {
-    rpmName,
-    epoch: versionEpoch,
-    version,
-    release,
-    maintainer,
-    summary,
-    description,
-  } = identity;
-  const date = new Date(epoch * 1000)
-    .toUTCString()
-    .replace(/^(\w+), (\d+) (\w+) (\d+).*$/, "$1 $3 $2 $4");
+  const { rpmName, epoch: versionEpoch, version, release, maintainer, summary, description } = identity;
+  const date = new Date(epoch * 1000).toUTCString().replace(/^(\w+), (\d+) (\w+) (\d+).*$/, "$1 $3 $2 $4");
   const values: Readonly<Record<string, string>> = {
     name: rpmName,
     epoch: String(versionEpoch),
@@ -63,8 +54,8 @@ function rpmSpec(recipe: string, entries: readonly Entry[], epoch: number): stri
     maintainer,
     summary: summary.charAt(0).toUpperCase() + summary.slice(1),
     description: description.join("\n"),
-    files: [...folderLines(entries), ...entries.map(fileLine)].join("\n"),
-    changelog: `* ${date} ${maintainer} - ${versionEpoch}:${version}-${release}\n- Version ${version}; what is new in it is in CHANGELOG.md.`,
+    files: [...directoryLines(entries), ...entries.map(fileLine)].join("\n"),
+    changelog: `* ${date} ${maintainer} - ${versionEpoch}:${version}-${release}\n- Version ${version}; see CHANGELOG.md for the changes.`,
   };
   return recipe.replaceAll(/@(\w+)@/g, (whole, name: string) => values[name] ?? whole);
 }

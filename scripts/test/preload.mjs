@@ -1,5 +1,6 @@
-// Loaded first in the process of each test file. All of them share the bytecode of sources and tests, which saves almost half of the CPU
-// time of a unit test. At exit, the file's duration and CPU time are appended to the file that TEST_COSTS names.
+// Loaded first in the process of each test file. All of them share the bytecode of sources and tests, which saves
+// almost half of the CPU time of a unit test. At exit, the file's duration and CPU time are appended to the file that
+// TEST_COSTS names.
 import { appendFileSync, readFileSync } from "node:fs";
 import { enableCompileCache } from "node:module";
 import { join, relative } from "node:path";
@@ -11,7 +12,7 @@ const { TEST_COSTS: costs, TEST_COMPILE_CACHE: compileCache } = process.env;
 /** Linux counts in hundredths of a second, on every machine that Node runs on. */
 const clockTickMs = 10;
 
-/** Of this process and all its children that have ended. */
+/** Of this process and all its children that have exited. */
 function cpuMs() {
   const fields = readFileSync("/proc/self/stat", "utf8")
     .replace(/^.*\) /s, "")

@@ -1,4 +1,5 @@
-// `run.ts quick|gate|full` runs a tier, and `run.ts files [--test-... flag] <pattern>...` some test files. See CONTRIBUTING.md.
+// `run.ts quick|gate|full` runs a tier, and `run.ts files [--test-... flag] <pattern>...` some test files. See
+// CONTRIBUTING.md.
 import { randomInt } from "node:crypto";
 import { globSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,8 +12,7 @@ import { findTestFiles, type Tier, tierOf } from "./tiers.ts";
 const root = join(import.meta.dirname, "../..");
 const packageSuite = "test/appliance";
 
-const filesOf = (...tiers: Tier[]): string[] =>
-  findTestFiles(root).filter((path) => tiers.includes(tierOf(path)));
+const filesOf = (...tiers: Tier[]): string[] => findTestFiles(root).filter((path) => tiers.includes(tierOf(path)));
 
 const lint = (): Promise<boolean> => succeeds(process.execPath, ["scripts/run.mjs", "lint"]);
 
@@ -57,11 +57,9 @@ async function full(steps: Steps): Promise<void> {
   await steps.run("lint and types", lint);
   using cache = mkdtempDisposableSync(join(tmpdir(), "etcd-packages-"));
   const testPackages = preparePackages(cache.path, "all");
-  const mutants = startInBackground(process.execPath, ["scripts/sim-mistakes.ts"]);
+  const mutants = startInBackground(process.execPath, ["scripts/sim-mutants.ts"]);
   await steps.run(`tests with ${seed}`, () => runFiles(filesOf("quick", "gate", "full")));
-  await steps.run("mixed versions", () =>
-    succeeds(process.execPath, ["scripts/mixed-versions.ts"]),
-  );
+  await steps.run("mixed versions", () => succeeds(process.execPath, ["scripts/mixed-versions.ts"]));
   await steps.run("packages under systemd (all)", testPackages);
   await steps.run("mutants in the simulator", mutants);
   await steps.run("timing tests", () => runFiles(filesOf("timing")));
@@ -73,7 +71,7 @@ async function runSome(args: readonly string[]): Promise<boolean> {
   for (const pattern of args.filter((arg) => !flags.includes(arg))) {
     const matches = globSync(pattern, { cwd: root }).filter((path) => path.endsWith(".test.ts"));
     if (matches.length === 0) {
-      console.error(`Cannot run ${pattern}: no file matches, want a path that ends in .test.ts`);
+      console.error(`Cannot run ${pattern}: no file matches; expected a path that ends in .test.ts`);
       return false;
     }
     for (const path of matches.sort()) files.add(relative(root, resolve(root, path)));
@@ -85,7 +83,7 @@ async function main([mode, ...args]: readonly string[]): Promise<boolean> {
   if (mode === "files") return runSome(args);
   const tier = new Map(Object.entries({ quick, gate, full })).get(mode ?? "");
   if (tier === undefined || args.length > 0) {
-    console.error(`Cannot run ${[mode, ...args].join(" ")}: want quick, gate or full alone`);
+    console.error(`Cannot run ${[mode, ...args].join(" ")}: expected quick, gate or full, without other arguments`);
     return false;
   }
   const steps = new Steps();

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
-import { baseCommit, pathspecsOf, suitesWithChangedInputs } from "./changed-inputs.ts";
+import { baseCommit, readPathspecs, suitesWithChangedInputs } from "./changed-inputs.ts";
 import { findTestFiles, tierOf } from "./tiers.ts";
 import { schedule } from "./weight.ts";
 
@@ -44,7 +44,7 @@ async function repositoryWithSuites(t: TestContext): Promise<[root: string, firs
 test("the tier follows from the suffix, or else from the directory", () => {
   assert.equal(tierOf("src/raft/step.test.ts"), "quick");
   assert.equal(tierOf("src/client/resume.gate.test.ts"), "gate");
-  assert.equal(tierOf("test/tls/start.test.ts"), "gate");
+  assert.equal(tierOf("test/server/tls/start.test.ts"), "gate");
   assert.equal(tierOf("test/sim/cluster.quick.test.ts"), "quick");
   assert.equal(tierOf("scripts/npm-install.full.test.ts"), "full");
   assert.equal(tierOf("src/base/hash.timing.test.ts"), "timing");
@@ -106,13 +106,13 @@ test("the base is the requested commit, the fork from origin/main or the parent;
   git(root, "update-ref", "refs/remotes/origin/main", first);
   assert.equal(baseCommit(root), first);
   assert.equal(baseCommit(root, "HEAD"), third);
-  assert.throws(() => baseCommit(root, "nothing"), /TEST_BASE=nothing: want a commit/);
+  assert.throws(() => baseCommit(root, "nothing"), /TEST_BASE=nothing: expected a commit/);
 });
 
 test("every input of a slow suite exists, so that a move cannot disconnect it", () => {
   const suites = suitesWithChangedInputs(repository, undefined);
   assert.ok(suites.includes("test/appliance"));
-  for (const pathspec of suites.flatMap((suite) => pathspecsOf(repository, suite))) {
+  for (const pathspec of suites.flatMap((suite) => readPathspecs(repository, suite))) {
     assert.notEqual(git(repository, "ls-files", "--", pathspec), "", pathspec);
   }
 });

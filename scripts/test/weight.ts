@@ -1,8 +1,9 @@
-// Scheduling by weight. Members of a cluster hold elections when they are starved of CPU, so a test that starts a cluster gets a
-// core, as does one with a browser. The launcher has the line `// @weight core`, which holds for every test that imports it, directly or not.
+// Scheduling by weight. Members of a cluster hold elections when they are starved of CPU, so a test that starts a
+// cluster gets a core, as does one with a browser. The launcher has the line `// @weight core`, which holds for every
+// test that imports it, directly or not.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { relativeImportsOf } from "../lint/imports.ts";
+import { findRelativeImports } from "../lint/imports.ts";
 import { tierOf } from "./tiers.ts";
 
 const tag = /^\/\/ @weight core$/m;
@@ -19,14 +20,17 @@ function needsCore(root: string, testFile: string): boolean {
   for (const path of reached) {
     const text = readFileSync(join(root, path), "utf8");
     if (tag.test(text)) return true;
-    for (const target of relativeImportsOf({ path, text })) {
+    for (const target of findRelativeImports({ path, text })) {
       if (/^test\/.*\.ts$/.test(target)) reached.add(target);
     }
   }
   return false;
 }
 
-/** Splits the files into batches, to be run one after another. In each, the full tier's files are first, as they take longest. */
+/**
+ * Splits the files into batches, to be run one after another. In each, the full tier's files are first, as they take
+ * longest.
+ */
 export function schedule(root: string, files: readonly string[], cores: number): Batch[] {
   const { timing = [], full = [] } = Object.groupBy(files, tierOf);
   const rest = files.filter((path) => !timing.includes(path) && !full.includes(path));

@@ -1,16 +1,13 @@
-// The `etcd` entry point of the container image. Prepares the container, then execs the server under the same process ID.
+// The `etcd` entry point of the container image. Prepares the container, then execs the server under the same process
+// ID.
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { LightClient } from "../client/light/index.ts";
-import {
-  ConfigError,
-  type RunResolution,
-  resolveSettings,
-  type Settings,
-  tlsPairs,
-} from "../config/index.ts";
+import { ConfigError, type RunResolution, resolveSettings, type Settings, tlsPairs } from "../platform/config/index.ts";
+import { dataDirLockName, inspectDataDir, keepAliveDuring, Log, RealClock } from "../platform/host/index.ts";
+import { guardKeys } from "../platform/tls/index.ts";
 import {
   becomeOwnUser,
   type Environment,
@@ -20,12 +17,10 @@ import {
   requireRootPassword,
   translateBitnami,
   withFileContents,
-} from "../container/index.ts";
-import { dataDirLockName, keepAliveDuring, Log, lookAtDataDir, RealClock } from "../host/index.ts";
-import { guardKeys } from "../tls/index.ts";
-import { tlsAsClient } from "./member-tls.ts";
-import { rootPasswordVariable } from "./require-logins.ts";
-import { storeDir } from "./store-dir.ts";
+  withoutOverriddenDefaults,
+} from "../server/container/index.ts";
+import { storeDir, tlsAsClient } from "../server/service/index.ts";
+import { rootPasswordVariable } from "../server/startup/require-logins.ts";
 
 /** Where the package in the image installs its programs. */
 const programs = "/usr/bin";
@@ -34,8 +29,8 @@ const programs = "/usr/bin";
 const configFiles = ["etcd.yaml", "etcd.conf.yml"].map((name) => `/opt/bitnami/etcd/conf/${name}`);
 
 /** Timeout for joining a cluster. On expiry the container exits and is restarted. */
-const joinWithinMs = 60_000;
-const joinPauseMs = 1_000;
+const joinTimeoutMs = 60_000;
+const joinRetryMs = 1_000;
 
 const clock = new RealClock();
 const log = new Log({ clock });
@@ -43,22 +38,18 @@ const logger = log.logger("bin/enter-container.ts");
 
 async function main(): Promise<void> {
   const argv = process.argv.slice(2);
-  const given = withFileContents(process.env, (path) => readFileSync(path, "utf8"));
+  const given = withFileContents(withoutOverriddenDefaults(process.env, argv), (path) => readFileSync(path, "utf8"));
   const { env, notes } = translateBitnami(given, configFiles.find(existsSync));
   for (const note of notes) logger.warn(note);
-  const resolution = await settingsOf(argv, env);
-  const changed =
-    resolution === undefined ? env : { ...env, ...(await prepare(resolution, given)) };
+  const resolution = await resolveRunSettings(argv, env);
+  const changed = resolution === undefined ? env : { ...env, ...(await prepare(resolution, given)) };
   await log.close();
   const defined = Object.entries(changed).filter(([, value]) => value !== undefined);
   process.execve!(join(programs, "etcd"), ["etcd", ...argv], Object.fromEntries(defined));
 }
 
-/** undefined if no server starts. The server itself reports mistakes. */
-async function settingsOf(
-  argv: readonly string[],
-  env: Environment,
-): Promise<RunResolution | undefined> {
+/** undefined if no server starts. The server itself reports configuration errors. */
+async function resolveRunSettings(argv: readonly string[], env: Environment): Promise<RunResolution | undefined> {
   try {
     const resolution = await resolveSettings({ argv, env, readFile });
     return resolution.kind === "run" ? resolution : undefined;
@@ -73,8 +64,8 @@ async function prepare(resolution: RunResolution, given: Environment): Promise<E
   const { settings } = resolution;
   requireRootPassword(given);
   const isNew = isForBitnami(given) && (await isEmpty(settings));
-  const filled = isNew ? await fill(settings, given) : {};
-  // Last, as root may read a snapshot that others may not.
+  const filled = isNew ? await initializeMember(settings, given) : {};
+  // Drop privileges last: the snapshot may be readable only by root.
   if (process.getuid!() === 0) {
     const reason = await becomeOwnUser(neededPaths(resolution));
     if (reason !== undefined) {
@@ -94,19 +85,20 @@ function neededPaths({ settings, provenance }: RunResolution) {
   const { dataDir, walDir, configFile } = settings;
   const keys = tlsPairs.filter(({ key }) => settings[key] !== "");
   const files = [
-    ...[configFile, settings.limitsFile, settings.trustedCaFile, settings.peerTrustedCaFile],
-    ...[settings.clientCrlFile, settings.peerCrlFile],
+    configFile,
+    settings.limitsFile,
+    settings.trustedCaFile,
+    settings.peerTrustedCaFile,
+    settings.clientCrlFile,
+    settings.peerCrlFile,
     ...keys.flatMap(({ cert, key }) => [settings[cert], settings[key]]),
   ];
   return {
-    folders: [dataDir, walDir].filter((path) => path !== ""),
+    directories: [dataDir, walDir].filter((path) => path !== ""),
     files: files.filter((path) => path !== ""),
     async check() {
       for (const { key } of keys) {
-        await guardKeys(
-          { key: { setting: `--${provenance[key].flag}`, path: settings[key] } },
-          logger,
-        );
+        await guardKeys({ key: { setting: `--${provenance[key].flag}`, path: settings[key] } }, logger);
       }
     },
   };
@@ -114,8 +106,7 @@ function neededPaths({ settings, provenance }: RunResolution) {
 
 /** Warns if all client listeners are on loopback, where a published port does not reach them. */
 function warnUnreachable({ listenClientUrls }: Settings): void {
-  const isLocal = ({ href }: { readonly href: string }): boolean =>
-    /^https?:\/\/(localhost|127\.|\[::1\])/.test(href);
+  const isLocal = ({ href }: { readonly href: string }): boolean => /^https?:\/\/(localhost|127\.|\[::1\])/.test(href);
   if (!listenClientUrls.every(isLocal)) return;
   logger.warn("clients outside of this container cannot reach the server", {
     "listen-client-urls": listenClientUrls.map(({ href }) => href),
@@ -124,12 +115,14 @@ function warnUnreachable({ listenClientUrls }: Settings): void {
 }
 
 async function isEmpty({ dataDir }: Settings): Promise<boolean> {
-  const options = { lockName: dataDirLockName, ourStore: storeDir };
-  return (await lookAtDataDir(dataDir, options)).holds === "empty";
+  const options = { lockName: dataDirLockName, applianceStore: storeDir };
+  return (await inspectDataDir(dataDir, options)).holds === "empty";
 }
 
-/** Initializes a member without data as Bitnami's variables specify: restores a snapshot, or joins a running cluster. */
-async function fill(settings: Settings, given: Environment): Promise<Environment> {
+/**
+ * Initializes a member without data as Bitnami's variables specify: restores a snapshot, or joins a running cluster.
+ */
+async function initializeMember(settings: Settings, given: Environment): Promise<Environment> {
   if (isYes(given.ETCD_START_FROM_SNAPSHOT)) {
     restoreSnapshot(settings, given);
     return {};
@@ -143,7 +136,7 @@ async function fill(settings: Settings, given: Environment): Promise<Environment
     ...(password !== "" && { credentials: { user: "root", password } }),
   });
   try {
-    const initialCluster = await repeated(() => joinCluster(caller, settings, logger));
+    const initialCluster = await withRetries(() => joinCluster(caller, settings, logger));
     if (initialCluster === undefined) return {};
     logger.info("joining the running cluster", { "initial-cluster": initialCluster });
     return { ETCD_INITIAL_CLUSTER: initialCluster, ETCD_INITIAL_CLUSTER_STATE: "existing" };
@@ -152,16 +145,16 @@ async function fill(settings: Settings, given: Environment): Promise<Environment
   }
 }
 
-/** Retries for `joinWithinMs`: a cluster refuses membership changes for some seconds after it loses a member. */
-async function repeated<Result>(attempt: () => Promise<Result>): Promise<Result> {
-  const endMs = clock.monotonicMs() + joinWithinMs;
+/** Retries for `joinTimeoutMs`: a cluster rejects membership changes for some seconds after it loses a member. */
+async function withRetries<Result>(attempt: () => Promise<Result>): Promise<Result> {
+  const endMs = clock.monotonicMs() + joinTimeoutMs;
   for (;;) {
     try {
       return await attempt();
     } catch (error) {
       if (clock.monotonicMs() > endMs) throw error;
       logger.info("the cluster does not accept this member yet", { error: String(error) });
-      await new Promise<void>((resolve) => clock.after(joinPauseMs, resolve));
+      await new Promise<void>((resolve) => clock.after(joinRetryMs, resolve));
     }
   }
 }
@@ -175,15 +168,21 @@ function clientUrlsOfOthers({ name, initialCluster, advertiseClientUrls }: Setti
 }
 
 function restoreSnapshot(settings: Settings, given: Environment): void {
-  const { ETCD_INIT_SNAPSHOTS_DIR: folder, ETCD_INIT_SNAPSHOT_FILENAME: name = "" } = given;
-  const file = join(folder || "/init-snapshot", name);
-  const pairs = settings.initialCluster.flatMap(({ name, peerUrls }) =>
-    peerUrls.map(({ href }) => `${name}=${href}`),
-  );
+  const { ETCD_INIT_SNAPSHOTS_DIR: directory, ETCD_INIT_SNAPSHOT_FILENAME: name = "" } = given;
+  const file = join(directory || "/init-snapshot", name);
+  const pairs = settings.initialCluster.flatMap(({ name, peerUrls }) => peerUrls.map(({ href }) => `${name}=${href}`));
   const args = [
-    ...["snapshot", "restore", file, "--data-dir", settings.dataDir, "--name", settings.name],
-    ...["--initial-cluster", pairs.join(",")],
-    ...["--initial-cluster-token", settings.initialClusterToken],
+    "snapshot",
+    "restore",
+    file,
+    "--data-dir",
+    settings.dataDir,
+    "--name",
+    settings.name,
+    "--initial-cluster",
+    pairs.join(","),
+    "--initial-cluster-token",
+    settings.initialClusterToken,
     "--initial-advertise-peer-urls",
     settings.initialAdvertisePeerUrls.map(({ href }) => href).join(","),
   ];

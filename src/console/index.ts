@@ -1,12 +1,20 @@
-export type * from "./contract.ts";
+export { ClusterConsoleApi } from "./backend/cluster-api.ts";
 export {
-  type ConsoleAnswers,
+  type ConsoleApi,
   consoleHandler,
-  refused,
+  forbidden,
   type Visitor,
-  withoutMarkup,
-} from "./host/console-handler.ts";
-export { PageFiles, pageHeaders } from "./host/page-files.ts";
-export { pageFolder } from "./host/page-folder.ts";
-export { foreignRequest, foreignWebsocket, isKnownHost } from "./host/same-site.ts";
-export { type AskedMember, shownCertificate, shownMembers } from "./host/shown-facts.ts";
+  withSecurityHeaders,
+} from "./backend/console-handler.ts";
+export { pageDirectory } from "./backend/page-directory.ts";
+export { PageFiles, pageHeaders } from "./backend/page-files.ts";
+export {
+  backupVariableName,
+  findBackupDirectory,
+  findWriters,
+  listBackups,
+  runDoctor,
+} from "./backend/reports.ts";
+export { checkRequestOrigin, checkWebsocketOrigin, isKnownHost } from "./backend/same-site.ts";
+export { toConsoleCertificate, toConsoleMembers } from "./backend/shown-facts.ts";
+export type * from "./contract.ts";

@@ -1,15 +1,12 @@
 import type { Core } from "./core.ts";
 import { hex } from "./core.ts";
 import { votersOf } from "./membership.ts";
-import {
-  becomeCandidate,
-  becomeFollower,
-  becomeLeader,
-  becomePreCandidate,
-} from "./transitions.ts";
+import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from "./transitions.ts";
 import { type Message, MessageType, noMember } from "./types.ts";
 
-/** Context of vote requests in a leadership transfer: voters grant them although they still hear the old leader. */
+/**
+ * Context of vote requests in a leadership transfer: voters grant them even if the old leader's lease has not expired.
+ */
 export const campaignTransfer: Buffer = Buffer.from("CampaignTransfer", "latin1");
 
 /** Context of the appliance's pre-votes: the sender withdraws when it grants a pre-vote to a lower id. */
@@ -24,7 +21,7 @@ export function hup(core: Core, kind: CampaignKind): void {
     core.info("cannot campaign: not a voter, or a snapshot is pending");
     return;
   }
-  // A member that lags behind on configuration changes could win under a configuration that is no longer in force.
+  // A member that lags behind on configuration changes could win under a configuration that is no longer in effect.
   if (core.log.hasUnappliedConfChange()) {
     core.info("cannot campaign: a configuration change is committed but not applied");
     return;
@@ -37,7 +34,7 @@ function campaign(core: Core, kind: CampaignKind): void {
   if (preElection) becomePreCandidate(core);
   else becomeCandidate(core);
   // Counted before it is durable: the requests are sent only after it is, so no other vote can arrive earlier.
-  recordBallot(core, core.id, true);
+  recordVote(core, core.id, true);
   if (core.role.kind !== (preElection ? "preCandidate" : "candidate")) return;
   for (const to of votersOf(core.membership)) {
     if (to === core.id) continue;
@@ -59,9 +56,9 @@ const contexts = {
 } as const satisfies Record<CampaignKind, Buffer | undefined>;
 
 /**
- * Two simultaneous pre-candidates would grant each other's pre-vote, and then each vote for itself. So one withdraws: the one
- * with the higher id or, if the other does not know this rule, the one that does. That changes neither term nor vote, as if
- * all answers had been lost. Call it with a pre-vote request that is granted.
+ * Two simultaneous pre-candidates would grant each other's pre-vote, and then each vote for itself. So one withdraws:
+ * the one with the higher id or, if the other does not know this rule, the one that does. That changes neither term nor
+ * vote, as if all responses had been lost. Call it with a pre-vote request that is granted.
  */
 export function withdrawFor(core: Core, { from, context }: Message): void {
   if (core.role.kind !== "preCandidate") return;
@@ -72,14 +69,11 @@ export function withdrawFor(core: Core, { from, context }: Message): void {
 }
 
 /** Counts a member's vote in the current campaign and moves on if the campaign is won. */
-export function recordBallot(core: Core, from: bigint, granted: boolean): "lost" | "open" {
+export function recordVote(core: Core, from: bigint, granted: boolean): "lost" | "open" {
   const role = core.role;
   if (role.kind !== "candidate" && role.kind !== "preCandidate") return "open";
   if (!role.ballots.has(from)) role.ballots.set(from, granted);
-  core.info(granted ? "received a vote" : "received a rejection", {
-    from: hex(from),
-    role: role.kind,
-  });
+  core.info(granted ? "received a vote" : "received a rejection", { from: hex(from), role: role.kind });
   const result = core.tally(role.ballots);
   if (result === "lost") return "lost";
   if (result === "won") {

@@ -22,14 +22,15 @@ export function asConfChangeV2(change: ConfChange | ConfChangeV2): ConfChangeV2 
   };
 }
 
-/** True if the change only asks to leave the current joint configuration. */
+/** True if the change only leaves the current joint configuration. */
 export function leavesJoint(change: ConfChangeV2): boolean {
   return change.transition === ConfChangeTransition.auto && change.changes.length === 0;
 }
 
 /**
  * The configuration after a committed change.
- * @throws {RaftError} `invalidConfChange` if the change does not fit the configuration; proposing should have refused it.
+ * @throws {RaftError} `invalidConfChange` if the change is invalid for the configuration; it should have been rejected
+ * when proposed.
  */
 export function changeMembership(membership: Membership, change: ConfChangeV2): Membership {
   if (leavesJoint(change)) return leaveJoint(membership);
@@ -38,17 +39,14 @@ export function changeMembership(membership: Membership, change: ConfChangeV2): 
   if (explicit || implicit || change.changes.length > 1) {
     return enterJoint(membership, change.changes, !explicit);
   }
-  return changeSimply(membership, change.changes);
+  return applySimpleChange(membership, change.changes);
 }
 
-export function changeSimply(
-  membership: Membership,
-  changes: readonly ConfChangeSingle[],
-): Membership {
-  if (isJoint(membership)) refuse("a simple change cannot be applied to a joint configuration");
+export function applySimpleChange(membership: Membership, changes: readonly ConfChangeSingle[]): Membership {
+  if (isJoint(membership)) reject("a simple change cannot be applied to a joint configuration");
   const next = withChanges(membership, changes);
   if (membership.voters.symmetricDifference(next.voters).size > 1) {
-    refuse("more than one voter changed without entering a joint configuration");
+    reject("more than one voter changed without entering a joint configuration");
   }
   assertMembership(next);
   return next;
@@ -59,8 +57,8 @@ export function enterJoint(
   changes: readonly ConfChangeSingle[],
   autoLeave: boolean,
 ): Membership {
-  if (isJoint(membership)) refuse("the configuration is already joint");
-  if (membership.voters.size === 0) refuse("a configuration without voters cannot become joint");
+  if (isJoint(membership)) reject("the configuration is already joint");
+  if (membership.voters.size === 0) reject("a configuration without voters cannot become joint");
   const outgoing = { ...membership, votersOutgoing: new Set(membership.voters), autoLeave };
   const next = withChanges(outgoing, changes);
   assertMembership(next);
@@ -68,7 +66,7 @@ export function enterJoint(
 }
 
 export function leaveJoint(membership: Membership): Membership {
-  if (!isJoint(membership)) refuse("a configuration that is not joint cannot be left");
+  if (!isJoint(membership)) reject("a configuration that is not joint cannot be left");
   const next: Membership = {
     voters: membership.voters,
     votersOutgoing: new Set(),
@@ -80,7 +78,10 @@ export function leaveJoint(membership: Membership): Membership {
   return next;
 }
 
-/** Applies `changes` to the incoming half; a demoted outgoing voter waits in learnersNext until the outgoing half is gone. */
+/**
+ * Applies `changes` to the incoming half; a demoted outgoing voter waits in learnersNext until the outgoing half is
+ * gone.
+ */
 function withChanges(membership: Membership, changes: readonly ConfChangeSingle[]): Membership {
   const voters = new Set(membership.voters);
   const learners = new Set(membership.learners);
@@ -96,16 +97,13 @@ function withChanges(membership: Membership, changes: readonly ConfChangeSingle[
       const next = !wasLearner && membership.votersOutgoing.has(nodeId);
       (next ? learnersNext : learners).add(nodeId);
     } else if (type !== ConfChangeType.removeNode) {
-      refuse(`unknown kind of configuration change: ${type}`);
+      reject(`unknown kind of configuration change: ${type}`);
     }
   }
-  if (voters.size === 0) refuse("the change removes all voters");
+  if (voters.size === 0) reject("the change removes all voters");
   return { ...membership, voters, learners, learnersNext };
 }
 
-function refuse(reason: string): never {
-  throw new RaftError(
-    "invalidConfChange",
-    `Cannot apply the configuration change because ${reason}`,
-  );
+function reject(reason: string): never {
+  throw new RaftError("invalidConfChange", `Cannot apply the configuration change because ${reason}`);
 }

@@ -12,7 +12,7 @@ export function stepFollower(core: Core, follower: FollowerState, message: Messa
     case MessageType.snap:
       core.electionElapsed = 0;
       follower.leader = message.from;
-      heedLeader(core, message);
+      handleLeaderMessage(core, message);
       return;
     case MessageType.prop:
     case MessageType.readIndex:
@@ -27,15 +27,12 @@ export function stepFollower(core: Core, follower: FollowerState, message: Messa
       return;
     case MessageType.readIndexResp:
       if (message.entries.length !== 1) return;
-      core.readStates.push({
-        index: message.index,
-        context: message.entries[0]?.data ?? emptyData,
-      });
+      core.readStates.push({ index: message.index, context: message.entries[0]?.data ?? emptyData });
   }
 }
 
 /** Handles appends, heartbeats and snapshots of this term's leader. The role must be follower already. */
-export function heedLeader(core: Core, message: Message): void {
+export function handleLeaderMessage(core: Core, message: Message): void {
   switch (message.type) {
     case MessageType.app:
       handleAppend(core, message);
@@ -49,7 +46,7 @@ export function heedLeader(core: Core, message: Message): void {
   }
 }
 
-/** Asks the leader to transfer leadership to `target`, which the request names as its sender. */
+/** Asks the leader to transfer leadership to `target`, which is sent in the request's `from` field. */
 export function forwardTransfer(core: Core, follower: FollowerState, target: bigint): void {
   if (follower.leader === noMember) return;
   core.send({ type: MessageType.transferLeader, to: follower.leader, from: target });
@@ -118,8 +115,8 @@ function restore(core: Core, message: Message): boolean {
   const snapshot = message.snapshot!;
   const { index, term, confState } = snapshot.metadata;
   if (index <= core.log.committed) return false;
-  // A snapshot without this member is a mistake of the sender: with it, this member would never be brought up to date.
-  if (!names(confState, core.id)) return false;
+  // A snapshot that omits this member is a bug in the sender: after restoring it, this member would never catch up.
+  if (!includesMember(confState, core.id)) return false;
   if (core.log.matches(index, term)) {
     core.log.commitTo(index);
     return false;
@@ -130,7 +127,7 @@ function restore(core: Core, message: Message): boolean {
   return true;
 }
 
-function names(confState: ConfState, id: bigint): boolean {
+function includesMember(confState: ConfState, id: bigint): boolean {
   const { voters, learners, votersOutgoing } = confState;
   return voters.includes(id) || learners.includes(id) || votersOutgoing.includes(id);
 }

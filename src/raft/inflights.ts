@@ -1,4 +1,4 @@
-import { assert } from "../base/index.ts";
+import { assert } from "../platform/base/index.ts";
 
 export interface InflightsLimits {
   readonly inflightMessagesMax: number;
@@ -10,8 +10,8 @@ export interface InflightsLimits {
 const slotNumbers = 2;
 
 /**
- * Last indexes and sizes of the appends sent to a follower and not yet acknowledged, oldest first: a ring that grows up to
- * the limit.
+ * Last indexes and sizes of the appends sent to a follower and not yet acknowledged, oldest first: a ring that grows up
+ * to the limit.
  */
 export class Inflights {
   readonly #limits: InflightsLimits;
@@ -47,12 +47,12 @@ export class Inflights {
     this.#bytes += bytes;
   }
 
-  /** Forgets every message whose entries all lie at or below `index`. */
+  /** Frees every message whose entries are all at or below `index`. */
   freeUpTo(index: number): void {
     while (this.#count > 0 && this.#ring[this.#start * slotNumbers]! <= index) this.#freeFirst();
   }
 
-  /** Forgets just enough of the oldest appends to let one more through. */
+  /** Frees just enough of the oldest appends to let one more through. */
   makeRoom(): void {
     while (this.full) this.#freeFirst();
   }

@@ -40,7 +40,9 @@ export function stepLeader(core: Core, leader: LeaderState, message: Message): v
   }
 }
 
-/** Finds the next place where the logs may agree, skipping whole terms of either log (raft paper 5.3, last paragraphs). */
+/**
+ * Finds the next place where the logs may agree, skipping whole terms of either log (raft paper 5.3, last paragraphs).
+ */
 function handleRejection(core: Core, progress: Progress, message: Message): void {
   const { from, index, rejectHint, logTerm } = message;
   const hint = logTerm > 0 ? core.log.lastIndexUpToTerm(rejectHint, logTerm) : rejectHint;
@@ -52,15 +54,15 @@ function handleRejection(core: Core, progress: Progress, message: Message): void
 function handleAcknowledgement(
   core: Core,
   leader: LeaderState,
-  answer: { readonly progress: Progress; readonly message: Message },
+  response: { readonly progress: Progress; readonly message: Message },
 ): void {
-  const { progress } = answer;
-  const { from, index } = answer.message;
+  const { progress } = response;
+  const { from, index } = response.message;
   if (index > core.log.lastIndex) return;
   const wasPaused = progress.paused;
   const probed = progress.state.kind === "probe" && progress.match === index;
   if (!progress.maybeUpdate(index) && !probed) return;
-  moveOn(core, progress, index);
+  advanceProgress(core, progress, index);
   maybeCommit(core, leader);
   // A paused follower may also have missed a new commit index.
   if (wasPaused || progress.next <= core.log.lastIndex) leader.broadcastDue = true;
@@ -69,15 +71,15 @@ function handleAcknowledgement(
   }
 }
 
-/** Replicates without waiting to a follower that answered a probe, or has caught up with the log by a snapshot. */
-function moveOn(core: Core, progress: Progress, index: number): void {
+/** Switches a follower to the replicate state once it has acknowledged a probe or caught up through a snapshot. */
+function advanceProgress(core: Core, progress: Progress, index: number): void {
   const { state } = progress;
   switch (state.kind) {
     case "probe":
       progress.becomeReplicate();
       return;
     case "snapshot":
-      // The index of the snapshot does not matter, only that the log can go on from there.
+      // The index of the snapshot does not matter, only that the log can continue from there.
       if (progress.match + 1 >= core.log.firstIndex) progress.becomeReplicate();
       return;
     case "replicate":
@@ -89,10 +91,10 @@ function moveOn(core: Core, progress: Progress, index: number): void {
 function handleHeartbeatResponse(
   core: Core,
   leader: LeaderState,
-  answer: { readonly progress: Progress; readonly message: Message },
+  response: { readonly progress: Progress; readonly message: Message },
 ): void {
-  const { progress } = answer;
-  const { from, context } = answer.message;
+  const { progress } = response;
+  const { from, context } = response.message;
   progress.recentActive = true;
   progress.resumeProbe();
   // All appends of a full window may have been lost: let one more through to find out.
@@ -105,7 +107,7 @@ function handleHeartbeatResponse(
   }
 }
 
-/** Raft thesis 3.10: bring the target up to date, then tell it to campaign at once. */
+/** Raft thesis 3.10: bring the target up to date, then make it campaign at once. */
 export function transferLeadership(core: Core, leader: LeaderState, target: bigint): void {
   const progress = leader.progress.get(target);
   if (progress === undefined || core.membership.learners.has(target)) return;
@@ -141,23 +143,20 @@ export function tickLeader(core: Core, leader: LeaderState): void {
   }
 }
 
-/** Whether a quorum was heard since the last call (raft thesis 6.2). Starts the next round. */
+/** Whether a quorum was active since the last call (raft thesis 6.2). Starts the next round. */
 function quorumActive(core: Core, leader: LeaderState): boolean {
-  const vote = quorumVote(
-    core.membership,
-    (id) => id === core.id || leader.progress.get(id)?.recentActive === true,
-  );
+  const vote = quorumVote(core.membership, (id) => id === core.id || leader.progress.get(id)?.recentActive === true);
   for (const [id, progress] of leader.progress) progress.recentActive = id === core.id;
   return vote === "won";
 }
 
-/** The transport could not send to the follower: appends sent ahead are probably lost. */
+/** The transport could not send to the follower: inflight appends are probably lost. */
 export function followerUnreachable(leader: LeaderState, id: bigint): void {
   const progress = leader.progress.get(id);
   if (progress?.state.kind === "replicate") progress.becomeProbe();
 }
 
-/** The transport has delivered a snapshot, or failed to. Probing starts when the follower is next heard. */
+/** The transport has delivered a snapshot, or failed to. Probing starts when the follower next responds. */
 export function snapshotSent(leader: LeaderState, id: bigint, ok: boolean): void {
   const progress = leader.progress.get(id);
   if (progress?.state.kind !== "snapshot") return;

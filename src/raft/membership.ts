@@ -1,12 +1,12 @@
 // The cluster's configuration as an immutable value. While a change of several voters is under way the configuration is
 // joint (raft thesis 4.3): decisions need a majority of the incoming and of the outgoing voters.
 
-import { assert } from "../base/index.ts";
+import { assert } from "../platform/base/index.ts";
 import type { ConfState } from "./types.ts";
 
 /**
- * Invariants: learners are disjoint from both voter sets; learnersNext is a subset of votersOutgoing; learnersNext is empty
- * and autoLeave false unless the configuration is joint.
+ * Invariants: learners are disjoint from both voter sets; learnersNext is a subset of votersOutgoing; learnersNext is
+ * empty and autoLeave false unless the configuration is joint.
  */
 export interface Membership {
   readonly voters: ReadonlySet<bigint>;
@@ -28,16 +28,14 @@ export function isMember(membership: Membership, id: bigint): boolean {
   return isVoter(membership, id) || membership.learners.has(id);
 }
 
-/** Ascending, so that messages leave in the same order on every run. */
+/** Ascending, so that messages are sent in the same order on every run. */
 export function votersOf(membership: Membership): bigint[] {
   return sorted(new Set([...membership.voters, ...membership.votersOutgoing]));
 }
 
 /** Voters and learners, ascending. */
 export function membersOf(membership: Membership): bigint[] {
-  return sorted(
-    new Set([...membership.voters, ...membership.votersOutgoing, ...membership.learners]),
-  );
+  return sorted(new Set([...membership.voters, ...membership.votersOutgoing, ...membership.learners]));
 }
 
 export function membershipFrom(state: ConfState): Membership {

@@ -21,7 +21,7 @@ export type DropReason =
 export type ProposeResult =
   /** In this leader's log. It is committed once an entry with this term is committed at this index. */
   | { readonly kind: "accepted"; readonly index: number; readonly term: number }
-  /** Sent to the leader, which may still drop it: the proposer needs a time limit of its own. */
+  /** Sent to the leader, which may still drop it: the proposer needs its own timeout. */
   | { readonly kind: "forwarded"; readonly to: bigint }
   /** Nothing happened; the caller may try again. */
   | { readonly kind: "dropped"; readonly reason: DropReason };
@@ -52,23 +52,18 @@ export function proposeHere(core: Core, proposal: ProposedEntry): ProposeResult 
   if (role.kind === "leader") return proposeAsLeader(core, role, proposal);
   if (role.kind !== "follower" || role.leader === noMember) return drops.noLeader;
   const { type, data } = proposal;
-  core.send({
-    type: MessageType.prop,
-    to: role.leader,
-    term: 0,
-    entries: [{ term: 0, index: 0, type, data }],
-  });
+  core.send({ type: MessageType.prop, to: role.leader, term: 0, entries: [{ term: 0, index: 0, type, data }] });
   return { kind: "forwarded", to: role.leader };
 }
 
-/** Appends to the leader's log; followers are sent the entry at the end of the turn, together with others. */
+/** Appends to the leader's log; followers are sent the entry at the next Ready, batched with others. */
 function proposeAsLeader(core: Core, leader: LeaderState, proposal: ProposedEntry): ProposeResult {
   const { type, data } = proposal;
   if (!leader.progress.has(core.id)) return drops.removed;
   if (leader.transferee !== noMember) return drops.transferring;
   if (type !== EntryType.normal) {
-    const refusal = confChangeRefusal(core, leader, proposal.isLeaveJoint);
-    if (refusal !== undefined) return drops[refusal];
+    const rejection = confChangeRejection(core, leader, proposal.isLeaveJoint);
+    if (rejection !== undefined) return drops[rejection];
   }
   const bytes = leader.uncommittedBytes + data.length;
   // A single proposal larger than the limit passes when nothing else is uncommitted; empty ones always do.
@@ -84,7 +79,10 @@ function proposeAsLeader(core: Core, leader: LeaderState, proposal: ProposedEntr
   return { kind: "accepted", index, term };
 }
 
-/** Takes a proposal forwarded by a follower. A configuration change not allowed now becomes an empty entry, as in etcd. */
+/**
+ * Handles a proposal forwarded by a follower. A configuration change not allowed now becomes an empty entry, as in
+ * etcd.
+ */
 export function proposeForwarded(
   core: Core,
   leader: LeaderState,
@@ -92,7 +90,7 @@ export function proposeForwarded(
 ): void {
   for (const { type, data } of entries) {
     const isLeaveJoint = type === EntryType.confChangeV2 && core.settings.isLeaveJoint(data);
-    if (type !== EntryType.normal && confChangeRefusal(core, leader, isLeaveJoint) !== undefined) {
+    if (type !== EntryType.normal && confChangeRejection(core, leader, isLeaveJoint) !== undefined) {
       core.info("ignoring a configuration change: one is pending, or it does not fit");
       proposeAsLeader(core, leader, normal(emptyData));
     } else {
@@ -125,7 +123,7 @@ export function normal(data: Buffer): ProposedEntry {
 }
 
 /** At most one change is in the log but not applied: two could produce disjoint majorities (raft thesis 4.1). */
-function confChangeRefusal(
+function confChangeRejection(
   core: Core,
   leader: LeaderState,
   isLeaveJoint: boolean,

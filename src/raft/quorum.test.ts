@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fc } from "../base/testing/fast-check.ts";
+import { fc } from "../platform/base/testing/fast-check.ts";
 import { membershipFrom } from "./membership.ts";
 import { majorityIndex, majorityVote, quorumIndex, quorumVote } from "./quorum.ts";
 import { emptyConfState } from "./types.ts";
@@ -46,11 +46,7 @@ test("the quorum index is the highest that more than half of the voters have rea
 test("a joint configuration commits what both halves commit", () => {
   fc.assert(
     fc.property(idSets, idSets, matches, (incoming, outgoing, stored) => {
-      const membership = membershipFrom({
-        ...emptyConfState,
-        voters: incoming,
-        votersOutgoing: outgoing,
-      });
+      const membership = membershipFrom({ ...emptyConfState, voters: incoming, votersOutgoing: outgoing });
       const matchOf = (id: bigint): number => stored[Number(id)]!;
       const halves = [incoming, outgoing].map((ids) => majorityIndex(new Set(ids), matchOf));
       assert.equal(quorumIndex(membership, matchOf), Math.min(...halves));
@@ -72,11 +68,11 @@ test("a vote is won by more than half, lost when that is out of reach, and open 
     ["yynn?", "pending"],
     ["yyynn", "won"],
   ] as const) {
-    const answers = new Map([
+    const responses = new Map([
       ["y", true],
       ["n", false],
     ]);
-    const result = majorityVote(voters(votes.length), (id) => answers.get(votes[Number(id) - 1]!));
+    const result = majorityVote(voters(votes.length), (id) => responses.get(votes[Number(id) - 1]!));
     assert.equal(result, expected, votes);
   }
 });

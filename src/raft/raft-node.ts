@@ -1,4 +1,4 @@
-import { assert } from "../base/index.ts";
+import { assert } from "../platform/base/index.ts";
 import { hup } from "./campaign.ts";
 import { asConfChangeV2, leavesJoint } from "./conf-change.ts";
 import { Core } from "./core.ts";
@@ -9,7 +9,7 @@ import { type RaftOptions, settingsFrom } from "./options.ts";
 import { type PersistedState, restoreLog } from "./persisted-state.ts";
 import { maybeLeaveJoint, normal, type ProposeResult, proposeHere } from "./proposals.ts";
 import { requestRead } from "./reads.ts";
-import { type Ready, ReadyMaker } from "./ready.ts";
+import { type Ready, ReadyBuilder } from "./ready.ts";
 import { applyConfChange } from "./reconfigure.ts";
 import { maybeCommit } from "./replication.ts";
 import { type RaftStatus, statusOf } from "./status.ts";
@@ -30,19 +30,19 @@ import {
 export type ReadIndexResult =
   /** A read state with this context follows, unless leadership is lost first. */
   | "queued"
-  /** Sent to the leader. The request or its answer may get lost: the reader needs a time limit of its own. */
+  /** Sent to the leader. The request or its response may be lost: the reader needs its own timeout. */
   | "forwarded"
   /** No leader is known, or too many reads are waiting. */
   | "dropped";
 
 /**
- * One member's consensus: inputs in (`tick`, `step`, `propose` ...), decisions out (`ready`). Synchronous, without IO, clock or
- * randomness of its own. After any number of inputs the caller takes `ready()` while `hasReady()`; `Ready` describes what the
- * caller must do with it.
+ * One member's consensus: inputs in (`tick`, `step`, `propose` ...), decisions out (`ready`). Synchronous, without IO,
+ * clock or randomness of its own. After any number of inputs the caller takes `ready()` while `hasReady()`; `Ready`
+ * describes what the caller must do with it.
  */
 export class RaftNode {
   readonly #core: Core;
-  readonly #readies: ReadyMaker;
+  readonly #readies: ReadyBuilder;
 
   /**
    * @throws {RangeError} If an option is out of its range.
@@ -56,7 +56,7 @@ export class RaftNode {
       membership: membershipFrom(from.confState),
     });
     this.#core.snapshot = from.snapshot;
-    this.#readies = new ReadyMaker(this.#core, from.hardState);
+    this.#readies = new ReadyBuilder(this.#core, from.hardState);
   }
 
   get id(): bigint {
@@ -94,8 +94,8 @@ export class RaftNode {
   }
 
   /**
-   * Some followers were not told the commit index yet and do not wait for it. They learn it with the next append, heartbeat,
-   * or `tellCommit`.
+   * Some followers have not been sent the commit index yet and do not wait for it. They learn it with the next append,
+   * heartbeat, or `sendCommit`.
    */
   get owesCommit(): boolean {
     const { role } = this.#core;
@@ -136,7 +136,7 @@ export class RaftNode {
   }
 
   /**
-   * Takes a message from another member. Malformed ones are dropped.
+   * Handles a message from another member. Malformed ones are dropped.
    * @throws {RaftError} If the message proves that committed entries were lost; the member must stop.
    */
   step(message: ReceivedMessage): void {
@@ -155,7 +155,9 @@ export class RaftNode {
     return proposeHere(this.#core, { type, data: encoded, isLeaveJoint });
   }
 
-  /** Asks for the index at which a linearizable read may be served; `context` names the request in the read state. */
+  /**
+   * Requests the index at which a linearizable read may be served; `context` identifies the request in the read state.
+   */
   readIndex(context: Buffer): ReadIndexResult {
     const { role } = this.#core;
     if (role.kind === "leader") {
@@ -172,7 +174,9 @@ export class RaftNode {
     return "forwarded";
   }
 
-  /** Asks the leader, on any member, to transfer leadership to the voter `target`. May fail silently: watch the leader. */
+  /**
+   * Asks the leader, on any member, to transfer leadership to the voter `target`. May fail silently: watch the leader.
+   */
   transferLeader(target: bigint): void {
     const core = this.#core;
     const { role } = core;
@@ -180,8 +184,8 @@ export class RaftNode {
     else if (role.kind === "follower") forwardTransfer(core, role, target);
   }
 
-  /** Tells all followers the commit index with the next Ready. */
-  tellCommit(): void {
+  /** Sends the commit index to all followers with the next Ready. */
+  sendCommit(): void {
     const { role } = this.#core;
     if (role.kind !== "leader") return;
     role.commitDue = true;
@@ -200,9 +204,9 @@ export class RaftNode {
   }
 
   /**
-   * Puts a committed configuration change into force; called when its entry is applied, before `applied`. A change that
-   * the state machine refuses is passed with nodeId 0n, which has no effect.
-   * @throws {RaftError} `invalidConfChange` if the change does not fit the configuration.
+   * Applies a committed configuration change; called when its entry is applied, before `applied`. A change that
+   * the state machine rejects is passed with nodeId 0n, which has no effect.
+   * @throws {RaftError} `invalidConfChange` if the change is invalid for the configuration.
    */
   applyConfChange(change: ConfChange | ConfChangeV2): ConfState {
     return applyConfChange(this.#core, change);
@@ -236,7 +240,9 @@ export class RaftNode {
     if (own?.maybeUpdate(log.durable)) maybeCommit(this.#core, role);
   }
 
-  /** Everything handed out as committed up to `index` has been applied. Makes room for more: `hasReady` may become true. */
+  /**
+   * Everything handed out as committed up to `index` has been applied. Makes room for more: `hasReady` may become true.
+   */
   applied(index: number): void {
     this.#core.log.appliedTo(index);
     if (this.#core.role.kind === "leader") maybeLeaveJoint(this.#core, this.#core.role);
@@ -251,7 +257,9 @@ export class RaftNode {
     return confStateOf(this.#core.membership);
   }
 
-  /** Makes `snapshot` the one to send to followers that the log cannot serve. Its index must be applied and in the log. */
+  /**
+   * Makes `snapshot` the one to send to followers that the log cannot serve. Its index must be applied and in the log.
+   */
   recordSnapshot(snapshot: Snapshot): void {
     const { index, term } = snapshot.metadata;
     assert(index <= this.#core.log.applying, "a snapshot holds only what was applied");
@@ -259,7 +267,7 @@ export class RaftNode {
     this.#core.snapshot = snapshot;
   }
 
-  /** Forgets the entries up to `index`, which must be applied and covered by the recorded snapshot. */
+  /** Discards the entries up to `index`, which must be applied and covered by the recorded snapshot. */
   compact(index: number): void {
     const covered = this.#core.snapshot?.metadata.index ?? 0;
     assert(index <= covered, "compacted entries are covered by the recorded snapshot");
@@ -271,7 +279,7 @@ export class RaftNode {
     return this.#core.log.term(index);
   }
 
-  /** Entries lo <= index < hi, cut after `bytesMax` but never before the first. Bounds must lie in the log. */
+  /** Entries lo <= index < hi, limited to `bytesMax` but at least one. Bounds must be within the log. */
   entries(lo: number, hi: number, bytesMax: number): readonly Entry[] {
     return this.#core.log.slice(lo, hi, bytesMax);
   }

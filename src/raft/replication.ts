@@ -21,14 +21,14 @@ export function broadcastAppend(core: Core, leader: LeaderState): void {
   leader.commitOwed = false;
   for (const [to, progress] of leader.progress) {
     if (to === core.id) continue;
-    const isTold = toAll || waitsForCommit(leader, progress);
-    sendOutstanding(core, { to, progress, evenIfEmpty: isTold && commitIsNews(core, progress) });
-    if (!isTold && !progress.paused && commitIsNews(core, progress)) leader.commitOwed = true;
+    const sendsCommit = toAll || waitsForCommit(leader, progress);
+    sendOutstanding(core, { to, progress, evenIfEmpty: sendsCommit && hasUnsentCommit(core, progress) });
+    if (!sendsCommit && !progress.paused && hasUnsentCommit(core, progress)) leader.commitOwed = true;
   }
 }
 
 /** The follower has entries that it does not know to be committed. */
-function commitIsNews(core: Core, progress: Progress): boolean {
+function hasUnsentCommit(core: Core, progress: Progress): boolean {
   return Math.min(core.log.committed, progress.next - 1) > progress.sentCommit;
 }
 
@@ -62,24 +62,15 @@ export function maybeSendAppend(core: Core, target: AppendTarget): boolean {
   if (prevTerm === undefined) return maybeSendSnapshot(core, to, progress);
   const hasEntries = progress.next <= log.lastIndex;
   if (!hasEntries && !target.evenIfEmpty) return false;
-  const entries = hasEntries
-    ? log.slice(progress.next, log.lastIndex + 1, core.settings.messageBytesMax)
-    : [];
+  const entries = hasEntries ? log.slice(progress.next, log.lastIndex + 1, core.settings.messageBytesMax) : [];
   const lastIndex = prevIndex + entries.length;
   const sent = hasEntries ? { lastIndex, bytes: bytesOf(entries) } : undefined;
   progress.appendSent(sent, Math.min(log.committed, lastIndex));
-  core.send({
-    type: MessageType.app,
-    to,
-    index: prevIndex,
-    logTerm: prevTerm,
-    entries,
-    commit: log.committed,
-  });
+  core.send({ type: MessageType.app, to, index: prevIndex, logTerm: prevTerm, entries, commit: log.committed });
   return true;
 }
 
-/** Not sent to a silent member, nor while no snapshot reaches the start of the log. */
+/** No snapshot is sent to an inactive member, or while the newest snapshot is older than the start of the log. */
 function maybeSendSnapshot(core: Core, to: bigint, progress: Progress): boolean {
   const { snapshot } = core;
   if (!progress.recentActive || snapshot === undefined) return false;
@@ -91,8 +82,8 @@ function maybeSendSnapshot(core: Core, to: bigint, progress: Progress): boolean 
 }
 
 /**
- * Commits what a quorum has stored, if it is of this term: an entry of an earlier term is committed only through a later one
- * of this term (raft paper 5.4.2). Returns true if the commit index moved.
+ * Commits what a quorum has stored, if it is of this term: an entry of an earlier term is committed only through a
+ * later one of this term (raft paper 5.4.2). Returns true if the commit index moved.
  */
 export function maybeCommit(core: Core, leader: LeaderState): boolean {
   const index = quorumIndex(core.membership, (id) => leader.progress.get(id)?.match ?? 0);

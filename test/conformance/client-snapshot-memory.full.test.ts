@@ -1,20 +1,20 @@
-// Memory used by clients' snapshots: pages that were read and chunks that were made, until they are freed. It is counted, not measured,
-// with a store that is generated while it is read, so that it may have any size.
+// Memory used by clients' snapshots: pages that were read and chunks that were made, until they are freed. It is
+// counted, not measured, with a store that is generated while it is read, so that it may have any size.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type ClientHttp2Stream, connect } from "node:http2";
 import { type AddressInfo, createServer } from "node:net";
 import { type TestContext, test } from "node:test";
-import { grpcMethods } from "../../src/api/grpc-methods.ts";
-import { snapshotMethod } from "../../src/api/snapshot.ts";
-import { openGate } from "../../src/api/testing/raw-call.ts";
-import type { BackendSnapshot, BucketEntry } from "../../src/backend/index.ts";
-import { RealClock } from "../../src/host/index.ts";
-import { writeKeyValue } from "../../src/mvcc/key-value.ts";
-import { pageKey, recordHeaderBytes, writeRecordHeader } from "../../src/mvcc/page.ts";
-import { clientSnapshotsMax } from "../../src/server/index.ts";
-import { ClientSnapshots } from "../../src/server/snapshots/client-snapshots.ts";
-import { confState, openLive } from "../../src/server/testing/random-state.ts";
+import { RealClock } from "../../src/platform/host/index.ts";
+import { grpcMethods } from "../../src/server/api/grpc-methods.ts";
+import { snapshotMethod } from "../../src/server/api/snapshot.ts";
+import { openGate } from "../../src/server/api/testing/raw-call.ts";
+import { clientSnapshotsMax } from "../../src/server/core/index.ts";
+import { ClientSnapshots } from "../../src/server/core/snapshots/client-snapshots.ts";
+import { confState, openLive } from "../../src/server/core/testing/random-state.ts";
+import type { BackendSnapshot, BucketEntry } from "../../src/store/backend/index.ts";
+import { writeKeyValue } from "../../src/store/mvcc/key-value.ts";
+import { pageKey, recordHeaderBytes, writeRecordHeader } from "../../src/store/mvcc/page.ts";
 import { createGrpcServer } from "../../src/wire/grpc/index.ts";
 import { services } from "../../src/wire/protobuf/index.ts";
 
@@ -62,15 +62,14 @@ function page(firstRevision: number): BucketEntry {
   return { key: pageKey({ main: firstRevision, sub: 0 }), value: own };
 }
 
-function madeUpStore(storeBytes: number, live: LiveBytes): BackendSnapshot {
+function syntheticStore(storeBytes: number, live: LiveBytes): BackendSnapshot {
   return {
     consistentIndex: { index: 9, term: 1 },
     async *entries(bucket) {
       if (bucket !== "key") return;
       for (let revision = 2; (revision - 2) * valueBytes < storeBytes; ) {
         const chunk: BucketEntry[] = [];
-        for (let n = 0; n < pagesOfChunk; n++, revision += recordsOfPage)
-          chunk.push(page(revision));
+        for (let n = 0; n < pagesOfChunk; n++, revision += recordsOfPage) chunk.push(page(revision));
         live.hold(chunk.map(({ value }) => value.buffer));
         yield chunk;
       }
@@ -83,7 +82,7 @@ function madeUpStore(storeBytes: number, live: LiveBytes): BackendSnapshot {
 async function serve(t: TestContext, storeBytes: number, live: LiveBytes): Promise<string> {
   const clock = new RealClock();
   const { live: state } = await openLive();
-  state.backend.snapshot = () => Promise.resolve(madeUpStore(storeBytes, live));
+  state.backend.snapshot = () => Promise.resolve(syntheticStore(storeBytes, live));
   const snapshots = new ClientSnapshots({ state, raft: { confState, lastIndex: 0 }, clock });
   const open = (): ReturnType<ClientSnapshots["open"]> => {
     const snapshot = snapshots.open();
@@ -94,11 +93,7 @@ async function serve(t: TestContext, storeBytes: number, live: LiveBytes): Promi
         yield chunk;
       }
     }
-    return {
-      prepare: () => snapshot.prepare(),
-      chunks: counted,
-      close: () => snapshot.close(),
-    };
+    return { prepare: () => snapshot.prepare(), chunks: counted, close: () => snapshot.close() };
   };
   const server = createGrpcServer({ clock, logger: silent, maxReceiveBytes: 1_000 });
   const member = { storageVersion: "3.7.0", snapshots: { open } };
@@ -128,7 +123,7 @@ async function bytesOf(stream: ClientHttp2Stream): Promise<number> {
 }
 
 /** The maximum while all allowed snapshots are taken: some as fast as possible, others not read at first. */
-async function highestOf(t: TestContext, storeBytes: number): Promise<number> {
+async function measurePeakBytes(t: TestContext, storeBytes: number): Promise<number> {
   const live = new LiveBytes();
   const url = await serve(t, storeBytes, live);
   const streams = Array.from({ length: clientSnapshotsMax }, () => begin(t, url));
@@ -140,14 +135,11 @@ async function highestOf(t: TestContext, storeBytes: number): Promise<number> {
 }
 
 test("four snapshots at once use a few megabytes, whether the store is large or small", async (t) => {
-  const small = await highestOf(t, 24 << 20);
-  const large = await highestOf(t, 96 << 20);
+  const small = await measurePeakBytes(t, 24 << 20);
+  const large = await measurePeakBytes(t, 96 << 20);
   assert.ok(large <= memoryBytesMax, `${large} bytes were held`);
   // The order of events may double it; the store is four times as large.
-  assert.ok(
-    large <= 2 * small,
-    `${small} bytes were held of the small store, ${large} of the large`,
-  );
+  assert.ok(large <= 2 * small, `${small} bytes were held of the small store, ${large} of the large`);
 });
 
 test("four snapshots that nobody reads use no more than their queues", async (t) => {
@@ -156,7 +148,7 @@ test("four snapshots that nobody reads use no more than their queues", async (t)
   const streams = Array.from({ length: clientSnapshotsMax }, () => begin(t, url));
   await Promise.all(streams.map((stream) => once(stream, "response")));
   let highest = -1;
-  // Until nothing more arrives for as many turns of the event loop as it takes to read a part of the store.
+  // Until nothing more arrives for as many event loop iterations as it takes to read a part of the store.
   while (live.highest > highest) {
     highest = live.highest;
     for (let turn = 0; turn < 500; turn++) await new Promise((resolve) => setImmediate(resolve));

@@ -1,34 +1,27 @@
-// Snapshots that clients take: the same file as upstream etcd's, except for the differences below; upstream tools and upstream etcd accept
-// it.
+// Snapshots that clients take: the same file as upstream etcd's, except for the differences below; upstream tools and
+// upstream etcd accept it.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Client, credentials, status } from "@grpc/grpc-js";
-import { type BoltFile, openBolt } from "../../src/backend/bolt/index.ts";
-import { clientSnapshotsMax } from "../../src/server/index.ts";
+import { clientSnapshotsMax } from "../../src/server/core/index.ts";
+import { type BoltFile, openBolt } from "../../src/store/backend/bolt/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import {
-  officialEtcdctl,
-  officialMinor,
-  officialSnapshotTool,
-  requireOfficial,
-  startOfficialEtcd,
-} from "../official.ts";
 import { runCommand } from "../support/command.ts";
 import { GrpcClient } from "../support/grpc-client.ts";
 import { onBoth, startPair, stopPair } from "../support/pair.ts";
 import { TestServer } from "../support/server.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
+import {
+  requireUpstream,
+  startUpstreamEtcd,
+  upstreamEtcdctl,
+  upstreamMinor,
+  upstreamSnapshotTool,
+} from "../support/upstream.ts";
 
-const {
-  CompactionRequest,
-  DeleteRangeRequest,
-  LeaseGrantRequest,
-  PutRequest,
-  RequestOp,
-  TxnRequest,
-} = etcdserverpb;
+const { CompactionRequest, DeleteRangeRequest, LeaseGrantRequest, PutRequest, RequestOp, TxnRequest } = etcdserverpb;
 const { Compact, DeleteRange, Put, Txn } = services["etcdserverpb.KV"];
 const { LeaseGrant } = services["etcdserverpb.Lease"];
 const { HashKV, Snapshot } = services["etcdserverpb.Maintenance"];
@@ -51,7 +44,7 @@ async function fill(server: TestServer): Promise<void> {
 
 async function save(server: TestServer, path: string): Promise<void> {
   const args = [`--endpoints=${server.endpoint}`, "snapshot", "save", path];
-  const { exit, stderr } = await runCommand(officialEtcdctl, args, { env });
+  const { exit, stderr } = await runCommand(upstreamEtcdctl, args, { env });
   assert.equal(exit, 0, stderr);
 }
 
@@ -64,21 +57,20 @@ interface Status {
 
 async function statusOf(path: string): Promise<Status> {
   const args = ["snapshot", "status", path, "-w", "json"];
-  const { stdout, exit, stderr } = await runCommand(officialSnapshotTool, args, { env });
+  const { stdout, exit, stderr } = await runCommand(upstreamSnapshotTool, args, { env });
   assert.equal(exit, 0, stderr);
   return JSON.parse(stdout) as Status;
 }
 
 async function open(path: string): Promise<BoltFile> {
   const bytes = await readFile(path);
-  const read = (offset: number, length: number) =>
-    Promise.resolve(bytes.subarray(offset, offset + length));
+  const read = (offset: number, length: number) => Promise.resolve(bytes.subarray(offset, offset + length));
   return openBolt({ sizeBytes: bytes.length, read });
 }
 
 type Content = Record<string, Record<string, string>>;
 
-/** Every bucket's pairs, keys and values as hex. */
+/** Every bucket's entries, with values as hex. */
 async function contentOf(path: string): Promise<Content> {
   const file = await open(path);
   const content: Content = {};
@@ -92,11 +84,11 @@ async function contentOf(path: string): Promise<Content> {
   return content;
 }
 
-/** Pairs that differ, as `bucket/key`. */
-function differences(ours: Content, theirs: Content): string[] {
+/** Entries that differ, as `bucket/key`. */
+function differences(appliance: Content, theirs: Content): string[] {
   const found: string[] = [];
-  for (const bucket of new Set([...Object.keys(ours), ...Object.keys(theirs)])) {
-    const [own, other] = [ours[bucket] ?? {}, theirs[bucket] ?? {}];
+  for (const bucket of new Set([...Object.keys(appliance), ...Object.keys(theirs)])) {
+    const [own, other] = [appliance[bucket] ?? {}, theirs[bucket] ?? {}];
     for (const key of new Set([...Object.keys(own), ...Object.keys(other)])) {
       if (own[key] !== other[key]) found.push(`${bucket}/${key}`);
     }
@@ -112,8 +104,8 @@ const differencesTo: Readonly<Record<number, readonly string[]>> = {
 };
 
 test("after the same requests the file is upstream etcd's, and upstream tools report the same", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  if (requireOfficial(t, "etcdctl") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));
   await onBoth(pair, fill);
@@ -123,67 +115,59 @@ test("after the same requests the file is upstream etcd's, and upstream tools re
     await save(server, path);
     return { content: await contentOf(path), status: await statusOf(path) };
   });
-  const { subject, official } = saved;
-  const isSame = pair.subject.kind === "official" || officialMinor() === 7;
-  const expected = isSame ? [] : differencesTo[officialMinor()];
-  assert.deepEqual(differences(subject.content, official.content), expected);
-  assert.equal(subject.status.revision, official.status.revision);
+  const { subject, upstream } = saved;
+  const isSame = pair.subject.kind === "upstream" || upstreamMinor() === 7;
+  const expected = isSame ? [] : differencesTo[upstreamMinor()];
+  assert.deepEqual(differences(subject.content, upstream.content), expected);
+  assert.equal(subject.status.revision, upstream.status.revision);
   if (!isSame) return;
-  // The hash covers all pairs of all buckets, so it can only be the same if they are.
-  assert.deepEqual(
-    [subject.status.hash, subject.status.totalKey],
-    [official.status.hash, official.status.totalKey],
-  );
+  // The hash covers all entries of all buckets, so it can only be the same if they are.
+  assert.deepEqual([subject.status.hash, subject.status.totalKey], [upstream.status.hash, upstream.status.totalKey]);
 });
 
-async function startOurs(t: TestContext): Promise<TestServer> {
-  const server = await TestServer.start("ours");
+async function startAppliance(t: TestContext): Promise<TestServer> {
+  const server = await TestServer.start("appliance");
   t.after(() => server.stop());
   return server;
 }
 
 async function hashOf(endpoint: string): Promise<unknown> {
   const client = new GrpcClient(endpoint);
-  const answer = await client.call(HashKV, etcdserverpb.HashKVRequest.create());
+  const response = await client.call(HashKV, etcdserverpb.HashKVRequest.create());
   client.close();
-  assert.ok("message" in answer, JSON.stringify(answer));
-  const { hash, compactRevision } = answer.message as Record<string, unknown>;
+  assert.ok("message" in response, JSON.stringify(response));
+  const { hash, compactRevision } = response.message as Record<string, unknown>;
   return { hash, compactRevision };
 }
 
 test("upstream etcd verifies and restores the file, and has the same hash", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
-  if (requireOfficial(t, "etcdctl") === undefined) return;
-  const server = await startOurs(t);
+  if (requireUpstream(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcdctl") === undefined) return;
+  const server = await startAppliance(t);
   await fill(server);
   const dir = await temporaryDirectory(t);
   const path = join(dir, "saved.db");
   await save(server, path);
   const dataDir = join(dir, "restored");
   const args = ["snapshot", "restore", path, "--data-dir", dataDir];
-  const { exit, stderr } = await runCommand(officialSnapshotTool, args, { env });
+  const { exit, stderr } = await runCommand(upstreamSnapshotTool, args, { env });
   assert.equal(exit, 0, stderr);
-  const official = await startOfficialEtcd(t, ["--data-dir", dataDir]);
-  assert.deepEqual(
-    await hashOf(official.clientUrl.replace("http://", "")),
-    await hashOf(server.endpoint),
-  );
+  const upstream = await startUpstreamEtcd(t, ["--data-dir", dataDir]);
+  assert.deepEqual(await hashOf(upstream.clientUrl.replace("http://", "")), await hashOf(server.endpoint));
 });
 
 test("a file taken during writes is of one revision, and complete up to it", async (t) => {
-  if (requireOfficial(t, "etcdctl") === undefined) return;
-  const server = await startOurs(t);
+  if (requireUpstream(t, "etcdctl") === undefined) return;
+  const server = await startAppliance(t);
   const client = new GrpcClient(server.endpoint);
   let isSaving = true;
   const requestPut = (n: number, key: string) => ({
     requestPut: PutRequest.create({ key: Buffer.from(key), value: Buffer.alloc(3_000, n) }),
   });
-  /** Each transaction puts two pairs in one revision. */
+  /** Each transaction puts two keys in one revision. */
   const writer = async (lane: number): Promise<void> => {
     for (let n = 0; isSaving; n++) {
-      const success = [requestPut(n, `a ${lane}`), requestPut(n, `b ${n % 200}`)].map((op) =>
-        RequestOp.create(op),
-      );
+      const success = [requestPut(n, `a ${lane}`), requestPut(n, `b ${n % 200}`)].map((op) => RequestOp.create(op));
       await client.call(Txn, TxnRequest.create({ success }));
     }
   };
@@ -212,7 +196,7 @@ async function endedSnapshots(server: TestServer): Promise<number> {
 }
 
 test("snapshots of clients that disconnect are aborted at once", async (t) => {
-  const server = await startOurs(t);
+  const server = await startAppliance(t);
   const filler = new GrpcClient(server.endpoint);
   for (let n = 0; n < 40; n++) {
     const put = { key: Buffer.from(`key ${n}`), value: Buffer.alloc(1_000_000, n) };

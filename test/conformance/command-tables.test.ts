@@ -1,42 +1,42 @@
-// Compares the commands and flags of upstream etcdctl and etcdutl 3.4 to 3.6 with the tables from which the appliance's programs, their
-// help and their completions are made.
+// Compares the commands and flags of upstream etcdctl and etcdutl 3.4 to 3.6 with the tables from which the appliance's
+// programs, their help and their completions are made.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { type Command, commandPath, flagsOf } from "../../src/cli/command.ts";
-import { type Flag, initialValue, parseFlagValue } from "../../src/cli/flag.ts";
-import { etcdctl } from "../../src/ctl/commands.ts";
-import { etcdutl } from "../../src/utl/commands.ts";
+import { etcdctl } from "../../src/bin/etcdctl/commands.ts";
+import { etcdutl } from "../../src/bin/etcdutl/commands.ts";
+import { type Command, commandPath, flagsOf } from "../../src/platform/cli/command.ts";
+import { type Flag, initialValue, parseFlagValue } from "../../src/platform/cli/flag.ts";
 
-interface OfficialFlag extends Pick<Flag, "name" | "short" | "kind"> {
+interface UpstreamFlag extends Pick<Flag, "name" | "short" | "kind"> {
   /** As given on the command line. */
   readonly default: string;
 }
 
-interface OfficialCommand {
+interface UpstreamCommand {
   /** Without the program's name: `member add`. */
   readonly name: string;
-  readonly flags?: readonly OfficialFlag[];
+  readonly flags?: readonly UpstreamFlag[];
   /** Words that are allowed as its operand. */
   readonly choices?: readonly string[];
 }
 
-interface OfficialProgram {
-  readonly globalFlags: readonly OfficialFlag[];
-  readonly commands: readonly OfficialCommand[];
+interface UpstreamProgram {
+  readonly globalFlags: readonly UpstreamFlag[];
+  readonly commands: readonly UpstreamCommand[];
 }
 
 type ProgramName = "etcdctl" | "etcdutl";
-const official: Readonly<Record<ProgramName, OfficialProgram>> = JSON.parse(
+const upstream: Readonly<Record<ProgramName, UpstreamProgram>> = JSON.parse(
   readFileSync(new URL("testdata/commands.json", import.meta.url), "utf8"),
 );
-const ours: Readonly<Record<ProgramName, Command>> = { etcdctl, etcdutl };
+const appliance: Readonly<Record<ProgramName, Command>> = { etcdctl, etcdutl };
 
 /** Commands that only explain why they do nothing. */
 const refused: Readonly<Record<string, string>> = {
-  "etcdutl backup": "copies a v2 store with new identities; went with 3.6",
+  "etcdutl backup": "copies a v2 store with new identities; removed in 3.6",
   "etcdutl migrate": "there is one schema for all versions",
-  "etcdutl snapshot save": "it is the server that makes snapshots; refused by upstream etcdutl too",
+  "etcdutl snapshot save": "it is the server that makes snapshots; rejected by upstream etcdutl too",
 };
 
 /** Additions of the appliance: commands with all of their subcommands, and flags. */
@@ -61,10 +61,9 @@ const additional: readonly string[] = [
   "etcdutl export",
   "etcdutl snapshot export",
   "etcdutl help",
-  ...[
-    ...["running-endpoints", "cacert", "cert", "key", "insecure-skip-tls-verify"],
-    ...["user", "password"],
-  ].map((flag) => `etcdutl snapshot restore --${flag}`),
+  ...["running-endpoints", "cacert", "cert", "key", "insecure-skip-tls-verify", "user", "password"].map(
+    (flag) => `etcdutl snapshot restore --${flag}`,
+  ),
 ];
 
 /** From the program to the command; names must be complete. */
@@ -85,7 +84,7 @@ function flagsAt(path: readonly Command[]): Flag[] {
   return [...own, ...shared].filter(({ name }) => name !== "help");
 }
 
-function assertSame(where: string, wanted: OfficialFlag, flags: readonly Flag[]): void {
+function assertSame(where: string, wanted: UpstreamFlag, flags: readonly Flag[]): void {
   const flag = flags.find(({ name }) => name === wanted.name);
   assert.ok(flag !== undefined, `${where} has no --${wanted.name}`);
   const { kind, short } = flag;
@@ -96,7 +95,7 @@ function assertSame(where: string, wanted: OfficialFlag, flags: readonly Flag[])
   );
 }
 
-function defaultOf({ kind, default: text }: OfficialFlag): unknown {
+function defaultOf({ kind, default: text }: UpstreamFlag): unknown {
   return parseFlagValue(kind, text);
 }
 
@@ -106,8 +105,8 @@ function pathsBelow(path: readonly Command[]): (readonly Command[])[] {
 }
 
 for (const program of ["etcdctl", "etcdutl"] as const) {
-  const { globalFlags, commands } = official[program];
-  const root = ours[program];
+  const { globalFlags, commands } = upstream[program];
+  const root = appliance[program];
 
   test(`${program} has every global flag of the upstream one`, () => {
     for (const flag of globalFlags) assertSame(program, flag, root.sharedFlags ?? []);
@@ -151,7 +150,7 @@ test("commands that only explain themselves, and the appliance's additions, exis
   const isThere = (text: string): boolean => {
     const [words = "", flag] = text.split(" --");
     const [program, ...rest] = words.split(" ");
-    const path = pathOf(ours[program as ProgramName], rest.join(" "));
+    const path = pathOf(appliance[program as ProgramName], rest.join(" "));
     if (path === undefined || flag === undefined) return path !== undefined;
     return flagsAt(path).some(({ name }) => name === flag);
   };
@@ -161,7 +160,7 @@ test("commands that only explain themselves, and the appliance's additions, exis
 test("the page on compatibility names every command, and those that are refused", () => {
   const page = readFileSync(new URL("../../docs/compatibility.md", import.meta.url), "utf8");
   for (const program of ["etcdctl", "etcdutl"] as const) {
-    for (const { name } of official[program].commands) {
+    for (const { name } of upstream[program].commands) {
       const words = `${program} ${name}`;
       const status = new RegExp(`^\\| \`${words}\` \\| (\\w+)`, "m").exec(page)?.[1];
       assert.equal(status, words in refused ? "refused" : "works", words);

@@ -1,15 +1,18 @@
-// Fixed sequences of gRPC requests, and the responses and watch events of a server. `npm run record` writes those of upstream etcd:
-// a line `> <request>`, then a line `< <response>` for each response.
+// Fixed sequences of gRPC requests, and the responses and watch events of a server. `npm run record` writes those of
+// upstream etcd: a line `> <request>`, then a line `< <response>` for each response.
 import { join } from "node:path";
-import { fc } from "../../src/base/testing/fast-check.ts";
-import type { Answer } from "../support/grpc-client.ts";
+import { fc } from "../../src/platform/base/testing/fast-check.ts";
+import type { GrpcResult } from "../support/grpc-client.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
 import { Lockstep } from "./lockstep.ts";
 import { runSequence, sequences } from "./random-sequences.ts";
 
 export const grpcRecordingFile = join(import.meta.dirname, "testdata/grpc-3.7.4.txt");
 
-/** Independent of TEST_SEED. A change of the generators, or of fast-check, changes the requests and needs a new recording. */
+/**
+ * Independent of TEST_SEED. A change of the generators, or of fast-check, changes the requests and needs a new
+ * recording.
+ */
 const sample = { seed: 37, numRuns: 18 } as const;
 
 /** Every header of a single member with default addresses. Any other header stays as it is. */
@@ -17,7 +20,7 @@ const usualHeader =
   /"header":\{"cluster_id":"14841639068965178418","member_id":"10276657743932975437","revision":"?(\d+)"?,"raft_term":"2"\}/g;
 
 /** Removes what depends on the clock, on the order of a Go map, or on the format of the database. */
-function formatResponse(rpc: string, response: Answer): string {
+function formatResponse(rpc: string, response: GrpcResult): string {
   if (!("message" in response)) return `error ${response.code} ${response.details}`;
   const message = { ...response.message };
   if (rpc.endsWith("/LeaseTimeToLive")) {

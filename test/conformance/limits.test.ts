@@ -1,11 +1,11 @@
-// Both servers refuse what is too large, too many or unknown, and accept what is just small enough.
+// Both servers reject what is too large, too many or unknown, and accept what is just small enough.
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
-import { requireOfficial } from "../official.ts";
 import type { GrpcClient } from "../support/grpc-client.ts";
 import { startPair, stopPair } from "../support/pair.ts";
 import type { PlainMessage } from "../support/plain-message.ts";
+import { requireUpstream } from "../support/upstream.ts";
 import { Lockstep } from "./lockstep.ts";
 
 const KV = services["etcdserverpb.KV"];
@@ -18,7 +18,7 @@ const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
 
 function withLockstep(name: string, body: (lockstep: Lockstep, t: TestContext) => Promise<void>) {
   test(name, async (t) => {
-    if (requireOfficial(t, "etcd") === undefined) return;
+    if (requireUpstream(t, "etcd") === undefined) return;
     const pair = await startPair();
     t.after(() => stopPair(pair));
     const lockstep = new Lockstep(pair);
@@ -27,7 +27,7 @@ function withLockstep(name: string, body: (lockstep: Lockstep, t: TestContext) =
   });
 }
 
-withLockstep("requests are refused from the same size on", async (lockstep) => {
+withLockstep("requests are rejected above the same size", async (lockstep) => {
   const key = Buffer.from("k");
   const put = (bytes: number) => lockstep.put(key, Buffer.alloc(bytes, "x"));
   await put(requestBytesMax - 200);
@@ -39,13 +39,12 @@ withLockstep("requests are refused from the same size on", async (lockstep) => {
   await lockstep.call(KV.Range, RangeRequest.create({ key }));
 });
 
-withLockstep("transactions are refused from the same number of operations on", async (lockstep) => {
+withLockstep("transactions are rejected above the same number of operations", async (lockstep) => {
   const puts = (count: number, prefix: string) =>
     Array.from({ length: count }, (_, n) =>
       RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from(prefix + n) }) }),
     );
-  const txn = (fields: Partial<etcdserverpb.TxnRequest>) =>
-    lockstep.call(KV.Txn, TxnRequest.create(fields));
+  const txn = (fields: Partial<etcdserverpb.TxnRequest>) => lockstep.call(KV.Txn, TxnRequest.create(fields));
   const nested = (fields: Partial<etcdserverpb.TxnRequest>) =>
     RequestOp.create({ requestTxn: TxnRequest.create(fields) });
   await txn({ success: puts(128, "a") });
@@ -54,48 +53,40 @@ withLockstep("transactions are refused from the same number of operations on", a
   await txn({ success: [...puts(63, "a"), nested({ success: puts(64, "b") })] });
   await txn({ success: [...puts(63, "a"), nested({ success: puts(65, "b") })] });
   await txn({ success: [RequestOp.create()] });
-  const compare = Array.from({ length: 129 }, () =>
-    etcdserverpb.Compare.create({ key: Buffer.from("a") }),
-  );
+  const compare = Array.from({ length: 129 }, () => etcdserverpb.Compare.create({ key: Buffer.from("a") }));
   await txn({ compare });
 });
 
-withLockstep(
-  "ranges of thousands of keys are limited, sorted and counted alike",
-  async (lockstep) => {
-    for (let batch = 0; batch < 40; batch++) {
-      const success = Array.from({ length: 128 }, (_, n) => {
-        const key = Buffer.from(`key-${(batch * 128 + n) % 4_000}`);
-        return RequestOp.create({ requestPut: PutRequest.create({ key, value: key }) });
-      });
-      await lockstep.call(KV.Txn, TxnRequest.create({ success }));
-    }
-    const { SortOrder, SortTarget } = etcdserverpb;
-    const ranges: Partial<etcdserverpb.RangeRequest>[] = [
-      {},
-      { limit: 1n },
-      { limit: 2_500n },
-      { limit: 4_000n },
-      { limit: 3_999n, keysOnly: true },
-      { countOnly: true },
-      { countOnly: true, limit: 10n },
-      { sortOrder: SortOrder.DESCEND },
-      { sortOrder: SortOrder.DESCEND, limit: 3n },
-      // Values are unique here, so that their order does not depend on the sort algorithm.
-      { sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.VALUE, limit: 100n },
-      { minModRevision: 20n, maxModRevision: 30n },
-      { maxCreateRevision: 3n, revision: 10n },
-      { revision: 20n, limit: 2_100n },
-    ];
-    for (const range of ranges) {
-      await lockstep.call(KV.Range, RangeRequest.create({ ...everything, ...range }));
-    }
-    await lockstep.call(
-      KV.DeleteRange,
-      etcdserverpb.DeleteRangeRequest.create({ ...everything, prevKv: true }),
-    );
-  },
-);
+withLockstep("ranges of thousands of keys are limited, sorted and counted alike", async (lockstep) => {
+  for (let batch = 0; batch < 40; batch++) {
+    const success = Array.from({ length: 128 }, (_, n) => {
+      const key = Buffer.from(`key-${(batch * 128 + n) % 4_000}`);
+      return RequestOp.create({ requestPut: PutRequest.create({ key, value: key }) });
+    });
+    await lockstep.call(KV.Txn, TxnRequest.create({ success }));
+  }
+  const { SortOrder, SortTarget } = etcdserverpb;
+  const ranges: Partial<etcdserverpb.RangeRequest>[] = [
+    {},
+    { limit: 1n },
+    { limit: 2_500n },
+    { limit: 4_000n },
+    { limit: 3_999n, keysOnly: true },
+    { countOnly: true },
+    { countOnly: true, limit: 10n },
+    { sortOrder: SortOrder.DESCEND },
+    { sortOrder: SortOrder.DESCEND, limit: 3n },
+    // Values are unique here, so that their order does not depend on the sort algorithm.
+    { sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.VALUE, limit: 100n },
+    { minModRevision: 20n, maxModRevision: 30n },
+    { maxCreateRevision: 3n, revision: 10n },
+    { revision: 20n, limit: 2_100n },
+  ];
+  for (const range of ranges) {
+    await lockstep.call(KV.Range, RangeRequest.create({ ...everything, ...range }));
+  }
+  await lockstep.call(KV.DeleteRange, etcdserverpb.DeleteRangeRequest.create({ ...everything, prevKv: true }));
+});
 
 interface WatchedStream {
   readonly fragment: boolean;
@@ -109,21 +100,17 @@ async function watchNow(
   { fragment, events }: WatchedStream,
 ): Promise<{ readonly responses: Promise<PlainMessage[]> }> {
   const stream = client.stream(Watch);
-  const createRequest = etcdserverpb.WatchCreateRequest.create({
-    ...everything,
-    prevKv: true,
-    fragment,
-  });
+  const createRequest = etcdserverpb.WatchCreateRequest.create({ ...everything, prevKv: true, fragment });
   stream.send(WatchRequest.create({ createRequest }));
   await stream.next();
   const collect = async (): Promise<PlainMessage[]> => {
     const responses: PlainMessage[] = [];
     let seen = 0;
     while (seen < events) {
-      const answer = await stream.next();
-      assert.ok("message" in answer, JSON.stringify(answer));
-      responses.push(answer.message);
-      seen += ((answer.message.events ?? []) as PlainMessage[]).length;
+      const response = await stream.next();
+      assert.ok("message" in response, JSON.stringify(response));
+      responses.push(response.message);
+      seen += ((response.message.events ?? []) as PlainMessage[]).length;
     }
     stream.close();
     return responses;
@@ -134,45 +121,34 @@ async function watchNow(
 withLockstep("large watch responses are split into the same fragments", async (lockstep) => {
   const watches = [];
   for (const fragment of [true, false]) {
-    for (const client of [lockstep.subject, lockstep.official]) {
+    for (const client of [lockstep.subject, lockstep.upstream]) {
       watches.push(await watchNow(client, { fragment, events: 6 }));
     }
   }
-  // With the previous pairs, the second transaction has more than 2 MiB, the limit above which there are fragments.
+  // With previous key-values, the second transaction exceeds 2 MiB, the threshold for fragmentation.
   for (const letter of ["x", "y"]) {
     const success = ["a", "b", "c"].map((name) =>
       RequestOp.create({
-        requestPut: PutRequest.create({
-          key: Buffer.from(name),
-          value: Buffer.alloc(500_000, letter),
-        }),
+        requestPut: PutRequest.create({ key: Buffer.from(name), value: Buffer.alloc(500_000, letter) }),
       }),
     );
     await lockstep.call(KV.Txn, TxnRequest.create({ success }));
   }
-  const [subject, official, subjectWhole, officialWhole] = await Promise.all(
-    watches.map(({ responses }) => responses),
-  );
-  assert.ok(official?.some((response) => response.fragment === true));
-  assert.deepEqual(subject, official);
-  assert.deepEqual(subjectWhole, officialWhole);
+  const [subject, upstream, subjectWhole, upstreamWhole] = await Promise.all(watches.map(({ responses }) => responses));
+  assert.ok(upstream?.some((response) => response.fragment === true));
+  assert.deepEqual(subject, upstream);
+  assert.deepEqual(subjectWhole, upstreamWhole);
 });
 
-withLockstep(
-  "methods and services that do not exist are named in the refusal",
-  async (lockstep) => {
-    const unknownPaths = [
-      "/etcdserverpb.KV/Nonsense",
-      "/etcdserverpb.Nonsense/Range",
-      "/nonsense.KV/Range",
-      "/etcdserverpb.KV/",
-    ];
-    for (const path of unknownPaths) {
-      const method: MethodDescriptor<etcdserverpb.RangeRequest, etcdserverpb.RangeResponse> = {
-        ...KV.Range,
-        path,
-      };
-      await lockstep.call(method, RangeRequest.create({ key: Buffer.from("k") }));
-    }
-  },
-);
+withLockstep("methods and services that do not exist are named in the error", async (lockstep) => {
+  const unknownPaths = [
+    "/etcdserverpb.KV/Nonsense",
+    "/etcdserverpb.Nonsense/Range",
+    "/nonsense.KV/Range",
+    "/etcdserverpb.KV/",
+  ];
+  for (const path of unknownPaths) {
+    const method: MethodDescriptor<etcdserverpb.RangeRequest, etcdserverpb.RangeResponse> = { ...KV.Range, path };
+    await lockstep.call(method, RangeRequest.create({ key: Buffer.from("k") }));
+  }
+});

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services, v3electionpb, v3lockpb } from "../../src/wire/protobuf/index.ts";
-import { requireOfficial } from "../official.ts";
-import type { Answer, GrpcClient } from "../support/grpc-client.ts";
+import type { GrpcClient, GrpcResult } from "../support/grpc-client.ts";
 import { startPair, stopPair } from "../support/pair.ts";
 import type { PlainMessage } from "../support/plain-message.ts";
+import { requireUpstream } from "../support/upstream.ts";
 import { Lockstep } from "./lockstep.ts";
 
 const Lock = services["v3lockpb.Lock"];
@@ -13,16 +13,13 @@ const Election = services["v3electionpb.Election"];
 const Lease = services["etcdserverpb.Lease"];
 const KV = services["etcdserverpb.KV"];
 
-const everything = etcdserverpb.RangeRequest.create({
-  key: Buffer.from([0]),
-  rangeEnd: Buffer.from([0]),
-});
+const everything = etcdserverpb.RangeRequest.create({ key: Buffer.from([0]), rangeEnd: Buffer.from([0]) });
 
 async function withLockstep(
-  t: Parameters<typeof requireOfficial>[0],
+  t: Parameters<typeof requireUpstream>[0],
   body: (lockstep: Lockstep) => Promise<void>,
 ): Promise<void> {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));
   const lockstep = new Lockstep(pair);
@@ -33,7 +30,8 @@ async function withLockstep(
     await lockstep.call(Lease.LeaseGrant, grant);
   }
   await body(lockstep);
-  // Upstream's services renew the lease of a call in the background, or not if the call is over sooner. Leases are listed by their end.
+  // Upstream's services renew the lease of a call in the background, or not if the call is over sooner. Leases are
+  // listed in order of expiry.
   for (const id of leases) {
     await lockstep.keepAlive(etcdserverpb.LeaseKeepAliveRequest.create({ id }));
   }
@@ -44,23 +42,22 @@ async function withLockstep(
 async function untilKeys(lockstep: Lockstep, count: number): Promise<void> {
   const counted = async (client: GrpcClient): Promise<void> => {
     for (;;) {
-      const answer = await client.call(KV.Range, everything);
-      if ("message" in answer && answer.message.count === count) return;
+      const response = await client.call(KV.Range, everything);
+      if ("message" in response && response.message.count === count) return;
     }
   };
-  await Promise.all([counted(lockstep.subject), counted(lockstep.official)]);
+  await Promise.all([counted(lockstep.subject), counted(lockstep.upstream)]);
 }
 
-function keyOf(answer: Answer): Buffer {
-  assert.ok("message" in answer, JSON.stringify(answer));
-  return Buffer.from(String(answer.message.key));
+function keyOf(response: GrpcResult): Buffer {
+  assert.ok("message" in response, JSON.stringify(response));
+  return Buffer.from(String(response.message.key));
 }
 
 test("the Lock service gives a lock to one client at a time", (t) =>
   withLockstep(t, async (lockstep) => {
     const name = Buffer.from("lock");
-    const lock = (lease: bigint) =>
-      lockstep.call(Lock.Lock, v3lockpb.LockRequest.create({ name, lease }));
+    const lock = (lease: bigint) => lockstep.call(Lock.Lock, v3lockpb.LockRequest.create({ name, lease }));
     const first = await lock(1n);
     await lock(1n);
     const second = lock(0xabcdefn);
@@ -76,20 +73,17 @@ test("the Lock service gives a lock to one client at a time", (t) =>
   }));
 
 test("the Lock service creates its own session if no lease is given", async (t) => {
-  if (requireOfficial(t, "etcd") === undefined) return;
+  if (requireUpstream(t, "etcd") === undefined) return;
   const pair = await startPair();
   t.after(() => stopPair(pair));
   const lockstep = new Lockstep(pair);
   t.after(() => lockstep.close());
   const request = v3lockpb.LockRequest.create({ name: Buffer.from("own") });
-  for (const client of [lockstep.subject, lockstep.official]) {
+  for (const client of [lockstep.subject, lockstep.upstream]) {
     const key = keyOf(await client.call(Lock.Lock, request));
     // The key ends with the lease's ID, which the server chooses.
     const id = BigInt(`0x${/^own\/([0-9a-f]+)$/.exec(key.toString())?.[1]}`);
-    const info = await client.call(
-      Lease.LeaseTimeToLive,
-      etcdserverpb.LeaseTimeToLiveRequest.create({ id }),
-    );
+    const info = await client.call(Lease.LeaseTimeToLive, etcdserverpb.LeaseTimeToLiveRequest.create({ id }));
     assert.ok("message" in info);
     assert.equal(info.message.grantedTTL, "60");
   }
@@ -99,16 +93,12 @@ test("the Election service elects, proclaims and resigns in turn", (t) =>
   withLockstep(t, async (lockstep) => {
     const name = Buffer.from("race");
     const campaign = (lease: bigint, value: string) =>
-      lockstep.call(
-        Election.Campaign,
-        v3electionpb.CampaignRequest.create({ name, lease, value: Buffer.from(value) }),
-      );
-    const leaderNow = () =>
-      lockstep.call(Election.Leader, v3electionpb.LeaderRequest.create({ name }));
+      lockstep.call(Election.Campaign, v3electionpb.CampaignRequest.create({ name, lease, value: Buffer.from(value) }));
+    const leaderNow = () => lockstep.call(Election.Leader, v3electionpb.LeaderRequest.create({ name }));
     const leaderKey = async () => {
-      const answer = await leaderNow();
-      assert.ok("message" in answer);
-      const { key, create_revision, lease } = answer.message.kv as PlainMessage;
+      const response = await leaderNow();
+      assert.ok("message" in response);
+      const { key, create_revision, lease } = response.message.kv as PlainMessage;
       return v3electionpb.LeaderKey.create({
         name,
         key: Buffer.from(String(key)),
@@ -125,10 +115,7 @@ test("the Election service elects, proclaims and resigns in turn", (t) =>
     await untilKeys(lockstep, 2);
     await leaderNow();
     const proclaim = (fields: Partial<v3electionpb.ProclaimRequest>) =>
-      lockstep.call(
-        Election.Proclaim,
-        v3electionpb.ProclaimRequest.create({ value: Buffer.from("said"), ...fields }),
-      );
+      lockstep.call(Election.Proclaim, v3electionpb.ProclaimRequest.create({ value: Buffer.from("said"), ...fields }));
     await proclaim({ leader });
     await leaderNow();
     await proclaim({});

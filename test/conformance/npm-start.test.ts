@@ -6,9 +6,9 @@ import { cp, mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { reservePort } from "../../src/base/testing/reserve-port.ts";
-import { requireOfficial } from "../official.ts";
+import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { runCommand } from "../support/command.ts";
+import { requireUpstream } from "../support/upstream.ts";
 
 const repository = join(import.meta.dirname, "../..");
 const startWithinMs = 30_000;
@@ -22,22 +22,28 @@ async function copyRepository(into: string): Promise<void> {
 }
 
 async function isHealthy(endpoint: string): Promise<boolean> {
-  const answer = await fetch(`http://${endpoint}/health`).catch(() => undefined);
-  return answer?.ok ?? false;
+  const response = await fetch(`http://${endpoint}/health`).catch(() => undefined);
+  return response?.ok ?? false;
 }
 
 test("npm start in a copy of the repository serves the given ports", async (t) => {
-  const etcdctl = requireOfficial(t, "etcdctl");
+  const etcdctl = requireUpstream(t, "etcdctl");
   if (etcdctl === undefined) return;
   const copy = await mkdtemp(join(tmpdir(), "etcd-npm-start-"));
   await copyRepository(copy);
   const endpoint = `127.0.0.1:${await reservePort()}`;
   const peerUrl = `http://127.0.0.1:${await reservePort()}`;
   const flags = [
-    ...["--listen-client-urls", `http://${endpoint}`],
-    ...["--advertise-client-urls", `http://${endpoint}`],
-    ...["--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl],
-    ...["--initial-cluster", `default=${peerUrl}`],
+    "--listen-client-urls",
+    `http://${endpoint}`,
+    "--advertise-client-urls",
+    `http://${endpoint}`,
+    "--listen-peer-urls",
+    peerUrl,
+    "--initial-advertise-peer-urls",
+    peerUrl,
+    "--initial-cluster",
+    `default=${peerUrl}`,
   ];
   // In its own process group, as npm does not pass signals on.
   const npm = spawn("npm", ["start", "--", ...flags], { cwd: copy, detached: true });

@@ -1,10 +1,10 @@
-// Goal: a full key space refuses only what would make it grow, reports this everywhere, and is writable again after a compaction and a
-// disarm, without a defragmentation. Method: a member with a small quota, filled by overwriting one key; upstream etcd's responses for the
-// refusals, its own program for the alarm.
+// Goal: a full key space rejects only what would make it grow, reports this everywhere, and is writable again after a
+// compaction and a disarm, without a defragmentation. Method: a member with a small quota, filled by overwriting one
+// key; upstream etcd's responses for the rejections, its own program for the alarm.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { type Answer, GrpcClient } from "../support/grpc-client.ts";
+import { GrpcClient, type GrpcResult } from "../support/grpc-client.ts";
 import { TestServer } from "../support/server.ts";
 
 const {
@@ -26,7 +26,7 @@ const noSpace = { code: 8, details: "etcdserver: mvcc: database space exceeded" 
 let server: TestServer | undefined;
 let client: GrpcClient;
 before(async () => {
-  server = await TestServer.start("ours", ["--quota-backend-bytes", String(quotaBytes)]);
+  server = await TestServer.start("appliance", ["--quota-backend-bytes", String(quotaBytes)]);
   client = new GrpcClient(server.endpoint);
 });
 after(async () => {
@@ -34,26 +34,26 @@ after(async () => {
   await server?.stop();
 });
 
-function put(): Promise<Answer> {
+function put(): Promise<GrpcResult> {
   return client.call(kv.Put, PutRequest.create({ key, value }));
 }
 
 async function revision(): Promise<bigint> {
-  const answer = await client.call(kv.Range, RangeRequest.create({ key }));
-  assert.ok("message" in answer);
-  return BigInt((answer.message.header as { revision: number | string }).revision);
+  const response = await client.call(kv.Range, RangeRequest.create({ key }));
+  assert.ok("message" in response);
+  return BigInt((response.message.header as { revision: number | string }).revision);
 }
 
 async function health(): Promise<string> {
   return (await fetch(`http://${server!.endpoint}/health`)).text();
 }
 
-test("a full key space refuses growth, and a compaction frees space", async () => {
+test("a full key space rejects growth, and a compaction frees space", async () => {
   const puts = Math.ceil(quotaBytes / value.length) + 2;
-  const answers: Answer[] = [];
-  for (let n = 0; n < puts; n++) answers.push(await put());
-  assert.ok("message" in answers[0]!);
-  assert.deepEqual(answers.at(-1), noSpace);
+  const responses: GrpcResult[] = [];
+  for (let n = 0; n < puts; n++) responses.push(await put());
+  assert.ok("message" in responses[0]!);
+  assert.deepEqual(responses.at(-1), noSpace);
 
   assert.match(await health(), /"health":"false","reason":"ALARM NOSPACE"/);
   const grant = LeaseGrantRequest.create({ ttl: 60n });
@@ -76,6 +76,6 @@ test("a full key space refuses growth, and a compaction frees space", async () =
     alarm: AlarmType.NOSPACE,
   });
   assert.ok("message" in (await client.call(Alarm, disarm)));
-  assert.ok("message" in (await put()), "there is room again");
+  assert.ok("message" in (await put()), "writes succeed again");
   assert.match(await health(), /"health":"true"/);
 });

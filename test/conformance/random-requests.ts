@@ -1,22 +1,22 @@
-// Random requests for few keys, so that they interact. Revisions are relative to that of the servers when the request is sent: an arbitrary
-// returns a function of the world, not a message.
-import { fc } from "../../src/base/testing/fast-check.ts";
+// Random requests for few keys, so that they interact. Revisions are relative to that of the servers when the request
+// is sent: an arbitrary returns a function of the servers' state, not a message.
+import { fc } from "../../src/platform/base/testing/fast-check.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 
 /** The current state of both servers. */
-export interface World {
+export interface Revisions {
   revision: number;
   compacted: number;
 }
 
-export type Build<T> = (world: World) => T;
+export type Build<T> = (deps: Revisions) => T;
 
 const bytes = (latin1: string) => Buffer.from(latin1, "latin1");
 
 /** Few enough for Go's sort to keep the order of equal elements, as insertion sort does (up to 12 elements). */
 const keys = ["a", "aa", "ab", "a\0", "b", "b\xff", "\0", "\xff", "\xff\xff", "c"].map(bytes);
 
-/** Most requests name a key; some do not, and are refused. */
+/** Most requests name a key; some do not, and are rejected. */
 const key = fc.oneof(
   { weight: 60, arbitrary: fc.constantFrom(...keys) },
   { weight: 1, arbitrary: fc.constant(Buffer.alloc(0)) },
@@ -26,10 +26,7 @@ const key = fc.oneof(
 const rangeEnd = fc.oneof(
   { weight: 4, arbitrary: fc.constant(Buffer.alloc(0)) },
   { weight: 2, arbitrary: fc.constant(bytes("\0")) },
-  {
-    weight: 5,
-    arbitrary: fc.constantFrom(...keys, bytes("b\0"), bytes("z"), bytes("\xff\xff\xff")),
-  },
+  { weight: 5, arbitrary: fc.constantFrom(...keys, bytes("b\0"), bytes("z"), bytes("\xff\xff\xff")) },
 );
 
 const value = fc.constantFrom("", "1", "2", "two words", "\0\xff\0").map(bytes);
@@ -40,17 +37,17 @@ const lease = fc.oneof(
 );
 const rarely = fc.nat(9).map((n) => n === 0);
 
-function revisionNear(base: (world: World) => number, from: number, to: number) {
+function revisionNear(base: (deps: Revisions) => number, from: number, to: number) {
   return fc.integer({ min: from, max: to }).map(
     (offset): Build<bigint> =>
-      (world) =>
-        BigInt(Math.max(0, base(world) + offset)),
+      (deps) =>
+        BigInt(Math.max(0, base(deps) + offset)),
   );
 }
 
 const now: fc.Arbitrary<Build<bigint>> = fc.constant(() => 0n);
-const nearCurrent = revisionNear((world) => world.revision, -6, 1);
-const nearCompacted = revisionNear((world) => world.compacted, -1, 2);
+const nearCurrent = revisionNear((deps) => deps.revision, -6, 1);
+const nearCompacted = revisionNear((deps) => deps.compacted, -1, 2);
 
 const readRevision = fc.oneof(
   { weight: 6, arbitrary: now },
@@ -59,10 +56,7 @@ const readRevision = fc.oneof(
   { weight: 1, arbitrary: fc.constant<Build<bigint>>(() => -1n) },
 );
 
-const filterRevision = fc.oneof(
-  { weight: 5, arbitrary: now },
-  { weight: 1, arbitrary: nearCurrent },
-);
+const filterRevision = fc.oneof({ weight: 5, arbitrary: now }, { weight: 1, arbitrary: nearCurrent });
 
 export const range: fc.Arbitrary<Build<etcdserverpb.RangeRequest>> = fc
   .record({
@@ -84,14 +78,14 @@ export const range: fc.Arbitrary<Build<etcdserverpb.RangeRequest>> = fc
   })
   .map(
     ({ fields, ...revisions }) =>
-      (world) =>
+      (deps) =>
         etcdserverpb.RangeRequest.create({
           ...fields,
-          revision: revisions.revision(world),
-          minModRevision: revisions.minModRevision(world),
-          maxModRevision: revisions.maxModRevision(world),
-          minCreateRevision: revisions.minCreateRevision(world),
-          maxCreateRevision: revisions.maxCreateRevision(world),
+          revision: revisions.revision(deps),
+          minModRevision: revisions.minModRevision(deps),
+          maxModRevision: revisions.maxModRevision(deps),
+          minCreateRevision: revisions.minCreateRevision(deps),
+          maxCreateRevision: revisions.maxCreateRevision(deps),
         }),
   );
 
@@ -103,7 +97,7 @@ export const put: fc.Arbitrary<Build<etcdserverpb.PutRequest>> = fc
     prevKv: fc.boolean(),
     ignoreValue: rarely,
     ignoreLease: rarely,
-    // With a value or a lease these are refused; one case in three is enough.
+    // With a value or a lease these are rejected; one case in three is enough.
     obeys: fc.nat(2).map((n) => n > 0),
   })
   .map(({ obeys, ...fields }) => {
@@ -137,8 +131,8 @@ const compare: fc.Arbitrary<Build<etcdserverpb.Compare>> = fc
     value,
     lease,
   })
-  .map(({ fields, version, revision, value, lease }) => (world) => {
-    const at = revision(world);
+  .map(({ fields, version, revision, value, lease }) => (deps) => {
+    const at = revision(deps);
     const given = {
       [CompareTarget.VERSION]: { version },
       [CompareTarget.CREATE]: { createRevision: at },
@@ -152,51 +146,34 @@ const compare: fc.Arbitrary<Build<etcdserverpb.Compare>> = fc
 function requestOpOf(levels: number): fc.Arbitrary<Build<etcdserverpb.RequestOp>> {
   const { RequestOp } = etcdserverpb;
   const flat = [
-    {
-      weight: 5,
-      arbitrary: put.map(
-        (build) => (world: World) => RequestOp.create({ requestPut: build(world) }),
-      ),
-    },
+    { weight: 5, arbitrary: put.map((build) => (deps: Revisions) => RequestOp.create({ requestPut: build(deps) })) },
     {
       weight: 4,
-      arbitrary: range.map(
-        (build) => (world: World) => RequestOp.create({ requestRange: build(world) }),
-      ),
+      arbitrary: range.map((build) => (deps: Revisions) => RequestOp.create({ requestRange: build(deps) })),
     },
     {
       weight: 3,
-      arbitrary: deleteRange.map(
-        (build) => (world: World) => RequestOp.create({ requestDeleteRange: build(world) }),
-      ),
+      arbitrary: deleteRange.map((build) => (deps: Revisions) => RequestOp.create({ requestDeleteRange: build(deps) })),
     },
   ];
   if (levels === 0) return fc.oneof(...flat);
   return fc.oneof(...flat, {
     weight: 2,
-    arbitrary: txnOf(levels - 1).map(
-      (build) => (world: World) => RequestOp.create({ requestTxn: build(world) }),
-    ),
+    arbitrary: txnOf(levels - 1).map((build) => (deps: Revisions) => RequestOp.create({ requestTxn: build(deps) })),
   });
 }
 
 function txnOf(levels: number): fc.Arbitrary<Build<etcdserverpb.TxnRequest>> {
   const operations = fc.array(requestOpOf(levels), { maxLength: 3 });
-  return fc
-    .record({
-      compare: fc.array(compare, { maxLength: 2 }),
-      success: operations,
-      failure: operations,
-    })
-    .map(
-      ({ compare, success, failure }) =>
-        (world) =>
-          etcdserverpb.TxnRequest.create({
-            compare: compare.map((build) => build(world)),
-            success: success.map((build) => build(world)),
-            failure: failure.map((build) => build(world)),
-          }),
-    );
+  return fc.record({ compare: fc.array(compare, { maxLength: 2 }), success: operations, failure: operations }).map(
+    ({ compare, success, failure }) =>
+      (deps) =>
+        etcdserverpb.TxnRequest.create({
+          compare: compare.map((build) => build(deps)),
+          success: success.map((build) => build(deps)),
+          failure: failure.map((build) => build(deps)),
+        }),
+  );
 }
 
 /** Every operation of a transaction, including nested ones. */
@@ -218,8 +195,8 @@ function isFatal(request: etcdserverpb.TxnRequest): boolean {
 
 export const txn = txnOf(2).map(
   (build): Build<etcdserverpb.TxnRequest> =>
-    (world) => {
-      const request = build(world);
+    (deps) => {
+      const request = build(deps);
       return isFatal(request) ? etcdserverpb.TxnRequest.create() : request;
     },
 );
@@ -228,8 +205,8 @@ export const compaction: fc.Arbitrary<Build<etcdserverpb.CompactionRequest>> = f
   .record({ revision: fc.oneof(nearCurrent, nearCurrent, nearCompacted), physical: fc.boolean() })
   .map(
     ({ revision, physical }) =>
-      (world) =>
-        etcdserverpb.CompactionRequest.create({ revision: revision(world), physical }),
+      (deps) =>
+        etcdserverpb.CompactionRequest.create({ revision: revision(deps), physical }),
   );
 
 const leaseId = fc.oneof(
@@ -237,7 +214,7 @@ const leaseId = fc.oneof(
   { weight: 1, arbitrary: fc.constant(99n) },
 );
 
-/** Long enough not to expire during a sequence; and one that is refused. */
+/** Long enough not to expire during a sequence; and one that is rejected. */
 export const leaseGrant = fc
   .record({ id: leaseId, ttl: fc.constantFrom(100n, 1_000n, 9_000_000_000n, 9_000_000_001n) })
   .map((fields): Build<etcdserverpb.LeaseGrantRequest> => {
@@ -265,11 +242,9 @@ export const leaseKeepAlive = leaseId.map((id): Build<etcdserverpb.LeaseKeepAliv
 /** Not at the compacted revision itself: see the known differences. */
 export const hashKv = nearCurrent.map(
   (revision): Build<etcdserverpb.HashKVRequest> =>
-    (world) => {
-      const asked = revision(world);
-      return etcdserverpb.HashKVRequest.create({
-        revision: asked === BigInt(world.compacted) ? 0n : asked,
-      });
+    (deps) => {
+      const asked = revision(deps);
+      return etcdserverpb.HashKVRequest.create({ revision: asked === BigInt(deps.compacted) ? 0n : asked });
     },
 );
 
@@ -278,9 +253,9 @@ const { FilterType } = etcdserverpb;
 /** Not the compacted revision itself: see the known differences. */
 const startRevision = fc.oneof(now, nearCurrent, nearCompacted).map(
   (build): Build<bigint> =>
-    (world) => {
-      const start = build(world);
-      return start === BigInt(world.compacted) ? start + 1n : start;
+    (deps) => {
+      const start = build(deps);
+      return start === BigInt(deps.compacted) ? start + 1n : start;
     },
 );
 
@@ -306,6 +281,6 @@ export const watchCreate = fc
   })
   .map(
     ({ fields, startRevision }): Build<etcdserverpb.WatchCreateRequest> =>
-      (world) =>
-        etcdserverpb.WatchCreateRequest.create({ ...fields, startRevision: startRevision(world) }),
+      (deps) =>
+        etcdserverpb.WatchCreateRequest.create({ ...fields, startRevision: startRevision(deps) }),
   );

@@ -1,5 +1,5 @@
 // Random sequences of operations: their kinds, their frequency, and how one sequence is run.
-import { fc } from "../../src/base/testing/fast-check.ts";
+import { fc } from "../../src/platform/base/testing/fast-check.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
 import type { Lockstep } from "./lockstep.ts";
 import * as random from "./random-requests.ts";
@@ -22,36 +22,30 @@ function unary<Request, Response>(
   requests: fc.Arbitrary<random.Build<Request>>,
 ): fc.Arbitrary<Operation> {
   return requests.map((build) => async ({ lockstep }) => {
-    await lockstep.call(method, build(lockstep.world));
+    await lockstep.call(method, build(lockstep.deps));
   });
 }
 
-const compact: fc.Arbitrary<Operation> = random.compaction.map(
-  (build) =>
-    async ({ lockstep, watches }) => {
-      // Otherwise, history that watchers still need might be compacted or not.
-      await watches?.settle();
-      await lockstep.compact(build(lockstep.world));
-    },
-);
+const compact: fc.Arbitrary<Operation> = random.compaction.map((build) => async ({ lockstep, watches }) => {
+  // Otherwise, history that watchers still need might be compacted or not.
+  await watches?.settle();
+  await lockstep.compact(build(lockstep.deps));
+});
 
 const range: fc.Arbitrary<Operation> = random.range.map((build) => async ({ lockstep }) => {
-  await lockstep.range(build(lockstep.world));
+  await lockstep.range(build(lockstep.deps));
 });
 
 const txn: fc.Arbitrary<Operation> = random.txn.map((build) => async ({ lockstep }) => {
-  await lockstep.txn(build(lockstep.world));
+  await lockstep.txn(build(lockstep.deps));
 });
 
-const keepAlive: fc.Arbitrary<Operation> = random.leaseKeepAlive.map(
-  (build) =>
-    async ({ lockstep }) => {
-      await lockstep.keepAlive(build(lockstep.world));
-    },
-);
+const keepAlive: fc.Arbitrary<Operation> = random.leaseKeepAlive.map((build) => async ({ lockstep }) => {
+  await lockstep.keepAlive(build(lockstep.deps));
+});
 
 const hash: fc.Arbitrary<Operation> = random.hashKv.map((build) => async ({ lockstep }) => {
-  await lockstep.hash(build(lockstep.world));
+  await lockstep.hash(build(lockstep.deps));
 });
 
 const { LeaseLeasesRequest } = etcdserverpb;
@@ -92,7 +86,7 @@ const withWatch = [
     weight: 25,
     arbitrary: random.watchCreate.map((build) => async (run: Run) => {
       const watches = await watchesOf(run);
-      await watches.create(build(run.lockstep.world));
+      await watches.create(build(run.lockstep.deps));
     }),
   },
   {
@@ -118,10 +112,7 @@ export const sequences = {
 } as const;
 
 /** @throws {assert.AssertionError} At the first difference. */
-export async function runSequence(
-  lockstep: Lockstep,
-  operations: readonly Operation[],
-): Promise<void> {
+export async function runSequence(lockstep: Lockstep, operations: readonly Operation[]): Promise<void> {
   await lockstep.reset();
   const run: Run = { lockstep, watches: undefined };
   try {

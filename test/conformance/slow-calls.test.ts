@@ -1,4 +1,5 @@
-// Goal: the configured limit for slow calls is used. Method: limits below and above the duration of a put, and the server's log.
+// Goal: the configured limit for slow calls is used. Method: limits below and above the duration of a put, and the
+// server's log.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
@@ -8,13 +9,13 @@ import { TestServer } from "../support/server.ts";
 const { Put } = services["etcdserverpb.KV"];
 
 /** The log line about a slow put, from a server with this limit; undefined if there is none. */
-async function complaintWith(limit: string): Promise<string | undefined> {
-  const server = await TestServer.start("ours", [`--warning-unary-request-duration=${limit}`]);
+async function findSlowCallLog(limit: string): Promise<string | undefined> {
+  const server = await TestServer.start("appliance", [`--warning-unary-request-duration=${limit}`]);
   const client = new GrpcClient(server.endpoint);
   try {
     const key = Buffer.from("key");
-    const answer = await client.call(Put, etcdserverpb.PutRequest.create({ key, value: key }));
-    assert.ok("message" in answer);
+    const response = await client.call(Put, etcdserverpb.PutRequest.create({ key, value: key }));
+    assert.ok("message" in response);
   } finally {
     client.close();
     await server.stop();
@@ -23,12 +24,12 @@ async function complaintWith(limit: string): Promise<string | undefined> {
 }
 
 test("a put that takes longer than the limit is logged", async () => {
-  const line = await complaintWith("1ns");
+  const line = await findSlowCallLog("1ns");
   const { level, remote, "response type": method } = JSON.parse(line ?? "{}");
   assert.deepEqual([level, method], ["warn", Put.path]);
   assert.match(remote, /^127\.0\.0\.1:\d+$/);
 });
 
 test("a put within the limit is not logged", async () => {
-  assert.equal(await complaintWith("20s"), undefined);
+  assert.equal(await findSlowCallLog("20s"), undefined);
 });

@@ -1,4 +1,5 @@
-// The programs in `examples/`, in each language: they do what their pages show, while connections are cut and etcd restarts.
+// The programs in `examples/`, in each language: they do what their pages show, while connections are cut and etcd
+// restarts.
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -29,13 +30,13 @@ test("examples", { concurrency: sessionsAtOnce }, async (t) => {
   const launchers = new Map<string, Launcher>();
   const builds = languages.map((language) => {
     const { name } = language;
-    return t.test(`${name}: programs say what they need`, async (t) => {
+    return t.test(`${name}: programs report missing configuration`, async (t) => {
       const launcher = await prepare(t, language, join(scratch, name));
       if (launcher === undefined) return;
       launchers.set(name, launcher);
       const [command, ...args] = launcher("lock", ["report", "worker-1"]);
       const { stderr, exit } = await runCommand(command!, args, { env: { ETCD_ENDPOINTS: "" } });
-      assert.match(stderr, /ETCD_ENDPOINTS is not set: want host:port of each member/);
+      assert.match(stderr, /ETCD_ENDPOINTS is not set; expected host:port of each member/);
       assert.equal(exit, 1);
     });
   });

@@ -1,14 +1,14 @@
 // All transcripts of upstream etcd in the repository.
 import { join, relative } from "node:path";
-import { etcdctlRecordingFile, recordEtcdctl } from "../conformance/etcdctl-transcripts.ts";
+import { etcdctlRecordingFile, recordEtcdctl } from "../bin/etcdctl/transcripts.ts";
 import { grpcRecordingFile, grpcTranscript } from "../conformance/grpc-transcript.ts";
-import { gatewayRecordingFile, recordGateway } from "../gateway/recorded-answers.ts";
+import { gatewayRecordingFile, recordGateway } from "../server/json-gateway/recorded-responses.ts";
 
 interface Recording {
   readonly version: string;
   /** Relative to the repository. */
   readonly path: string;
-  /** Returns the contents of the file. ETCD_OFFICIAL must select the version. */
+  /** Returns the contents of the file. ETCD_UPSTREAM must select the version. */
   record(): Promise<string>;
 }
 
@@ -20,10 +20,6 @@ export const recordings: readonly Recording[] = [
     path: inRepository(etcdctlRecordingFile(version)),
     record: recordEtcdctl,
   })),
-  {
-    version: "3.7.4",
-    path: inRepository(grpcRecordingFile),
-    record: () => grpcTranscript("official"),
-  },
+  { version: "3.7.4", path: inRepository(grpcRecordingFile), record: () => grpcTranscript("upstream") },
   { version: "3.7.4", path: inRepository(gatewayRecordingFile), record: recordGateway },
 ];

@@ -1,5 +1,5 @@
-// The remaining time of a lease survives a crash if checkpoints are stored, and starts anew if they are not, as in etcd. One member in a
-// simulated world; the test advances the clock, and the crash loses what was not synced.
+// The remaining time of a lease survives a crash if checkpoints are stored, and starts anew if they are not, as in
+// etcd. One member in a simulation; the test advances the clock, and the crash loses what was not synced.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
@@ -16,9 +16,9 @@ async function live(machine: Machine, options: Parameters<typeof beginLife>[1]):
 }
 
 async function remaining({ member, clock }: Life, id: bigint): Promise<number> {
-  const answer = await passTimeUntil(clock, member.leases.timeToLive({ leaseId: id, keys: false }));
-  assert.notEqual(answer.ttl, -1n);
-  return Number(answer.ttl);
+  const response = await passTimeUntil(clock, member.leases.timeToLive({ leaseId: id, keys: false }));
+  assert.notEqual(response.ttl, -1n);
+  return Number(response.ttl);
 }
 
 async function grant({ member, clock }: Life): Promise<bigint> {
@@ -27,11 +27,7 @@ async function grant({ member, clock }: Life): Promise<bigint> {
 }
 
 for (const { name, options, leftSeconds } of [
-  {
-    name: "with persisted checkpoints a lease keeps its remaining time",
-    options: kept,
-    leftSeconds: 2_400,
-  },
+  { name: "with persisted checkpoints a lease keeps its remaining time", options: kept, leftSeconds: 2_400 },
   { name: "without checkpoints a lease has its full time again", options: {}, leftSeconds: 3_600 },
 ]) {
   test(name, async () => {
@@ -43,13 +39,10 @@ for (const { name, options, leftSeconds } of [
     machine.crash();
     const second = await live(machine, options);
     const left = await remaining(second, id);
-    assert.ok(Math.abs(left - leftSeconds) < 6 * 60, `${left} s left, want about ${leftSeconds}`);
+    assert.ok(Math.abs(left - leftSeconds) < 6 * 60, `${left} s left; expected about ${leftSeconds}`);
     await second.clock.advance((left + 10) * 1_000);
-    const answer = await passTimeUntil(
-      second.clock,
-      second.member.leases.timeToLive({ leaseId: id, keys: false }),
-    );
-    assert.equal(answer.ttl, -1n, "it ends in its time");
+    const response = await passTimeUntil(second.clock, second.member.leases.timeToLive({ leaseId: id, keys: false }));
+    assert.equal(response.ttl, -1n, "it ends in its time");
     await second.stop();
   });
 }

@@ -1,16 +1,16 @@
-// One member in a simulated world: a disk that loses power, and a manual clock. Each life of the member ends in a crash, and the next one
-// begins with what the crash left.
+// One member in a simulation: a disk that loses power, and a manual clock. Each incarnation of the member ends in a
+// crash, and the next one begins with what the crash left.
 import { createHash } from "node:crypto";
-import type { Backend } from "../../src/backend/index.ts";
-import { openSimulatedBackend } from "../../src/backend/testing/simulated-backend.ts";
-import type { Clock, Logger } from "../../src/base/index.ts";
-import { ManualClock } from "../../src/base/testing/manual-clock.ts";
-import { type CrashOptions, MemoryDisk } from "../../src/base/testing/memory-disk.ts";
-import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
-import { Metrics } from "../../src/host/index.ts";
-import { type Member, type MemberOptions, noPeers, startMember } from "../../src/server/index.ts";
-import { optionsInTest } from "../../src/server/testing/options-in-test.ts";
-import { plainCredentials } from "../../src/server/testing/plain-credentials.ts";
+import type { Clock, Logger } from "../../src/platform/base/index.ts";
+import { ManualClock } from "../../src/platform/base/testing/manual-clock.ts";
+import { type CrashOptions, MemoryDisk } from "../../src/platform/base/testing/memory-disk.ts";
+import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
+import { Metrics } from "../../src/platform/host/index.ts";
+import { type Member, type MemberOptions, noPeers, startMember } from "../../src/server/core/index.ts";
+import { optionsInTest } from "../../src/server/core/testing/options-in-test.ts";
+import { plainCredentials } from "../../src/server/core/testing/plain-credentials.ts";
+import type { Backend } from "../../src/store/backend/index.ts";
+import { openSimulatedBackend } from "../../src/store/backend/testing/simulated-backend.ts";
 
 const nobody = (): void => undefined;
 const silent: Logger = { debug: nobody, info: nobody, warn: nobody, error: nobody };
@@ -29,7 +29,7 @@ export const simulatedOptions: MemberOptions = optionsInTest({
 /** So small that a few requests fill several. */
 const writeBufferBytes = 2_048;
 
-/** The machine: the state that survives from one life to the next. */
+/** The machine: the state that survives from one incarnation to the next. */
 export class Machine {
   disk: MemoryDisk = new MemoryDisk();
   readonly walDir = "/data/member/wal";
@@ -55,14 +55,12 @@ export class Machine {
     return openSimulatedBackend({ clock, disk: this.disk, dir, writeBufferBytes, takeFailure });
   }
 
-  /** In the next life, this disk operation fails, or the power is cut there. */
+  /** In the next incarnation, this disk operation fails, or the power is cut there. */
   failAt(operation: number, fate: "power-cut" | "EIO"): void {
-    this.disk.configure({
-      onOperation: ({ number }) => (number === operation ? fate : undefined),
-    });
+    this.disk.configure({ onOperation: ({ number }) => (number === operation ? fate : undefined) });
   }
 
-  /** The state for the next life after the member's end: unsynced data survives at random. */
+  /** The state for the next incarnation after the member's end: unsynced data survives at random. */
   crash(): void {
     const { random } = this;
     const ways: CrashOptions[] = [
@@ -75,7 +73,7 @@ export class Machine {
   }
 }
 
-/** Why a life ended without a stop. */
+/** Why an incarnation ended without a stop. */
 export interface Death {
   readonly reason: unknown;
 }
@@ -90,10 +88,7 @@ export interface Life {
 }
 
 /** Starts the member with the machine's state; dying during the start is a result, not an error. */
-export async function beginLife(
-  machine: Machine,
-  options: Partial<MemberOptions> = {},
-): Promise<Life | Death> {
+export async function beginLife(machine: Machine, options: Partial<MemberOptions> = {}): Promise<Life | Death> {
   const clock = new ManualClock();
   let isDead = false;
   let die: (death: Death) => void = nobody;
@@ -117,11 +112,7 @@ export async function beginLife(
       connect: noPeers,
       fatal: (reason: unknown) => die({ reason }),
     };
-    const { member, ready, stop } = await startMember(
-      { ...simulatedOptions, ...options },
-      world,
-      dirs,
-    );
+    const { member, ready, stop } = await startMember({ ...simulatedOptions, ...options }, world, dirs);
     await Promise.race([ready, death]);
     return {
       member,
@@ -142,10 +133,7 @@ export async function beginLife(
 }
 
 /** Advances the clock until the work is done: for background work that takes time. */
-export async function passTimeUntil<Result>(
-  clock: ManualClock,
-  work: Promise<Result>,
-): Promise<Result> {
+export async function passTimeUntil<Result>(clock: ManualClock, work: Promise<Result>): Promise<Result> {
   let isDone = false;
   const done = (): void => {
     isDone = true;

@@ -1,18 +1,15 @@
-// A follower that receives a leader's snapshot, while its power fails or its disk breaks at each disk operation in turn. After the restart
-// it has its old state or the new one, never half of it; the new one if it had told the leader so; and then it accepts the snapshot again.
-// TEST_SEED=<n> changes the random decisions.
+// A follower that receives a leader's snapshot, while its power fails or its disk breaks at each disk operation in
+// turn. After the restart it has its old state or the new one, never half of it; the new one if it had reported that to
+// the leader; and then it accepts the snapshot again. TEST_SEED=<n> changes the random decisions.
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import type { Logger } from "../../src/base/index.ts";
-import { ManualClock } from "../../src/base/testing/manual-clock.ts";
-import { SeededRandom } from "../../src/base/testing/seeded-random.ts";
-import { testSeed } from "../../src/base/testing/test-run.ts";
-import { Metrics } from "../../src/host/index.ts";
-import { encodeV2State, initialMembers } from "../../src/membership/index.ts";
-import { EagerClock } from "../../src/mvcc/testing/eager-clock.ts";
-import type { PeerHandler, SnapshotFormat } from "../../src/peer/index.ts";
+import type { Logger } from "../../src/platform/base/index.ts";
+import { ManualClock } from "../../src/platform/base/testing/manual-clock.ts";
+import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
+import { testSeed } from "../../src/platform/base/testing/test-run.ts";
+import { Metrics } from "../../src/platform/host/index.ts";
 import {
   type ConfState,
   emptyConfState,
@@ -21,18 +18,15 @@ import {
   type ReceivedMessage,
   type Snapshot,
 } from "../../src/raft/index.ts";
-import { messageInTest } from "../../src/raft/testing/message-in-test.ts";
-import { noPeers, type RunningMember, startMember } from "../../src/server/index.ts";
-import { plainCredentials } from "../../src/server/testing/plain-credentials.ts";
-import {
-  bytesOf,
-  type Found,
-  fillRandomly,
-  inPieces,
-  openLive,
-} from "../../src/server/testing/random-state.ts";
-import { sentFiles } from "../../src/server/testing/sent-files.ts";
-import { planStoreImage } from "../../src/snapshot/index.ts";
+import { testMessage } from "../../src/raft/testing/test-message.ts";
+import { noPeers, type RunningMember, startMember } from "../../src/server/core/index.ts";
+import { plainCredentials } from "../../src/server/core/testing/plain-credentials.ts";
+import { bytesOf, type Found, fillRandomly, inPieces, openLive } from "../../src/server/core/testing/random-state.ts";
+import { sentFiles } from "../../src/server/core/testing/sent-files.ts";
+import type { PeerHandler, SnapshotFormat } from "../../src/server/peer/index.ts";
+import { encodeV2State, initialMembers } from "../../src/store/membership/index.ts";
+import { EagerClock } from "../../src/store/mvcc/testing/eager-clock.ts";
+import { planStoreImage } from "../../src/store/snapshot/index.ts";
 import { Machine, passTimeUntil, settle, simulatedOptions } from "./member-life.ts";
 
 const nobody = (): void => undefined;
@@ -64,15 +58,10 @@ async function leadersSnapshot(format: SnapshotFormat): Promise<Sent> {
   await fillRandomly(found, new SeededRandom(9), { requests: snapshotIndex, term, members: false });
   const data = encodeV2State(found.loaded.membership);
   const snapshot = { data, metadata: { index: snapshotIndex, term, confState } };
-  const body =
-    format === "files" ? await filesOf(found, snapshot) : await imageOf(found, confState);
+  const body = format === "files" ? await filesOf(found, snapshot) : await imageOf(found, confState);
   const { hash } = await found.live.store.hashKv(0);
   return {
-    message: {
-      ...blank,
-      type: MessageType.snap,
-      snapshot,
-    },
+    message: { ...blank, type: MessageType.snap, snapshot },
     format,
     body,
     hash,
@@ -103,7 +92,7 @@ async function filesOf({ live }: Found, snapshot: Snapshot): Promise<Buffer> {
   return sent;
 }
 
-const blank = messageInTest({ to: own, from: leader, term });
+const blank = testMessage({ to: own, from: leader, term });
 
 type Fate = "power-cut" | "EIO";
 
@@ -114,12 +103,12 @@ function failAt({ disk }: Machine, operation: number, fate: Fate): () => boolean
   return () => disk.operations <= failing;
 }
 
-/** One life of the follower. */
+/** One incarnation of the follower. */
 class Life {
   readonly clock = new ManualClock();
   readonly #died = Promise.withResolvers<void>();
   isDead = false;
-  /** The follower has told the leader that it has everything up to here. */
+  /** The follower has reported to the leader that it has everything up to here. */
   acknowledged = 0;
   #handler!: PeerHandler;
   #running!: RunningMember;
@@ -173,7 +162,7 @@ class Life {
     }
   }
 
-  /** The leader sends, and repeats it until the follower answers or is dead. */
+  /** The leader sends, and repeats it until the follower responds or is dead. */
   async receive({ message, format, body }: Sent): Promise<void> {
     const receiving = this.#handler
       .receiveSnapshot(message, { format, chunks: inPieces(body, 64_000) })
@@ -209,9 +198,7 @@ async function leftovers(machine: Machine): Promise<string[]> {
   const number = isUsed ? String(await disk.readFile(`${dirs.store}/IN-USE`)).trim() : "";
   return [
     ...inSnap.filter((name) => name.includes(".snap.db")),
-    ...inStore
-      .map(({ name }) => name)
-      .filter((name) => /^[1-9PR]|tmp$/.test(name) && name !== number),
+    ...inStore.map(({ name }) => name).filter((name) => /^[1-9PR]|tmp$/.test(name) && name !== number),
   ];
 }
 

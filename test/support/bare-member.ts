@@ -1,22 +1,8 @@
-// The minimum that makes a member of a cluster: raft and the transport, with a log in memory. What it applies is kept as bytes. For tests
-// of raft and transport with upstream members.
+// The minimum that makes a member of a cluster: raft and the transport, with a log in memory. What it applies is kept
+// as bytes. For tests of raft and transport with upstream members.
 import { createHash, randomInt } from "node:crypto";
 import { createServer, type Server } from "node:net";
-import { RealClock } from "../../src/host/index.ts";
-import {
-  type ClusterMember,
-  computeClusterId,
-  encodeConfChange,
-  initialMembers,
-} from "../../src/membership/index.ts";
-import {
-  createTransport,
-  type PeerDialer,
-  type PeerHandler,
-  type PeerMetrics,
-  type ReceivedSnapshotBody,
-  type ServedTransport,
-} from "../../src/peer/index.ts";
+import { RealClock } from "../../src/platform/host/index.ts";
 import {
   type Entry,
   EntryType,
@@ -29,6 +15,20 @@ import {
   type ReceivedMessage,
   type Snapshot,
 } from "../../src/raft/index.ts";
+import {
+  createTransport,
+  type PeerDialer,
+  type PeerHandler,
+  type PeerMetrics,
+  type ReceivedSnapshotBody,
+  type ServedTransport,
+} from "../../src/server/peer/index.ts";
+import {
+  type ClusterMember,
+  computeClusterId,
+  encodeConfChange,
+  initialMembers,
+} from "../../src/store/membership/index.ts";
 import { raftpb } from "../../src/wire/protobuf/index.ts";
 
 const tickMs = 100;
@@ -120,18 +120,15 @@ export class BareMember {
   /** Resolves once `condition` holds; it is checked after each step. */
   async until(what: string, condition: () => boolean, timeoutMs = 20_000): Promise<void> {
     await new Promise<void>((resolve, reject) => {
-      const timer = setTimeout(
-        () => reject(new Error(`never: ${what}; ${this.warnings.join("\n")}`)),
-        timeoutMs,
-      );
-      const look = (): void => {
+      const timer = setTimeout(() => reject(new Error(`never: ${what}; ${this.warnings.join("\n")}`)), timeoutMs);
+      const poll = (): void => {
         if (!condition()) return;
         clearTimeout(timer);
-        this.#waiters.delete(look);
+        this.#waiters.delete(poll);
         resolve();
       };
-      this.#waiters.add(look);
-      look();
+      this.#waiters.add(poll);
+      poll();
     });
   }
 
@@ -163,7 +160,7 @@ export class BareMember {
       for (const entry of ready.committed) this.#apply(entry);
     }
     this.#settling = false;
-    for (const look of [...this.#waiters]) look();
+    for (const poll of [...this.#waiters]) poll();
   }
 
   #send(messages: readonly Message[]): void {

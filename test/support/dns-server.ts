@@ -81,19 +81,20 @@ function answer(query: Buffer, { a, srv }: Zone): Buffer {
   ];
   const isKnown = name in srv || name in a;
   const message = Buffer.concat([query.subarray(0, end), ...records]);
-  message.writeUInt16BE(isKnown ? 0x8180 : 0x8183, 2); // an answer, or "no such name"
+  message.writeUInt16BE(isKnown ? 0x8180 : 0x8183, 2); // an answer, or NXDOMAIN
   message.writeUInt16BE(records.length, 6);
   message.writeUInt32BE(0, 8);
   return message;
 }
 
 /**
- * Starts programs that resolve names by the zone, after /etc/hosts, until the test ends. Needs root: the server uses the DNS port at this
- * process's own address, and the programs have their own file system, in which /etc/resolv.conf names it.
+ * Starts programs that resolve names by the zone, after /etc/hosts, until the test ends. Needs root: the server uses
+ * the DNS port at this process's own address, and the programs have their own file system, in which /etc/resolv.conf
+ * names it.
  *
  * @returns the start of a command line
  */
-export async function withNamesOf(t: TestContext, zone: Zone): Promise<readonly string[]> {
+export async function withDnsZone(t: TestContext, zone: Zone): Promise<readonly string[]> {
   const socket: Socket = createSocket("udp4");
   socket.on("message", (query, { port, address }) => {
     socket.send(answer(query, zone), port, address);

@@ -93,7 +93,10 @@ export class EtcdClient {
     });
   }
 
-  /** Like `call`, but a failure fails the test. Reads that meet a change of the leader are repeated, as official clients do. */
+  /**
+   * Like `call`, but a failure fails the test. Reads that fail on a leader change are retried, as upstream clients
+   * do.
+   */
   async ask<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     request: Request,
@@ -103,7 +106,7 @@ export class EtcdClient {
       const outcome = await this.call(method, request, options);
       if (outcome.kind === "answered") return outcome.response;
       const { code, details } = outcome.error;
-      // Servers say so to reads only.
+      // Servers return this error for reads only.
       if (details === "etcdserver: leader changed" && tries < triesMax) continue;
       throw new Error(`${method.name}: code ${code}: ${details}`);
     }
@@ -136,9 +139,7 @@ export class EtcdClient {
         stream.cancel();
       });
       stream.on("error", (error) => resolve({ kind: "failed", error: factsOf(error) }));
-      stream.on("end", () =>
-        resolve({ kind: "failed", error: { code: -1, details: "ended without an answer" } }),
-      );
+      stream.on("end", () => resolve({ kind: "failed", error: { code: -1, details: "ended without an answer" } }));
       stream.write(request);
     });
   }

@@ -4,12 +4,10 @@ import type { Codec, MethodDescriptor } from "../../src/wire/protobuf/index.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { type PlainMessage, plainOf } from "./plain-message.ts";
 
-const answerWithinMs = 20_000;
+const responseWithinMs = 20_000;
 
-/** The response: a message, or the status of a refusal. */
-export type Answer =
-  | { readonly message: PlainMessage }
-  | { readonly code: number; readonly details: string };
+/** The response: a message, or the status of an error. */
+export type GrpcResult = { readonly message: PlainMessage } | { readonly code: number; readonly details: string };
 
 export class GrpcClient {
   readonly #client: EtcdClient;
@@ -23,11 +21,8 @@ export class GrpcClient {
     this.#client.close();
   }
 
-  /** A unary call. Refusals are responses; only errors without a status throw. */
-  async call<Request, Response>(
-    method: MethodDescriptor<Request, Response>,
-    request: Request,
-  ): Promise<Answer> {
+  /** A unary call. Error statuses are responses; only errors without a status throw. */
+  async call<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<GrpcResult> {
     const outcome = await this.#client.call(method, request);
     if (outcome.kind !== "answered") return outcome.error;
     let plain: PlainMessage | undefined;
@@ -40,9 +35,7 @@ export class GrpcClient {
     };
   }
 
-  stream<Request, Response>(
-    method: MethodDescriptor<Request, Response>,
-  ): GrpcStream<Request, Response> {
+  stream<Request, Response>(method: MethodDescriptor<Request, Response>): GrpcStream<Request, Response> {
     return new GrpcStream(this.#client.stream(method), method.response);
   }
 }
@@ -51,16 +44,14 @@ export class GrpcClient {
 export class GrpcStream<Request, Response> {
   readonly #call: ClientDuplexStream<Request, Response>;
   readonly #codec: Codec<Response>;
-  readonly #received: Answer[] = [];
+  readonly #received: GrpcResult[] = [];
   #wake: (() => void) | undefined;
   #isClosed = false;
 
   constructor(call: ClientDuplexStream<Request, Response>, codec: Codec<Response>) {
     this.#call = call;
     this.#codec = codec;
-    call.on("data", (response: Response) =>
-      this.#receive({ message: plainOf(this.#codec, response) }),
-    );
+    call.on("data", (response: Response) => this.#receive({ message: plainOf(this.#codec, response) }));
     call.on("error", (error: ServiceError) => {
       if (!this.#isClosed) this.#receive({ code: error.code, details: error.details });
     });
@@ -71,11 +62,11 @@ export class GrpcStream<Request, Response> {
   }
 
   /** The next response. @throws {Error} If there is none in time. */
-  async next(timeoutMs = answerWithinMs): Promise<Answer> {
+  async next(timeoutMs = responseWithinMs): Promise<GrpcResult> {
     if (this.#received.length === 0) await this.#arrival(timeoutMs);
-    const answer = this.#received.shift();
-    if (answer === undefined) throw new Error(`no answer on the stream within ${timeoutMs} ms`);
-    return answer;
+    const response = this.#received.shift();
+    if (response === undefined) throw new Error(`no answer on the stream within ${timeoutMs} ms`);
+    return response;
   }
 
   close(): void {
@@ -83,8 +74,8 @@ export class GrpcStream<Request, Response> {
     this.#call.cancel();
   }
 
-  #receive(answer: Answer): void {
-    this.#received.push(answer);
+  #receive(response: GrpcResult): void {
+    this.#received.push(response);
     this.#wake?.();
   }
 

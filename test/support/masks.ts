@@ -1,4 +1,5 @@
-// Allowed differences between two servers that behave the same. Each mask is as narrow as possible and says why it exists.
+// Allowed differences between two servers that behave the same. Each mask is as narrow as possible and says why it
+// exists.
 
 /** Replaces the differences with a name. */
 type Mask = (text: string) => string;
@@ -26,10 +27,7 @@ const sizes: Mask = (text) =>
     .replace(/\b[\d.]+ [kM]?B\b/g, "<size>");
 
 /** Fields that 3.4 lacks. */
-const laterFields: Mask = replacing(
-  /,"(?:storageVersion":"[^"]*"|dbSizeQuota":\d+|downgradeInfo":\{[^}]*\})/g,
-  "",
-);
+const laterFields: Mask = replacing(/,"(?:storageVersion":"[^"]*"|dbSizeQuota":\d+|downgradeInfo":\{[^}]*\})/g, "");
 
 /** A starting leader of 3.4 sets the cluster version once or twice, each time with a log entry. */
 const raftIndexes: Mask = (text) =>
@@ -39,7 +37,7 @@ const raftIndexes: Mask = (text) =>
     .replace(/(true, false, \d+, )\d+, \d+(?=, )/g, "$1<index>, <index>")
     .replace(/(true \| +false \| +\d+ \| +)\d+ \| +\d+(?= \|)/g, "$1<index> | <index>");
 
-/** Remaining seconds of a lease: the two servers may be asked before and after a full second. */
+/** Remaining seconds of a lease: the two servers may be queried before and after a full second. */
 const remainingTtl: Mask = (text) =>
   text
     .replace(/remaining\(\d+s\)/g, "remaining(<seconds>)")
@@ -76,8 +74,6 @@ const masksByCommand: readonly (readonly [start: string, masks: readonly Mask[]]
 
 /** Masks what may differ in the output of this etcdctl command. */
 export function maskOutput(commandLine: string, text: string): string {
-  const masks = masksByCommand.flatMap(([start, those]) =>
-    commandLine.startsWith(start) ? those : [],
-  );
+  const masks = masksByCommand.flatMap(([start, those]) => (commandLine.startsWith(start) ? those : []));
   return [clientLog, ...masks].reduce((masked, mask) => mask(masked), text);
 }

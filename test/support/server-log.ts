@@ -22,7 +22,7 @@ export class ServerLog {
     return this.#dropped + this.#text.length;
   }
 
-  /** With nothing, when a process has ended. */
+  /** With nothing, when a process has exited. */
   add(text: string): void {
     this.#text += text;
     if (this.#text.length > 2 * charactersMax) {
@@ -32,7 +32,10 @@ export class ServerLog {
     for (const listener of [...this.#listeners]) listener();
   }
 
-  /** Resolves when the log, from `from` on, matches the pattern. Resolves with false once `isOver` holds without it, or at the timeout. */
+  /**
+   * Resolves when the log, from `from` on, matches the pattern. Resolves with false once `isOver` holds without it, or
+   * at the timeout.
+   */
   async shows(
     pattern: RegExp,
     { from = this.end, withinMs = 30_000, isOver = () => false }: Waiting = {},
@@ -57,6 +60,6 @@ export class ServerLog {
 interface Waiting {
   readonly from?: number;
   readonly withinMs?: number;
-  /** Checked after each line, and when the process ends. */
+  /** Checked after each line, and when the process exits. */
   readonly isOver?: () => boolean;
 }

@@ -1,34 +1,25 @@
 // Starts either server, with free ports and a new data directory, for tests that compare the two.
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { officialEtcd } from "../official.ts";
 import { freeAddress } from "./addresses.ts";
-import {
-  type Addresses,
-  EtcdProcess,
-  fastDataParent,
-  loneMemberFlags,
-  withQuickPasswords,
-} from "./etcd-process.ts";
+import { type Addresses, EtcdProcess, fastDataParent, loneMemberFlags, withQuickPasswords } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
 import { ownCommand } from "./own-command.ts";
+import { upstreamEtcd } from "./upstream.ts";
 
-export type ServerKind = "ours" | "official";
+export type ServerKind = "appliance" | "upstream";
 
 const readyWithinMs = 30_000;
 const stopWithinMs = 10_000;
 
 /** The program and its first arguments. */
-export function serverCommand(
-  kind: ServerKind,
-  nodeArgs: readonly string[] = [],
-): readonly string[] {
-  return kind === "ours" ? ownCommand("etcd", nodeArgs) : [officialEtcd];
+export function serverCommand(kind: ServerKind, nodeArgs: readonly string[] = []): readonly string[] {
+  return kind === "appliance" ? ownCommand("etcd", nodeArgs) : [upstreamEtcd];
 }
 
 /**
- * The cluster version is the last entry that a new member itself proposes; 3.0 is only its first guess. A member without space still serves
- * reads.
+ * The cluster version is the last entry that a new member itself proposes; 3.0 is only its first guess. A member
+ * without space still serves reads.
  */
 async function isReady(endpoint: string): Promise<boolean> {
   const health = await getText(`http://${endpoint}/health?exclude=NOSPACE`);
@@ -102,12 +93,12 @@ export class TestServer {
     return !this.#process.isRunning;
   }
 
-  /** Ends the process like a crash. Its data remains until it is stopped. */
+  /** Kills the process, as in a crash. Its data remains until it is stopped. */
   async kill(): Promise<void> {
     await this.#process.kill();
   }
 
-  /** Ends the process and removes its data. May be called twice. */
+  /** Stops the process and removes its data. May be called twice. */
   async stop(): Promise<void> {
     await this.#process.stop(stopWithinMs);
     await rm(this.dataDir, { recursive: true, force: true });
@@ -130,7 +121,10 @@ interface TestServerOptions {
   readonly nodeArgs?: readonly string[];
   /** @default free ones */
   readonly listen?: Addresses;
-  /** What others are told. A server whose list of members is followed must name addresses of this test. @default those of a default etcd */
+  /**
+   * The advertised addresses. A server whose list of members is followed must name addresses of this test.
+   * @default those of a default etcd
+   */
   readonly advertised?: Addresses;
 }
 

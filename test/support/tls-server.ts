@@ -4,21 +4,21 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { reservePort } from "../../src/base/testing/reserve-port.ts";
-import type { CertificateFiles, TestAuthority } from "../../src/client/testing/certificates.ts";
+import type { CertificateFiles, TestCa } from "../../src/client/core/testing/certificates.ts";
+import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { withQuickPasswords } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
 import { type ServerKind, serverCommand } from "./server.ts";
 
-/** The server's certificate and its trusted authorities. */
+/** The server's certificate and its trusted CAs. */
 export interface TlsIdentity {
-  readonly authority: TestAuthority;
+  readonly ca: TestCa;
   /** For localhost and 127.0.0.1. */
   readonly server: CertificateFiles;
   /** Of an accepted client, to check whether the server is ready. */
   readonly client: CertificateFiles;
   /** For the data of upstream etcd. */
-  readonly folder: string;
+  readonly directory: string;
 }
 
 export interface TlsServer {
@@ -33,19 +33,31 @@ export async function startTlsServer(
   identity: TlsIdentity,
   extraArgs: readonly string[] = [],
 ): Promise<TlsServer> {
-  const { authority, folder, server } = identity;
+  const { ca, directory, server } = identity;
   const endpoint = `127.0.0.1:${await reservePort()}`;
-  const dataDir = join(folder, `data-${endpoint.split(":")[1]}`);
+  const dataDir = join(directory, `data-${endpoint.split(":")[1]}`);
   const [program, ...programArgs] = serverCommand(kind);
   const args = [
     ...programArgs,
-    ...["--data-dir", dataDir, "--listen-client-urls", `https://${endpoint}`],
-    ...["--advertise-client-urls", "http://localhost:2379"],
-    ...["--listen-peer-urls", `http://127.0.0.1:${await reservePort()}`],
-    ...["--initial-advertise-peer-urls", "http://localhost:2380"],
-    ...["--initial-cluster", "default=http://localhost:2380"],
-    ...["--cert-file", server.cert, "--key-file", server.key],
-    ...["--trusted-ca-file", authority.caFile, "--client-cert-auth"],
+    "--data-dir",
+    dataDir,
+    "--listen-client-urls",
+    `https://${endpoint}`,
+    "--advertise-client-urls",
+    "http://localhost:2379",
+    "--listen-peer-urls",
+    `http://127.0.0.1:${await reservePort()}`,
+    "--initial-advertise-peer-urls",
+    "http://localhost:2380",
+    "--initial-cluster",
+    "default=http://localhost:2380",
+    "--cert-file",
+    server.cert,
+    "--key-file",
+    server.key,
+    "--trusted-ca-file",
+    ca.caFile,
+    "--client-cert-auth",
     ...withQuickPasswords(extraArgs),
   ];
   const child = spawn(program!, args, { stdio: "ignore" });
@@ -63,8 +75,8 @@ export async function startTlsServer(
 }
 
 /** The cluster version is the last thing that a new member itself sets. */
-async function isReady(endpoint: string, { authority, client }: TlsIdentity): Promise<boolean> {
-  const tls = { caFile: authority.caFile, ...client };
-  const answer = await getText(`https://${endpoint}/version`, { tls, withinMs: 5_000 });
-  return answer !== undefined && /"etcdcluster":"3\.[1-9]/.test(answer.body);
+async function isReady(endpoint: string, { ca, client }: TlsIdentity): Promise<boolean> {
+  const tls = { caFile: ca.caFile, ...client };
+  const response = await getText(`https://${endpoint}/version`, { tls, withinMs: 5_000 });
+  return response !== undefined && /"etcdcluster":"3\.[1-9]/.test(response.body);
 }

@@ -1,17 +1,7 @@
 // etcdctl(1) and etcdutl(1), from the tables of their commands.
-import { type Command, commandPath, flagsOf } from "../../../src/cli/command.ts";
-import { type Flag, shownInitial, valueWhenBare } from "../../../src/cli/flag.ts";
-import {
-  bold,
-  escaped,
-  italic,
-  item,
-  page,
-  paragraph,
-  section,
-  subsection,
-  verbatim,
-} from "./roff.ts";
+import { type Command, commandPath, flagsOf } from "../../../src/platform/cli/command.ts";
+import { type Flag, formatDefault, valueWhenBare } from "../../../src/platform/cli/flag.ts";
+import { bold, escaped, italic, item, page, paragraph, section, subsection, verbatim } from "./roff.ts";
 import type { PageDate } from "./settings-pages.ts";
 
 /** Runnable commands that are not hidden, each with its path, at any depth. */
@@ -26,9 +16,9 @@ export function runnable(path: readonly Command[]): (readonly Command[])[] {
 function flagItem(flag: Flag): string {
   const short = flag.short === undefined ? "" : `${bold(`-${flag.short}`)}, `;
   const value = valueWhenBare(flag) === undefined ? `=${italic(flag.kind)}` : "";
-  const initial = shownInitial(flag);
-  const isTelling = !["", "[]", "false", "0", "0s"].includes(initial);
-  const text = `${flag.help || flag.name}${isTelling ? ` (default: ${initial})` : ""}`;
+  const initial = formatDefault(flag);
+  const showsDefault = !["", "[]", "false", "0", "0s"].includes(initial);
+  const text = `${flag.help || flag.name}${showsDefault ? ` (default: ${initial})` : ""}`;
   return item(`${short}${bold(`--${flag.name}`)}${value}`, text);
 }
 
@@ -64,7 +54,7 @@ export function commandPage(root: Command, variables: string | undefined, dated:
     variables === undefined
       ? ""
       : paragraph(
-          `Each can be given as a variable too: ${variables}_ and its name in capitals, with underscores for dashes.`,
+          `Each can also be set by an environment variable: ${variables}_ followed by its name in upper case, with underscores for dashes.`,
         ),
     shownFlags(root.sharedFlags ?? []),
     section("Commands"),

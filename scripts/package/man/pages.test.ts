@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { test } from "node:test";
-import { commandPath } from "../../../src/cli/command.ts";
-import { variableOf } from "../../../src/config/table/setting.ts";
-import { flagsOf, rowOf, settingNames } from "../../../src/config/table/settings-table.ts";
-import { etcdctl } from "../../../src/ctl/commands.ts";
-import { etcdutl } from "../../../src/utl/commands.ts";
+import { etcdctl } from "../../../src/bin/etcdctl/commands.ts";
+import { etcdutl } from "../../../src/bin/etcdutl/commands.ts";
+import { commandPath } from "../../../src/platform/cli/command.ts";
+import { toVariableName } from "../../../src/platform/config/table/setting.ts";
+import { flagsOf, rowOf, settingNames } from "../../../src/platform/config/table/settings-table.ts";
 import { skipOutsideCi } from "../../../test/support/skip.ts";
 import { pages } from "../contents.ts";
-import { isThere } from "../tools.ts";
+import { isInstalled } from "../tools.ts";
 import { runnable } from "./command-page.ts";
 import { bold, escaped, item, page, paragraph, section } from "./roff.ts";
 
@@ -20,10 +20,9 @@ const made = pages(1_700_000_000);
 test("the pages of etcd have every flag and variable", () => {
   for (const name of settingNames) {
     const row = rowOf(name);
-    for (const flag of flagsOf(name))
-      assert.ok(made.get("man8/etcd.8")!.includes(escaped(flag)), flag);
+    for (const flag of flagsOf(name)) assert.ok(made.get("man8/etcd.8")!.includes(escaped(flag)), flag);
     if (row.environment === false) continue;
-    assert.ok(made.get("man5/etcd.conf.5")!.includes(bold(variableOf(row.flag))), row.flag);
+    assert.ok(made.get("man5/etcd.conf.5")!.includes(bold(toVariableName(row.flag))), row.flag);
   }
 });
 
@@ -32,8 +31,7 @@ test("the page of a program has every command that is not hidden", () => {
     const text = made.get(`man1/${program.name}.1`)!;
     const commands = runnable([program]);
     assert.ok(commands.length > 5);
-    for (const path of commands)
-      assert.ok(text.includes(`.PP\n`) && text.includes(bold(commandPath(path))));
+    for (const path of commands) assert.ok(text.includes(`.PP\n`) && text.includes(bold(commandPath(path))));
   }
 });
 
@@ -52,13 +50,12 @@ test("man and mandoc report no errors in any page", (t) => {
     ["mandoc", "-Tlint", "-Wwarning"],
     ["man", "--warnings", "-E", "UTF-8", "-l"],
   ];
-  const there = checkers.filter(([program]) => isThere(program));
-  if (there.length === 0)
-    return skipOutsideCi(t, "neither mandoc nor man is here: apt-get install mandoc");
-  const folder = mkdtempSync(join(tmpdir(), "etcd-pages-"));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const there = checkers.filter(([program]) => isInstalled(program));
+  if (there.length === 0) return skipOutsideCi(t, "neither mandoc nor man is here: apt-get install mandoc");
+  const directory = mkdtempSync(join(tmpdir(), "etcd-pages-"));
+  t.after(() => rmSync(directory, { recursive: true }));
   for (const [name, text] of made) {
-    const file = join(folder, basename(name));
+    const file = join(directory, basename(name));
     writeFileSync(file, text);
     for (const [program, ...args] of there) {
       const env = { ...process.env, LC_ALL: "C.UTF-8", MANWIDTH: "80" };

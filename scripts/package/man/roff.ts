@@ -25,7 +25,7 @@ export interface Page {
   readonly source: string;
 }
 
-/** A line of prose for each sentence keeps differences readable, and lines short. */
+/** Wraps prose at 72 columns and escapes it. */
 function sentences(text: string): string {
   const words = text.trim().split(/\s+/);
   const lines: string[] = [];
@@ -59,8 +59,7 @@ export function verbatim(text: string): string {
 }
 
 /** A heading already begins a paragraph. */
-const withoutIdleBreaks = (body: string): string =>
-  body.replaceAll(/^(\.S[HS] .*\n)\.PP\n/gm, "$1");
+const withoutIdleBreaks = (body: string): string => body.replaceAll(/^(\.S[HS] .*\n)\.PP\n/gm, "$1");
 
 export function page({ name, section: number, short, date, source }: Page, body: string): string {
   const title = escaped(name.toUpperCase());

@@ -1,13 +1,13 @@
 // etcd(8) and etcd.conf(5), from the table of settings.
-import { notesOf } from "../../../src/config/help.ts";
-import { type Group, groups, variableOf } from "../../../src/config/table/setting.ts";
+import { formatNotes } from "../../../src/platform/config/help.ts";
+import { type Group, groups, toVariableName } from "../../../src/platform/config/table/setting.ts";
 import {
   flagsOf,
   ignoredFlags,
   rowOf,
   type SettingName,
   settingNames,
-} from "../../../src/config/table/settings-table.ts";
+} from "../../../src/platform/config/table/settings-table.ts";
 import { bold, italic, item, page, paragraph, section, subsection, verbatim } from "./roff.ts";
 
 export interface PageDate {
@@ -16,7 +16,7 @@ export interface PageDate {
   readonly source: string;
 }
 
-function ofGroups(itemOf: (name: SettingName) => string): string {
+function formatGroups(itemOf: (name: SettingName) => string): string {
   const parts = (Object.keys(groups) as Group[]).map((group) => {
     const items = settingNames.filter((name) => rowOf(name).group === group).map(itemOf);
     return items.join("") === "" ? "" : subsection(groups[group]) + items.join("");
@@ -31,9 +31,9 @@ function flagItem(name: SettingName): string {
     .slice(1)
     .map((flag) => `--${flag}`);
   const notes = [
-    `${notesOf(row)}.`,
+    `${formatNotes(row)}.`,
     ...(row.default === "" ? [] : [`Default: ${row.default}.`]),
-    ...(row.environment === false ? [] : [`Variable: ${variableOf(row.flag)}.`]),
+    ...(row.environment === false ? [] : [`Variable: ${toVariableName(row.flag)}.`]),
     ...(also.length === 0 ? [] : [`Also: ${also.join(", ")}.`]),
   ];
   return item(bold(`--${row.flag}`) + value, notes.join(" "));
@@ -43,10 +43,7 @@ function variableItem(name: SettingName): string {
   const row = rowOf(name);
   if (row.environment === false) return "";
   const fallback = row.default === "" ? "" : ` Default: ${row.default}.`;
-  return item(
-    `${bold(variableOf(row.flag))}=${italic(row.kind.name)}`,
-    `${notesOf(row)}.${fallback}`,
-  );
+  return item(`${bold(toVariableName(row.flag))}=${italic(row.kind.name)}`, `${formatNotes(row)}.${fallback}`);
 }
 
 export function etcdPage(dated: PageDate): string {
@@ -55,35 +52,32 @@ export function etcdPage(dated: PageDate): string {
     `${bold("etcd")} [${italic("flags")}]\n`,
     section("Description"),
     paragraph(
-      "etcd starts a member of a cluster that keeps keys and values, on one machine or replicated over several. It is wire-compatible with upstream etcd for clients and other members. A write is acknowledged once a majority has it on disk.",
+      "etcd starts a member of a key-value store, on one machine or replicated over several. It is wire-compatible with upstream etcd for clients and other members. A write is acknowledged once a majority has it on disk.",
     ),
     paragraph(
-      "Under systemd it is the service etcd.service, with settings in /etc/etcd/etcd.conf; further members on one machine are etcd@NAME.service with /etc/etcd/NAME.conf. Installing the package starts no service and opens no port. By default a member listens on localhost only.",
+      "Under systemd it is the service etcd.service, with settings in /etc/etcd/etcd.conf; additional members on one machine are etcd@NAME.service with /etc/etcd/NAME.conf. Installing the package starts no service and opens no port. By default a member listens on localhost only.",
     ),
     section("Flags"),
     paragraph(
-      "A flag has one dash or two, and overrides the configuration file, which overrides the environment variable of the same setting. A switch is set by its name alone or with =true or =false. Durations are written as 300ms, 5s or 1h30m.",
+      "A flag has one dash or two, and overrides the configuration file, which overrides the environment variable of the same setting. A boolean flag is set by its name alone or with =true or =false. Durations are written as 300ms, 5s or 1h30m.",
     ),
-    ofGroups(flagItem),
+    formatGroups(flagItem),
     subsection("Accepted without effect"),
     paragraph(ignoredFlags.map((flag) => `--${flag}`).join(", ")),
     section("Signals"),
     item(
       bold("SIGTERM, SIGINT"),
-      "The member transfers leadership, closes its log and store, and exits. A second signal ends it at once, without losing data.",
+      "The member transfers leadership, closes its WAL and backend, and exits. A second signal terminates it immediately, without losing data.",
     ),
-    item(
-      bold("SIGHUP"),
-      "Reloads certificates, keys and revocation lists. They are also reloaded whenever their files change.",
-    ),
+    item(bold("SIGHUP"), "Reloads certificates, keys and CRLs. They are also reloaded whenever their files change."),
     section("Files"),
     item(
       italic("/etc/etcd/etcd.conf, /etc/default/etcd"),
       "Settings of the service; the second file is optional and overrides the first.",
     ),
-    item(italic("/var/lib/etcd/default"), "The data of the service. Nothing else may change them."),
+    item(italic("/var/lib/etcd/default"), "The service's data directory. No other program may modify it."),
     item(
-      italic("/usr/lib/etcd/import-official-data"),
+      italic("/usr/lib/etcd/import-upstream-data"),
       "Imports the data of a stopped upstream member into the service, and keeps the original.",
     ),
     item(italic("/usr/share/etcd"), "Alert rules for Prometheus and a dashboard for Grafana."),
@@ -98,12 +92,7 @@ export function etcdPage(dated: PageDate): string {
     section("See also"),
     `${bold("etcd.conf")}(5), ${bold("etcdctl")}(1), ${bold("etcdutl")}(1), ${bold("systemctl")}(1)\n`,
   ];
-  const head = {
-    name: "etcd",
-    section: 8,
-    short: "highly available key-value store",
-    ...dated,
-  } as const;
+  const head = { name: "etcd", section: 8, short: "highly available key-value store", ...dated } as const;
   return page(head, body.join(""));
 }
 
@@ -121,7 +110,7 @@ export function confPage(dated: PageDate): string {
       `${bold("DAEMON_ARGS")}=${italic("flags")}`,
       "Flags for etcd, used by the systemd units only. They override variables.",
     ),
-    ofGroups(variableItem),
+    formatGroups(variableItem),
     section("Examples"),
     paragraph("One of three members:"),
     verbatim(
@@ -137,11 +126,6 @@ export function confPage(dated: PageDate): string {
     section("See also"),
     `${bold("etcd")}(8), ${bold("systemd.exec")}(5)\n`,
   ];
-  const head = {
-    name: "etcd.conf",
-    section: 5,
-    short: "settings of the etcd service",
-    ...dated,
-  } as const;
+  const head = { name: "etcd.conf", section: 5, short: "settings of the etcd service", ...dated } as const;
   return page(head, body.join(""));
 }

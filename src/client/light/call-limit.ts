@@ -1,38 +1,38 @@
-import type { Timer } from "../../base/index.ts";
+import type { Timer } from "../../platform/base/index.ts";
 import { type ClientError, canceledError, deadlineError } from "./client-error.ts";
 import type { CallOptions } from "./client-options.ts";
-import type { ClientWorld } from "./world.ts";
+import type { ClientDeps } from "./deps.ts";
 
 /**
- * The time limit of a call: its deadline, or the moment when the caller gives up. Release it when the call has ended. A limit for a part of
- * a call ends with the whole.
+ * The deadline and cancellation of a call, like Go's context. Release it when the call has ended. A limit derived with
+ * `within` ends when its parent does.
  */
 export class CallLimit {
-  readonly world: ClientWorld;
-  /** On the world's clock; Infinity without a deadline. */
+  readonly deps: ClientDeps;
+  /** On the clock of `deps`; Infinity without a deadline. */
   readonly deadlineMs: number;
   readonly #waiting = new Set<(error: ClientError) => void>();
   #error: ClientError | undefined;
   #timer: Timer | undefined;
-  #leave: () => void = () => {};
+  #detach: () => void = () => {};
 
-  constructor(world: ClientWorld, options: Pick<CallOptions, "timeoutMs" | "signal">) {
+  constructor(deps: ClientDeps, options: Pick<CallOptions, "timeoutMs" | "signal">) {
     const { timeoutMs = Number.POSITIVE_INFINITY, signal } = options;
-    this.world = world;
-    this.deadlineMs = world.monotonicMs() + timeoutMs;
+    this.deps = deps;
+    this.deadlineMs = deps.monotonicMs() + timeoutMs;
     if (Number.isFinite(timeoutMs)) {
-      this.#timer = world.after(Math.max(0, timeoutMs), () => this.end(deadlineError()));
+      this.#timer = deps.after(Math.max(0, timeoutMs), () => this.end(deadlineError()));
     }
     const abort = () => this.end(canceledError(signal?.reason));
     signal?.addEventListener("abort", abort);
-    this.#leave = () => signal?.removeEventListener("abort", abort);
+    this.#detach = () => signal?.removeEventListener("abort", abort);
     if (signal?.aborted === true) abort();
   }
 
   /** A shorter limit for a part of the call. */
   within(timeoutMs: number): CallLimit {
-    const part = new CallLimit(this.world, { timeoutMs });
-    part.#leave = this.onEnd((error) => part.end(error));
+    const part = new CallLimit(this.deps, { timeoutMs });
+    part.#detach = this.onEnd((error) => part.end(error));
     return part;
   }
 
@@ -54,8 +54,8 @@ export class CallLimit {
   /** The result of `promise`, unless the limit is reached first. @throws {ClientError} */
   async race<T>(promise: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const leave = this.onEnd(reject);
-      promise.then(resolve, reject).finally(leave);
+      const unsubscribe = this.onEnd(reject);
+      promise.then(resolve, reject).finally(unsubscribe);
     });
   }
 
@@ -64,11 +64,11 @@ export class CallLimit {
     if (this.#error !== undefined) throw this.#error;
     if (delayMs <= 0) return;
     await new Promise<void>((resolve, reject) => {
-      const timer = this.world.after(delayMs, () => {
-        leave();
+      const timer = this.deps.after(delayMs, () => {
+        unsubscribe();
         resolve();
       });
-      const leave = this.onEnd((error) => {
+      const unsubscribe = this.onEnd((error) => {
         timer.cancel();
         reject(error);
       });
@@ -84,10 +84,10 @@ export class CallLimit {
     for (const run of waiting) run(error);
   }
 
-  /** Ends all waiting. */
+  /** Cancels the timer, and detaches from the signal or the parent limit. */
   release(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    this.#leave();
+    this.#detach();
   }
 }

@@ -1,5 +1,5 @@
 // Calls to a cluster, over any kind of connection: choice of server, token and retries. All clients share this.
-import { apiVersion, assert } from "../../base/index.ts";
+import { apiVersion, assert } from "../../platform/base/index.ts";
 import {
   type Codec,
   type etcdserverpb,
@@ -12,9 +12,9 @@ import { ClientError, closedError } from "./client-error.ts";
 import type { CallOptions, ClientSettings, Metadata, UnaryCaller } from "./client-options.ts";
 import type { Connection } from "./connection.ts";
 import { Dialer } from "./dialer.ts";
-import { attemptPauseMs, isWorthRetry, wantsNewToken } from "./retry-rules.ts";
+import { attemptPauseMs, needsNewToken, shouldRetry } from "./retry-rules.ts";
 import { Status } from "./status.ts";
-import { TokenKeeper } from "./token-keeper.ts";
+import { TokenSource } from "./token-source.ts";
 
 const { Authenticate } = services["etcdserverpb.Auth"];
 
@@ -35,7 +35,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
   readonly endpoints: readonly string[];
   readonly #settings: ClientSettings;
   readonly #dialer: Dialer<C>;
-  readonly #tokens: TokenKeeper | undefined;
+  readonly #tokens: TokenSource | undefined;
   readonly #limits = new Set<CallLimit>();
   #isClosed = false;
 
@@ -46,7 +46,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
     this.#dialer = new Dialer(connections, settings);
     const { credentials } = settings;
     if (credentials !== undefined) {
-      this.#tokens = new TokenKeeper(credentials, (request) => this.#authenticate(request));
+      this.#tokens = new TokenSource(credentials, (request) => this.#authenticate(request));
     }
   }
 
@@ -64,10 +64,10 @@ export class Caller<C extends Connection> implements UnaryCaller {
         message: `trying to send message larger than max (${message.length} vs. ${sendBytesMax})`,
       });
     }
-    const answer = await this.call(path, options, (connection, metadata, limit) =>
+    const response = await this.call(path, options, (connection, metadata, limit) =>
       connection.send({ path, message, metadata }, limit),
     );
-    return decoded(method, answer);
+    return decodeResponse(method, response);
   }
 
   async authenticate(options: CallOptions = {}): Promise<void> {
@@ -83,7 +83,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
   async call<T>(path: string, options: CallOptions, attempt: Attempt<C, T>): Promise<T> {
     const limit = this.#open(options);
     try {
-      return await this.#retried(path, limit, { options, attempt, tokens: this.#tokens });
+      return await this.#callWithRetries(path, limit, { options, attempt, tokens: this.#tokens });
     } finally {
       this.#release(limit);
     }
@@ -106,31 +106,31 @@ export class Caller<C extends Connection> implements UnaryCaller {
     this.#dialer.close();
   }
 
-  async #retried<T>(
+  async #callWithRetries<T>(
     path: string,
     limit: CallLimit,
-    how: { options: CallOptions; attempt: Attempt<C, T>; tokens: TokenKeeper | undefined },
+    how: { options: CallOptions; attempt: Attempt<C, T>; tokens: TokenSource | undefined },
   ): Promise<T> {
-    const { attemptsMax, world } = this.#settings;
+    const { attemptsMax, deps } = this.#settings;
     const endpoints = this.endpoints.length;
     let isTokenRenewed = false;
     for (let attempt = 0; ; attempt += 1) {
-      await limit.pause(attemptPauseMs(attempt, endpoints, world.fraction()));
+      await limit.pause(attemptPauseMs(attempt, endpoints, deps.fraction()));
       const connection = await this.#reach(limit, { path, attempt });
       const token = await how.tokens?.token(limit);
       try {
-        return await how.attempt(connection, metadataOf(how.options, token), limit);
+        return await how.attempt(connection, buildMetadata(how.options, token), limit);
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
         this.#report(error, { path, attempt, endpoint: connection.endpoint });
         if (limit.error !== undefined) throw limit.error;
         if (attempt + 1 >= attemptsMax) throw error;
-        if (wantsNewToken(error, how.tokens !== undefined) && !isTokenRenewed) {
+        if (needsNewToken(error, how.tokens !== undefined) && !isTokenRenewed) {
           isTokenRenewed = true;
           await how.tokens?.drop(token);
           continue;
         }
-        if (!isWorthRetry(error, { path, endpoints })) throw error;
+        if (!shouldRetry(error, { path, endpoints })) throw error;
         this.#dialer.avoid(connection);
       }
     }
@@ -142,28 +142,25 @@ export class Caller<C extends Connection> implements UnaryCaller {
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       const { cause } = error;
-      // No server was reached in time: the dialler's last error says more than a timeout.
-      const told =
+      // No server was reached in time: the dialer's last error is more informative than a timeout.
+      const reported =
         limit.error !== undefined && cause instanceof ClientError
           ? new ClientError({ code: error.code, message: dialFailure(cause), cause })
           : error;
-      this.#report(told, { ...call, endpoint: undefined });
+      this.#report(reported, { ...call, endpoint: undefined });
       throw error;
     }
   }
 
   /** Has its own time limit, not that of the call that needs the token first, as others wait for it as well. */
-  async #authenticate(
-    request: etcdserverpb.AuthenticateRequest,
-  ): Promise<etcdserverpb.AuthenticateResponse> {
+  async #authenticate(request: etcdserverpb.AuthenticateRequest): Promise<etcdserverpb.AuthenticateResponse> {
     const { path } = Authenticate;
     const message = Authenticate.request.encode(request);
     const limit = this.#open({ timeoutMs: this.#settings.dialTimeoutMs });
-    const attempt: Attempt<C, Buffer> = (connection, metadata) =>
-      connection.send({ path, message, metadata }, limit);
+    const attempt: Attempt<C, Buffer> = (connection, metadata) => connection.send({ path, message, metadata }, limit);
     try {
       const how = { options: {}, attempt, tokens: undefined };
-      return decoded(Authenticate, await this.#retried(path, limit, how));
+      return decodeResponse(Authenticate, await this.#callWithRetries(path, limit, how));
     } finally {
       this.#release(limit);
     }
@@ -175,7 +172,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
   }
 
   #open(options: CallOptions): CallLimit {
-    const limit = new CallLimit(this.#settings.world, options);
+    const limit = new CallLimit(this.#settings.deps, options);
     if (this.#isClosed) limit.end(closedError());
     else this.#limits.add(limit);
     return limit;
@@ -187,10 +184,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
   }
 }
 
-function decoded<Response>(
-  { response }: { readonly response: Codec<Response> },
-  bytes: Buffer,
-): Response {
+function decodeResponse<Response>({ response }: { readonly response: Codec<Response> }, bytes: Buffer): Response {
   try {
     return response.decode(bytes);
   } catch (cause) {
@@ -205,7 +199,7 @@ function dialFailure({ message }: ClientError): string {
   return `latest balancer error: last connection error: connection error: desc = "${message}"`;
 }
 
-function metadataOf(options: CallOptions, token: string | undefined): Metadata {
+function buildMetadata(options: CallOptions, token: string | undefined): Metadata {
   const leader = options.requiresLeader === true ? requiresLeader : [];
   const user: Metadata = token === undefined || token === "" ? [] : [["token", token]];
   return [...clientVersion, ...leader, ...user, ...(options.metadata ?? [])];

@@ -1,6 +1,6 @@
 import { goStatusName, Status } from "./status.ts";
 
-export interface ClientErrorFacts {
+export interface ClientErrorInit {
   /** The gRPC status code. */
   readonly code: number;
   readonly message: string;
@@ -10,43 +10,36 @@ export interface ClientErrorFacts {
   readonly compactRevision?: number;
 }
 
-/** A call was refused, or reached no server. The message is the server's own, or describes the failure. */
+/** A call was rejected, or reached no server. The message is the server's own, or describes the failure. */
 export class ClientError extends Error {
   override readonly name = "ClientError";
   /** The gRPC status code. */
   readonly code: number;
-  /** The server that was asked; undefined if none was reached. */
+  /** The server that was called; undefined if none was reached. */
   readonly endpoint: string | undefined;
   /** No server has processed the request, so even a write may be sent again. */
   readonly isUnsent: boolean;
   /** For a watch that starts in compacted history: the first available revision. */
   readonly compactRevision: number | undefined;
 
-  constructor(facts: ClientErrorFacts) {
-    super(facts.message, facts.cause === undefined ? undefined : { cause: facts.cause });
-    this.code = facts.code;
-    this.endpoint = facts.endpoint;
-    this.isUnsent = facts.isUnsent ?? false;
-    this.compactRevision = facts.compactRevision;
+  constructor(init: ClientErrorInit) {
+    super(init.message, init.cause === undefined ? undefined : { cause: init.cause });
+    this.code = init.code;
+    this.endpoint = init.endpoint;
+    this.isUnsent = init.isUnsent ?? false;
+    this.compactRevision = init.compactRevision;
   }
 
-  /** The server was unreachable, too slow or stopping: the call may be repeated. */
-  get isPassing(): boolean {
+  /** The server was unreachable, too slow or stopping: the call may be retried. */
+  get isTransient(): boolean {
     return this.code === Status.unavailable || this.code === Status.deadlineExceeded;
   }
 }
 
-const contextTexts: ReadonlySet<string> = new Set([
-  "context deadline exceeded",
-  "context canceled",
-]);
+const contextTexts: ReadonlySet<string> = new Set(["context deadline exceeded", "context canceled"]);
 
 export function deadlineError(cause?: unknown): ClientError {
-  return new ClientError({
-    code: Status.deadlineExceeded,
-    message: "context deadline exceeded",
-    cause,
-  });
+  return new ClientError({ code: Status.deadlineExceeded, message: "context deadline exceeded", cause });
 }
 
 export function canceledError(cause?: unknown): ClientError {
@@ -59,13 +52,13 @@ export function closedError(): ClientError {
   return new ClientError({ code: Status.cancelled, message });
 }
 
-/** In the form of upstream tools: errors of etcd and of the context alone, all others with gRPC's code. */
-export function officialText(error: ClientError): string {
+/** In the form of upstream tools: etcd and context errors as the bare message, all others with the gRPC code. */
+export function formatUpstreamError(error: ClientError): string {
   const isPlain = error.message.startsWith("etcdserver: ") || contextTexts.has(error.message);
-  return isPlain ? error.message : statusText(error);
+  return isPlain ? error.message : formatStatusError(error);
 }
 
 /** As grpc-go prints an error: `rpc error: code = Unavailable desc = ...`. */
-export function statusText(error: ClientError): string {
+export function formatStatusError(error: ClientError): string {
   return `rpc error: code = ${goStatusName(error.code)} desc = ${error.message}`;
 }

@@ -1,18 +1,18 @@
 import { ClientError } from "./client-error.ts";
+import type { ClientDeps } from "./deps.ts";
+import { formatDialError } from "./dial-errors.ts";
 import { dialSocket } from "./dial-socket.ts";
-import { dialText } from "./dial-text.ts";
 import type { Endpoint } from "./endpoint.ts";
-import { Http2Session, type Patience } from "./http2-session.ts";
+import { Http2Session, type Keepalive } from "./http2-session.ts";
 import { Status } from "./status.ts";
 import type { TlsMaterial } from "./tls-files.ts";
-import type { ClientWorld } from "./world.ts";
 
 export interface SessionPlan {
   readonly endpoint: Endpoint;
   readonly tls: TlsMaterial | undefined;
   readonly timeoutMs: number;
-  readonly world: ClientWorld;
-  readonly patience?: Patience | undefined;
+  readonly deps: ClientDeps;
+  readonly keepalive?: Keepalive | undefined;
 }
 
 /** A session being opened. */
@@ -23,7 +23,7 @@ interface Opening {
 }
 
 /** Dials, and waits for the server's SETTINGS. */
-export function dialSession({ endpoint, tls, timeoutMs, world, patience }: SessionPlan): Opening {
+export function dialSession({ endpoint, tls, timeoutMs, deps, keepalive }: SessionPlan): Opening {
   const dialling = dialSocket(endpoint, tls);
   const session = new Promise<Http2Session>((resolve, reject) => {
     const fail = (error: Error) => {
@@ -31,9 +31,7 @@ export function dialSession({ endpoint, tls, timeoutMs, world, patience }: Sessi
       reject(error);
       dialling.abandon();
     };
-    const timer = world.after(timeoutMs, () =>
-      fail(unavailable(dialText(endpoint, new Error("i/o timeout")))),
-    );
+    const timer = deps.after(timeoutMs, () => fail(unavailable(formatDialError(endpoint, new Error("i/o timeout")))));
     dialling.connected.then(
       (socket) => {
         const events = {
@@ -46,9 +44,9 @@ export function dialSession({ endpoint, tls, timeoutMs, world, patience }: Sessi
             reject(error);
           },
         };
-        const opened = new Http2Session(socket, events, patience);
+        const opened = new Http2Session(socket, { deps, keepalive, ...events });
       },
-      (error: unknown) => fail(unavailable(dialText(endpoint, error))),
+      (error: unknown) => fail(unavailable(formatDialError(endpoint, error))),
     );
   });
   return { session, abandon: () => dialling.abandon() };

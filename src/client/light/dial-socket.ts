@@ -1,14 +1,15 @@
-import { connect, isIP, type NetConnectOpts, type Socket } from "node:net";
+import { connect, type NetConnectOpts, type Socket } from "node:net";
 import type { Endpoint } from "./endpoint.ts";
+import { tlsConnectOptions } from "./tls-connect.ts";
+import { formatTlsError } from "./tls-errors.ts";
 import type { TlsMaterial } from "./tls-files.ts";
-import { tlsText } from "./tls-text.ts";
 
 /** The server was reached, but TLS with it failed. */
 export class HandshakeError extends Error {
   override readonly name = "HandshakeError";
 
   constructor(cause: unknown) {
-    super(tlsText(cause), { cause });
+    super(formatTlsError(cause), { cause });
   }
 }
 
@@ -22,9 +23,7 @@ interface Dialling {
 /** Connects over TCP and TLS; without `tls`, over TCP only. The handshake offers only HTTP/2. */
 export function dialSocket(endpoint: Endpoint, tls: TlsMaterial | undefined): Dialling {
   const to: NetConnectOpts =
-    endpoint.kind === "unix"
-      ? { path: endpoint.path }
-      : { host: endpoint.host, port: endpoint.port, noDelay: true };
+    endpoint.kind === "unix" ? { path: endpoint.path } : { host: endpoint.host, port: endpoint.port, noDelay: true };
   const plain = connect(to);
   const sockets: Socket[] = [plain];
   const connected = opened(plain, "connect").then(async () => {
@@ -51,7 +50,7 @@ function opened(socket: Socket, event: "connect" | "secureConnect"): Promise<Soc
     socket.on("close", onClose);
     socket.once(event, () => {
       socket.removeListener("close", onClose);
-      // The error listener stays: without one, an error would end the process.
+      // The error listener stays: without one, an error would crash the process.
       resolve(socket);
     });
   });
@@ -59,15 +58,6 @@ function opened(socket: Socket, event: "connect" | "secureConnect"): Promise<Soc
 
 async function startTls(plain: Socket, endpoint: Endpoint, tls: TlsMaterial): Promise<Socket> {
   // TLS takes a millisecond to load, which plain connections save.
-  const { checkServerIdentity, connect: connectTls } = await import("node:tls");
-  const name = tls.serverName ?? endpoint.serverName;
-  return connectTls({
-    socket: plain,
-    secureContext: tls.secureContext,
-    ALPNProtocols: ["h2"],
-    rejectUnauthorized: !tls.isUnverified,
-    checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
-    // An IP address is not a valid server name (RFC 6066 section 3).
-    ...(isIP(name) === 0 ? { servername: name } : {}),
-  });
+  const { connect: connectTls } = await import("node:tls");
+  return connectTls({ socket: plain, ALPNProtocols: ["h2"], ...tlsConnectOptions(endpoint, tls) });
 }

@@ -1,4 +1,4 @@
-import { assert, type Timer } from "../../base/index.ts";
+import { assert, type Timer } from "../../platform/base/index.ts";
 import type { CallLimit } from "./call-limit.ts";
 import { ClientError } from "./client-error.ts";
 import type { ClientSettings } from "./client-options.ts";
@@ -8,8 +8,9 @@ import { dialPauseMs } from "./retry-rules.ts";
 import { Status } from "./status.ts";
 
 /**
- * Chooses the server for the next call: the one that served last, else the first that accepts a connection. Servers are tried in order. If
- * one has not responded for a while, the next is tried as well, so that a hanging server costs only that delay.
+ * Chooses the server for the next call: the one that served last, else the first that accepts a connection. Servers are
+ * tried in order. If one has not responded for a while, the next is tried as well, so that a hanging server costs only
+ * that delay.
  */
 export class Dialer<C extends Connection> {
   readonly #connections: readonly C[];
@@ -54,7 +55,7 @@ export class Dialer<C extends Connection> {
   async #pause(round: number, wait: { limit: CallLimit; error: ClientError }): Promise<void> {
     const { limit, error } = wait;
     try {
-      await limit.pause(dialPauseMs(round, limit.world.fraction()));
+      await limit.pause(dialPauseMs(round, limit.deps.fraction()));
     } catch (reached) {
       assert(reached instanceof ClientError, "only the limit ends a pause");
       throw withCause(reached, error);
@@ -74,7 +75,7 @@ export class Dialer<C extends Connection> {
         if (tried === count) return;
         const at = (start + tried) % count;
         tried += 1;
-        if (tried < count) stagger = limit.world.after(clientLimits.dialStaggerMs, dialNext);
+        if (tried < count) stagger = limit.deps.after(clientLimits.dialStaggerMs, dialNext);
         this.#connections[at]!.open(limit).then(
           () => {
             stagger?.cancel();

@@ -3,10 +3,10 @@ export { CallLimit } from "./call-limit.ts";
 export { Caller } from "./caller.ts";
 export {
   ClientError,
-  type ClientErrorFacts,
+  type ClientErrorInit,
   closedError,
-  officialText,
-  statusText,
+  formatStatusError,
+  formatUpstreamError,
 } from "./client-error.ts";
 export {
   type CallOptions,
@@ -14,13 +14,15 @@ export {
   type ClientSettings,
   type FailedAttempt,
   type Metadata,
-  settingsOf,
+  resolveClientSettings,
   tlsFor,
   type UnaryCaller,
 } from "./client-options.ts";
 export type { Connection, UnaryRequest } from "./connection.ts";
+export type { ClientDeps } from "./deps.ts";
 export { dialFailure } from "./dial-failure.ts";
-export { authorityOf, type Endpoint, parseEndpoint } from "./endpoint.ts";
+export { type Endpoint, formatAuthority, parseEndpoint } from "./endpoint.ts";
+export { httpGet } from "./http-get.ts";
 export { type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";
 export { LightClient } from "./light-client.ts";
 export { readInParts } from "./read-in-parts.ts";
@@ -28,4 +30,4 @@ export { isRepeatable } from "./retry-rules.ts";
 export { Status } from "./status.ts";
 export { TlsFileError, type TlsMaterial, type TlsOptions } from "./tls-files.ts";
 export { tlsOfFlags } from "./tls-flags.ts";
-export type { ClientWorld } from "./world.ts";
+export { startUnaryCall } from "./unary-call.ts";

@@ -2,19 +2,19 @@
 import assert from "node:assert/strict";
 import type { Socket } from "node:net";
 import { test } from "node:test";
-import { ManualClock } from "../../base/testing/manual-clock.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { Flag, FrameType, SettingId } from "../../wire/http2/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import {
-  answerBytes,
   dataFrame,
   frameBytes,
   headersFrame,
   okHeaders,
   type RawRequest,
   RawServer,
+  responseBytes,
   uint32Bytes,
-} from "../testing/raw-server.ts";
+} from "../core/testing/raw-server.ts";
 import { ClientError } from "./client-error.ts";
 import { LightClient } from "./light-client.ts";
 import { Status } from "./status.ts";
@@ -39,11 +39,10 @@ const breaches: Readonly<Record<string, [(request: RawRequest) => Buffer, RegExp
     ({ streamId }) => frameBytes(FrameType.data, 0, streamId, Buffer.alloc(20_000)),
     /larger than 16384/,
   ],
-  "data of the connection": [() => frameBytes(FrameType.data, 0, 0), /a frame has no stream/],
+  "data of the connection": [() => frameBytes(FrameType.data, 0, 0), /stream 0 was never opened/],
   "a stream that nobody opened": [() => headersFrame(99, okHeaders), /stream 99 was never opened/],
   "headers that cannot be decoded": [
-    ({ streamId }) =>
-      frameBytes(FrameType.headers, Flag.endHeaders, streamId, Buffer.from([0xff, 0xff])),
+    ({ streamId }) => frameBytes(FrameType.headers, Flag.endHeaders, streamId, Buffer.from([0xff, 0xff])),
     /header/,
   ],
   "padding over its frame": [
@@ -54,25 +53,17 @@ const breaches: Readonly<Record<string, [(request: RawRequest) => Buffer, RegExp
     ({ streamId }) =>
       Buffer.concat([
         frameBytes(FrameType.headers, 0, streamId, Buffer.alloc(100)),
-        ...Array.from({ length: 40 }, () =>
-          frameBytes(FrameType.continuation, 0, streamId, Buffer.alloc(10)),
-        ),
+        ...Array.from({ length: 40 }, () => frameBytes(FrameType.continuation, 0, streamId, Buffer.alloc(10))),
       ]),
     /CONTINUATION/,
   ],
   "another frame among headers": [
     ({ streamId }) =>
-      Buffer.concat([
-        frameBytes(FrameType.headers, 0, streamId),
-        frameBytes(FrameType.ping, 0, 0, Buffer.alloc(8)),
-      ]),
+      Buffer.concat([frameBytes(FrameType.headers, 0, streamId), frameBytes(FrameType.ping, 0, 0, Buffer.alloc(8))]),
     /header block is not finished/,
   ],
   "a ping of three bytes": [() => frameBytes(FrameType.ping, 0, 0, Buffer.alloc(3)), /PING/],
-  "a window that overflows": [
-    () => frameBytes(FrameType.windowUpdate, 0, 0, uint32Bytes(0x7fff_ffff)),
-    /window/,
-  ],
+  "a window that overflows": [() => frameBytes(FrameType.windowUpdate, 0, 0, uint32Bytes(0x7fff_ffff)), /window/],
   "frames of impossible size": [
     () => frameBytes(FrameType.settings, 0, 0, setting(SettingId.maxFrameSize, 1)),
     /MAX_FRAME_SIZE/,
@@ -81,9 +72,7 @@ const breaches: Readonly<Record<string, [(request: RawRequest) => Buffer, RegExp
 
 for (const [name, [breach, expected]] of Object.entries(breaches)) {
   test(`a server that sends ${name} is disconnected`, async (t) => {
-    const server = await RawServer.start(t, {
-      onRequest: (request) => request.socket.write(breach(request)),
-    });
+    const server = await RawServer.start(t, { onRequest: (request) => request.socket.write(breach(request)) });
     const client = new LightClient({ endpoints: [server.endpoint] });
     t.after(() => client.close());
     await assert.rejects(client.unary(Put, put, soon), (error) => {
@@ -114,11 +103,8 @@ const messages: Readonly<Record<string, [(request: RawRequest) => Buffer, RegExp
       ]),
     /compressed/,
   ],
-  "data before headers": [
-    ({ streamId }) => dataFrame(streamId, Buffer.alloc(0)),
-    /data before headers/,
-  ],
-  "a status that is no number": [
+  "data before headers": [({ streamId }) => dataFrame(streamId, Buffer.alloc(0)), /data before headers/],
+  "a non-numeric status": [
     ({ streamId }) => headersFrame(streamId, [...okHeaders, ["grpc-status", "ok"]], Flag.endStream),
     /malformed grpc-status: "ok"/,
   ],
@@ -129,7 +115,7 @@ for (const [name, [answer, expected]] of Object.entries(messages)) {
     const server = await RawServer.start(t, {
       onRequest(request) {
         const { socket, streamId, count } = request;
-        socket.write(count === 0 ? answer(request) : answerBytes(streamId, Buffer.alloc(0)));
+        socket.write(count === 0 ? answer(request) : responseBytes(streamId, Buffer.alloc(0)));
       },
     });
     const client = new LightClient({ endpoints: [server.endpoint] });
@@ -140,7 +126,7 @@ for (const [name, [answer, expected]] of Object.entries(messages)) {
   });
 }
 
-test("pings are answered, and a server that does not read the answers is disconnected", async (t) => {
+test("pings are acknowledged, and a server that does not read the ACKs is disconnected", async (t) => {
   const ping = frameBytes(FrameType.ping, 0, 0, Buffer.alloc(8));
   const flood = (socket: Socket) => {
     socket.pause();
@@ -155,11 +141,11 @@ test("pings are answered, and a server that does not read the answers is disconn
   t.after(() => client.close());
   await assert.rejects(
     client.unary(Put, put, { timeoutMs: 60_000 }),
-    /asks for answers and does not read them|error reading from server/,
+    /does not read the acknowledgements|error reading from server/,
   );
 });
 
-test("a server that falls silent is pinged, and given up if it does not answer", async (t) => {
+test("a silent server is pinged, and disconnected if it does not respond", async (t) => {
   const clock = new ManualClock();
   const ping = frameBytes(FrameType.ping, 0, 0, Buffer.alloc(8));
   const pong = frameBytes(FrameType.ping, Flag.ack, 0, Buffer.alloc(8));
@@ -168,23 +154,26 @@ test("a server that falls silent is pinged, and given up if it does not answer",
   let pings = 0;
   const server = await RawServer.start(t, {
     onRequest: () => onRequest(),
-    onPing(socket, isAnswer) {
-      if (isAnswer) onRead();
-      // Only the first ping has an answer. The client's answer to the second frame shows that it has read the first.
+    onPing(socket, isResponse) {
+      if (isResponse) onRead();
+      // Only the first ping is acknowledged. The client's response to the second frame shows that it has read the
+      // first.
       else if (++pings === 1) socket.write(Buffer.concat([pong, ping]));
     },
   });
   const client = new LightClient({
-    ...{ endpoints: [server.endpoint], pingsSilentServers: true, keepaliveTimeoutMs: 3_000 },
-    world: Object.assign(clock, { fraction: () => 0.5 }),
+    endpoints: [server.endpoint],
+    pingsSilentServers: true,
+    keepaliveTimeoutMs: 3_000,
+    deps: Object.assign(clock, { fraction: () => 0.5 }),
   });
   t.after(() => client.close());
   let isOver = false;
-  const answer = client.unary(Put, put).finally(() => {
+  const response = client.unary(Put, put).finally(() => {
     isOver = true;
   });
   await Promise.all([
-    assert.rejects(answer, /keepalive ping failed to receive ACK within timeout/),
+    assert.rejects(response, /keepalive ping failed to receive ACK within timeout/),
     (async () => {
       await requested;
       await clock.advance(10_000);
@@ -201,24 +190,18 @@ test("a request body waits for the server's window, and a request for a free str
   const opened: number[] = [];
   const server = await RawServer.start(t, {
     onConnection(socket) {
-      const settings = [
-        setting(SettingId.initialWindowSize, 10),
-        setting(SettingId.maxConcurrentStreams, 1),
-      ];
+      const settings = [setting(SettingId.initialWindowSize, 10), setting(SettingId.maxConcurrentStreams, 1)];
       socket.write(frameBytes(FrameType.settings, 0, 0, Buffer.concat(settings)));
     },
     onRequest({ socket, streamId }) {
       opened.push(streamId);
-      socket.write(answerBytes(streamId, Buffer.alloc(0)));
+      socket.write(responseBytes(streamId, Buffer.alloc(0)));
       socket.write(frameBytes(FrameType.settings, 0, 0, setting(SettingId.initialWindowSize, 500)));
     },
   });
   const client = new LightClient({ endpoints: [server.endpoint] });
   t.after(() => client.close());
-  const request = etcdserverpb.PutRequest.create({
-    key: Buffer.from("k"),
-    value: Buffer.alloc(300),
-  });
+  const request = etcdserverpb.PutRequest.create({ key: Buffer.from("k"), value: Buffer.alloc(300) });
   const small = etcdserverpb.PutRequest.create({ key: Buffer.from("k") });
   await Promise.all([
     client.unary(Put, small, soon),

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { services } from "../../wire/protobuf/index.ts";
 import { ClientError } from "./client-error.ts";
-import { attemptPauseMs, dialPauseMs, isWorthRetry } from "./retry-rules.ts";
+import { attemptPauseMs, dialPauseMs, shouldRetry } from "./retry-rules.ts";
 import { Status } from "./status.ts";
 
-/** Methods that clientv3 does not repeat: client/v3/retry.go calls them without a policy. */
+/** Methods that clientv3 does not retry: client/v3/retry.go calls them without a policy. */
 const onceOnly = new Set(
   [
     ["KV", "RangeStream Put DeleteRange Txn Compact"],
@@ -17,21 +17,21 @@ const onceOnly = new Set(
   ].flatMap(([service, names]) => names!.split(" ").map((n) => `/etcdserverpb.${service}/${n}`)),
 );
 
-test("after losing the server, writes are not repeated and everything else is", () => {
+test("after losing the server, writes are not retried and everything else is", () => {
   const lost = new ClientError({ code: Status.unavailable, message: "error reading from server" });
   const refused = new ClientError({ code: Status.outOfRange, message: "compacted" });
   for (const [service, methods] of Object.entries(services)) {
     if (!service.startsWith("etcdserverpb.")) continue;
     for (const { path } of Object.values(methods)) {
-      assert.equal(isWorthRetry(lost, { path, endpoints: 3 }), !onceOnly.has(path), path);
-      assert.equal(isWorthRetry(refused, { path, endpoints: 3 }), false, path);
+      assert.equal(shouldRetry(lost, { path, endpoints: 3 }), !onceOnly.has(path), path);
+      assert.equal(shouldRetry(refused, { path, endpoints: 3 }), false, path);
     }
   }
 });
 
-test("a request that was certainly not sent is repeated", () => {
+test("a request that was certainly not sent is retried", () => {
   const unsent = new ClientError({ code: Status.unavailable, message: "x", isUnsent: true });
-  assert.ok(isWorthRetry(unsent, { path: "/etcdserverpb.KV/Put", endpoints: 1 }));
+  assert.ok(shouldRetry(unsent, { path: "/etcdserverpb.KV/Put", endpoints: 1 }));
 });
 
 test("a pause comes after each quorum of attempts, with jitter", () => {

@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
 import { type SimulatedMember, unknownEntry } from "./simulated-member.ts";
 
-/** The properties of raft paper figure 3, watched over a whole run. */
+/** The properties of raft paper figure 3, checked throughout a whole run. */
 export class SafetyChecker {
   readonly #leaderOfTerm = new Map<number, bigint>();
   /** The entry ever seen at (term, index): its predecessor's term and its data. */
@@ -23,7 +23,7 @@ export class SafetyChecker {
     this.#committed = Math.max(this.#committed, member.node.committedIndex);
   }
 
-  /** Election safety: at most one leader a term. Leader completeness: a new one has everything committed before. */
+  /** Election safety: at most one leader per term. Leader completeness: a new one has everything committed before. */
   #checkElectionSafety({ id, node }: SimulatedMember): void {
     if (node.role !== "leader") return;
     const known = this.#leaderOfTerm.get(node.term);
@@ -52,8 +52,9 @@ export class SafetyChecker {
   }
 
   /**
-   * Log matching: the same (term, index) means the same entry and the same log before it. Costs a pass over the log. Entries of
-   * a term that is not durable yet are left out: a sole voter may forget that it has led, and lead in that term again.
+   * Log matching: the same (term, index) means the same entry and the same log before it. Costs a pass over the log.
+   * Entries of a term that is not durable yet are left out: a sole voter may forget that it has led, and lead in that
+   * term again.
    */
   checkLog({ node, durableTerm }: SimulatedMember): void {
     for (const entry of node.entries(node.firstIndex, node.lastIndex + 1, Infinity)) {

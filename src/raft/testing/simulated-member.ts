@@ -3,15 +3,7 @@ import type { RaftOptions } from "../options.ts";
 import { emptyHardState, type PersistedState } from "../persisted-state.ts";
 import { RaftNode } from "../raft-node.ts";
 import type { Ready } from "../ready.ts";
-import type {
-  ConfChange,
-  ConfChangeV2,
-  ConfState,
-  Entry,
-  HardState,
-  Message,
-  Snapshot,
-} from "../types.ts";
+import type { ConfChange, ConfChangeV2, ConfState, Entry, HardState, Message, Snapshot } from "../types.ts";
 import { EntryType } from "../types.ts";
 import { confChangeOf } from "./conf-change-text.ts";
 
@@ -42,7 +34,7 @@ export class SimulatedMember {
   readonly #options: RaftOptions;
   readonly #send: (message: Message) => void;
   readonly #disk: Disk;
-  /** Whether the state machine refuses a change, as a server does with one that does not fit. */
+  /** Whether the state machine rejects a change, as a server does with an invalid one. */
   readonly #refused: (state: ConfState, change: ConfChange | ConfChangeV2) => boolean;
   node: RaftNode;
   machine: StateMachine;
@@ -123,7 +115,7 @@ export class SimulatedMember {
     this.node = new RaftNode(this.#options, this.#persistedState());
   }
 
-  /** Makes the applied state durable and sendable, and forgets the log up to `index`. */
+  /** Makes the applied state durable and sendable, and compacts the log up to `index`. */
   snapshotAndCompact(index: number): void {
     const { applied } = this.machine;
     const term = this.node.termOf(applied);
@@ -134,15 +126,12 @@ export class SimulatedMember {
     this.#disk.checkpoint = this.machine;
     this.#disk.snapshot = snapshot;
     this.#disk.entries = this.#disk.entries.filter((entry) => entry.index > applied);
-    this.#disk.hardState = {
-      ...this.#disk.hardState,
-      commit: Math.max(this.#disk.hardState.commit, applied),
-    };
+    this.#disk.hardState = { ...this.#disk.hardState, commit: Math.max(this.#disk.hardState.commit, applied) };
     this.node.recordSnapshot(snapshot);
     this.node.compact(Math.min(index, applied));
   }
 
-  /** A snapshot is taken when it is sent: the one the core asked for may be older, and not include the receiver. */
+  /** A snapshot is taken when it is sent: the one the core requested may be older, and not include the receiver. */
   #transmit(message: Message): void {
     const term = this.node.termOf(this.machine.applied);
     const fresh = message.snapshot !== undefined && term !== undefined;
@@ -201,9 +190,7 @@ export class SimulatedMember {
 }
 
 function withoutEffect(change: ConfChange | ConfChangeV2): ConfChange {
-  return "changes" in change
-    ? { type: 0, nodeId: 0n, context: undefined, id: 0n }
-    : { ...change, nodeId: 0n };
+  return "changes" in change ? { type: 0, nodeId: 0n, context: undefined, id: 0n } : { ...change, nodeId: 0n };
 }
 
 function snapshotOf(machine: StateMachine, term: number): Snapshot {

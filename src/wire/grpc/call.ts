@@ -1,12 +1,6 @@
-import type { Clock, MonotonicMs, Timer } from "../../base/index.ts";
-import { EtcdError } from "../../base/index.ts";
-import type {
-  HeaderPair,
-  Http2Stream,
-  OnInternalError,
-  OutgoingHeaders,
-  Peer,
-} from "../http2/index.ts";
+import type { Clock, MonotonicMs, Timer } from "../../platform/base/index.ts";
+import { EtcdError } from "../../platform/base/index.ts";
+import type { HeaderPair, Http2Stream, OnInternalError, OutgoingHeaders, Peer } from "../http2/index.ts";
 import { gzipHeader } from "./gzip.ts";
 import type { Metadata } from "./metadata.ts";
 import type { ResponseBudget } from "./response-budget.ts";
@@ -59,8 +53,8 @@ export interface CallHead {
 }
 
 /**
- * "client": it reset the stream, or the connection is lost. "deadline": the client's deadline has passed, and it was told so.
- * "server": `abort` was called.
+ * "client": it reset the stream, or the connection is lost. "deadline": the client's deadline has passed, and it was
+ * sent that status. "server": `abort` was called.
  */
 export type CancelReason = "client" | "deadline" | "server";
 
@@ -78,7 +72,7 @@ export interface ServerCall {
   readonly isCancelled: boolean;
   /** `listener` runs once, when the call is cancelled; at once if it already is. */
   onCancel(listener: (reason: CancelReason) => void): void;
-  /** `listener` runs once, when the call is answered, failed or cancelled; at once if it already is. */
+  /** `listener` runs once, when the call has completed, failed or been cancelled; at once if it already is. */
   onOver(listener: () => void): void;
   /** `listener` runs once, when the call is over and its responses no longer take memory: they were sent or dropped. */
   onClosed(listener: () => void): void;
@@ -142,7 +136,7 @@ export abstract class Call implements ServerCall {
     return this.#cancelled !== undefined;
   }
 
-  /** Answered, failed or cancelled. */
+  /** Completed, failed or cancelled. */
   protected get isOver(): boolean {
     return this.#isOver;
   }
@@ -164,7 +158,7 @@ export abstract class Call implements ServerCall {
   }
 
   abort(error: unknown): void {
-    if (!this.#isOver) this.#cancel("server", this.#statusOf(error));
+    if (!this.#isOver) this.#cancel("server", this.#toStatusError(error));
   }
 
   signal(): AbortSignal {
@@ -203,7 +197,7 @@ export abstract class Call implements ServerCall {
     return okTrailersWith(this.#trailers ?? none);
   }
 
-  /** Starts the deadline's timer: for calls that do not end in the turn in which they began. */
+  /** Starts the deadline's timer: for calls that do not end in the tick in which they began. */
   protected armDeadline(): void {
     if (this.deadlineMs === undefined || this.#isOver || this.#deadlineTimer !== undefined) return;
     const leftMs = Math.max(0, this.deadlineMs - this.context.clock.monotonicMs());
@@ -257,9 +251,12 @@ export abstract class Call implements ServerCall {
     );
   }
 
-  /** Ends the call with a handler's error. Never throws: an unexpected error is reported, and the client gets "internal error". */
+  /**
+   * Ends the call with a handler's error. Never throws: an unexpected error is reported, and the client gets "internal
+   * error".
+   */
   protected failWith(error: unknown): void {
-    this.failStatus(this.#statusOf(error));
+    this.failStatus(this.#toStatusError(error));
   }
 
   protected failStatus(error: StatusError): void {
@@ -268,7 +265,7 @@ export abstract class Call implements ServerCall {
     this.stream.finish(errorTrailers(error, this.#trailers ?? none, isWhole));
   }
 
-  #statusOf(error: unknown): StatusError {
+  #toStatusError(error: unknown): StatusError {
     if (error instanceof StatusError) return error;
     if (error instanceof EtcdError) {
       // The catalogue only has gRPC codes.

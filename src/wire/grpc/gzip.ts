@@ -7,18 +7,20 @@ import { StatusCode, StatusError } from "./status.ts";
 /** Header that allows a response to have compressed messages. */
 export const gzipHeader: HeaderPair = ["grpc-encoding", "gzip"];
 
-/** Larger responses are sent uncompressed, as the protocol allows for each message: compressing them would block the event loop. */
+/**
+ * Larger responses are sent uncompressed, as the protocol allows for each message: compressing them would block the
+ * event loop.
+ */
 export const gzipBytesMax = 256 * 1024;
 
 const compressedFlag = 1;
 
-/** @throws {StatusError} in grpc-go's words, if the data is invalid or too large when unpacked */
-export function unpacked(bytes: Buffer, maxBytes: number): Buffer {
+/** @throws {StatusError} with grpc-go's message, if the data is invalid or too large when decompressed */
+export function decompressMessage(bytes: Buffer, maxBytes: number): Buffer {
   try {
     return gunzipSync(bytes, { maxOutputLength: maxBytes });
   } catch (cause) {
-    const isTooLarge =
-      cause instanceof Error && "code" in cause && cause.code === "ERR_BUFFER_TOO_LARGE";
+    const isTooLarge = cause instanceof Error && "code" in cause && cause.code === "ERR_BUFFER_TOO_LARGE";
     throw isTooLarge
       ? new StatusError(
           StatusCode.resourceExhausted,
@@ -32,7 +34,7 @@ export function unpacked(bytes: Buffer, maxBytes: number): Buffer {
 }
 
 /** The compressed message with its prefix. */
-export function packed(message: Buffer): Buffer[] {
+export function compressMessage(message: Buffer): Buffer[] {
   const bytes = gzipSync(message, { level: constants.Z_BEST_SPEED });
   const prefix = Buffer.allocUnsafe(prefixBytes);
   writePrefix(prefix, 0, bytes.length);

@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { RealClock } from "../../host/index.ts";
+import { RealClock } from "../../platform/host/index.ts";
 import { createGrpcServer, unary } from "./index.ts";
 import { rawMethod } from "./testing/raw-methods.ts";
 
@@ -20,12 +20,20 @@ test("h2load's ten thousand calls all succeed", { skip }, async () => {
   await new Promise<void>((resolve) => listener.listen(0, "127.0.0.1", resolve));
   const address = listener.address();
   assert(address !== null && typeof address === "object");
-  const folder = mkdtempSync(join(tmpdir(), "h2load-"));
-  const body = join(folder, "body.bin");
+  const directory = mkdtempSync(join(tmpdir(), "h2load-"));
+  const body = join(directory, "body.bin");
   writeFileSync(body, Buffer.from([0, 0, 0, 0, 2, 0x68, 0x69]));
   const child = spawn("h2load", [
-    ...["-n", "10000", "-c", "10", "-m", "10", "-d", body],
-    ...["-H", "content-type: application/grpc"],
+    "-n",
+    "10000",
+    "-c",
+    "10",
+    "-m",
+    "10",
+    "-d",
+    body,
+    "-H",
+    "content-type: application/grpc",
     `http://127.0.0.1:${address.port}/t.T/Echo`,
   ]);
   let output = "";
@@ -33,7 +41,7 @@ test("h2load's ten thousand calls all succeed", { skip }, async () => {
     output += text;
   });
   await new Promise((resolve) => child.on("close", resolve));
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
   assert.match(output, /10000 succeeded, 0 failed/);
   listener.close();
   await server.stop();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer, type Server } from "node:net";
 import { after, before, test } from "node:test";
 import * as grpc from "@grpc/grpc-js";
-import { RealClock } from "../../host/index.ts";
+import { RealClock } from "../../platform/host/index.ts";
 import {
   createGrpcServer,
   type GrpcServer,
@@ -83,11 +83,9 @@ let listener: Server;
 let client: grpc.Client;
 
 before(async () => {
-  server = createGrpcServer({
-    clock: new RealClock(),
-    logger: silent,
-    maxReceiveBytes: 8 * megabyte,
-  }).addService(methods);
+  server = createGrpcServer({ clock: new RealClock(), logger: silent, maxReceiveBytes: 8 * megabyte }).addService(
+    methods,
+  );
   listener = createServer((socket) => server.accept(socket));
   await new Promise<void>((resolve) => listener.listen(0, "127.0.0.1", resolve));
   const address = listener.address();
@@ -147,7 +145,7 @@ function call(
   });
 }
 
-test("a unary call can be answered at once or later", async () => {
+test("a unary call can respond synchronously or asynchronously", async () => {
   for (const method of ["Echo", "EchoLater"]) {
     for (const size of [0, 1, 100, 16_379, 16_380, 100_000]) {
       const request = Buffer.alloc(size, size & 0xff);
@@ -156,7 +154,7 @@ test("a unary call can be answered at once or later", async () => {
   }
 });
 
-test("a thousand concurrent calls on one connection are each answered", async () => {
+test("a thousand concurrent calls on one connection each get a response", async () => {
   const requests = Array.from({ length: 1000 }, (_, n) => Buffer.from(`request ${n}`));
   const outcomes = await Promise.all(requests.map((request) => call("Echo", request)));
   assert.deepEqual(
@@ -179,13 +177,10 @@ test("a large message is generated while the client reads it", async () => {
   assert.equal(outcome.value?.length, 50 * megabyte);
 });
 
-test("a request over the limit is refused in grpc-go's words", async () => {
+test("a request over the limit is rejected with grpc-go's message", async () => {
   const outcome = await call("Echo", Buffer.alloc(8 * megabyte + 1));
   assert.equal(outcome.error?.code, grpc.status.RESOURCE_EXHAUSTED);
-  assert.equal(
-    outcome.error?.details,
-    "grpc: received message larger than max (8388609 vs. 8388608)",
-  );
+  assert.equal(outcome.error?.details, "grpc: received message larger than max (8388609 vs. 8388608)");
 });
 
 test("a handler's status reaches the client with its text and trailers", async () => {
@@ -241,11 +236,8 @@ test("a server stream sends all its messages", async () => {
 
 test("a client stream gets one response", async () => {
   const sum = await new Promise<string>((resolve, reject) => {
-    const stream = client.makeClientStreamRequest<Buffer, Buffer>(
-      "/t.T/Sum",
-      identity,
-      identity,
-      (error, value) => (error ? reject(error) : resolve(String(value))),
+    const stream = client.makeClientStreamRequest<Buffer, Buffer>("/t.T/Sum", identity, identity, (error, value) =>
+      error ? reject(error) : resolve(String(value)),
     );
     for (let n = 0; n < 100; n++) stream.write(Buffer.alloc(50_000));
     stream.end();
@@ -253,7 +245,7 @@ test("a client stream gets one response", async () => {
   assert.equal(sum, "5000000");
 });
 
-test("a bidirectional stream answers message by message and ends with a status", async () => {
+test("a bidirectional stream responds message by message and ends with a status", async () => {
   const stream = client.makeBidiStreamRequest<Buffer, Buffer>("/t.T/Chat", identity, identity);
   const seen: string[] = [];
   const status = new Promise<grpc.ServiceError>((resolve) =>

@@ -1,6 +1,6 @@
-// A gRPC call from within the process, without a connection. Gateways use it for requests in other protocols. Methods see no difference,
-// so size limits, deadlines, metrics and errors are the same.
-import { assert } from "../../base/index.ts";
+// A gRPC call from within the process, without a connection. Gateways use it for requests in other protocols. Methods
+// see no difference, so size limits, deadlines, metrics and errors are the same.
+import { assert } from "../../platform/base/index.ts";
 import {
   Http2Stream,
   type InPlaceBody,
@@ -17,7 +17,7 @@ import { StatusCode, StatusError } from "./status.ts";
 
 /** Limit for requests that the method has not read. Beyond it the sender waits. */
 const unreadBytesMax = 1024 * 1024;
-/** Bytes of a large response that are built per turn of the event loop. */
+/** Bytes of a large response that are built per event loop iteration. */
 const sliceBytes = 256 * 1024;
 /** Smaller responses are not limited by the `ResponseBudget`, so that most requests succeed while it is used up. */
 const freeResponseBytes = 64 * 1024;
@@ -37,7 +37,10 @@ interface QueuedResponse {
 
 type End = { readonly error: StatusError | undefined };
 
-/** The caller must call `cancel` when it is done with the call, however it ended: until then its responses count as unread. */
+/**
+ * The caller must call `cancel` when it is done with the call, however it ended: until then its responses count as
+ * unread.
+ */
 export class LocalCall implements StreamHost {
   readonly peer: Peer;
   /** There is no connection. Responses are counted in `#reserve`. */
@@ -47,21 +50,20 @@ export class LocalCall implements StreamHost {
   readonly #method: ReturnType<ServerMethod["begin"]>;
   #responses: QueuedResponse[] = [];
   #responseBytes = 0;
-  /** The response that the caller got last. It is in use until the caller requests the next one; the final one until `cancel`. */
+  /**
+   * The response that the caller got last. It is in use until the caller requests the next one; the final one until
+   * `cancel`.
+   */
   #current: QueuedResponse | undefined;
   #unreadBytes = 0;
   #source: PullSource | undefined;
   #end: End | undefined;
   /** Resolves with the next response, or when the call ends. */
-  #news: PromiseWithResolvers<void> | undefined;
+  #responseReady: PromiseWithResolvers<void> | undefined;
   /** Resolves when the method has read requests, or the call ends. */
-  #room: PromiseWithResolvers<void> | undefined;
+  #requestsDrained: PromiseWithResolvers<void> | undefined;
 
-  constructor(
-    method: ServerMethod,
-    { metadata, timeoutMs, peer }: LocalHead,
-    context: LocalContext,
-  ) {
+  constructor(method: ServerMethod, { metadata, timeoutMs, peer }: LocalHead, context: LocalContext) {
     this.peer = peer;
     this.#context = context;
     this.#stream = new Http2Stream(1, this, { sendBytes: 0, receiveBytes: 0 });
@@ -80,8 +82,8 @@ export class LocalCall implements StreamHost {
       this.fail(error);
     }
     while (this.#unreadBytes > unreadBytesMax && this.#end === undefined) {
-      this.#room = Promise.withResolvers();
-      await this.#room.promise;
+      this.#requestsDrained = Promise.withResolvers();
+      await this.#requestsDrained.promise;
     }
   }
 
@@ -98,8 +100,8 @@ export class LocalCall implements StreamHost {
   async next(): Promise<Buffer | undefined> {
     if (this.#end === undefined || this.#responses.length > 0) this.#releaseCurrent();
     while (this.#responses.length === 0 && this.#end === undefined) {
-      this.#news = Promise.withResolvers();
-      await this.#news.promise;
+      this.#responseReady = Promise.withResolvers();
+      await this.#responseReady.promise;
     }
     const response = this.#responses.shift();
     if (response === undefined) {
@@ -108,10 +110,7 @@ export class LocalCall implements StreamHost {
     }
     this.#current = response;
     this.#countQueued(-response.bytes.length);
-    if (
-      this.#stream.isDrainWanted &&
-      this.#responseBytes <= this.#context.queues.callBytesMax / 2
-    ) {
+    if (this.#stream.isDrainWanted && this.#responseBytes <= this.#context.queues.callBytesMax / 2) {
       this.#stream.isDrainWanted = false;
       this.#method.onDrain();
     }
@@ -184,29 +183,24 @@ export class LocalCall implements StreamHost {
     else last.onWritten.push(written);
   }
 
-  sendWhole<T>(
-    stream: Http2Stream,
-    _head: OutgoingHeaders,
-    body: InPlaceBody<T>,
-    trailers: OutgoingHeaders,
-  ): void {
+  sendWhole<T>(stream: Http2Stream, _head: OutgoingHeaders, body: InPlaceBody<T>, trailers: OutgoingHeaders): void {
     this.sendInPlace(stream, body);
     this.finish(stream, trailers);
   }
 
   finish(stream: Http2Stream, trailers: OutgoingHeaders | undefined): void {
     stream.output = "ended";
-    if (this.#source === undefined) this.#over(errorIn(trailers));
+    if (this.#source === undefined) this.#complete(parseTrailerError(trailers));
     else this.#gather(this.#source).catch((error: unknown) => this.fail(error));
   }
 
   reset(): void {
-    this.#over(new StatusError(StatusCode.internal, "stream terminated by RST_STREAM"));
+    this.#complete(new StatusError(StatusCode.internal, "stream terminated by RST_STREAM"));
   }
 
   consume(_stream: Http2Stream, bytes: number): void {
     this.#unreadBytes -= bytes;
-    this.#room?.resolve();
+    this.#requestsDrained?.resolve();
   }
 
   /** One call holds one request at most, whose size is limited. */
@@ -245,7 +239,7 @@ export class LocalCall implements StreamHost {
     this.#responses.push({ bytes, onWritten: [] });
     this.#countQueued(bytes.length);
     this.#stream.isDrainWanted ||= this.#responseBytes > this.#context.queues.callBytesMax;
-    this.#news?.resolve();
+    this.#responseReady?.resolve();
   }
 
   async #gather(source: PullSource): Promise<void> {
@@ -260,7 +254,7 @@ export class LocalCall implements StreamHost {
       }
       isQueued = this.#end === undefined;
       if (isQueued) this.#push(bytes);
-      this.#over(undefined);
+      this.#complete(undefined);
     } finally {
       if (!isQueued) this.#release(source.length);
       source.close?.();
@@ -269,18 +263,18 @@ export class LocalCall implements StreamHost {
 
   #abandon(error: StatusError | undefined): void {
     if (this.#end !== undefined) return;
-    this.#over(error);
+    this.#complete(error);
     this.#method.onReset(0);
   }
 
-  #over(error: StatusError | undefined): void {
+  #complete(error: StatusError | undefined): void {
     this.#end ??= { error };
-    this.#news?.resolve();
-    this.#room?.resolve();
+    this.#responseReady?.resolve();
+    this.#requestsDrained?.resolve();
   }
 }
 
-function errorIn(trailers: OutgoingHeaders | undefined): StatusError | undefined {
+function parseTrailerError(trailers: OutgoingHeaders | undefined): StatusError | undefined {
   const pairs = trailers === undefined ? [] : "fields" in trailers ? trailers.fields : trailers;
   const found = new Map(pairs);
   const code = Number(found.get("grpc-status") ?? StatusCode.internal);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { fc } from "../../base/testing/fast-check.ts";
+import { fc } from "../../platform/base/testing/fast-check.ts";
 import { MessageAssembler } from "./message-assembler.ts";
 import { prefixBytes, writePrefix } from "./message-prefix.ts";
 import { StatusCode, StatusError } from "./status.ts";
@@ -69,7 +69,7 @@ function statusOf(run: () => void): [StatusCode, string] {
   return [StatusCode.ok, ""];
 }
 
-test("compressed, unknown and too large messages are refused by their prefix, in grpc-go's words", () => {
+test("compressed, unknown and too large messages are rejected by their prefix, with grpc-go's message", () => {
   const push = (hex: string): [StatusCode, string] => {
     const bytes = Buffer.from(hex, "hex");
     const whole = statusOf(() => setUp(100).assembler.push(bytes, 0, bytes.length));
@@ -84,10 +84,7 @@ test("compressed, unknown and too large messages are refused by their prefix, in
     StatusCode.internal,
     "grpc: compressed flag set with identity or empty encoding",
   ]);
-  assert.deepEqual(push("0700000000"), [
-    StatusCode.internal,
-    "grpc: received unexpected payload format 7",
-  ]);
+  assert.deepEqual(push("0700000000"), [StatusCode.internal, "grpc: received unexpected payload format 7"]);
   assert.deepEqual(push("0000000065"), [
     StatusCode.resourceExhausted,
     "grpc: received message larger than max (101 vs. 100)",
@@ -98,7 +95,7 @@ test("compressed, unknown and too large messages are refused by their prefix, in
   ]);
 });
 
-test("compressed messages are unpacked, up to the allowed size", () => {
+test("compressed messages are decompressed, up to the allowed size", () => {
   const packedOf = (text: string): Buffer => {
     const bytes = prefixed(gzipSync(text));
     bytes[0] = 1;
@@ -111,10 +108,7 @@ test("compressed messages are unpacked, up to the allowed size", () => {
   const bomb = packedOf("x".repeat(101));
   assert.deepEqual(
     statusOf(() => assembler.push(bomb, 0, bomb.length)),
-    [
-      StatusCode.resourceExhausted,
-      "grpc: message after decompression larger than max (101 vs. 100)",
-    ],
+    [StatusCode.resourceExhausted, "grpc: message after decompression larger than max (101 vs. 100)"],
   );
   const broken = packedOf("three").fill(0, 7);
   const [code] = statusOf(() => assembler.push(broken, 0, broken.length));
@@ -127,7 +121,7 @@ test("a length in a prefix alone allocates nothing", () => {
   assert.ok(held() <= 16 * 1024);
 });
 
-test("too many unfinished messages are refused", () => {
+test("too many unfinished messages are rejected", () => {
   const { assembler } = setUp(100_000, 20_000);
   const bytes = prefixed(Buffer.alloc(50_000));
   assert.deepEqual(

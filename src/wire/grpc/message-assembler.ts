@@ -1,5 +1,5 @@
-import { freeBuffer } from "../../base/index.ts";
-import { unpacked } from "./gzip.ts";
+import { freeBuffer } from "../../platform/base/index.ts";
+import { decompressMessage } from "./gzip.ts";
 import { prefixBytes, prefixLength } from "./message-prefix.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
@@ -14,8 +14,10 @@ interface HoldAccount {
   hold(bytes: number): boolean;
 }
 
-/** Buffer for a message that spans frames: this size at first, so that a length alone costs nothing; then its full length, but at
- * most this many times the bytes received. */
+/**
+ * The buffer for a message that spans frames starts at `firstBytes`, so that a declared length alone costs nothing. It
+ * then grows to the message's full length, but to at most `growthMax` times the bytes received.
+ */
 const firstBytes = 16 * 1024;
 const growthMax = 4;
 
@@ -50,7 +52,10 @@ export class MessageAssembler {
     return this.#partial !== undefined;
   }
 
-  /** @throws {StatusError} If a message is too large or must not be compressed, or the connection has too many unfinished ones. */
+  /**
+   * @throws {StatusError} If a message is too large or must not be compressed, or the connection has too many
+   * unfinished ones.
+   */
   push(bytes: Buffer, start: number, end: number): void {
     let at = start;
     if (this.#partial !== undefined) {
@@ -67,20 +72,14 @@ export class MessageAssembler {
     if (at < end) this.#begin(bytes, at, end);
   }
 
-  /** @throws {StatusError} in grpc-go's words. */
+  /** @throws {StatusError} with grpc-go's message. */
   #check(bytes: Buffer, at: number): void {
     const flag = bytes[at]!;
     if (flag === 1 && !this.#isGzipped) {
-      throw new StatusError(
-        StatusCode.internal,
-        "grpc: compressed flag set with identity or empty encoding",
-      );
+      throw new StatusError(StatusCode.internal, "grpc: compressed flag set with identity or empty encoding");
     }
     if (flag > 1) {
-      throw new StatusError(
-        StatusCode.internal,
-        `grpc: received unexpected payload format ${flag}`,
-      );
+      throw new StatusError(StatusCode.internal, `grpc: received unexpected payload format ${flag}`);
     }
     const length = prefixLength(bytes, at);
     if (length > this.#maxBytes) {
@@ -130,7 +129,7 @@ export class MessageAssembler {
   #deliver(bytes: Buffer, at: number, end: number): boolean {
     const start = at + prefixBytes;
     if (bytes[at] === 0) return this.#sink.onMessage(bytes, start, end);
-    const message = unpacked(bytes.subarray(start, end), this.#maxBytes);
+    const message = decompressMessage(bytes.subarray(start, end), this.#maxBytes);
     return this.#sink.onMessage(message, 0, message.length);
   }
 

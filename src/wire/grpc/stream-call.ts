@@ -1,8 +1,8 @@
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 import type { Http2Stream, StreamReceiver } from "../http2/index.ts";
 import { Call, type CallContext, type CallHead, type ServerCall } from "./call.ts";
 import { decodeFailure } from "./decode-failure.ts";
-import { gzipBytesMax, packed } from "./gzip.ts";
+import { compressMessage, gzipBytesMax } from "./gzip.ts";
 import { MessageAssembler, tooManyUnfinished } from "./message-assembler.ts";
 import {
   type MessageCodec,
@@ -16,15 +16,17 @@ import type { ServerMethod } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
 /**
- * The sending side of a streaming call. Sending after the call has ended does nothing. Sending never throws, because one sender often serves
- * many clients: a message that cannot be sent aborts the call.
+ * The sending side of a streaming call. Sending after the call has ended does nothing. Sending never throws, because
+ * one sender often serves many clients: a message that cannot be sent aborts the call.
  */
 export interface ResponseStream<Response> extends ServerCall {
   /** Sends the response's head now, for clients that wait for it; otherwise it is sent with the first message. */
   sendHead(): void;
   /** False: the client is slower than the handler; wait for `onDrain` before sending much more. */
   send(message: Response): boolean;
-  /** Like `send`, for an encoded message. Its pieces now belong to the call and must not change before they are written. */
+  /**
+   * Like `send`, for an encoded message. Its pieces now belong to the call and must not change before they are written.
+   */
   sendEncoded(pieces: readonly Buffer[]): boolean;
   /** `written` runs when everything sent so far has left the process; never if the call ends before. */
   onceWritten(written: () => void): void;
@@ -41,7 +43,7 @@ export interface BidiCall<Request, Response> extends ResponseStream<Response> {
   onMessage(listener: (message: Request) => void): void;
   /** The client has sent its last message. */
   onEnd(listener: () => void): void;
-  /** Holds back messages and, through the window, the client, until `resume`. */
+  /** Stops delivering messages until `resume`. Flow control then blocks the client. */
   pause(): void;
   resume(): void;
 }
@@ -53,8 +55,8 @@ type ServerStreamHandler<Request, Response> = (
 ) => void | Promise<void>;
 
 /**
- * A method with a stream of requests; also for those with a single response, which the handler sends before `end`. An error thrown
- * by the handler or a listener fails the call.
+ * A method with a stream of requests; also for those with a single response, which the handler sends before `end`. An
+ * error thrown by the handler or a listener fails the call.
  */
 export function streaming<Request, Response>(
   shape: MethodShape<Request, Response>,
@@ -248,23 +250,19 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
   #send(message: Response): boolean {
     const size = this.#response.size(message);
     this.#count(size);
-    if (this.#isPacked(size)) {
+    if (this.#shouldCompress(size)) {
       const bytes = Buffer.allocUnsafe(size);
       this.#response.writeBefore(message, bytes, size);
-      return this.stream.sendPieces(packed(bytes));
+      return this.stream.sendPieces(compressMessage(bytes));
     }
-    return this.stream.sendInPlace({
-      length: prefixBytes + size,
-      writer: this.#writer,
-      value: message,
-    });
+    return this.stream.sendInPlace({ length: prefixBytes + size, writer: this.#writer, value: message });
   }
 
   #sendEncoded(pieces: readonly Buffer[]): boolean {
     let size = 0;
     for (const piece of pieces) size += piece.length;
     this.#count(size);
-    if (this.#isPacked(size)) return this.stream.sendPieces(packed(Buffer.concat(pieces)));
+    if (this.#shouldCompress(size)) return this.stream.sendPieces(compressMessage(Buffer.concat(pieces)));
     if (size <= inPlaceBytesMax) {
       const length = prefixBytes + size;
       return this.stream.sendInPlace({ length, writer: piecesWriter, value: pieces });
@@ -298,7 +296,7 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
     }
   }
 
-  #isPacked(size: number): boolean {
+  #shouldCompress(size: number): boolean {
     return this.head.isGzipped && size <= gzipBytesMax;
   }
 
@@ -332,7 +330,8 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
 
   /** Passes a message to the handler. False: the call is over. */
   deliver(bytes: Buffer, start: number, end: number): boolean {
-    // The window limits only compressed sizes. Count messages that wait, and the first one, which a handler may keep until the call ends.
+    // The window limits only compressed sizes. Count messages that wait, and the first one, which a handler may keep
+    // until the call ends.
     const isKept = this.head.isGzipped && (this.#isPaused || this.receivedMessages === 0);
     if (isKept && !this.stream.hold(end - start)) throw tooManyUnfinished();
     if (this.#isPaused) {

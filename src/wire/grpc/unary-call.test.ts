@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ManualClock } from "../../base/testing/manual-clock.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { Flag, FrameType, frame, RawClient } from "../http2/testing/raw-client.ts";
 import { createGrpcServer, unary } from "./index.ts";
 import { writePrefix } from "./message-prefix.ts";
@@ -8,7 +8,10 @@ import { rawMethod } from "./testing/raw-methods.ts";
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** Sends one message in frames of these lengths. @returns the buffers passed to the codec, as they are after the response */
+/**
+ * Sends one message in frames of these lengths.
+ * @returns the buffers passed to the codec, as they are after the response
+ */
 async function buffersOf(frames: readonly number[], hasLeft: boolean): Promise<Buffer[]> {
   const seen: Buffer[] = [];
   const { request, ...shape } = rawMethod("/t.T/Echo");

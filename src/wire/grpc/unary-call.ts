@@ -1,8 +1,8 @@
-import { freeBuffer } from "../../base/index.ts";
+import { freeBuffer } from "../../platform/base/index.ts";
 import type { Http2Stream, StreamReceiver } from "../http2/index.ts";
 import { Call, type CallContext, type CallHead, type ServerCall } from "./call.ts";
 import { decodeFailure } from "./decode-failure.ts";
-import { gzipBytesMax, packed } from "./gzip.ts";
+import { compressMessage, gzipBytesMax } from "./gzip.ts";
 import { LargeMessage } from "./large-message.ts";
 import { MessageAssembler, tooManyUnfinished } from "./message-assembler.ts";
 import type { MessageCodec, MessageEncoder, MethodShape } from "./message-codec.ts";
@@ -12,8 +12,8 @@ import type { ServerMethod } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
 /**
- * Answers one request. A response returned synchronously is sent with the rest of the chunk being read, without a promise. To fail
- * the call, throw `StatusError` or reject with it.
+ * Handles one request. A response returned synchronously is sent with the rest of the chunk being read, without a
+ * promise. To fail the call, throw `StatusError` or reject with it.
  */
 export type UnaryHandler<Request, Response> = (
   request: Request,
@@ -39,7 +39,9 @@ export function unary<Request, Response>(
   };
 }
 
-/** A connection with no more unread bytes than this is served even when other clients have used up the `ResponseBudget`. */
+/**
+ * A connection with no more unread bytes than this is served even when other clients have used up the `ResponseBudget`.
+ */
 const freeQueuedBytes = 1024 * 1024;
 
 interface UnaryMethod<Request, Response> {
@@ -90,7 +92,10 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     else this.#awaitEnd();
   }
 
-  /** A client may delay the end of the body for ever, and a compressed message takes far more memory than it took to send. */
+  /**
+   * A client may delay the end of the body forever, and a compressed message takes far more memory than it took to
+   * send.
+   */
   #awaitEnd(): void {
     this.armDeadline();
     if (this.#bytes === undefined || this.#heldBytes > 0) return;
@@ -140,9 +145,7 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     if (this.#bytes === undefined) {
       // grpc-go passes on its reader's error: io.EOF, or io.ErrUnexpectedEOF inside a message.
       const isCut = this.#assembler?.isMidMessage === true;
-      const [code, text] = isCut
-        ? [StatusCode.internal, "unexpected EOF"]
-        : [StatusCode.unknown, "EOF"];
+      const [code, text] = isCut ? [StatusCode.internal, "unexpected EOF"] : [StatusCode.unknown, "EOF"];
       this.failStatus(new StatusError(code, text));
       return;
     }
@@ -163,21 +166,21 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
       return;
     }
     try {
-      const answer = this.#method.handle(request, this);
-      if (answer instanceof Promise) this.#await(answer);
-      else this.#answer(answer);
+      const response = this.#method.handle(request, this);
+      if (response instanceof Promise) this.#await(response);
+      else this.#respond(response);
     } catch (error) {
       this.failWith(error);
     }
     if (this.#isAlone && this.#method.request.hasLeft?.(request, bytes)) freeBuffer(bytes);
   }
 
-  #await(answer: Promise<Response | LargeMessage>): void {
+  #await(response: Promise<Response | LargeMessage>): void {
     this.armDeadline();
-    answer.then(
+    response.then(
       (value) => {
         try {
-          this.#answer(value);
+          this.#respond(value);
         } catch (error) {
           this.failWith(error);
         }
@@ -186,25 +189,25 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     );
   }
 
-  #answer(answer: Response | LargeMessage): void {
+  #respond(response: Response | LargeMessage): void {
     if (this.isOver) {
-      if (answer instanceof LargeMessage) answer.source.close?.();
+      if (response instanceof LargeMessage) response.source.close?.();
       return;
     }
-    if (answer instanceof LargeMessage) {
-      this.#answerLarge(answer);
+    if (response instanceof LargeMessage) {
+      this.#respondLarge(response);
       return;
     }
-    const size = this.#method.response.size(answer);
+    const size = this.#method.response.size(response);
     if (!this.#checkSize(size)) return;
     const { stream } = this;
     if (stream.connectionQueuedBytes > freeQueuedBytes) this.context.responses.check(size);
     this.sentBytes = size;
     this.sentMessages = 1;
     if (this.head.isGzipped && size <= gzipBytesMax) {
-      this.#answerPacked(answer, size);
+      this.#respondCompressed(response, size);
     } else {
-      const body = { length: prefixBytes + size, writer: this.#method.writer, value: answer };
+      const body = { length: prefixBytes + size, writer: this.#method.writer, value: response };
       // Both header lists are read before the call is marked as ended, since sending may end the connection.
       stream.sendWhole(this.responseHead, body, this.okTrailers);
     }
@@ -218,25 +221,25 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     this.stream.onClosed(() => responses.remove(bytes));
   }
 
-  #answerPacked(answer: Response, size: number): void {
+  #respondCompressed(response: Response, size: number): void {
     const message = Buffer.allocUnsafe(size);
-    this.#method.response.writeBefore(answer, message, size);
+    this.#method.response.writeBefore(response, message, size);
     this.stream.sendHeaders(this.responseHead);
-    this.stream.sendPieces(packed(message));
+    this.stream.sendPieces(compressMessage(message));
     this.stream.finish(this.okTrailers);
   }
 
-  #answerLarge(answer: LargeMessage): void {
-    const size = answer.source.length;
+  #respondLarge(response: LargeMessage): void {
+    const size = response.source.length;
     if (!this.#checkSize(size)) {
-      answer.source.close?.();
+      response.source.close?.();
       return;
     }
     const prefix = Buffer.allocUnsafe(prefixBytes);
     writePrefix(prefix, 0, size);
     this.stream.sendHeaders(this.responseHead);
     this.stream.sendPieces([prefix]);
-    this.stream.sendSource(answer.source);
+    this.stream.sendSource(response.source);
     this.sentBytes = size;
     this.sentMessages = 1;
     this.stream.finish(this.okTrailers);

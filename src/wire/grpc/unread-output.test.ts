@@ -1,7 +1,7 @@
 // The output that clients do not read is limited over all streams of a server.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ManualClock } from "../../base/testing/manual-clock.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { ErrorCode, type Http2Limits } from "../http2/index.ts";
 import { Flag, FrameType, frame, RawClient, uint32Bytes } from "../http2/testing/raw-client.ts";
 import { type BidiCall, createGrpcServer, LocalCalls, Metadata, streaming } from "./index.ts";
@@ -22,7 +22,7 @@ class Producer {
     call.onDrain(() => this.drains++);
   }
 
-  /** @returns how many messages it sent until it was told to wait */
+  /** @returns how many messages it sent until it got backpressure */
   fill(): number {
     let count = 1;
     while (this.call.send(message)) count++;
@@ -100,22 +100,13 @@ test("beyond the second limit, streams with large messages are reset, but only o
 
 test("beyond their common limit, local calls queue one response each", async () => {
   const producers: Producer[] = [];
-  const calls = new LocalCalls(
-    [streaming(shape, (call) => void producers.push(new Producer(call)))],
-    {
-      clock: new ManualClock(),
-      logger,
-      backpressureBytes: 4.5 * message.length,
-    },
-  );
-  const peer = {
-    remoteAddress: "a",
-    localAddress: "b",
-    isEncrypted: false,
-    certificate: () => undefined,
-  };
-  const begin = () =>
-    calls.begin(shape.path, { metadata: new Metadata([]), timeoutMs: undefined, peer })!;
+  const calls = new LocalCalls([streaming(shape, (call) => void producers.push(new Producer(call)))], {
+    clock: new ManualClock(),
+    logger,
+    backpressureBytes: 4.5 * message.length,
+  });
+  const peer = { remoteAddress: "a", localAddress: "b", isEncrypted: false, certificate: () => undefined };
+  const begin = () => calls.begin(shape.path, { metadata: new Metadata([]), timeoutMs: undefined, peer })!;
   const [stalled, reader] = [begin(), begin()];
   assert.deepEqual(
     producers.map((producer) => producer.fill()),

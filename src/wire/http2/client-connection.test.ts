@@ -1,10 +1,11 @@
-// The client side against the server of this module, over a pair of streams in memory; and against servers that break the rules.
+// The client side against the server of this module, over a pair of streams in memory; and against servers that break
+// the rules.
 import assert from "node:assert/strict";
 import { type Duplex, duplexPair } from "node:stream";
 import { test } from "node:test";
-import type { Clock } from "../../base/index.ts";
-import { ManualClock } from "../../base/testing/manual-clock.ts";
-import { RealClock } from "../../host/index.ts";
+import type { Clock } from "../../platform/base/index.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
+import { RealClock } from "../../platform/host/index.ts";
 import { Http2ClientConnection } from "./client-connection.ts";
 import { ErrorCode } from "./error-code.ts";
 import { type Http2Limits, http2Limits } from "./limits.ts";
@@ -24,10 +25,7 @@ const post = [
   [":authority", "test"],
 ] as const;
 
-function connect(
-  socket: Duplex,
-  options: { clock: Clock; limits: Http2Limits } = { clock, limits: http2Limits },
-) {
+function connect(socket: Duplex, options: { clock: Clock; limits: Http2Limits } = { clock, limits: http2Limits }) {
   const ready = Promise.withResolvers<void>();
   const closed = Promise.withResolvers<void>();
   const reasons: string[] = [];
@@ -92,7 +90,7 @@ test("bodies larger than all windows pass in both directions", async () => {
   await server.stop();
 });
 
-test("a response that is not read stays within its window, and others go on", async () => {
+test("a response that is not read stays within its window, and others continue", async () => {
   const large = Buffer.alloc(4 * http2Limits.streamWindowBytes);
   const handler = new RecordingHandler(({ stream }) => {
     stream.sendHeaders([[":status", "200"]]);
@@ -120,7 +118,7 @@ test("the server's limit of streams is respected, less one", async () => {
   await server.stop();
 });
 
-test("a request that did not leave before the connection ended counts as refused", async () => {
+test("a request that was not sent before the connection ended counts as refused", async () => {
   const { connection, closed, server, reasons } = await serve(new RecordingHandler());
   const sent = ask(connection);
   await new Promise((resolve) => setImmediate(resolve));
@@ -137,7 +135,7 @@ const settings = frame(FrameType.settings, 0, 0, encodeSettings([]));
 const goAway = (lastStreamId: number) =>
   frame(FrameType.goAway, 0, 0, Buffer.concat([uint32Bytes(lastStreamId), uint32Bytes(0)]));
 
-test("requests after the last one that a leaving server names were refused", async () => {
+test("requests after the last stream ID in the server's GOAWAY count as refused", async () => {
   const [near, far] = duplexPair();
   far.resume();
   const { connection, ready, reasons } = connect(near);
@@ -154,10 +152,7 @@ test("requests after the last one that a leaving server names were refused", asy
 
 const violations: Record<string, Buffer> = {
   "no SETTINGS": frame(FrameType.ping, 0, 0, Buffer.alloc(8)),
-  "a stream that was never opened": Buffer.concat([
-    settings,
-    frame(FrameType.data, 0, 99, Buffer.alloc(1)),
-  ]),
+  "a stream that was never opened": Buffer.concat([settings, frame(FrameType.data, 0, 99, Buffer.alloc(1))]),
   "a push": Buffer.concat([settings, frame(FrameType.pushPromise, 0, 1, Buffer.alloc(4))]),
   "CONTINUATION without HEADERS": Buffer.concat([
     settings,
@@ -174,7 +169,7 @@ for (const [name, bytes] of Object.entries(violations)) {
     const { closed, reasons } = connect(near);
     far.write(bytes);
     await closed;
-    assert.match(reasons[0]!, /the server broke HTTP\/2's rules/);
+    assert.match(reasons[0]!, /the server violated HTTP\/2/);
   });
 }
 

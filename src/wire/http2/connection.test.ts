@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ManualClock } from "../../base/testing/manual-clock.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { ErrorCode } from "./error-code.ts";
 import { Flag, FrameType, SettingId, uint32 } from "./frame.ts";
 import { encodeSettings } from "./settings.ts";
@@ -33,7 +33,7 @@ test("the server begins with its settings and a large window, and acknowledges t
   client.hangUp();
 });
 
-test("a request in one chunk is answered in one write", async () => {
+test("a request in one chunk gets its response in one write", async () => {
   const { client, handler } = serveRaw({}, new RecordingHandler(echo));
   client.begin();
   await client.settled();
@@ -56,7 +56,7 @@ test("a request in one chunk is answered in one write", async () => {
   client.hangUp();
 });
 
-test("after many frames, others get their turn before the next ones are read", async () => {
+test("after many frames, the connection yields before it reads more", async () => {
   const turns: number[] = [];
   let turn = 0;
   const handler = new RecordingHandler((request) => {
@@ -90,10 +90,7 @@ test("bytes may arrive one at a time", async () => {
   const write = client.write;
   client.write = (...pieces) => void bytes.push(...pieces);
   client.begin();
-  client.write(
-    client.headersFrame(1, endHeaders),
-    frame(FrameType.data, Flag.endStream, 1, Buffer.from("slow")),
-  );
+  client.write(client.headersFrame(1, endHeaders), frame(FrameType.data, Flag.endStream, 1, Buffer.from("slow")));
   client.write = write;
   for (const byte of Buffer.concat(bytes)) client.write(Buffer.from([byte]));
   assert.equal((await client.frameOf(FrameType.data, 1)).payload.toString(), "slow");
@@ -104,11 +101,7 @@ test("padding, priority and CONTINUATION are handled", async () => {
   const { client, handler } = serveRaw({}, new RecordingHandler(echo));
   client.begin();
   const block = client.headersFrame(1, 0).subarray(9);
-  const head = Buffer.concat([
-    Buffer.from([3, 0, 0, 0, 0, 9]),
-    block.subarray(0, 5),
-    Buffer.alloc(3),
-  ]);
+  const head = Buffer.concat([Buffer.from([3, 0, 0, 0, 0, 9]), block.subarray(0, 5), Buffer.alloc(3)]);
   client.write(
     frame(FrameType.headers, Flag.padded | Flag.priority, 1, head),
     frame(FrameType.continuation, 0, 1, block.subarray(5, 9)),
@@ -150,7 +143,7 @@ test("a response before the request's end asks the client to stop", async () => 
   client.hangUp();
 });
 
-test("responses stay within the windows of stream and connection, and streams take turns", async () => {
+test("responses stay within the windows of stream and connection, and streams are served round-robin", async () => {
   const body = Buffer.alloc(50_000, 1);
   const handler = new RecordingHandler(({ stream }) => {
     stream.sendHeaders([[":status", "200"]]);
@@ -168,9 +161,7 @@ test("responses stay within the windows of stream and connection, and streams ta
   assert.deepEqual(sizes(1), [16_384, 16_384, 16_384, 848]);
   assert.deepEqual(sizes(3), [65_535 - 50_000]);
   client.write(frame(FrameType.windowUpdate, 0, 0, uint32Bytes(100_000)));
-  const trailers = await client.frameWhere(
-    (seen) => seen.streamId === 3 && (seen.flags & Flag.endStream) !== 0,
-  );
+  const trailers = await client.frameWhere((seen) => seen.streamId === 3 && (seen.flags & Flag.endStream) !== 0);
   assert.equal(trailers.type, FrameType.headers);
   assert.equal(
     sizes(3).reduce((sum, size) => sum + size),
@@ -182,10 +173,7 @@ test("responses stay within the windows of stream and connection, and streams ta
 test("a change of SETTINGS_INITIAL_WINDOW_SIZE moves the windows of open streams", async () => {
   const { client } = serveRaw({}, new RecordingHandler(echo));
   client.beginShut();
-  client.write(
-    client.headersFrame(1, endHeaders),
-    frame(FrameType.data, Flag.endStream, 1, Buffer.from("waiting")),
-  );
+  client.write(client.headersFrame(1, endHeaders), frame(FrameType.data, Flag.endStream, 1, Buffer.from("waiting")));
   await client.settled();
   assert.equal(
     client.received.some(({ type }) => type === FrameType.data),
@@ -254,7 +242,7 @@ test("a source without data continues when it is woken, and one that throws rese
   client.hangUp();
 });
 
-test("a producer over its stream's budget is told to wait, and when to go on", async () => {
+test("a producer over its stream's budget is paused, and resumed by onDrain", async () => {
   const { client, handler } = serveRaw({ limits: { streamQueuedBytes: 1000 } });
   client.beginShut();
   client.write(client.headersFrame(1, endAll));
@@ -359,7 +347,7 @@ test("a graceful stop lets open streams finish and refuses later ones", async ()
   assert.equal((await ended).error, undefined);
 });
 
-test("a stop tells the handlers", async () => {
+test("a stop notifies the handlers", async () => {
   const { client, server, handler } = serveRaw();
   client.begin();
   client.write(client.headersFrame(1, endHeaders));
@@ -376,7 +364,7 @@ test("unknown frames and settings are ignored", async () => {
   client.hangUp();
 });
 
-test("a header list over the limit is answered with 431", async () => {
+test("a header list over the limit is rejected with 431", async () => {
   const { client, handler } = serveRaw({ limits: { headerListBytes: 500 } });
   client.begin();
   client.write(client.headersFrame(1, endAll, [...postHead, ["long", "x".repeat(500)]]));
@@ -395,9 +383,7 @@ test("a response's long header block goes out in CONTINUATION frames", async () 
     [":status", "200"],
     ["long", "x".repeat(40_000)],
   ]);
-  await client.frameWhere(
-    ({ type, flags }) => type === FrameType.continuation && flags === endHeaders,
-  );
+  await client.frameWhere(({ type, flags }) => type === FrameType.continuation && flags === endHeaders);
   const frames = client.received.filter(({ streamId }) => streamId === 1);
   assert.deepEqual(
     frames.map(({ type, flags }) => [type, flags]),

@@ -2,7 +2,8 @@ import { ConnectionError, ErrorCode } from "./error-code.ts";
 import type { Http2Limits } from "./limits.ts";
 
 /**
- * Limits how often a client may send frames that cost the server something but do nothing useful. All methods but `leak` count one.
+ * Limits how often a client may send frames that cost the server something but do nothing useful. All methods but
+ * `leak` count one.
  * @throws {ConnectionError} ENHANCE_YOUR_CALM when the limit is exceeded
  */
 export class FloodGuard {
@@ -31,7 +32,7 @@ export class FloodGuard {
     if (++this.#controls > this.#limits.controlBurst) throw tooMany("SETTINGS or PING frames");
   }
 
-  /** A stream is reset because of the client's mistake, or before its request was complete. */
+  /** A stream is reset because of a client error, or before its request was complete. */
   reset(): void {
     if (++this.#resets > this.#limits.resetBurst) throw tooMany("stream resets");
   }
@@ -44,7 +45,7 @@ export class FloodGuard {
   /** A frame without content. */
   idleFrame(): void {
     if (++this.#idleFrames > this.#limits.idleFrameBurst) {
-      throw tooMany("frames that carry nothing");
+      throw tooMany("frames without effect");
     }
   }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fc } from "../../base/testing/fast-check.ts";
+import { fc } from "../../platform/base/testing/fast-check.ts";
 import { ConnectionError, ErrorCode } from "./error-code.ts";
 import { FrameReader } from "./frame-reader.ts";
 import { type Frame, frame } from "./testing/raw-client.ts";
@@ -50,9 +50,8 @@ test("frames arrive unchanged, however they are split", () => {
   );
 });
 
-test("a frame that is too large is refused by its header, complete or split", () => {
-  const isSizeError = (error: unknown) =>
-    error instanceof ConnectionError && error.code === ErrorCode.frameSizeError;
+test("a frame that is too large is rejected by its header, complete or split", () => {
+  const isSizeError = (error: unknown) => error instanceof ConnectionError && error.code === ErrorCode.frameSizeError;
   const head = Buffer.from("004001000000000001", "hex");
   assert.throws(() => readerInto([]).push(head), isSizeError);
   const reader = readerInto([]);

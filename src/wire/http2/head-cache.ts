@@ -13,7 +13,7 @@ const cachedHeads = 16;
 const cachedBlockBytes = 256;
 
 /** FNV-1a over the block, reduced to the number of slots. */
-function placeOf(bytes: Buffer, start: number, end: number): number {
+function hashToSlot(bytes: Buffer, start: number, end: number): number {
   let hash = 0x811c9dc5;
   for (let at = start; at < end; at++) hash = Math.imul(hash ^ bytes[at]!, 0x01000193);
   return (hash ^ (hash >>> 16)) & (cachedHeads - 1);
@@ -30,22 +30,18 @@ function isResizing(firstByte: number): boolean {
 }
 
 /**
- * Returns the cached head if a header block repeats byte for byte and the dynamic table has not changed since, as in nearly every
- * gRPC request or response after the first few.
+ * Returns the cached head if a header block repeats byte for byte and the dynamic table has not changed since, as in
+ * nearly every gRPC request or response after the first few.
  */
 export class HeadCache<Head> {
   readonly #decoder: HpackDecoder;
   readonly #headOf: (list: HeaderList) => Head;
   readonly #firstHeads: FirstHeads<Head> | undefined;
   /** Allocated on first use: many connections never repeat a head. */
-  #places: (CachedHead<Head> | undefined)[] | undefined;
+  #slots: (CachedHead<Head> | undefined)[] | undefined;
 
   /** `headOf` checks and interprets a list; it may throw a StreamError. */
-  constructor(
-    decoder: HpackDecoder,
-    headOf: (list: HeaderList) => Head,
-    firstHeads?: FirstHeads<Head>,
-  ) {
+  constructor(decoder: HpackDecoder, headOf: (list: HeaderList) => Head, firstHeads?: FirstHeads<Head>) {
     this.#decoder = decoder;
     this.#headOf = headOf;
     this.#firstHeads = firstHeads;
@@ -53,14 +49,12 @@ export class HeadCache<Head> {
 
   /** The cached head of this block, or undefined. */
   find(bytes: Buffer, start: number, end: number): Head | undefined {
-    if (this.#places === undefined || end - start > cachedBlockBytes) return undefined;
-    const cached = this.#places[placeOf(bytes, start, end)];
+    if (this.#slots === undefined || end - start > cachedBlockBytes) return undefined;
+    const cached = this.#slots[hashToSlot(bytes, start, end)];
     if (cached === undefined || cached.tableGeneration !== this.#decoder.tableGeneration) {
       return undefined;
     }
-    return cached.block.length === end - start && isSame(cached.block, bytes, start)
-      ? cached.head
-      : undefined;
+    return cached.block.length === end - start && isSame(cached.block, bytes, start) ? cached.head : undefined;
   }
 
   /**
@@ -86,8 +80,8 @@ export class HeadCache<Head> {
     }
     if (isRepeatable && isShort) {
       const block = Buffer.from(bytes.subarray(start, end));
-      this.#places ??= new Array(cachedHeads);
-      this.#places[placeOf(bytes, start, end)] = { block, tableGeneration, head };
+      this.#slots ??= new Array(cachedHeads);
+      this.#slots[hashToSlot(bytes, start, end)] = { block, tableGeneration, head };
     }
     return head;
   }

@@ -8,12 +8,7 @@
 //
 // A string is a bit "Huffman coded", a 7-bit-prefixed length, and that many bytes.
 import { ConnectionError, ErrorCode } from "./error-code.ts";
-import {
-  fieldBytes,
-  firstDynamicIndex,
-  type HeaderField,
-  staticTable,
-} from "./hpack-static-table.ts";
+import { fieldBytes, firstDynamicIndex, type HeaderField, staticTable } from "./hpack-static-table.ts";
 import { decodeHuffman, huffmanGrowth } from "./huffman.ts";
 
 /** A decoded header block. Shared and immutable: equal blocks may be given the same list. */
@@ -96,7 +91,7 @@ const badName = /[^!#$%&'*+\-.^_`|~0-9a-z]/;
 // biome's control-character rule does not apply to \0, \r and \n in this form.
 const badValue = /[\0\r\n]|^[ \t]|[ \t]$/;
 
-function flawOf(name: string, value: string): string | undefined {
+function validateField(name: string, value: string): string | undefined {
   const bareName = name.startsWith(":") ? name.slice(1) : name;
   if (bareName === "" || badName.test(bareName)) return "field name is not a lower-case token";
   if (badValue.test(value)) return "field value has forbidden characters";
@@ -182,10 +177,7 @@ export class HpackDecoder {
   }
 
   #fieldAt(index: number): HeaderField {
-    const field =
-      index < firstDynamicIndex
-        ? staticTable[index - 1]
-        : this.#table.at(index - firstDynamicIndex);
+    const field = index < firstDynamicIndex ? staticTable[index - 1] : this.#table.at(index - firstDynamicIndex);
     if (field === undefined) throw compressionError("header index is out of range");
     return field;
   }
@@ -194,10 +186,10 @@ export class HpackDecoder {
     const index = this.#readInteger(prefixBits);
     const name = index === 0 ? this.#readString() : this.#fieldAt(index).name;
     const value = this.#readString();
-    return { name, value, flaw: flawOf(name, value) };
+    return { name, value, flaw: validateField(name, value) };
   }
 
-  /** RFC 7541 section 5.1; refuses what no valid block can need. */
+  /** RFC 7541 section 5.1; rejects values that no valid block needs. */
   #readInteger(prefixBits: number): number {
     const mask = (1 << prefixBits) - 1;
     let value = this.#bytes[this.#at++]! & mask;
@@ -227,7 +219,7 @@ export class HpackDecoder {
     const decodedBytesMax = Math.ceil((end - start) * huffmanGrowth);
     if (decodedBytesMax > scratch.length) scratch = Buffer.allocUnsafeSlow(decodedBytesMax);
     const length = decodeHuffman(this.#bytes, start, end, scratch);
-    if (length < 0) throw compressionError("Huffman code is wrong");
+    if (length < 0) throw compressionError("invalid Huffman code");
     return scratch.toString("latin1", 0, length);
   }
 }

@@ -1,11 +1,12 @@
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 
 const kib = 1024;
 const mib = 1024 * kib;
 
 /**
- * All limits of the engine. They bound what a peer can make this process hold or do; past one, the stream or the connection ends with
- * the named error. "Burst" and "per second" are a leaky bucket: a burst is allowed at once, then the sustained rate.
+ * All limits of the engine. They bound what a peer can make this process hold or do; past one, the stream or the
+ * connection ends with the named error. "Burst" and "per second" are a leaky bucket: a burst is allowed at once, then
+ * the sustained rate.
  */
 export interface Http2Limits {
   /** How often time-based limits are checked; also the resolution of every `...Seconds` below. */
@@ -20,7 +21,9 @@ export interface Http2Limits {
   readonly lingerSeconds: number;
   /** Largest frame payload accepted; RFC 9113's default, which is also all that gRPC clients send. FRAME_SIZE_ERROR. */
   readonly frameBytes: number;
-  /** Sum of name + value + 32 per field (RFC 9113 6.5.2): room for tokens; grpc-go's limit is 16 MiB. Answered with 431. */
+  /**
+   * Sum of name + value + 32 per field (RFC 9113 6.5.2): room for tokens; grpc-go's limit is 16 MiB. Rejected with 431.
+   */
   readonly headerListBytes: number;
   /** Compressed header block over all its frames; larger than `headerListBytes` so that 431 can be sent. */
   readonly headerBlockBytes: number;
@@ -32,7 +35,7 @@ export interface Http2Limits {
   readonly openStreams: number;
   /** Header lists of all open streams of a connection. REFUSED_STREAM. */
   readonly heldHeaderBytes: number;
-  /** Unfinished request bodies held by the owners of a connection's streams. The owner decides how to answer. */
+  /** Unfinished request bodies held by the owners of a connection's streams. The owner decides how to respond. */
   readonly heldBodyBytes: number;
   /** Receive window of a connection: unread request bytes of all its streams. FLOW_CONTROL_ERROR. */
   readonly connectionWindowBytes: number;
@@ -42,37 +45,43 @@ export interface Http2Limits {
   readonly queuedBytes: number;
   /** Response bytes queued on one stream beyond which its producer is told to wait for `onDrain`. */
   readonly streamQueuedBytes: number;
-  /** Response bytes queued on all connections beyond which a producer is told to wait as soon as its stream has anything queued. */
+  /**
+   * Response bytes queued on all connections beyond which a producer is told to wait as soon as its stream has anything
+   * queued.
+   */
   readonly serverBackpressureBytes: number;
-  /** Response bytes queued on all connections beyond which a stream that queues more is reset; see `QueuedOutput`. INTERNAL_ERROR. */
+  /**
+   * Response bytes queued on all connections beyond which a stream that queues more is reset; see `QueuedOutput`.
+   * INTERNAL_ERROR.
+   */
   readonly serverQueuedBytes: number;
   /** Bytes passed to the socket and not yet accepted by the kernel, beyond which reading and pulling stop. */
   readonly socketBytes: number;
-  /** Output produced in one go before other work gets its turn. */
+  /** Output produced before yielding to the event loop. */
   readonly turnBytes: number;
-  /** Frames read in one go before other work gets its turn: a client may send thousands of small requests at once. */
+  /** Frames read before yielding to the event loop: a client may send thousands of small requests at once. */
   readonly turnFrames: number;
-  /** Connections that are read or closed in one go before other work gets its turn. */
+  /** Connections that are read or closed before yielding to the event loop. */
   readonly turnConnections: number;
   /**
-   * Streams reset by the peer before their request was complete, or by the server because of the peer's fault (CVE-2023-44487,
-   * CVE-2025-8671). ENHANCE_YOUR_CALM.
+   * Streams reset by the peer before their request was complete, or by the server because of a peer error
+   * (CVE-2023-44487, CVE-2025-8671). ENHANCE_YOUR_CALM.
    */
   readonly resetBurst: number;
   readonly resetsPerSecond: number;
   /**
-   * Complete requests that the peer cancels before the response: as many as may be open, since their deadlines may be the same. Streams
-   * reset after a response do not count. ENHANCE_YOUR_CALM.
+   * Complete requests that the peer cancels before the response: as many as may be open, since their deadlines may be
+   * the same. Streams reset after a response do not count. ENHANCE_YOUR_CALM.
    */
   readonly cancelBurst: number;
   readonly cancelsPerSecond: number;
-  /** PING and SETTINGS frames, which the server must answer (CVE-2019-9512, CVE-2019-9515). ENHANCE_YOUR_CALM. */
+  /** PING and SETTINGS frames, which the server must acknowledge (CVE-2019-9512, CVE-2019-9515). ENHANCE_YOUR_CALM. */
   readonly controlBurst: number;
   readonly controlsPerSecond: number;
   /** Frames without effect: empty DATA, PRIORITY, frames on closed streams (CVE-2019-9518). ENHANCE_YOUR_CALM. */
   readonly idleFrameBurst: number;
   readonly idleFramesPerSecond: number;
-  /** Ids of streams reset by the server, remembered to tell late frames from protocol errors. */
+  /** Ids of streams reset by the server, remembered to distinguish late frames from protocol errors. */
   readonly rememberedResets: number;
 }
 
@@ -111,15 +120,12 @@ export const http2Limits: Http2Limits = {
   rememberedResets: 1024,
 };
 
-/** The limits with `overrides` applied; refuses combinations that cannot work. */
+/** The limits with `overrides` applied; rejects combinations that cannot work. */
 export function withLimits(overrides: Partial<Http2Limits>): Http2Limits {
   const limits = { ...http2Limits, ...overrides };
   assert(limits.headerListBytes <= limits.headerBlockBytes, "431 needs a block within its limit");
   assert(limits.streamWindowBytes <= limits.connectionWindowBytes, "a stream fits a connection");
   assert(limits.frameBytes >= 16 * kib, "RFC 9113 6.5.2: frames of 16 KiB are always legal");
-  assert(
-    limits.streamQueuedBytes <= limits.queuedBytes,
-    "one stream's queue fits the connection's",
-  );
+  assert(limits.streamQueuedBytes <= limits.queuedBytes, "one stream's queue fits the connection's");
   return limits;
 }

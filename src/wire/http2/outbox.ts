@@ -1,7 +1,9 @@
 import type { Duplex } from "node:stream";
 
 const slabBytes = 64 * 1024;
-/** Buffers from this size on are passed to the socket without a copy; smaller ones are copied next to their neighbours. */
+/**
+ * Buffers from this size on are passed to the socket without a copy; smaller ones are copied next to their neighbours.
+ */
 const appendBytesMin = 8 * 1024;
 /** Up to this size, scattered pieces are joined in one write: cheaper than a vector of them. */
 const joinBytesMax = 16 * 1024;
@@ -9,8 +11,8 @@ const joinBytesMax = 16 * 1024;
 const nothing: Buffer = Buffer.alloc(0);
 
 /**
- * Output memory shared by all connections of a server, so that idle ones use none. Its bytes are written only once, so buffers still
- * held by a socket never change. A full slab is left to the holders of its pieces.
+ * Output memory shared by all connections of a server, so that idle ones use none. Its bytes are written only once, so
+ * buffers still held by a socket never change. A full slab is left to the holders of its pieces.
  */
 export class Slab {
   bytes: Buffer = Buffer.allocUnsafeSlow(slabBytes);
@@ -28,7 +30,7 @@ export class Slab {
   }
 }
 
-/** The output of a connection in this turn of the event loop, in as few buffers as possible, in order. */
+/** The output of a connection in this event loop tick, in as few buffers as possible, in order. */
 export class Outbox {
   readonly #slab: Slab;
   /** The buffer of the last `reserve`; [#start, #end) of it is the piece being filled. */
@@ -81,7 +83,7 @@ export class Outbox {
 
   /** Passes everything to the socket in one write (one `writev` if there are several pieces). */
   flush(socket: Duplex): void {
-    if (this.#written.length > 0) this.#flushToHear(socket);
+    if (this.#written.length > 0) this.#flushWithCallbacks(socket);
     if (this.#pendingBytes === 0) return;
     const pendingBytes = this.#pendingBytes;
     this.#pendingBytes = 0;
@@ -107,7 +109,7 @@ export class Outbox {
   }
 
   /** Like the other flush, with an empty write at the end, which completes when everything before it is written. */
-  #flushToHear(socket: Duplex): void {
+  #flushWithCallbacks(socket: Duplex): void {
     const heard = this.#written;
     this.#written = [];
     this.#seal();

@@ -2,7 +2,10 @@ import { ErrorCode, StreamError } from "./error-code.ts";
 import type { HeaderList } from "./hpack-decoder.ts";
 import type { HeaderField } from "./hpack-static-table.ts";
 
-/** A request's header list, checked against RFC 9113 section 8. Immutable and shared by requests with equal header blocks. */
+/**
+ * A request's header list, checked against RFC 9113 section 8. Immutable and shared by requests with equal header
+ * blocks.
+ */
 export class RequestHead {
   readonly method: string;
   readonly scheme: string;
@@ -16,8 +19,8 @@ export class RequestHead {
   /** RFC 9113 section 6.5.2 size. */
   readonly bytes: number;
   /**
-   * For the layer above: its interpretation of this head, cached so that equal header blocks are interpreted only once. It must depend
-   * only on the head.
+   * For the layer above: its interpretation of this head, cached so that equal header blocks are interpreted only once.
+   * It must depend only on the head.
    */
   reading: unknown = undefined;
 
@@ -50,13 +53,7 @@ interface RequestParts {
   fields: HeaderField[];
 }
 
-const connectionFields = new Set([
-  "connection",
-  "proxy-connection",
-  "keep-alive",
-  "transfer-encoding",
-  "upgrade",
-]);
+const connectionFields = new Set(["connection", "proxy-connection", "keep-alive", "transfer-encoding", "upgrade"]);
 
 function malformed(message: string): StreamError {
   return new StreamError(ErrorCode.protocolError, `malformed request: ${message}`);
@@ -70,7 +67,7 @@ export function readRequestHead(list: HeaderList): RequestHead {
     if (field.flaw !== undefined) throw malformed(field.flaw);
     if (field.name.charCodeAt(0) === 0x3a) {
       if (fields.length > 0) throw malformed("pseudo-header after a regular field");
-      if (pseudo.has(field.name)) throw malformed(`two fields ${field.name}`);
+      if (pseudo.has(field.name)) throw malformed(`duplicate field ${field.name}`);
       pseudo.set(field.name, field.value);
     } else {
       checkRegularField(field);
@@ -83,7 +80,7 @@ export function readRequestHead(list: HeaderList): RequestHead {
 }
 
 function checkRegularField(field: HeaderField): void {
-  if (connectionFields.has(field.name)) throw malformed(`field ${field.name} is not for HTTP/2`);
+  if (connectionFields.has(field.name)) throw malformed(`field ${field.name} is not allowed in HTTP/2`);
   if (field.name === "te" && field.value !== "trailers") {
     throw malformed("te is not trailers");
   }
@@ -123,7 +120,7 @@ function readRegularFields(parts: RequestParts, fields: readonly HeaderField[]):
     else if (name === "content-length") {
       const length = /^[0-9]{1,15}$/.test(value) ? Number(value) : undefined;
       if (length === undefined || (parts.contentLength ?? length) !== length) {
-        throw malformed("content-length is not one number");
+        throw malformed("invalid content-length");
       }
       parts.contentLength = length;
     }

@@ -1,11 +1,12 @@
-import type { Clock } from "../../base/index.ts";
+import type { Clock, Timer } from "../../platform/base/index.ts";
 import type { Http2Limits } from "./limits.ts";
 
 const intervalMs = 1_000;
 
 /**
- * Delays resets of unfinished requests to half of what a `FloodGuard` allows. A server closes a connection with too many, and on a shared
- * connection one client's resets would then fail the requests of all. The queue is no longer than the streams that the server has open.
+ * Delays resets of unfinished requests to half of what a `FloodGuard` allows. A server closes a connection with too
+ * many, and on a shared connection one client's resets would then fail the requests of all. The queue is no longer than
+ * the streams that the server has open.
  */
 export class ResetPacer {
   readonly #clock: Pick<Clock, "after">;
@@ -13,6 +14,7 @@ export class ResetPacer {
   readonly #waiting: (() => void)[] = [];
   /** A leaky bucket, as at the server. */
   #recent = 0;
+  #timer: Timer | undefined;
 
   constructor(clock: Pick<Clock, "after">, limits: Http2Limits) {
     this.#clock = clock;
@@ -34,6 +36,7 @@ export class ResetPacer {
   /** The connection is closed. */
   clear(): void {
     this.#waiting.length = 0;
+    this.#timer?.cancel();
   }
 
   #sendDue(): void {
@@ -45,7 +48,7 @@ export class ResetPacer {
   }
 
   #leakLater(): void {
-    this.#clock.after(intervalMs, () => {
+    this.#timer = this.#clock.after(intervalMs, () => {
       this.#recent = Math.max(0, this.#recent - this.#limits.resetsPerSecond / 2);
       this.#sendDue();
       if (this.#recent > 0) this.#leakLater();

@@ -1,7 +1,7 @@
 import type { Server as HttpServer } from "node:http";
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import type { Clock, Timer } from "../../base/index.ts";
+import type { Clock, Timer } from "../../platform/base/index.ts";
 import { type ConnectionOptions, Http2Connection, unlimitedStreams } from "./connection.ts";
 import type { ConnectionError } from "./error-code.ts";
 import { FirstHeads } from "./first-heads.ts";
@@ -12,7 +12,7 @@ import { defaultKeepalive, type KeepaliveOptions } from "./ping-policy.ts";
 import { PrefaceReader } from "./preface-reader.ts";
 import { QueuedOutput } from "./queued-output.ts";
 import type { RequestHandler } from "./requests.ts";
-import { SharedTurns } from "./shared-turns.ts";
+import { TickLimiter } from "./tick-limiter.ts";
 
 export interface Http2ServerOptions {
   readonly clock: Clock;
@@ -28,13 +28,10 @@ export interface Http2ServerOptions {
   readonly limits?: Partial<Http2Limits>;
   readonly onConnection?: (connection: Http2Connection) => void;
   /** `error`: which rule or limit the client broke, if it did. */
-  readonly onConnectionClosed?: (
-    connection: Http2Connection,
-    error: ConnectionError | undefined,
-  ) => void;
+  readonly onConnectionClosed?: (connection: Http2Connection, error: ConnectionError | undefined) => void;
 }
 
-/** Serves HTTP/2 on sockets that others accept: plain, TLS, or any other byte stream. */
+/** Serves HTTP/2 on sockets accepted by the caller: plain, TLS, or any other byte stream. */
 export class Http2Server {
   readonly #options: Http2ServerOptions;
   readonly #limits: Http2Limits;
@@ -54,7 +51,7 @@ export class Http2Server {
       limits: this.#limits,
       slab: new Slab(),
       output: new QueuedOutput(this.#limits, { clock, onInternalError }),
-      turns: new SharedTurns(clock, this.#limits.turnConnections),
+      turns: new TickLimiter(clock, this.#limits.turnConnections),
       handler: options.handler,
       onInternalError,
       firstHeads: new FirstHeads(),

@@ -1,7 +1,7 @@
-// Splits a JSON value into tokens. `ValueScanner` has checked its syntax. Only for strings is protojson stricter than encoding/json:
-// they must be UTF-8, without unpaired surrogates.
+// Splits a JSON value into tokens. `ValueScanner` has checked its syntax. Only for strings is protojson stricter than
+// encoding/json: they must be UTF-8, without unpaired surrogates.
 import { isUtf8 } from "node:buffer";
-import { goQuote } from "../../base/index.ts";
+import { goQuote } from "../../platform/base/index.ts";
 import { JsonError } from "./json-error.ts";
 
 /** `raw` is the token's source text. */
@@ -24,7 +24,7 @@ export class TokenReader {
     this.#text = value.toString("utf8");
   }
 
-  /** @throws {JsonError} if protojson refuses the string */
+  /** @throws {JsonError} if protojson rejects the string */
   next(): Token {
     const at = this.#skip();
     const character = this.#text[at]!;
@@ -48,7 +48,7 @@ export class TokenReader {
   }
 
   /** An error with the line and column of `at`. */
-  mistake(at: number, text: string, kind = ""): JsonError {
+  errorAt(at: number, text: string, kind = ""): JsonError {
     const before = this.#text.slice(0, at);
     const line = before.split("\n").length;
     const column = [...before.slice(before.lastIndexOf("\n") + 1)].length + 1;
@@ -56,10 +56,10 @@ export class TokenReader {
   }
 
   unexpected({ at, raw }: Token): JsonError {
-    return this.mistake(at, `unexpected token ${raw}`, "syntax error ");
+    return this.errorAt(at, `unexpected token ${raw}`, "syntax error ");
   }
 
-  /** Skips blanks, and commas and colons, whose places are checked already. */
+  /** Skips whitespace, commas and colons, whose positions have already been validated. */
   #skip(): number {
     const text = this.#text;
     if (text.charCodeAt(this.#at) > 0x3a) return this.#at;
@@ -84,14 +84,14 @@ export class TokenReader {
     this.#at = end + 1;
     const raw = text.slice(at, end + 1);
     if (!this.#isUtf8 && raw.includes("\ufffd")) {
-      throw this.mistake(at, "invalid UTF-8 in string", "syntax error ");
+      throw this.errorAt(at, "invalid UTF-8 in string", "syntax error ");
     }
-    if (raw.includes("\\u") && !stringOf(raw).isWellFormed()) throw this.#halfPair(at, raw);
+    if (raw.includes("\\u") && !parseString(raw).isWellFormed()) throw this.#unpairedSurrogateError(at, raw);
     return { kind: "string", at, raw };
   }
 
   /** Go quotes the text after the first surrogate, where it expects the second one. */
-  #halfPair(at: number, raw: string): JsonError {
+  #unpairedSurrogateError(at: number, raw: string): JsonError {
     const escapes = /\\(?:u([0-9a-fA-F]{4})|.)/g;
     for (let found = escapes.exec(raw); found !== null; found = escapes.exec(raw)) {
       const unit = Number.parseInt(found[1] ?? "0", 16);
@@ -105,7 +105,7 @@ export class TokenReader {
       const rest = Buffer.from(this.#text.slice(at + escapes.lastIndex)).subarray(0, 6);
       if (rest.length < 6) break;
       const text = `invalid escape code ${goQuote(rest)} in string`;
-      return this.mistake(at, text, "syntax error ");
+      return this.errorAt(at, text, "syntax error ");
     }
     return new JsonError("proto: unexpected EOF");
   }
@@ -118,6 +118,6 @@ function isEscaped(text: string, at: number): boolean {
 }
 
 /** The value of a string token. */
-export function stringOf(raw: string): string {
+export function parseString(raw: string): string {
   return raw.includes("\\") ? (JSON.parse(raw) as string) : raw.slice(1, -1);
 }

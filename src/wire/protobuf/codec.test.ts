@@ -2,15 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setFlagsFromString } from "node:v8";
 import { runInThisContext } from "node:vm";
-import { fc } from "../../base/testing/fast-check.ts";
+import { fc } from "../../platform/base/testing/fast-check.ts";
 import { type AnyCodec, etcdserverpb, ProtobufError, raftpb } from "./index.ts";
 import { messageArbitrary } from "./testing/arbitrary.ts";
 import { everyMessage } from "./testing/every-message.ts";
 
 setFlagsFromString("--allow-natives-syntax");
-const sameHiddenClass: (a: object, b: object) => boolean = runInThisContext(
-  "(a, b) => %HaveSameMap(a, b)",
-);
+const sameHiddenClass: (a: object, b: object) => boolean = runInThisContext("(a, b) => %HaveSameMap(a, b)");
 
 const runsPerMessage = 40;
 
@@ -65,7 +63,7 @@ test("decoded bytes are views of the input", () => {
   assert.equal(value.toString(), "x".repeat(100));
 });
 
-test("a message nested 100 deep is read, one deeper is refused", () => {
+test("a message nested 100 deep is read, one deeper is rejected", () => {
   const nested = (depth: number): raftpb.Message =>
     raftpb.Message.create(depth === 0 ? {} : { responses: [nested(depth - 1)] });
   const deepest = raftpb.Message.encode(nested(100));
@@ -76,7 +74,7 @@ test("a message nested 100 deep is read, one deeper is refused", () => {
   );
 });
 
-test("the last member of a oneof counts", () => {
+test("the last member of a oneof wins", () => {
   const { Compare } = etcdserverpb;
   const twice = Buffer.concat([
     Compare.encode(Compare.create({ version: 0n })),
@@ -91,9 +89,7 @@ test("repeated numbers are read packed, unpacked and mixed", () => {
   const packed = Buffer.from("0a020304", "hex");
   const voters = raftpb.ConfState.decode(Buffer.concat([unpacked, packed])).voters;
   assert.deepEqual(voters, [1n, 2n, 3n, 4n]);
-  const filters = etcdserverpb.WatchCreateRequest.decode(
-    Buffer.from("28012a020001", "hex"),
-  ).filters;
+  const filters = etcdserverpb.WatchCreateRequest.decode(Buffer.from("28012a020001", "hex")).filters;
   assert.deepEqual(filters, [1, 0, 1]);
 });
 
@@ -144,7 +140,7 @@ function decodesOrRefuses(codec: AnyCodec, bytes: Buffer): void {
   }
 }
 
-test("hostile bytes are decoded or refused with ProtobufError", () => {
+test("hostile bytes are decoded or rejected with ProtobufError", () => {
   const edit = fc.tuple(fc.nat({ max: 3 }), fc.nat({ max: 4096 }), fc.nat({ max: 255 }));
   const edits = fc.array(edit, { minLength: 1, maxLength: 5 });
   for (const codec of everyMessage) {
@@ -163,12 +159,10 @@ test("hostile bytes are decoded or refused with ProtobufError", () => {
   }
 });
 
-test("every prefix of a message is decoded or refused", () => {
+test("every prefix of a message is decoded or rejected", () => {
   const { RequestOp, PutRequest, TxnRequest } = etcdserverpb;
   const put = PutRequest.create({ key: Buffer.from("k"), value: Buffer.alloc(200), lease: -1n });
-  const bytes = TxnRequest.encode(
-    TxnRequest.create({ success: [RequestOp.create({ requestPut: put })] }),
-  );
+  const bytes = TxnRequest.encode(TxnRequest.create({ success: [RequestOp.create({ requestPut: put })] }));
   for (let end = 0; end < bytes.length; end++) {
     if (end === 0) assert.deepEqual(TxnRequest.decode(bytes, 0, 0), TxnRequest.create());
     else assert.throws(() => TxnRequest.decode(bytes, 0, end), ProtobufError);

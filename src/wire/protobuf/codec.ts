@@ -1,4 +1,4 @@
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 import { Reader } from "./reader.ts";
 
 /** The fields that all messages have. */
@@ -13,7 +13,9 @@ interface CodecParts<T> {
   readonly name: string;
   /** In the order of the .proto file. */
   readonly fields: readonly FieldDescriptor[];
-  /** A message with defaults for missing fields. All messages of a type have one hidden class, including decoded ones. */
+  /**
+   * A message with defaults for missing fields. All messages of a type have one hidden class, including decoded ones.
+   */
   create(fields?: Partial<T>): T;
   /** Encoded length in bytes. */
   size(message: T): number;
@@ -32,8 +34,8 @@ export interface Codec<T> extends CodecParts<T> {
   /** A new buffer, possibly from Node's shared pool. */
   encode(message: T): Buffer;
   /**
-   * Reads `bytes[start..end)`. Byte fields and `unknown` are zero-copy views of `bytes`: copy them to keep them after `bytes` is
-   * reused. If a singular field occurs twice, the last one counts.
+   * Reads `bytes[start..end)`. Byte fields and `unknown` are zero-copy views of `bytes`: copy them to keep them after
+   * `bytes` is reused. If a singular field occurs twice, the last one wins.
    * @throws {ProtobufError} If the bytes are not such a message.
    */
   decode(bytes: Buffer, start?: number, end?: number): T;
@@ -64,7 +66,7 @@ interface ScalarField extends FieldBase {
 
 interface WideField extends FieldBase {
   readonly type: "int64" | "uint64";
-  /** Its type in JavaScript: numbers beyond 2^53 - 1 are refused. */
+  /** Its type in JavaScript: numbers beyond 2^53 - 1 are rejected. */
   readonly held: "number" | "bigint";
 }
 
@@ -115,12 +117,12 @@ export function defineCodec<T>(parts: CodecParts<T>): Codec<T> {
     write(message, into, at) {
       const end = at + size(message);
       assert(at >= 0 && end <= into.length, "a message fits its buffer");
-      assert(writeBefore(message, into, end) === at, "a message has the size it announced");
+      assert(writeBefore(message, into, end) === at, "a message has its precomputed size");
       return end;
     },
     encode(message) {
       const into = Buffer.allocUnsafe(size(message));
-      assert(writeBefore(message, into, into.length) === 0, "a message has the size it announced");
+      assert(writeBefore(message, into, into.length) === 0, "a message has its precomputed size");
       return into;
     },
     decode(bytes, start = 0, end = bytes.length) {

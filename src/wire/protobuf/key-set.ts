@@ -1,5 +1,5 @@
-// Finds duplicates among many keys. V8 would intern each string looked up in a Set, which takes longer than all of this: a hash
-// table with open addressing, in memory that all sets use one after the other.
+// Finds duplicates among many keys. V8 would intern each string looked up in a Set, which takes longer than all of
+// this: a hash table with open addressing, in memory that all sets use one after the other.
 
 /** Minimum number of slots per key; more slots make searches shorter. */
 const slotsPerKey = 4;
@@ -18,7 +18,7 @@ export class KeySet {
   #mask = slotsMin - 1;
   #searched = 0;
   #isOverrun = false;
-  #hasTwice = false;
+  #hasDuplicates = false;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
@@ -34,9 +34,9 @@ export class KeySet {
     return this.#searched;
   }
 
-  get hasTwice(): boolean {
+  get hasDuplicates(): boolean {
     if (this.#isOverrun) return new Set(this.keys).size < this.keys.length;
-    return this.#hasTwice;
+    return this.#hasDuplicates;
   }
 
   add(start: number, end: number): void {
@@ -67,7 +67,7 @@ export class KeySet {
       this.#isOverrun ||= this.#searched > searchMax * this.keys.length + slotsMin;
       const other = slots[at]! - 1;
       if (this.#hashes[other] !== hash || this.keys[other] !== this.keys[number - 1]) continue;
-      this.#hasTwice = true;
+      this.#hasDuplicates = true;
       return;
     }
     slots[at] = number;
@@ -79,8 +79,7 @@ function hashOf(bytes: Buffer, start: number, end: number): number {
   let hash = end - start;
   let at = start;
   for (; at + 4 <= end; at += 4) {
-    const word =
-      bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
+    const word = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
     hash = Math.imul(hash ^ word, 0x9e37_79b1);
     hash ^= hash >>> 15;
   }

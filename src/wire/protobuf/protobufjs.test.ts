@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import protobuf from "protobufjs";
 import { loadRoot } from "../../../scripts/codegen/schema.ts";
-import { fc } from "../../base/testing/fast-check.ts";
+import { fc } from "../../platform/base/testing/fast-check.ts";
 import type { AnyCodec, AnyMessage, FieldDescriptor } from "./codec.ts";
 import { fieldValue } from "./index.ts";
 import { messageArbitrary } from "./testing/arbitrary.ts";
@@ -29,10 +29,7 @@ function toTheirs(codec: AnyCodec, message: AnyMessage): Record<string, unknown>
     const items = Array.isArray(value) ? value.map((item) => singleToTheirs(field, item)) : [];
     if (field.type === "message" && field.mapEntries) {
       theirs[field.protoName] = Object.fromEntries(
-        items.map((entry) => [
-          Reflect.get(Object(entry), "key"),
-          Reflect.get(Object(entry), "value"),
-        ]),
+        items.map((entry) => [Reflect.get(Object(entry), "key"), Reflect.get(Object(entry), "value")]),
       );
     } else {
       theirs[field.protoName] = field.repeated ? items : singleToTheirs(field, value);
@@ -56,43 +53,35 @@ function singleToOurs(field: FieldDescriptor, value: unknown): unknown {
 }
 
 function toOurs(codec: AnyCodec, theirs: Readonly<Record<string, unknown>>): AnyMessage {
-  const ours: Record<string, unknown> = {};
+  const appliance: Record<string, unknown> = {};
   for (const field of codec.fields) {
     if (!Object.hasOwn(theirs, field.protoName)) continue;
     const value = theirs[field.protoName];
     if (field.type === "message" && field.mapEntries) {
       const entries = Object.entries(Object(value)).map(([key, item]) => ({ key, value: item }));
       const sorted = entries.sort((a, b) => (a.key < b.key ? -1 : 1));
-      ours[field.name] = sorted.map((entry) => singleToOurs(field, entry));
+      appliance[field.name] = sorted.map((entry) => singleToOurs(field, entry));
     } else if (Array.isArray(value)) {
-      ours[field.name] = value.map((item) => singleToOurs(field, item));
+      appliance[field.name] = value.map((item) => singleToOurs(field, item));
     } else {
-      ours[field.name] = singleToOurs(field, value);
+      appliance[field.name] = singleToOurs(field, value);
     }
   }
-  return codec.create(ours);
+  return codec.create(appliance);
 }
 
 /** protobufjs has maps, but no messages for their entries. */
 const shared = everyMessage.filter((codec) => root.lookup(codec.name) !== null);
 
 for (const codec of shared) {
-  test(`${codec.name} goes to protobufjs and comes from it`, () => {
+  test(`${codec.name} round-trips through protobufjs`, () => {
     const type = root.lookupType(codec.name);
     fc.assert(
       fc.property(messageArbitrary(codec, { unknown: false }), (message) => {
         const read = type.decode(codec.encode(message));
-        assert.deepEqual(
-          toOurs(codec, Object(read)),
-          message,
-          "protobufjs reads the appliance's encoding",
-        );
+        assert.deepEqual(toOurs(codec, Object(read)), message, "protobufjs reads the appliance's encoding");
         const written = Buffer.from(type.encode(toTheirs(codec, message)).finish());
-        assert.deepEqual(
-          codec.decode(written),
-          message,
-          "the appliance reads the encoding of protobufjs",
-        );
+        assert.deepEqual(codec.decode(written), message, "the appliance reads the encoding of protobufjs");
       }),
       { numRuns: runsPerMessage },
     );

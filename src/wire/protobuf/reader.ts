@@ -1,7 +1,7 @@
-import { assert } from "../../base/index.ts";
+import { assert } from "../../platform/base/index.ts";
 import { emptyBytes } from "./empty.ts";
 import { nestingDepthMax } from "./limits.ts";
-import { ProtobufError, type ProtobufFault } from "./protobuf-error.ts";
+import { ProtobufError, type ProtobufErrorReason } from "./protobuf-error.ts";
 import { highWord, lowWord, signed, unsigned, words } from "./words.ts";
 
 const twoTo31 = 0x8000_0000;
@@ -22,15 +22,15 @@ interface NestedCodec<T> {
 /**
  * - strict: for requests and files. Rejects groups, tags over 32 bits, and nesting beyond `nestingDepthMax`.
  * - known: strict, and unknown fields are dropped.
- * - committed: for log entries, which must be read whatever upstream etcd let through. Nesting is unlimited. Inside the outermost
- *   message, groups, long tags and known fields of another wire type are skipped as unknown fields.
+ * - committed: for log entries, which must be read whatever upstream etcd let through. Nesting is unlimited. Inside the
+ *   outermost message, groups, long tags and known fields of another wire type are skipped as unknown fields.
  */
 type ReadMode = "strict" | "known" | "committed";
 
 const startOfGroup = 3;
 const endOfGroup = 4;
 
-/** Positions of unknown fields: start and end of each run, in turn. */
+/** Positions of unknown fields: start and end of each run, alternating. */
 export type UnknownRuns = number[];
 
 /**
@@ -46,7 +46,7 @@ export class Reader {
   /** Whether any unknown field was skipped. */
   hasSkipped = false;
   #mode: ReadMode = "strict";
-  /** Reads the recursive fields that were put off. */
+  /** Reads the recursive fields that were deferred. */
   #deferred: (() => void)[] | undefined;
   #depth = 0;
   #tagAt = 0;
@@ -70,8 +70,8 @@ export class Reader {
   }
 
   /**
-   * Reads the open message, whose type may contain itself. In a committed entry it may be nested deeper than the call stack allows, so
-   * the result is filled in after the outermost message has been read.
+   * Reads the open message, whose type may contain itself. In a committed entry it may be nested deeper than the call
+   * stack allows, so the result is filled in after the outermost message has been read.
    */
   recurse<T extends object>(codec: NestedCodec<T>): T {
     if (this.#mode !== "committed") return codec.read(this);
@@ -88,12 +88,12 @@ export class Reader {
     return message;
   }
 
-  /** The outermost message stays strict: that tells the two kinds of log entries apart. */
+  /** The outermost message stays strict: that distinguishes the two kinds of log entries. */
   get #isLenient(): boolean {
     return this.#mode === "committed" && this.#depth > 0;
   }
 
-  #fail(fault: ProtobufFault, where: string, wireType = 0): never {
+  #fail(fault: ProtobufErrorReason, where: string, wireType = 0): never {
     throw new ProtobufError(fault, { where, position: this.at, wireType });
   }
 
@@ -172,6 +172,11 @@ export class Reader {
     words[lowWord] = this.#low;
     words[highWord] = this.#high;
     return unsigned[0]!;
+  }
+
+  fixed64(where: string): bigint {
+    this.#skipBytes(8, where);
+    return this.#bytes.readBigUInt64LE(this.at - 8);
   }
 
   /** An int64 in decimal. */

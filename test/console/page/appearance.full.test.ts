@@ -1,4 +1,4 @@
-// Goal: every view can be used with a screen reader, in both languages and colours, and by a page of at most 300 kB.
+// Goal: every view can be used with a screen reader, in both languages and themes, and the page is at most 300 kB.
 import assert from "node:assert/strict";
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { createRequire } from "node:module";
@@ -10,7 +10,7 @@ import { bundleConsolePage } from "../../../scripts/build/console-page.mjs";
 import { usePage } from "./page-test.ts";
 import { putAll, startMember } from "./served-page.ts";
 
-const packedBytesMax = 300_000;
+const gzippedBytesMax = 300_000;
 
 const shared = usePage({
   start: () => startMember(["--console=true"]),
@@ -28,9 +28,9 @@ interface Violation {
 
 const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 
-async function findBarriers(): Promise<readonly string[]> {
+async function findViolations(): Promise<readonly string[]> {
   const { page } = shared;
-  // As a tool of the browser: the page's policy lets no other script in.
+  // Injected through DevTools: the page's CSP blocks other scripts.
   await page.evaluate(await readFile(axe, "utf8"));
   const { violations } = await page.evaluate<{ violations: readonly Violation[] }>(
     "axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'best-practice'] })",
@@ -51,7 +51,7 @@ const addresses = [
 ];
 
 for (const theme of ["light", "dark"] as const) {
-  test(`no view has a barrier for screen readers or weak eyes, in ${theme} colours`, async () => {
+  test(`no view has accessibility violations in the ${theme} theme`, async () => {
     const { page } = shared;
     const found: string[] = [];
     await page.emulateMedia({ colorScheme: theme });
@@ -59,13 +59,13 @@ for (const theme of ["light", "dark"] as const) {
       await shared.open(address);
       await page.locator("main h1, main h2").first().waitFor();
       await page.getByText("Loading …").first().waitFor({ state: "detached" });
-      found.push(...(await findBarriers()).map((barrier) => `${address}: ${barrier}`));
+      found.push(...(await findViolations()).map((violation) => `${address}: ${violation}`));
     }
     assert.deepEqual(found, []);
   });
 }
 
-test("the page speaks Chinese, and remembers it", async () => {
+test("the page switches to Chinese and remembers the choice", async () => {
   const { page } = shared;
   await shared.open("/keys/key/%2Fapp%2Fmode");
   await page.getByLabel("Language").selectOption("zh");
@@ -76,7 +76,7 @@ test("the page speaks Chinese, and remembers it", async () => {
   await page.getByLabel("Language").selectOption("en");
 });
 
-test("on a narrow screen the key takes the place of the tree, and gives it back", async () => {
+test("on a narrow screen the key pane replaces the tree, and a link leads back", async () => {
   const { page } = shared;
   await page.setViewportSize({ width: 390, height: 800 });
   await shared.open("/keys/key/%2Fapp%2Fmode");
@@ -86,10 +86,10 @@ test("on a narrow screen the key takes the place of the tree, and gives it back"
   assert.equal(await page.evaluate(overhang), 0);
   await page.getByRole("link", { name: "← All keys" }).click();
   await page.getByRole("tree").waitFor();
-  assert.deepEqual(shared.faults, []);
+  assert.deepEqual(shared.pageErrors, []);
 });
 
-test("a member serves the same page, with changes as they come", async () => {
+test("a member serves the same page, with live updates", async () => {
   const { page, member } = shared;
   await page.setViewportSize({ width: 1280, height: 800 });
   await page.goto(`http://${member.endpoint}/console/#/keys/key/%2Fapp%2Fmode`);
@@ -98,19 +98,19 @@ test("a member serves the same page, with changes as they come", async () => {
   await page.locator(".cm-line", { hasText: "changed" }).waitFor();
   await page.getByRole("link", { name: "Cluster" }).click();
   await page.getByText("only one member: if it fails, the cluster is unavailable").waitFor();
-  assert.deepEqual(shared.faults, []);
+  assert.deepEqual(shared.pageErrors, []);
 });
 
-test("the whole page has at most 300 kB when it is packed", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "console-size-"));
+test("the whole page is at most 300 kB when gzipped", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "console-size-"));
   try {
-    await bundleConsolePage(folder);
+    await bundleConsolePage(directory);
     let bytes = 0;
-    for (const name of await readdir(folder)) {
-      bytes += gzipSync(await readFile(join(folder, name))).length;
+    for (const name of await readdir(directory)) {
+      bytes += gzipSync(await readFile(join(directory, name))).length;
     }
-    assert.ok(bytes <= packedBytesMax, `${bytes} bytes`);
+    assert.ok(bytes <= gzippedBytesMax, `${bytes} bytes`);
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 });

@@ -1,4 +1,4 @@
-// A member of its own, and the console that `etcdctl console` serves for it.
+// A dedicated member, and the console that `etcdctl console` serves for it.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
@@ -8,7 +8,7 @@ import { type ServerKind, TestServer } from "../../support/server.ts";
 
 export async function startMember(
   extraArgs: readonly string[] = [],
-  kind: ServerKind = "ours",
+  kind: ServerKind = "appliance",
 ): Promise<TestServer> {
   const addresses = { client: await freeAddress(), peer: await freeAddress() };
   return TestServer.start(kind, extraArgs, { listen: addresses, advertised: addresses });
@@ -31,7 +31,7 @@ export class ServedPage {
       const [url] = /https?:\S+/.exec(line) ?? [];
       if (url !== undefined) return new ServedPage(url, process);
     }
-    throw new Error("etcdctl console ended before it served the page");
+    throw new Error("etcdctl console exited before it served the page");
   }
 
   async stop(): Promise<void> {
@@ -41,8 +41,8 @@ export class ServedPage {
   }
 }
 
-/** Asks the API as JSON. */
-export async function ask<T = unknown>(
+/** Calls the JSON gateway. */
+export async function callApi<T = unknown>(
   endpoint: string,
   path: string,
   request: object,
@@ -65,7 +65,7 @@ export async function putAll(
 ): Promise<void> {
   let success: object[] = [];
   const flush = async () => {
-    if (success.length > 0) await ask(endpoint, "kv/txn", { success });
+    if (success.length > 0) await callApi(endpoint, "kv/txn", { success });
     success = [];
   };
   for (const [key, value] of entries) {

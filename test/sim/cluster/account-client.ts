@@ -1,6 +1,6 @@
-import { nobody } from "../../../src/auth/index.ts";
-import type { EtcdErrorKind } from "../../../src/base/index.ts";
-import type { Member } from "../../../src/server/index.ts";
+import type { EtcdErrorKind } from "../../../src/platform/base/index.ts";
+import type { Member } from "../../../src/server/core/index.ts";
+import { anonymous } from "../../../src/store/auth/index.ts";
 import { authpb, etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { between, chance, pick } from "../world/dice.ts";
 import { type AccountChange, AccountModel } from "./account-model.ts";
@@ -15,14 +15,14 @@ const kinds: readonly AccountChange["kind"][] = [
   ...(["grant permission", "grant permission", "revoke permission"] as const),
 ];
 /** What the model decides. After any other error, the change may still take effect at some time. */
-const answers: ReadonlySet<EtcdErrorKind> = new Set<EtcdErrorKind>([
+const responses: ReadonlySet<EtcdErrorKind> = new Set<EtcdErrorKind>([
   ...(["UserAlreadyExist", "UserNotFound", "RoleAlreadyExist", "RoleNotFound"] as const),
   ...(["RoleNotGranted", "PermissionNotGranted"] as const),
 ]);
 
 /**
- * Changes users, roles and permissions one after the other, and compares every answer with a model. A name for which a change has an unknown
- * outcome is not used again.
+ * Changes users, roles and permissions one after the other, and compares every response with a model. A name for which
+ * a change has an unknown outcome is not used again.
  */
 export class AccountClient {
   readonly #client: Client;
@@ -40,37 +40,33 @@ export class AccountClient {
       await this.#client.sleep(between(this.#client.random, [10, 400]));
       while (this.#users.length < names) this.#users.push(`user ${++this.#named}`);
       while (this.#roles.length < names) this.#roles.push(`role ${++this.#named}`);
-      if (chance(this.#client.random, 300)) await this.#look();
+      if (chance(this.#client.random, 300)) await this.#verify();
       else await this.#change(this.#draw());
     }
   }
 
-  /** At the end, when every member answers. */
+  /** At the end, when every member responds. */
   async check(): Promise<void> {
-    for (const user of this.#users) await this.#lookAtUser(user);
-    for (const role of this.#roles) await this.#lookAtRole(role);
+    for (const user of this.#users) await this.#verifyUser(user);
+    for (const role of this.#roles) await this.#verifyRole(role);
   }
 
   #draw(): AccountChange {
     const { random } = this.#client;
-    const [user, role, key] = [
-      pick(random, this.#users),
-      pick(random, this.#roles),
-      pick(random, ["a", "b", "c"]),
-    ];
+    const [user, role, key] = [pick(random, this.#users), pick(random, this.#roles), pick(random, ["a", "b", "c"])];
     return { kind: pick(random, kinds), user, role, key } as AccountChange;
   }
 
   async #change(change: AccountChange): Promise<void> {
     const { kind } = change;
     const touched = this.#model.touched(change);
-    const answer = await this.#client.call((member) => perform(member, change));
-    if (answer.kind === "refused") {
+    const response = await this.#client.call((member) => perform(member, change));
+    if (response.kind === "refused") {
       this.#client.changeMember();
       return;
     }
-    const error = answer.kind === "error" ? answer.error.kind : undefined;
-    if (answer.kind === "lost" || (error !== undefined && !answers.has(error))) {
+    const error = response.kind === "error" ? response.error.kind : undefined;
+    if (response.kind === "lost" || (error !== undefined && !responses.has(error))) {
       this.#forget(touched);
       this.#client.changeMember();
       return;
@@ -86,22 +82,22 @@ export class AccountClient {
     }
   }
 
-  #look(): Promise<void> {
+  #verify(): Promise<void> {
     const { random } = this.#client;
     return chance(random, 500)
-      ? this.#lookAtUser(pick(random, this.#users))
-      : this.#lookAtRole(pick(random, this.#roles));
+      ? this.#verifyUser(pick(random, this.#users))
+      : this.#verifyRole(pick(random, this.#roles));
   }
 
-  #lookAtUser(user: string): Promise<void> {
+  #verifyUser(user: string): Promise<void> {
     return this.#compare(user, this.#model.rolesOf(user), (member) =>
-      member.users.ask(nobody, { to: "see user", name: user }, (auth) => auth.rolesOf(user)),
+      member.users.readAuthorized(anonymous, { to: "see user", name: user }, (auth) => auth.rolesOf(user)),
     );
   }
 
-  #lookAtRole(role: string): Promise<void> {
+  #verifyRole(role: string): Promise<void> {
     return this.#compare(role, this.#model.keysOf(role), (member) =>
-      member.users.ask(nobody, { to: "see role", name: role }, (auth) =>
+      member.users.readAuthorized(anonymous, { to: "see role", name: role }, (auth) =>
         auth.permissionsOf(role).map(({ key }) => key.toString()),
       ),
     );
@@ -112,12 +108,12 @@ export class AccountClient {
     wanted: readonly string[] | undefined,
     ask: (member: Member) => Promise<readonly string[]>,
   ): Promise<void> {
-    const answer = await this.#client.call(ask);
-    if (answer.kind === "answered") {
-      if (String(answer.result) === String(wanted)) return;
-      this.#fail(`${name} has ${answer.result}, not ${wanted}`);
+    const response = await this.#client.call(ask);
+    if (response.kind === "answered") {
+      if (String(response.result) === String(wanted)) return;
+      this.#fail(`${name} has ${response.result}, not ${wanted}`);
     }
-    const isMissing = answer.kind === "error" && answers.has(answer.error.kind);
+    const isMissing = response.kind === "error" && responses.has(response.error.kind);
     if (!isMissing) this.#client.changeMember();
     else if (wanted !== undefined) this.#fail(`${name} is missing`);
   }
@@ -132,46 +128,37 @@ function perform({ users }: Member, change: AccountChange): Promise<void> {
   switch (change.kind) {
     case "add user": {
       const options = UserAddOptions.create({ noPassword: true });
-      return users.add(proto.AuthUserAddRequest.create({ name: change.user, options }), nobody);
+      return users.add(proto.AuthUserAddRequest.create({ name: change.user, options }), anonymous);
     }
     case "delete user": {
       const authUserDelete = proto.AuthUserDeleteRequest.create({ name: change.user });
-      return users.change({ authUserDelete }, nobody);
+      return users.change({ authUserDelete }, anonymous);
     }
     case "add role":
-      return users.change(
-        { authRoleAdd: proto.AuthRoleAddRequest.create({ name: change.role }) },
-        nobody,
-      );
+      return users.change({ authRoleAdd: proto.AuthRoleAddRequest.create({ name: change.role }) }, anonymous);
     case "delete role":
-      return users.change(
-        { authRoleDelete: proto.AuthRoleDeleteRequest.create({ role: change.role }) },
-        nobody,
-      );
+      return users.change({ authRoleDelete: proto.AuthRoleDeleteRequest.create({ role: change.role }) }, anonymous);
     case "grant role": {
       const { user, role } = change;
       const authUserGrantRole = proto.AuthUserGrantRoleRequest.create({ user, role });
-      return users.change({ authUserGrantRole }, nobody);
+      return users.change({ authUserGrantRole }, anonymous);
     }
     case "revoke role": {
       const { user: name, role } = change;
       const authUserRevokeRole = proto.AuthUserRevokeRoleRequest.create({ name, role });
-      return users.change({ authUserRevokeRole }, nobody);
+      return users.change({ authUserRevokeRole }, anonymous);
     }
     case "grant permission": {
-      const perm = Permission.create({
-        permType: PermissionType.READ,
-        key: Buffer.from(change.key),
-      });
+      const perm = Permission.create({ permType: PermissionType.READ, key: Buffer.from(change.key) });
       const { AuthRoleGrantPermissionRequest } = proto;
       const request = AuthRoleGrantPermissionRequest.create({ name: change.role, perm });
-      return users.change({ authRoleGrantPermission: request }, nobody);
+      return users.change({ authRoleGrantPermission: request }, anonymous);
     }
     case "revoke permission": {
       const { AuthRoleRevokePermissionRequest } = proto;
       const { role, key } = change;
       const request = AuthRoleRevokePermissionRequest.create({ role, key: Buffer.from(key) });
-      return users.change({ authRoleRevokePermission: request }, nobody);
+      return users.change({ authRoleRevokePermission: request }, anonymous);
     }
   }
 }

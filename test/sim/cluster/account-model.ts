@@ -1,14 +1,10 @@
-import type { EtcdErrorKind } from "../../../src/base/index.ts";
+import type { EtcdErrorKind } from "../../../src/platform/base/index.ts";
 
 export type AccountChange =
   | { readonly kind: "add user" | "delete user"; readonly user: string }
   | { readonly kind: "add role" | "delete role"; readonly role: string }
   | { readonly kind: "grant role" | "revoke role"; readonly user: string; readonly role: string }
-  | {
-      readonly kind: "grant permission" | "revoke permission";
-      readonly role: string;
-      readonly key: string;
-    };
+  | { readonly kind: "grant permission" | "revoke permission"; readonly role: string; readonly key: string };
 
 /** Users with their roles, and roles with the keys that they may read: what a cluster must know after some changes. */
 export class AccountModel {
@@ -33,7 +29,7 @@ export class AccountModel {
     return [...named, ...owners.map(([user]) => user)];
   }
 
-  /** @returns the error that the change must end with; undefined if it takes effect */
+  /** @returns the error that the change must fail with; undefined if it takes effect */
   apply(change: AccountChange): EtcdErrorKind | undefined {
     switch (change.kind) {
       case "add user":
@@ -64,9 +60,7 @@ export class AccountModel {
         return undefined;
       case "revoke permission":
         if (!this.#roles.has(change.role)) return "RoleNotFound";
-        return this.#roles.get(change.role)!.delete(change.key)
-          ? undefined
-          : "PermissionNotGranted";
+        return this.#roles.get(change.role)!.delete(change.key) ? undefined : "PermissionNotGranted";
     }
   }
 }

@@ -1,25 +1,25 @@
-import { EtcdError, type Random } from "../../../src/base/index.ts";
-import type { Member } from "../../../src/server/index.ts";
+import { EtcdError, type Random } from "../../../src/platform/base/index.ts";
+import type { Member } from "../../../src/server/core/index.ts";
 import { between } from "../world/dice.ts";
 import type { Machine } from "../world/machine.ts";
 import type { VirtualLoop } from "../world/virtual-loop.ts";
 
-export type Answer<Result> =
+export type Response<Result> =
   | { readonly kind: "answered"; readonly result: Result }
-  /** The member refused the request. */
+  /** The member rejected the request. */
   | { readonly kind: "error"; readonly error: EtcdError }
   /** It never got the request. */
   | { readonly kind: "refused" }
-  /** No answer: the member died, or took too long. */
+  /** No response: the member died, or took too long. */
   | { readonly kind: "lost" };
 
 const delayMs = [0.05, 0.5] as const;
 /** Timeout of clients. */
 const timeoutMs = 9_000;
 /** Delay before a client notices that the other side has died. */
-const lookMs = 50;
+const pollIntervalMs = 50;
 
-/** Calls to a member over a connection that breaks when the member's process ends. */
+/** Calls to a member over a connection that breaks when the member's process exits. */
 export class Connection {
   readonly #loop: VirtualLoop;
   readonly #random: Random;
@@ -30,10 +30,7 @@ export class Connection {
   }
 
   /** Errors other than `EtcdError` are rethrown: members must never return one to a client. */
-  async call<Result>(
-    machine: Machine,
-    work: (member: Member) => Result | Promise<Result>,
-  ): Promise<Answer<Result>> {
+  async call<Result>(machine: Machine, work: (member: Member) => Result | Promise<Result>): Promise<Response<Result>> {
     const loop = this.#loop;
     await loop.sleep(between(this.#random, delayMs));
     const { running } = machine;
@@ -41,11 +38,11 @@ export class Connection {
     const { life, member } = running;
     return new Promise((resolve, reject) => {
       const giveUpMs = loop.nowMs + timeoutMs;
-      const look = (): void => {
+      const poll = (): void => {
         if (life.isOver || loop.nowMs >= giveUpMs) resolve({ kind: "lost" });
-        else timer = loop.after(lookMs, look);
+        else timer = loop.after(pollIntervalMs, poll);
       };
-      let timer = loop.after(lookMs, look);
+      let timer = loop.after(pollIntervalMs, poll);
       const finish = (end: () => void): void => {
         life.after(between(this.#random, delayMs), () => {
           timer.cancel();

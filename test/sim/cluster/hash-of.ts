@@ -1,19 +1,16 @@
-import { EtcdError } from "../../../src/base/index.ts";
+import { EtcdError } from "../../../src/platform/base/index.ts";
 import type { Machine } from "../world/machine.ts";
-import type { StateWatch } from "./state-watch.ts";
+import type { StateChecker } from "./state-checker.ts";
 
-/** Compares a member's hash with the others'. Returns the compacted revision; undefined if it cannot answer. */
-export async function hashOf(
-  { name, running }: Machine,
-  state: StateWatch,
-): Promise<number | undefined> {
+/** Compares a member's hash with the others'. Returns the compacted revision; undefined if it cannot respond. */
+export async function hashOf({ name, running }: Machine, state: StateChecker): Promise<number | undefined> {
   if (running === undefined) return undefined;
   const { member, life } = running;
   try {
-    const answer = await member.hashKv(0n);
+    const response = await member.hashKv(0n);
     if (life.isOver) return undefined;
-    state.hashed(name, answer);
-    return answer.compactRevision;
+    state.hashed(name, response);
+    return response.compactRevision;
   } catch (error) {
     if (life.isOver || error instanceof EtcdError) return undefined;
     throw error;

@@ -1,9 +1,9 @@
-import type { Random } from "../../../src/base/index.ts";
-import type { JoinedCluster, MemberOptions } from "../../../src/server/index.ts";
-import { optionsInTest } from "../../../src/server/testing/options-in-test.ts";
+import type { Random } from "../../../src/platform/base/index.ts";
+import type { JoinedCluster, MemberOptions } from "../../../src/server/core/index.ts";
+import { optionsInTest } from "../../../src/server/core/testing/options-in-test.ts";
 import { between, chance, pick } from "../world/dice.ts";
 import type { ClockFaults } from "../world/machine-clock.ts";
-import type { StoreHabits } from "../world/machine-disks.ts";
+import type { StoreProfile } from "../world/machine-disks.ts";
 
 /** The parameters of a run, determined by its seed before it begins. */
 export interface Plan {
@@ -20,16 +20,16 @@ export interface Plan {
   };
   /** Mean time between two faults. */
   readonly faultIntervalMs: number;
-  /** How many of a thousand first starts end in a power cut. The next start is a first start again. */
+  /** Per mille of first starts that end in a power cut. The next start is a first start again. */
   readonly firstStartCutPerMille: number;
   readonly preVote: boolean;
   readonly snapshotEntries: number;
   readonly catchUpEntries: number;
   /** Small: each entry is sent in its own message. */
   readonly messageBytesMax: number;
-  /** How many of a thousand members receive a snapshot as files of the database. */
+  /** Per mille of members that receive a snapshot as files of the database. */
   readonly takesFilesPerMille: number;
-  readonly storeHabits: StoreHabits;
+  readonly storeHabits: StoreProfile;
   /** Large values fill the store's logs, so that much data follows a lost page. */
   readonly valueBytesMin: number;
   /** Members are added and removed. */

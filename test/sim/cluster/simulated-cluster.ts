@@ -1,5 +1,5 @@
-import { SeededRandom } from "../../../src/base/testing/seeded-random.ts";
-import type { JoinedCluster } from "../../../src/server/index.ts";
+import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
+import type { JoinedCluster } from "../../../src/server/core/index.ts";
 import { chance } from "../world/dice.ts";
 import { Machine, type Running } from "../world/machine.ts";
 import { Network } from "../world/network.ts";
@@ -14,11 +14,11 @@ import { hashOf } from "./hash-of.ts";
 import { HistoryRecorder } from "./history-recorder.ts";
 import { readKeys, useKeys } from "./key-value-client.ts";
 import { useLeases } from "./lease-client.ts";
-import { LogWatch } from "./log-watch.ts";
+import { LogChecker } from "./log-checker.ts";
 import { MembershipChanger } from "./membership-changer.ts";
 import { Nemesis } from "./nemesis.ts";
 import { drawClockFaults, makePlan, optionsOf, type Plan } from "./plan.ts";
-import { StateWatch } from "./state-watch.ts";
+import { StateChecker } from "./state-checker.ts";
 import { WatchClient } from "./watch-client.ts";
 
 export interface RunOptions {
@@ -45,22 +45,22 @@ export interface RunReport {
 }
 
 /** Interval for checking all members. */
-const lookMs = 700;
+const pollIntervalMs = 700;
 /** Time for watchers to catch up, on a working network. */
 const drainMs = 3_000;
 /** Ten times the maximum of a busy day. */
 const eventsPerMinuteMax = 1_500_000;
 const everything = { key: "\0", end: "\0" };
 
-/** A cluster, its clients and its faults, in a simulated world determined by one seed. */
+/** A cluster, its clients and its faults, in a simulation determined by one seed. */
 export class SimulatedCluster {
   readonly #options: RunOptions;
   readonly #random: SeededRandom;
   readonly #loop = new VirtualLoop();
   readonly #trace: Trace;
   readonly #plan: Plan;
-  readonly #log = new LogWatch();
-  readonly #state: StateWatch;
+  readonly #log = new LogChecker();
+  readonly #state: StateChecker;
   readonly #recorder: HistoryRecorder;
   readonly #network: Network;
   readonly #machines: Machine[] = [];
@@ -79,25 +79,37 @@ export class SimulatedCluster {
     this.#plan = makePlan(this.#random);
     const now = () => this.#loop.nowMs;
     this.#trace = new Trace(now, options.print);
-    this.#state = new StateWatch(now);
+    this.#state = new StateChecker(now);
     this.#recorder = new HistoryRecorder(now);
     const loop = this.#loop;
     const trace = this.#trace;
     const count = (fault: string) => this.#count(fault);
     this.#network = new Network({
-      ...{ loop, trace, count, random: this.#branch(), encodes: this.#plan.encodes },
+      loop,
+      trace,
+      count,
+      random: this.#branch(),
+      encodes: this.#plan.encodes,
       observe: (message) => this.#guard(() => this.#log.observe(message)),
     });
     for (let number = 1; number <= this.#plan.memberCount; number++) {
       this.#machines.push(this.#createMachine(number));
     }
     this.#changer = new MembershipChanger({
-      ...{ loop, trace, count, random: this.#branch(), machines: this.#machines },
+      loop,
+      trace,
+      count,
+      random: this.#branch(),
+      machines: this.#machines,
       votersMin: this.#plan.memberCount,
       createMachine: (number, join) => this.#createMachine(number, join),
     });
     this.#nemesis = new Nemesis({
-      ...{ loop, trace, count, random: this.#branch(), network: this.#network },
+      loop,
+      trace,
+      count,
+      random: this.#branch(),
+      network: this.#network,
       machines: this.#machines,
       faultIntervalMs: this.#plan.faultIntervalMs,
       firstStartCutPerMille: this.#plan.firstStartCutPerMille,
@@ -106,7 +118,7 @@ export class SimulatedCluster {
 
   async run(): Promise<RunReport> {
     this.#trace.add(`seed ${this.#options.seed}, plan ${JSON.stringify(this.#plan)}`);
-    // Only a member can have left a promise unhandled: in reality that ends its process.
+    // Only a member can have left a promise unhandled: in reality that crashes its process.
     const unhandled = (error: unknown): void => this.#fail(asFailure(error));
     process.on("unhandledRejection", unhandled);
     try {
@@ -135,7 +147,7 @@ export class SimulatedCluster {
     };
   }
 
-  /** Members that answer one another ever faster may prevent time from advancing. */
+  /** Members that respond to one another ever faster may prevent time from advancing. */
   get #eventsMax(): number {
     return eventsPerMinuteMax * (this.#options.minutes + 1);
   }
@@ -146,7 +158,7 @@ export class SimulatedCluster {
     const clients = this.#startClients(isOver);
     const accounts = new AccountClient(this.#client("accounts"));
     clients.push(accounts.run(isOver));
-    this.#lookAround();
+    this.#pollMembers();
     const nemesis = this.#nemesis.run(isOver);
     const changer = this.#plan.changesMembers ? this.#changer.run(isOver) : undefined;
     await this.#loop.sleep(this.#options.minutes * 60_000);
@@ -181,8 +193,8 @@ export class SimulatedCluster {
       state: this.#state,
       recorder: this.#recorder,
       client: (name) => this.#client(name),
-      makeWell: () => {
-        this.#nemesis.makeWell();
+      endAllFaults: () => {
+        this.#nemesis.endAllFaults();
         return this.#changer.settle();
       },
     });
@@ -202,20 +214,18 @@ export class SimulatedCluster {
       // Until the very end: watchers must catch up.
       this.#background(watcher.run(() => this.#isDone));
     }
-    this.#recorder.addWatches(() =>
-      this.#watchers.flatMap((watcher) => watcher.records(this.#state.lastRevision)),
-    );
+    this.#recorder.addWatches(() => this.#watchers.flatMap((watcher) => watcher.records(this.#state.lastRevision)));
     return running;
   }
 
   #client(name: string): Client {
-    const modules = { loop: this.#loop, machines: this.#machines, recorder: this.#recorder };
+    const deps = { loop: this.#loop, machines: this.#machines, recorder: this.#recorder };
     const { valueBytesMin } = this.#plan;
-    return new Client(name, { ...modules, valueBytesMin, random: this.#branch() });
+    return new Client(name, { ...deps, valueBytesMin, random: this.#branch() });
   }
 
   #createMachine(number: number, join?: JoinedCluster): Machine {
-    const modules = {
+    const deps = {
       loop: this.#loop,
       random: this.#branch(),
       network: this.#network,
@@ -235,7 +245,7 @@ export class SimulatedCluster {
     const takesFiles = chance(this.#random, this.#plan.takesFilesPerMille);
     const options = optionsOf(number, this.#plan, join);
     const { storeHabits } = this.#plan;
-    return new Machine(modules, { options, clockFaults, takesFiles, storeHabits });
+    return new Machine(deps, { options, clockFaults, takesFiles, storeHabits });
   }
 
   #started(machine: Machine, { member, life }: Running): void {
@@ -252,16 +262,16 @@ export class SimulatedCluster {
   }
 
   /** Regularly compares the position and the data of all members. */
-  #lookAround(): void {
-    const look = (): void => {
+  #pollMembers(): void {
+    const poll = (): void => {
       for (const machine of this.#machines) {
         this.#background(hashOf(machine, this.#state));
         this.#background(accountsOf(machine, this.#state));
         this.#checkPosition(machine);
       }
-      if (!this.#isDone) this.#loop.after(lookMs, look);
+      if (!this.#isDone) this.#loop.after(pollIntervalMs, poll);
     };
-    this.#loop.after(lookMs, look);
+    this.#loop.after(pollIntervalMs, poll);
   }
 
   /** While a member replays its own log, its data is ahead of its applied index. */
@@ -307,8 +317,5 @@ function asFailure(error: unknown): SimulationFailure {
 }
 
 function busyFor(events: number): SimulationFailure {
-  return new SimulationFailure(
-    "members do not exchange messages endlessly",
-    `more than ${events} events`,
-  );
+  return new SimulationFailure("members do not exchange messages endlessly", `more than ${events} events`);
 }

@@ -1,6 +1,6 @@
-import { checkDeleteRange, checkPut, checkTxn } from "../../../src/api/check-kv.ts";
-import { boundedTxnCodec } from "../../../src/api/txn-request.ts";
-import { EtcdError } from "../../../src/base/index.ts";
+import { EtcdError } from "../../../src/platform/base/index.ts";
+import { checkDeleteRange, checkPut, checkTxn } from "../../../src/server/api/check-kv.ts";
+import { boundedTxnCodec } from "../../../src/server/api/txn-request.ts";
 import type { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { nestTxn } from "../../../src/wire/protobuf/testing/nest-txn.ts";
 import { operationsMax, type RandomRequest, requestBytesMax } from "./random-requests.ts";
@@ -8,7 +8,9 @@ import { operationsMax, type RandomRequest, requestBytesMax } from "./random-req
 export type Admission =
   /** `fields` as the API has decoded them. */
   | { readonly kind: "accepted"; readonly fields: Partial<etcdserverpb.InternalRaftRequest> }
-  /** Valid, but beyond the appliance's limits. An upstream member accepts it, at least with a higher `--max-txn-ops`. */
+  /**
+   * Valid, but beyond the appliance's limits. An upstream member accepts it, at least with a higher `--max-txn-ops`.
+   */
   | { readonly kind: "upstream only" }
   | { readonly kind: "invalid"; readonly error: string };
 
@@ -22,9 +24,7 @@ export function admit({ fields, depth }: RandomRequest): Admission {
     const bytes = nestTxn(fields.txn, depth).txn;
     const txn = boundedTxnCodec(operationsMax).decode(bytes, 0, bytes.length);
     if (txn === "too many operations")
-      return isValid(fields.txn)
-        ? { kind: "upstream only" }
-        : { kind: "invalid", error: "TooManyOps" };
+      return isValid(fields.txn) ? { kind: "upstream only" } : { kind: "invalid", error: "TooManyOps" };
     checkTxn(txn, operationsMax);
     return { kind: "accepted", fields: { txn } };
   } catch (error) {

@@ -1,28 +1,23 @@
 import { createHash } from "node:crypto";
-import type { LogFields, Logger, LogLevel, Random } from "../../../src/base/index.ts";
-import { SeededRandom } from "../../../src/base/testing/seeded-random.ts";
-import { Metrics } from "../../../src/host/index.ts";
-import {
-  type Member,
-  type MemberOptions,
-  type RunningMember,
-  startMember,
-} from "../../../src/server/index.ts";
-import { plainCredentials } from "../../../src/server/testing/plain-credentials.ts";
+import type { LogFields, Logger, LogLevel, Random } from "../../../src/platform/base/index.ts";
+import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
+import { Metrics } from "../../../src/platform/host/index.ts";
+import { type Member, type MemberOptions, type RunningMember, startMember } from "../../../src/server/core/index.ts";
+import { plainCredentials } from "../../../src/server/core/testing/plain-credentials.ts";
 import { Life } from "./life.ts";
 import { type ClockFaults, MachineClock } from "./machine-clock.ts";
-import { MachineDisks, type StoreHabits } from "./machine-disks.ts";
+import { MachineDisks, type StoreProfile } from "./machine-disks.ts";
 import type { Network } from "./network.ts";
 import { SimulatedTransport } from "./simulated-transport.ts";
 import type { Trace } from "./trace.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
 
-export interface MachineModules {
+export interface MachineDeps {
   readonly loop: VirtualLoop;
   readonly random: Random;
   readonly network: Network;
   readonly trace: Trace;
-  /** How many of a thousand chunks of a snapshot break its connection. */
+  /** Per mille of snapshot chunks that break its connection. */
   snapshotCutPerMille(): number;
   snapshotStalls(): boolean;
   count(fault: string): void;
@@ -30,9 +25,9 @@ export interface MachineModules {
   firstStart(machine: Machine): void;
   /** Its member is about to install a leader's snapshot. */
   takesSnapshot(machine: Machine): void;
-  /** A member runs; nothing has been applied yet in this life. */
+  /** A member runs; nothing has been applied yet in this incarnation. */
   started(machine: Machine, running: Running): void;
-  /** A process ended without a fault that explains it. */
+  /** A process exited without a fault that explains it. */
   failed(machine: Machine, error: unknown): void;
 }
 
@@ -59,7 +54,7 @@ const dirs = { wal: "/data/member/wal", snap: "/data/member/snap", store: "/data
 export class Machine {
   readonly name: string;
   readonly disks: MachineDisks;
-  readonly #modules: MachineModules;
+  readonly #deps: MachineDeps;
   readonly #clockFaults: ClockFaults;
   readonly #takesFiles: boolean;
   readonly #random: Random;
@@ -67,11 +62,11 @@ export class Machine {
   #state: State = { kind: "off" };
   #id: bigint | undefined;
   #hasRun = false;
-  /** The disk was told to fail, so the member may end itself. */
+  /** A disk failure was injected, so the member may exit. */
   #mayFail = false;
 
   constructor(
-    modules: MachineModules,
+    deps: MachineDeps,
     {
       options,
       clockFaults,
@@ -82,16 +77,16 @@ export class Machine {
       readonly clockFaults: ClockFaults;
       /** Otherwise it behaves like an upstream member, and receives snapshots as bbolt files. */
       readonly takesFiles: boolean;
-      readonly storeHabits: StoreHabits;
+      readonly storeHabits: StoreProfile;
     },
   ) {
     this.name = options.name;
-    this.#modules = modules;
+    this.#deps = deps;
     this.#options = options;
     this.#clockFaults = clockFaults;
     this.#takesFiles = takesFiles;
-    this.#random = modules.random;
-    const random = new SeededRandom(modules.random.below(1 << 30));
+    this.#random = deps.random;
+    const random = new SeededRandom(deps.random.below(1 << 30));
     this.disks = new MachineDisks(random, storeHabits);
   }
 
@@ -110,11 +105,11 @@ export class Machine {
 
   switchOn(): void {
     if (this.#state.kind !== "off") return;
-    const { loop, trace } = this.#modules;
+    const { loop, trace } = this.#deps;
     const life = new Life(loop);
     this.#state = { kind: "starting", life };
     trace.add(`${this.name} starts`);
-    if (!this.#hasRun) this.#modules.firstStart(this);
+    if (!this.#hasRun) this.#deps.firstStart(this);
     this.#start(life).catch((error: unknown) => this.#ended(life, error));
   }
 
@@ -122,7 +117,7 @@ export class Machine {
   crash(kind: "process" | "machine"): void {
     const state = this.#state;
     if (state.kind === "off" || state.kind === "retired") return;
-    const { loop, trace } = this.#modules;
+    const { loop, trace } = this.#deps;
     state.life.end();
     if (kind === "process") this.#left();
     this.disks.interrupt();
@@ -139,7 +134,7 @@ export class Machine {
   /** It is never switched on again. */
   retire(): void {
     if (this.isRetired) return;
-    this.#modules.trace.add(`${this.name} retires`);
+    this.#deps.trace.add(`${this.name} retires`);
     if ("life" in this.#state) {
       this.#state.life.end();
       this.#left();
@@ -153,7 +148,7 @@ export class Machine {
     if (this.#state.kind !== "running") return;
     const { life, stop } = this.#state;
     this.#state = { kind: "stopping", life };
-    const { trace, loop } = this.#modules;
+    const { trace, loop } = this.#deps;
     trace.add(`${this.name} stops`);
     const done = (): void => {
       if (life.isOver) return;
@@ -170,7 +165,7 @@ export class Machine {
   }
 
   #left(): void {
-    if (this.#id !== undefined) this.#modules.network.processEnded(this.#id);
+    if (this.#id !== undefined) this.#deps.network.processEnded(this.#id);
   }
 
   /** The whole process is paused for this long. */
@@ -184,7 +179,7 @@ export class Machine {
   }
 
   async #start(life: Life): Promise<void> {
-    const { loop, trace, network, snapshotCutPerMille, snapshotStalls, count } = this.#modules;
+    const { loop, trace, network, snapshotCutPerMille, snapshotStalls, count } = this.#deps;
     const random = new SeededRandom(this.#random.below(1 << 30));
     const clock = new MachineClock({ loop, life, random }, this.#clockFaults);
     const { disk, backend } = await this.disks.mount(life, clock, dirs.store);
@@ -202,7 +197,15 @@ export class Machine {
         connect: ({ memberId: id }, handler) => {
           this.#id = id;
           const transport = new SimulatedTransport({
-            ...{ id, handler, life, clock, random, network, trace, snapshotCutPerMille, count },
+            id,
+            handler,
+            life,
+            clock,
+            random,
+            network,
+            trace,
+            snapshotCutPerMille,
+            count,
             snapshotStalls,
           });
           network.attach(id, {
@@ -210,7 +213,7 @@ export class Machine {
             life,
             takesFiles: this.#takesFiles,
             meet: (from) => transport.meet(from),
-            takesSnapshot: () => this.#modules.takesSnapshot(this),
+            takesSnapshot: () => this.#deps.takesSnapshot(this),
           });
           return transport;
         },
@@ -235,19 +238,19 @@ export class Machine {
       () => life.after(0, () => this.retire()),
       () => undefined,
     );
-    this.#modules.started(this, state);
+    this.#deps.started(this, state);
   }
 
   #ended(life: Life, error: unknown): void {
     if (life.isOver) return;
-    const { trace, count, failed } = this.#modules;
+    const { trace, count, failed } = this.#deps;
     trace.add(`${this.name} ended: ${String(error)}`);
     // If the cluster has not removed it, final checks will notice.
     if (String(error).includes("permanently removed")) {
       this.retire();
       return;
     }
-    const isFull = this.disks.weather.capacityBytes < Number.POSITIVE_INFINITY;
+    const isFull = this.disks.conditions.capacityBytes < Number.POSITIVE_INFINITY;
     const isExplained = this.#mayFail || (isFull && this.#state.kind === "starting");
     this.crash("process");
     if (!isExplained) {
@@ -255,11 +258,11 @@ export class Machine {
       return;
     }
     count("member ended by a disk error");
-    this.#modules.loop.after(restartMs, () => this.switchOn());
+    this.#deps.loop.after(restartMs, () => this.switchOn());
   }
 
   #logger(): Logger {
-    const { trace } = this.#modules;
+    const { trace } = this.#deps;
     const log = (level: LogLevel) => (msg: string, fields?: LogFields) =>
       trace.add(`${this.name} ${level}: ${msg}${fields === undefined ? "" : ` ${inLine(fields)}`}`);
     const nothing = (): void => undefined;
@@ -273,7 +276,5 @@ const restartMs = 1_000;
 const stopMsMax = 30_000;
 
 function inLine(fields: LogFields): string {
-  return JSON.stringify(fields, (_, value) =>
-    typeof value === "bigint" ? value.toString(16) : value,
-  );
+  return JSON.stringify(fields, (_, value) => (typeof value === "bigint" ? value.toString(16) : value));
 }

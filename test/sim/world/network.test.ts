@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom } from "../../../src/base/testing/seeded-random.ts";
-import type { PeerHandler } from "../../../src/peer/index.ts";
+import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { type Message, MessageType } from "../../../src/raft/index.ts";
-import { messageInTest } from "../../../src/raft/testing/message-in-test.ts";
+import { testMessage } from "../../../src/raft/testing/test-message.ts";
+import type { PeerHandler } from "../../../src/server/peer/index.ts";
 import { Life } from "./life.ts";
-import { calmWeather, Network } from "./network.ts";
+import { healthyLink, Network } from "./network.ts";
 import { Trace } from "./trace.ts";
 import { VirtualLoop } from "./virtual-loop.ts";
 
 function message(index: number): Message {
-  return messageInTest({ type: MessageType.appResp, index });
+  return testMessage({ type: MessageType.appResp, index });
 }
 
 function connect(encodes: boolean) {
@@ -26,13 +26,7 @@ function connect(encodes: boolean) {
     gone: (id: bigint) => void gone.push(id),
     isRemoved: () => false,
   } as unknown as PeerHandler;
-  network.attach(2n, {
-    handler,
-    life: new Life(loop),
-    meet: nobody,
-    takesFiles: true,
-    takesSnapshot: nobody,
-  });
+  network.attach(2n, { handler, life: new Life(loop), meet: nobody, takesFiles: true, takesSnapshot: nobody });
   const send = (count: number): { readonly lost: number } => {
     const result = { lost: 0 };
     for (let index = 1; index <= count; index++) network.send(message(index), () => result.lost++);
@@ -47,7 +41,7 @@ function connect(encodes: boolean) {
 }
 
 for (const encodes of [false, true]) {
-  test(`a calm network delivers everything in order, ${encodes ? "as bytes" : "as it is"}`, async () => {
+  test(`a healthy network delivers everything in order, ${encodes ? "as bytes" : "as it is"}`, async () => {
     const { received, send, pass } = connect(encodes);
     send(50);
     await pass();
@@ -61,7 +55,7 @@ for (const encodes of [false, true]) {
 test("on a bad network messages are lost, duplicated and reordered", async () => {
   const { network, received, send, pass } = connect(false);
   const shares = { lostPerMille: 200, doubledPerMille: 200, overtakingPerMille: 500 };
-  network.setWeather({ isCut: false, ...shares, delayMs: [0, 100] });
+  network.setConditions({ isCut: false, ...shares, delayMs: [0, 100] });
   send(200);
   await pass();
   const different = new Set(received).size;
@@ -74,26 +68,26 @@ test("on a bad network messages are lost, duplicated and reordered", async () =>
 
 test("a cut in one direction is reported to the sender, and the other direction stays open", async () => {
   const { network, received, send, pass } = connect(false);
-  network.setLink(1n, 2n, { ...calmWeather, isCut: true });
+  network.setLink(1n, 2n, { ...healthyLink, isCut: true });
   assert.equal(send(3).lost, 3);
   await pass();
   assert.deepEqual(received, []);
   assert.equal(network.isCut(2n, 1n), false);
   assert.equal(network.openSinceMs(1n, 2n), undefined);
-  network.setLink(1n, 2n, calmWeather);
+  network.setLink(1n, 2n, healthyLink);
   assert.equal(network.openSinceMs(1n, 2n), 1_000);
 });
 
-test("most deaths are reported to the others", async () => {
+test("most crashes are reported to the others", async () => {
   const { network, gone, pass } = connect(false);
   for (let n = 0; n < 100; n++) network.processEnded(1n);
   await pass();
   assert.ok(gone.length > 60 && gone.length < 100, `${gone.length}`);
 });
 
-test("a death behind a network cut is not reported, nor is the dead member told", async () => {
+test("a crash behind a network partition is not reported, nor is the crashed member notified", async () => {
   const { network, gone, pass } = connect(false);
-  network.setLink(2n, 1n, { ...calmWeather, isCut: true });
+  network.setLink(2n, 1n, { ...healthyLink, isCut: true });
   for (let n = 0; n < 20; n++) network.processEnded(1n);
   for (let n = 0; n < 20; n++) network.processEnded(2n);
   await pass();

@@ -1,23 +1,23 @@
-import type { Random } from "../../../src/base/index.ts";
-import { decodeMessage, encodeMessage } from "../../../src/peer/codec/message.ts";
-import type { PeerHandler } from "../../../src/peer/index.ts";
+import type { Random } from "../../../src/platform/base/index.ts";
 import { type Message, MessageType, type ReceivedMessage } from "../../../src/raft/index.ts";
+import { decodeMessage, encodeMessage } from "../../../src/server/peer/codec/message.ts";
+import type { PeerHandler } from "../../../src/server/peer/index.ts";
 import { between, chance } from "./dice.ts";
 import type { Life } from "./life.ts";
 import type { Trace } from "./trace.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
 
 /** The behaviour of one direction between two machines. */
-export interface LinkWeather {
+export interface LinkConditions {
   readonly isCut: boolean;
-  /** How many of a thousand messages are lost, duplicated, or overtake others. */
+  /** Per mille of messages that are lost, duplicated, or overtake others. */
   readonly lostPerMille: number;
   readonly doubledPerMille: number;
   readonly overtakingPerMille: number;
   readonly delayMs: readonly [number, number];
 }
 
-export const calmWeather: LinkWeather = {
+export const healthyLink: LinkConditions = {
   isCut: false,
   lostPerMille: 0,
   doubledPerMille: 0,
@@ -29,7 +29,7 @@ export const calmWeather: LinkWeather = {
 export interface Endpoint {
   readonly handler: PeerHandler;
   readonly life: Life;
-  /** Called with the sender of a message: it can be answered, even if its address was not known. */
+  /** Called with the sender of a message: it can be replied to, even if its address was not known. */
   meet(id: bigint): void;
   /** See `PeerTransport`. */
   readonly takesFiles: boolean;
@@ -37,21 +37,24 @@ export interface Endpoint {
   takesSnapshot(): void;
 }
 
-/** How many of a thousand deaths of a process are reported to another member late, or never. The others are reported at once. */
-const deathToldLatePerMille = 150;
-const deathNotToldPerMille = 150;
+/**
+ * Per mille of process crashes that are reported to another member late, or never. The others are reported at
+ * once.
+ */
+const crashReportedLatePerMille = 150;
+const crashUnreportedPerMille = 150;
 /** By then the process may have been restarted, and may even lead. */
-const deathToldLateMs = [0, 3_000] as const;
+const crashReportDelayMs = [0, 3_000] as const;
 
 interface Link {
-  weather: LinkWeather;
+  conditions: LinkConditions;
   /** Earliest arrival of the next message, to keep the order. */
   busyUntilMs: number;
   /** Since when the link has carried everything. */
   openSinceMs: number;
 }
 
-export interface NetworkModules {
+export interface NetworkDeps {
   readonly loop: VirtualLoop;
   readonly random: Random;
   readonly trace: Trace;
@@ -64,13 +67,13 @@ export interface NetworkModules {
 
 /** The network between machines. It knows members by their identifiers. */
 export class Network {
-  readonly #modules: NetworkModules;
+  readonly #deps: NetworkDeps;
   readonly #endpoints = new Map<bigint, Endpoint>();
   readonly #links = new Map<string, Link>();
-  #general: LinkWeather = calmWeather;
+  #general: LinkConditions = healthyLink;
 
-  constructor(modules: NetworkModules) {
-    this.#modules = modules;
+  constructor(deps: NetworkDeps) {
+    this.#deps = deps;
   }
 
   /** A process replaces the member's last one. */
@@ -84,44 +87,44 @@ export class Network {
   }
 
   /** Applies to all links, including new ones, until `setLink` changes them. */
-  setWeather(weather: LinkWeather): void {
-    this.#general = weather;
-    for (const link of this.#links.values()) this.#change(link, weather);
+  setConditions(conditions: LinkConditions): void {
+    this.#general = conditions;
+    for (const link of this.#links.values()) this.#change(link, conditions);
   }
 
-  get weather(): LinkWeather {
+  get conditions(): LinkConditions {
     return this.#general;
   }
 
-  setLink(from: bigint, to: bigint, weather: LinkWeather): void {
-    this.#change(this.#link(from, to), weather);
+  setLink(from: bigint, to: bigint, conditions: LinkConditions): void {
+    this.#change(this.#link(from, to), conditions);
   }
 
   isCut(from: bigint, to: bigint): boolean {
-    return this.#link(from, to).weather.isCut;
+    return this.#link(from, to).conditions.isCut;
   }
 
   /** True time since which both directions have been open; undefined if they are not, or the other side is down. */
   openSinceMs(one: bigint, other: bigint): number | undefined {
     if (this.endpoint(other) === undefined) return undefined;
     const links = [this.#link(one, other), this.#link(other, one)];
-    if (links.some(({ weather }) => weather.isCut)) return undefined;
+    if (links.some(({ conditions }) => conditions.isCut)) return undefined;
     return Math.max(...links.map(({ openSinceMs }) => openSinceMs));
   }
 
   /** Delivers a message, or not. `lost` is called if the sender could notice. */
   send(message: Message, lost: () => void): void {
-    const { random, trace, count, encodes } = this.#modules;
-    this.#modules.observe(message);
+    const { random, trace, count, encodes } = this.#deps;
+    this.#deps.observe(message);
     const { from, to } = message;
     const link = this.#link(from, to);
-    const { weather } = link;
+    const { conditions } = link;
     trace.add(`send ${describeMessage(message)}`);
-    if (weather.isCut || this.endpoint(to) === undefined) {
+    if (conditions.isCut || this.endpoint(to) === undefined) {
       lost();
       return;
     }
-    if (chance(random, weather.lostPerMille)) {
+    if (chance(random, conditions.lostPerMille)) {
       count("message lost");
       if (chance(random, 500)) lost();
       return;
@@ -131,55 +134,52 @@ export class Network {
       bytes === undefined ? message : decodeMessage(Buffer.from(bytes), 0, bytes.length);
     this.#carry(message, { link, receive });
     // Real connections do not duplicate messages. Raft tolerates duplicates, but a proposal would be executed twice.
-    if (message.type === MessageType.prop || !chance(random, weather.doubledPerMille)) return;
+    if (message.type === MessageType.prop || !chance(random, conditions.doubledPerMille)) return;
     count("message doubled");
     this.#carry(message, { link, receive });
   }
 
-  /** A process ended, and its machine refuses connections: connected members are told, at the earliest after the time of three messages. */
+  /**
+   * A process exited, and its machine refuses connections: connected members are notified, at the earliest after the
+   * time of three messages.
+   */
   processEnded(id: bigint): void {
-    const { random, count } = this.#modules;
+    const { random, count } = this.#deps;
     for (const [other, { life, handler }] of this.#endpoints) {
       if (other === id || life.isOver || this.isCut(id, other) || this.isCut(other, id)) continue;
-      if (chance(random, deathNotToldPerMille)) continue;
-      const { delayMs } = this.#link(id, other).weather;
-      const isLate = chance(random, deathToldLatePerMille);
+      if (chance(random, crashUnreportedPerMille)) continue;
+      const { delayMs } = this.#link(id, other).conditions;
+      const isLate = chance(random, crashReportedLatePerMille);
       if (isLate) count("death told late");
-      const lateMs = isLate ? between(random, deathToldLateMs) : 0;
+      const lateMs = isLate ? between(random, crashReportDelayMs) : 0;
       life.after(3 * between(random, delayMs) + lateMs, () => handler.gone(id));
     }
   }
 
   /** Time for a small message from one member to another; undefined: it does not arrive. */
   delayMs(from: bigint, to: bigint): number | undefined {
-    const { weather } = this.#link(from, to);
-    if (weather.isCut || this.endpoint(to) === undefined) return undefined;
-    if (chance(this.#modules.random, weather.lostPerMille)) return undefined;
-    return between(this.#modules.random, weather.delayMs);
+    const { conditions } = this.#link(from, to);
+    if (conditions.isCut || this.endpoint(to) === undefined) return undefined;
+    if (chance(this.#deps.random, conditions.lostPerMille)) return undefined;
+    return between(this.#deps.random, conditions.delayMs);
   }
 
-  #carry(
-    { from, to }: Message,
-    { link, receive }: { readonly link: Link; receive(): ReceivedMessage },
-  ): void {
-    const { loop, random, count } = this.#modules;
-    const { weather } = link;
-    const arrivalMs = loop.nowMs + between(random, weather.delayMs);
-    const overtakes = chance(random, weather.overtakingPerMille);
+  #carry({ from, to }: Message, { link, receive }: { readonly link: Link; receive(): ReceivedMessage }): void {
+    const { loop, random, count } = this.#deps;
+    const { conditions } = link;
+    const arrivalMs = loop.nowMs + between(random, conditions.delayMs);
+    const overtakes = chance(random, conditions.overtakingPerMille);
     if (overtakes) count("message overtaken");
     const dueMs = overtakes ? arrivalMs : Math.max(arrivalMs, link.busyUntilMs);
     if (!overtakes) link.busyUntilMs = dueMs;
     loop.after(dueMs - loop.nowMs, () => {
       const endpoint = this.endpoint(to);
-      if (endpoint === undefined || link.weather.isCut) return;
+      if (endpoint === undefined || link.conditions.isCut) return;
       endpoint.life.after(0, () => this.#deliver(from, { endpoint, receive }));
     });
   }
 
-  #deliver(
-    from: bigint,
-    { endpoint, receive }: { readonly endpoint: Endpoint; receive(): ReceivedMessage },
-  ): void {
+  #deliver(from: bigint, { endpoint, receive }: { readonly endpoint: Endpoint; receive(): ReceivedMessage }): void {
     if (!endpoint.handler.isRemoved(from)) {
       endpoint.meet(from);
       endpoint.handler.receive(receive());
@@ -193,15 +193,15 @@ export class Network {
     const name = `${from}>${to}`;
     let link = this.#links.get(name);
     if (link === undefined) {
-      link = { weather: this.#general, busyUntilMs: 0, openSinceMs: this.#modules.loop.nowMs };
+      link = { conditions: this.#general, busyUntilMs: 0, openSinceMs: this.#deps.loop.nowMs };
       this.#links.set(name, link);
     }
     return link;
   }
 
-  #change(link: Link, weather: LinkWeather): void {
-    if (link.weather.isCut && !weather.isCut) link.openSinceMs = this.#modules.loop.nowMs;
-    link.weather = weather;
+  #change(link: Link, conditions: LinkConditions): void {
+    if (link.conditions.isCut && !conditions.isCut) link.openSinceMs = this.#deps.loop.nowMs;
+    link.conditions = conditions;
   }
 }
 

@@ -1,19 +1,14 @@
-import type { Clock, MonotonicMs, Random } from "../../../src/base/index.ts";
-import { decodeMessage, encodeMessage } from "../../../src/peer/codec/message.ts";
-import type {
-  PeerHandler,
-  PeerQueries,
-  PeerTransport,
-  SnapshotBody,
-} from "../../../src/peer/index.ts";
-import { snapshotResponseTimeoutMs, snapshotSilenceMaxMs } from "../../../src/peer/limits.ts";
+import type { Clock, MonotonicMs, Random } from "../../../src/platform/base/index.ts";
 import type { Message, ReceivedMessage } from "../../../src/raft/index.ts";
+import { decodeMessage, encodeMessage } from "../../../src/server/peer/codec/message.ts";
+import type { PeerHandler, PeerQueries, PeerTransport, SnapshotBody } from "../../../src/server/peer/index.ts";
+import { snapshotResponseTimeoutMs, snapshotSilenceMaxMs } from "../../../src/server/peer/limits.ts";
 import { chance } from "./dice.ts";
 import type { Life } from "./life.ts";
 import type { Endpoint, Network } from "./network.ts";
 import type { Trace } from "./trace.ts";
 
-interface TransportModules {
+interface TransportDeps {
   readonly id: bigint;
   readonly handler: PeerHandler;
   readonly life: Life;
@@ -21,29 +16,25 @@ interface TransportModules {
   readonly random: Random;
   readonly network: Network;
   readonly trace: Trace;
-  /** How many of a thousand chunks end a snapshot. */
+  /** Per mille of chunks that abort a snapshot. */
   readonly snapshotCutPerMille: () => number;
   /** Whether the snapshot that begins now stalls. */
   readonly snapshotStalls: () => boolean;
   count(fault: string): void;
 }
 
-/** Timeout of a request without an answer. */
+/** Timeout of a request without a response. */
 const queryTimeoutMs = 2_000;
 
 /** One process's connection to the other members: replaces rafthttp. */
 export class SimulatedTransport implements PeerTransport {
-  readonly #modules: TransportModules;
+  readonly #deps: TransportDeps;
   readonly #known = new Set<bigint>();
   readonly #strangers = new Set<bigint>();
   #isStopped = false;
   readonly queries: PeerQueries = {
     version: (id) =>
-      this.#ask(id, async (other) => ({
-        server: "3.7.4",
-        cluster: other.clusterVersion(),
-        isFlexible: true,
-      })),
+      this.#ask(id, async (other) => ({ server: "3.7.4", cluster: other.clusterVersion(), isFlexible: true })),
     renewLease: (id, leaseId) => this.#ask(id, (other) => other.renewLease(leaseId)),
     leaseTimeToLive: (id, lease) => this.#ask(id, (other) => other.leaseTimeToLive(lease)),
     promote: async (id, learnerId) => {
@@ -52,12 +43,12 @@ export class SimulatedTransport implements PeerTransport {
     hashKv: (id, revision) => this.#ask(id, (other) => other.hashKv(revision)),
   };
 
-  constructor(modules: TransportModules) {
-    this.#modules = modules;
+  constructor(deps: TransportDeps) {
+    this.#deps = deps;
   }
 
   send(messages: readonly Message[]): void {
-    const { network, handler, life } = this.#modules;
+    const { network, handler, life } = this.#deps;
     if (this.#isOver) return;
     for (const message of messages) {
       const { to } = message;
@@ -67,11 +58,11 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   sendSnapshot(message: Message, body: SnapshotBody): void {
-    const { handler, life } = this.#modules;
+    const { handler, life } = this.#deps;
     void this.#transfer(message, body).then(
       (ok) => life.after(0, () => handler.snapshotSent(message.to, ok)),
       (error: unknown) => {
-        this.#modules.trace.add(`snapshot to ${message.to.toString(16)} failed: ${String(error)}`);
+        this.#deps.trace.add(`snapshot to ${message.to.toString(16)} failed: ${String(error)}`);
         life.after(0, () => handler.snapshotSent(message.to, false));
       },
     );
@@ -83,7 +74,7 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   setMember(id: bigint, _peerUrls: readonly string[]): void {
-    if (id !== this.#modules.id) this.#known.add(id);
+    if (id !== this.#deps.id) this.#known.add(id);
   }
 
   removeMember(id: bigint): void {
@@ -92,15 +83,13 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   takesFiles(id: bigint): boolean {
-    return this.#modules.network.endpoint(id)?.takesFiles ?? false;
+    return this.#deps.network.endpoint(id)?.takesFiles ?? false;
   }
 
   activeSinceMs(id: bigint): MonotonicMs | undefined {
-    const { network, clock } = this.#modules;
-    const sinceMs = network.openSinceMs(this.#modules.id, id);
-    return sinceMs === undefined || !this.#known.has(id)
-      ? undefined
-      : Math.min(clock.monotonicMs(), sinceMs);
+    const { network, clock } = this.#deps;
+    const sinceMs = network.openSinceMs(this.#deps.id, id);
+    return sinceMs === undefined || !this.#known.has(id) ? undefined : Math.min(clock.monotonicMs(), sinceMs);
   }
 
   async stop(): Promise<void> {
@@ -108,11 +97,11 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   get #isOver(): boolean {
-    return this.#isStopped || this.#modules.life.isOver;
+    return this.#isStopped || this.#deps.life.isOver;
   }
 
   async #transfer(message: Message, body: SnapshotBody): Promise<boolean> {
-    const { network, life, trace, snapshotStalls, count } = this.#modules;
+    const { network, life, trace, snapshotStalls, count } = this.#deps;
     try {
       const endpoint = this.#isOver ? undefined : network.endpoint(message.to);
       const delayMs = network.delayMs(message.from, message.to);
@@ -141,14 +130,14 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   /**
-   * A proxy accepts the whole upload, passes on at most its beginning, and never closes either connection, not even when the faults end.
-   * Each side learns of it only from its own timeout.
+   * A proxy accepts the whole upload, passes on at most its beginning, and never closes either connection, not even
+   * when the faults end. Each side learns of it only from its own timeout.
    */
   async #stall(
     message: ReceivedMessage,
     { body, endpoint }: { readonly body: SnapshotBody; readonly endpoint: Endpoint },
   ): Promise<void> {
-    const { life, random, count } = this.#modules;
+    const { life, random, count } = this.#deps;
     count("snapshot stalled");
     if (chance(random, 500)) {
       const next = async (): Promise<never> => {
@@ -168,7 +157,7 @@ export class SimulatedTransport implements PeerTransport {
     message: Message,
     { body, endpoint }: { readonly body: SnapshotBody; readonly endpoint: Endpoint },
   ): AsyncGenerator<Buffer> {
-    const { network, life, random, snapshotCutPerMille, count } = this.#modules;
+    const { network, life, random, snapshotCutPerMille, count } = this.#deps;
     for await (const piece of this.#whileAlive(body.chunks(), endpoint)) {
       const delayMs = network.delayMs(message.from, message.to);
       const isCut = delayMs === undefined || life.isOver || chance(random, snapshotCutPerMille());
@@ -182,11 +171,8 @@ export class SimulatedTransport implements PeerTransport {
   }
 
   /** As seen by a receiver: some time after this process dies the connection breaks, even between two chunks. */
-  async *#whileAlive(
-    pieces: AsyncIterable<Buffer>,
-    { life: receiver }: Endpoint,
-  ): AsyncGenerator<Buffer> {
-    const { life } = this.#modules;
+  async *#whileAlive(pieces: AsyncIterable<Buffer>, { life: receiver }: Endpoint): AsyncGenerator<Buffer> {
+    const { life } = this.#deps;
     const iterator = pieces[Symbol.asyncIterator]();
     try {
       for (;;) {
@@ -200,12 +186,9 @@ export class SimulatedTransport implements PeerTransport {
     }
   }
 
-  /** Sends a request to the other process, which may die before it answers. */
-  async #ask<Answer>(
-    id: bigint,
-    question: (other: PeerHandler) => Promise<Answer>,
-  ): Promise<Answer> {
-    const { network, life, id: own } = this.#modules;
+  /** Sends a request to the other process, which may die before it responds. */
+  async #ask<Response>(id: bigint, question: (other: PeerHandler) => Promise<Response>): Promise<Response> {
+    const { network, life, id: own } = this.#deps;
     const unreachable = () => new Error(`member ${id.toString(16)} cannot be reached`);
     const thereMs = network.delayMs(own, id);
     const endpoint = network.endpoint(id);
@@ -214,33 +197,33 @@ export class SimulatedTransport implements PeerTransport {
       throw unreachable();
     }
     await life.sleep(thereMs);
-    const answer = await this.#onThe(endpoint, question(endpoint.handler));
+    const response = await this.#onThe(endpoint, question(endpoint.handler));
     const backMs = network.delayMs(id, own);
     if (backMs === undefined) {
       await life.sleep(queryTimeoutMs);
       throw unreachable();
     }
     await life.sleep(backMs);
-    return answer;
+    return response;
   }
 
-  #onThe<Answer>({ life: other }: Endpoint, work: Promise<Answer>): Promise<Answer> {
-    return unlessDead(work, { worker: other, waiter: this.#modules.life });
+  #onThe<Response>({ life: other }: Endpoint, work: Promise<Response>): Promise<Response> {
+    return unlessDead(work, { worker: other, waiter: this.#deps.life });
   }
 }
 
 /** The result of a request to another process, or an error some time after it has died. */
-function unlessDead<Answer>(
-  work: Promise<Answer>,
+function unlessDead<Response>(
+  work: Promise<Response>,
   { worker, waiter }: { readonly worker: Life; readonly waiter: Life },
-): Promise<Answer> {
+): Promise<Response> {
   return new Promise((resolve, reject) => {
     work.then(resolve, reject);
-    const look = (): void => {
+    const poll = (): void => {
       if (worker.isOver) reject(new Error("the connection broke"));
-      else timer = waiter.after(queryTimeoutMs / 4, look);
+      else timer = waiter.after(queryTimeoutMs / 4, poll);
     };
-    let timer = waiter.after(queryTimeoutMs / 4, look);
+    let timer = waiter.after(queryTimeoutMs / 4, poll);
     const stop = (): void => timer.cancel();
     work.then(stop, stop);
   });

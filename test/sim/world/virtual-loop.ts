@@ -1,4 +1,4 @@
-import type { Timer } from "../../../src/base/index.ts";
+import type { Timer } from "../../../src/platform/base/index.ts";
 
 interface Event {
   readonly atMs: number;
@@ -10,15 +10,15 @@ interface Event {
 const batchEvents = 128;
 
 /**
- * Time and order of all events in a simulated world: one queue, one event at a time, and time jumps from one to the next. All promises that
- * an event resolves settle before the next one.
+ * Time and order of all events in a simulation: one queue, one event at a time, and time jumps from one to the
+ * next. All promises that an event resolves settle before the next one.
  */
 export class VirtualLoop {
   #nowMs = 0;
   #order = 0;
   readonly #heap: Event[] = [];
 
-  /** Milliseconds since the world began: true time, which no member's clock shows. */
+  /** Milliseconds since the simulation began: true time, which no member's clock shows. */
   get nowMs(): number {
     return this.#nowMs;
   }
@@ -43,7 +43,9 @@ export class VirtualLoop {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
 
-  /** Runs until `isOver`, which is checked after each event. Rejects with an event's error, or if no events are left. */
+  /**
+   * Runs until `isOver`, which is checked after each event. Rejects with an event's error, or if no events are left.
+   */
   runUntil(isOver: () => boolean): Promise<void> {
     return new Promise((resolve, reject) => {
       let isEnding = false;
@@ -59,13 +61,14 @@ export class VirtualLoop {
           return;
         }
         try {
-          if (!this.#next()) end(() => reject(new Error("the simulated world stands still")));
+          if (!this.#next()) end(() => reject(new Error("the simulation has no pending events")));
         } catch (error) {
           end(() => reject(error));
         }
         if (isLast) turn();
       };
-      // Each immediate is a separate task: promises settle between two of them, without a full turn of the event loop.
+      // Each immediate is a separate task: promises settle between two of them, without a full iteration of the event
+      // loop.
       const turn = (): void => {
         for (let n = 1; n <= batchEvents; n++) setImmediate(step, n === batchEvents);
       };

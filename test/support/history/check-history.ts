@@ -1,9 +1,9 @@
-// Could a correct cluster have produced these records? etcd numbers its writes, so their order is known: each write has its revision, and a
-// read comes after the revision in its header. What remains to check is that everybody saw the state at that place in the order, and that
-// the order respects real time. Cost: about linear.
+// Could a correct cluster have produced these records? etcd numbers its writes, so their order is known: each write has
+// its revision, and a read comes after the revision in its header. What remains to check is that everybody saw the
+// state at that place in the order, and that the order respects real time. Cost: about linear.
 import { checkLeases } from "./check-leases.ts";
 import { checkWatches } from "./check-watches.ts";
-import { explainAnswers, leasesOf, misfit, Suspects } from "./explain-revisions.ts";
+import { explainResponses, findMismatch, leasesOf, Suspects } from "./explain-revisions.ts";
 import { isSameChanges, KeySpace } from "./key-space.ts";
 import { SeenRevisions } from "./real-time.ts";
 import type { ClusterHistory, KeySpaceRecord, OperationRecord, RevisionRecord } from "./records.ts";
@@ -14,14 +14,15 @@ export type { Violation };
 const emptyKeySpace: KeySpaceRecord = { revision: 1, pairs: [] };
 
 /**
- * Checks a whole history. Returns what is wrong with it, [] for a history that a linearizable store may have. In detail:
+ * Checks a whole history. Returns what is wrong with it, [] for a history that a linearizable store may have. In
+ * detail:
  *
  * - every acknowledged write is in the history, at the revision in its response, and did what the response says;
  * - every other revision is the work of an unknown operation or an expired lease, each at most once;
- * - ranges found exactly the state of their revision; linearizable operations saw everything that anybody had seen before
- *   their request, and no write was seen before its request; serializable ranges may be stale, but not wrong;
+ * - ranges found exactly the state of their revision; linearizable operations saw everything that anybody had seen
+ *   before their request, and no write was seen before its request; serializable ranges may be stale, but not wrong;
  * - each watcher received every event of its range from its start to its end, once, in order;
- * - no lease ended, and no leased key was deleted, before the last acknowledged renewal expired.
+ * - no lease expired, and no leased key was deleted, before the last acknowledged renewal expired.
  */
 export function checkHistory(history: ClusterHistory): readonly Violation[] {
   const violations: Violation[] = [];
@@ -29,7 +30,7 @@ export function checkHistory(history: ClusterHistory): readonly Violation[] {
   for (const [place, { revision }] of revisions.entries()) {
     const want = start.revision + 1 + place;
     if (revision === want) continue;
-    const detail = `revision ${revision} where ${want} belongs`;
+    const detail = `revision ${revision} found; expected ${want}`;
     return [{ rule: "revisions are without gaps", detail }];
   }
   const seen = new SeenRevisions(history);
@@ -49,25 +50,24 @@ interface Findings {
 /** Replays the revisions and compares every operation with the state at its place. */
 function replay(history: ClusterHistory, { seen, violations }: Findings) {
   const { start = emptyKeySpace, revisions, operations } = history;
-  const { answered, disputed } = explainAnswers(operations);
+  const { answered, disputed } = explainResponses(operations);
   for (const [one, other] of disputed) {
     const detail = `${describe(one)} and ${describe(other)} have the same revision`;
     violations.push({ rule: "one write has one revision", detail });
   }
   const suspects = new Suspects(history, seen);
-  const lookers = byRevisionLookedAt(operations, answered);
+  const readers = groupByRevisionRead(operations, answered);
   const keys = new KeySpace(start);
-  look(keys, { lookers, violations });
+  checkReads(keys, { readers, violations });
   for (const record of revisions) {
     const writer = answered.get(record.revision);
-    const leases =
-      writer === undefined ? suspectedLeases(suspects.of(record, keys)) : leasesOf(writer);
+    const leases = writer === undefined ? suspectedLeases(suspects.of(record, keys)) : leasesOf(writer);
     if (writer !== undefined) checkWrite(writer, { record, before: keys, violations });
     keys.advance(record.changes, ({ value }) => leases.get(value ?? "") ?? 0n);
-    look(keys, { lookers, violations });
+    checkReads(keys, { readers, violations });
   }
-  for (const left of [...lookers.values(), ...lost(answered, keys.revision)].flat()) {
-    const detail = `${describe(left)} is of a revision behind the end, ${keys.revision}`;
+  for (const left of [...readers.values(), ...lost(answered, keys.revision)].flat()) {
+    const detail = `${describe(left)} is of a revision after the end, ${keys.revision}`;
     violations.push({ rule: "acknowledged writes are in the history", detail });
   }
   const { causes, left } = suspects.assign();
@@ -98,56 +98,50 @@ function checkWrite(
     violations.push({ rule: "acknowledged writes are in the history", detail });
     return;
   }
-  const reason = misfit(writer, effect);
+  const reason = findMismatch(writer, effect);
   if (reason === undefined) return;
   violations.push({ rule: "answers fit the state", detail: `${describe(writer)}: ${reason}` });
 }
 
 /** Successful operations that wrote nothing, by the revision whose state they saw. */
-function byRevisionLookedAt(
+function groupByRevisionRead(
   operations: readonly OperationRecord[],
   answered: ReadonlyMap<number, OperationRecord>,
 ): Map<number, OperationRecord[]> {
-  const lookers = new Map<number, OperationRecord[]>();
+  const readers = new Map<number, OperationRecord[]>();
   for (const operation of operations) {
     const { request, outcome } = operation;
-    if (outcome.kind !== "ok" || !looks.has(request.kind)) continue;
+    if (outcome.kind !== "ok" || !readingKinds.has(request.kind)) continue;
     if (answered.get(outcome.revision) === operation) continue;
     const asked = request.kind === "range" ? request.revision : 0;
     const revision = asked > 0 ? asked : outcome.revision;
-    const others = lookers.get(revision);
-    if (others === undefined) lookers.set(revision, [operation]);
+    const others = readers.get(revision);
+    if (others === undefined) readers.set(revision, [operation]);
     else others.push(operation);
   }
-  return lookers;
+  return readers;
 }
 
 /** Operations whose response describes the state at its revision. */
-const looks: ReadonlySet<string> = new Set(["put", "delete", "txn", "range", "revoke"]);
+const readingKinds: ReadonlySet<string> = new Set(["put", "delete", "txn", "range", "revoke"]);
 
-function look(
+function checkReads(
   keys: KeySpace,
-  {
-    lookers,
-    violations,
-  }: { readonly lookers: Map<number, OperationRecord[]>; violations: Violation[] },
+  { readers, violations }: { readonly readers: Map<number, OperationRecord[]>; violations: Violation[] },
 ): void {
-  for (const operation of lookers.get(keys.revision) ?? []) {
+  for (const operation of readers.get(keys.revision) ?? []) {
     const effect = keys.effectOf(operation.request);
     const reason =
       effect.changes.length > 0
         ? `it changed nothing, but should have written ${text(effect.changes)}`
-        : misfit(operation, effect);
+        : findMismatch(operation, effect);
     if (reason === undefined) continue;
     violations.push({ rule: "answers fit the state", detail: `${describe(operation)}: ${reason}` });
   }
-  lookers.delete(keys.revision);
+  readers.delete(keys.revision);
 }
 
-function checkRealTime(
-  operations: readonly OperationRecord[],
-  { seen, violations }: Findings,
-): void {
+function checkRealTime(operations: readonly OperationRecord[], { seen, violations }: Findings): void {
   for (const operation of operations) {
     const { request, outcome, invokedMs } = operation;
     if (outcome.kind !== "ok" || !ordered.has(request.kind)) continue;
@@ -163,10 +157,10 @@ function checkRealTime(
 const ordered: ReadonlySet<string> = new Set(["put", "delete", "txn", "range"]);
 
 function operationHasOwnRevision(operation: OperationRecord): boolean {
-  return explainAnswers([operation]).answered.size > 0;
+  return explainResponses([operation]).answered.size > 0;
 }
 
-/** A linearizable range below a previously acknowledged compaction is refused. */
+/** A linearizable range below a previously acknowledged compaction is rejected. */
 function checkCompactions(operations: readonly OperationRecord[], violations: Violation[]): void {
   const compactions = operations
     .filter(({ request, outcome }) => request.kind === "compact" && outcome.kind === "ok")

@@ -1,6 +1,6 @@
-// Finds the operation behind each revision. A response is certain. A revision without one must be the work of an operation with an unknown
-// outcome, or of an expired lease, and each of those has an effect at most once.
-import { type Effect, isSameChanges, isSamePairs, type KeySpace } from "./key-space.ts";
+// Finds the operation that caused each revision. A response is certain. A revision without one must be the work of an
+// operation with an unknown outcome, or of an expired lease, and each of those has an effect at most once.
+import { type Effect, isSameChanges, isSameKeyValues, type KeySpace } from "./key-space.ts";
 import type { SeenRevisions } from "./real-time.ts";
 import type { ClusterHistory, OperationRecord, RevisionRecord } from "./records.ts";
 import { text } from "./violation.ts";
@@ -24,7 +24,7 @@ function hasWritten({ request, outcome }: OperationRecord): boolean {
   return branch.some(({ kind }) => kind === "put");
 }
 
-export function explainAnswers(operations: readonly OperationRecord[]): Explanation {
+export function explainResponses(operations: readonly OperationRecord[]): Explanation {
   const answered = new Map<number, OperationRecord>();
   const disputed: [OperationRecord, OperationRecord][] = [];
   for (const operation of operations) {
@@ -51,8 +51,7 @@ export class Suspects {
     for (const operation of operations) {
       const { request, outcome } = operation;
       if (request.kind === "grant" && outcome.kind !== "refused") leases.add(request.lease);
-      const isOpen =
-        outcome.kind === "unknown" || (request.kind === "revoke" && outcome.kind === "ok");
+      const isOpen = outcome.kind === "unknown" || (request.kind === "revoke" && outcome.kind === "ok");
       if (!isOpen) continue;
       for (const value of valuesOf(operation)) this.#byValue.set(value, operation);
       if (request.kind !== "put") this.#deleting.push(operation);
@@ -64,8 +63,7 @@ export class Suspects {
   of(record: RevisionRecord, before: KeySpace): readonly Cause[] {
     const value = record.changes.find((change) => change.value !== undefined)?.value;
     const writer = value === undefined ? undefined : this.#byValue.get(value);
-    const operations =
-      value === undefined ? this.#deleting : [writer].filter((one) => one !== undefined);
+    const operations = value === undefined ? this.#deleting : [writer].filter((one) => one !== undefined);
     const causes: Cause[] = operations.filter(
       (operation) =>
         this.#seen.before(operation.invokedMs) < record.revision &&
@@ -74,20 +72,17 @@ export class Suspects {
     for (const lease of this.#leases) {
       const keys = before.keysOf(lease);
       const changes = keys.map((key) => ({ key, value: undefined }));
-      if (keys.length > 0 && isSameChanges(changes, record.changes))
-        causes.push({ expired: lease });
+      if (keys.length > 0 && isSameChanges(changes, record.changes)) causes.push({ expired: lease });
     }
     this.#candidates.set(record, causes);
     return causes;
   }
 
   /**
-   * The best way to give each revision its own cause (a maximum matching, by augmenting paths), and the revisions without one.
+   * The best way to give each revision its own cause (a maximum matching, by augmenting paths), and the revisions
+   * without one.
    */
-  assign(): {
-    readonly causes: ReadonlyMap<RevisionRecord, Cause>;
-    readonly left: RevisionRecord[];
-  } {
+  assign(): { readonly causes: ReadonlyMap<RevisionRecord, Cause>; readonly left: RevisionRecord[] } {
     const owner = new Map<OperationRecord | bigint, RevisionRecord>();
     const causes = new Map<RevisionRecord, Cause>();
     const identity = (cause: Cause) => ("expired" in cause ? cause.expired : cause);
@@ -128,7 +123,7 @@ export function leasesOf({ request }: OperationRecord): ReadonlyMap<string, bigi
 }
 
 /** Why the response contradicts what the operation does in this state; undefined if it does not. */
-export function misfit({ request, outcome }: OperationRecord, effect: Effect): string | undefined {
+export function findMismatch({ request, outcome }: OperationRecord, effect: Effect): string | undefined {
   if (outcome.kind !== "ok") return undefined;
   if (request.kind === "txn" && outcome.succeeded !== effect.succeeded) {
     return `its comparison must have come out ${effect.succeeded ? "true" : "false"}`;
@@ -137,7 +132,7 @@ export function misfit({ request, outcome }: OperationRecord, effect: Effect): s
     return `it says that it deleted ${outcome.deleted} keys, there were ${effect.deleted}`;
   }
   const found = outcome.pairs;
-  if (found !== undefined && !isSamePairs(found, effect.pairs)) {
+  if (found !== undefined && !isSameKeyValues(found, effect.pairs)) {
     return `it found ${text(found)}, there was ${text(effect.pairs)}`;
   }
   return undefined;

@@ -1,8 +1,8 @@
-// A test's records of a cluster while clients use it: plain facts, from any source (a simulation, processes in network namespaces, a
-// rolling replacement). `check-history.ts` says whether a correct cluster could have produced them. Times are milliseconds on one clock
-// that all clients share; keys and values are strings with one character per byte.
+// A test's records of a cluster while clients use it: plain facts, from any source (a simulation, processes in network
+// namespaces, a rolling replacement). `check-history.ts` says whether a correct cluster could have produced them. Times
+// are milliseconds on one clock that all clients share; keys and values are strings with one character per byte.
 
-/** One pair of the key space as a reader sees it. */
+/** One key-value of the key space as a reader sees it. */
 export interface Pair {
   readonly key: string;
   readonly value: string;
@@ -84,15 +84,15 @@ export type Outcome =
       /** From a grant or keep-alive; 0: there is no such lease. */
       readonly ttlSeconds?: number;
     }
-  /** Refused: it never has an effect. */
+  /** Rejected: it never has an effect. */
   | { readonly kind: "refused"; readonly error: string }
   /** Lost, or failed with an error that leaves the result open: it has its effect once or never, now or later. */
   | { readonly kind: "unknown"; readonly error: string };
 
-export interface OperationRecord<Asked extends Request = Request> {
+export interface OperationRecord<Req extends Request = Request> {
   /** The client, for messages. */
   readonly client: string;
-  readonly request: Asked;
+  readonly request: Req;
   readonly invokedMs: number;
   /** When the outcome was known. */
   readonly returnedMs: number;
@@ -134,11 +134,11 @@ export interface ClusterHistory {
   readonly start?: KeySpaceRecord;
   readonly operations: readonly OperationRecord[];
   /**
-   * The whole history from `start` on, without gaps, as one complete watch of all keys saw it (or from a member's store). Operations and
-   * watches are compared with it.
+   * The whole history from `start` on, without gaps, as one complete watch of all keys saw it (or from a member's
+   * store). Operations and watches are compared with it.
    */
   readonly revisions: readonly RevisionRecord[];
   readonly watches: readonly WatchRecord[];
-  /** A lease may end earlier than its client expects: by this share of its time, plus this long. */
+  /** A lease may expire earlier than its client expects: by this share of its time, plus this long. */
   readonly leaseTolerance?: { readonly share: number; readonly ms: number };
 }

@@ -14,19 +14,13 @@ export interface Violation {
   readonly detail: string;
 }
 
-/** A pair, or any other part of these records, in one line. */
+/** A key-value, or any other part of these records, in one line. */
 export function text(value: unknown): string {
   return JSON.stringify(value, (_, item) => (typeof item === "bigint" ? item.toString(16) : item));
 }
 
 /** One line about an operation: client, request, times and outcome. */
-export function describe({
-  client,
-  request,
-  invokedMs,
-  returnedMs,
-  outcome,
-}: OperationRecord): string {
+export function describe({ client, request, invokedMs, returnedMs, outcome }: OperationRecord): string {
   const result = outcome.kind === "ok" ? `revision ${outcome.revision}` : outcome.kind;
   return `${client}: ${text(request)} at ${invokedMs}..${returnedMs}: ${result}`;
 }

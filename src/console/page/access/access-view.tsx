@@ -14,8 +14,8 @@ import {
   revokeRole,
 } from "./account-actions.ts";
 import { AccountForm, type AccountFormKind, grantableRoles } from "./account-forms.tsx";
+import { PermissionCheck } from "./permission-check.tsx";
 import { describePermission, PermissionText } from "./permission-text.tsx";
-import { QuestionBox } from "./question-box.tsx";
 
 /** The open dialog: a confirmation or a form. */
 type Pending = { readonly action: Action } | { readonly form: AccountFormKind };
@@ -42,17 +42,13 @@ export function AccessView() {
       {context !== undefined && (
         <>
           <AuthState context={context} onChange={setPending} />
-          <QuestionBox accounts={context.accounts} />
+          <PermissionCheck accounts={context.accounts} />
           <Users context={context} onChange={setPending} />
           <Roles context={context} onChange={setPending} />
         </>
       )}
-      {pending !== undefined && "action" in pending && (
-        <ActionDialog action={pending.action} {...dialog} />
-      )}
-      {pending !== undefined && "form" in pending && (
-        <AccountForm kind={pending.form} context={context!} {...dialog} />
-      )}
+      {pending !== undefined && "action" in pending && <ActionDialog action={pending.action} {...dialog} />}
+      {pending !== undefined && "form" in pending && <AccountForm kind={pending.form} context={context!} {...dialog} />}
     </div>
   );
 }
@@ -132,7 +128,7 @@ function UserRow({ user, context, onChange }: TableProps & { readonly user: User
             <li key={role} class="granted">
               <span>{role}</span>
               {!accounts.isOwnOnly && (
-                <Withdraw
+                <RevokeButton
                   label={t.revokeRoleTitle(role, name)}
                   onClick={() => onChange({ action: revokeRole({ user: name, role }, context) })}
                 />
@@ -160,7 +156,7 @@ function UserRow({ user, context, onChange }: TableProps & { readonly user: User
   );
 }
 
-function Withdraw({ label, onClick }: { readonly label: string; readonly onClick: () => void }) {
+function RevokeButton({ label, onClick }: { readonly label: string; readonly onClick: () => void }) {
   return (
     <Button kind="quiet" label={label} onClick={onClick}>
       ✕
@@ -211,11 +207,9 @@ function RoleRow({ role, context, onChange }: TableProps & { readonly role: Role
             <li key={at} class="granted">
               <PermissionText permission={permission} />
               {!accounts.isOwnOnly && (
-                <Withdraw
+                <RevokeButton
                   label={t.revokePermissionTitle(name, describePermission(t, permission))}
-                  onClick={() =>
-                    onChange({ action: revokePermission({ role: name, permission }, context) })
-                  }
+                  onClick={() => onChange({ action: revokePermission({ role: name, permission }, context) })}
                 />
               )}
             </li>
@@ -225,10 +219,7 @@ function RoleRow({ role, context, onChange }: TableProps & { readonly role: Role
       {!accounts.isOwnOnly && (
         <td class="row-actions">
           {name !== "root" && (
-            <Button
-              kind="quiet"
-              onClick={() => onChange({ form: { kind: "grantPermission", role } })}
-            >
+            <Button kind="quiet" onClick={() => onChange({ form: { kind: "grantPermission", role } })}>
               {t.grantPermissionDots}
             </Button>
           )}

@@ -1,7 +1,8 @@
-// User, role and authentication changes: the API calls and equivalent commands. Commands never contain passwords; etcdctl prompts for them.
+// User, role and authentication changes: the API calls and equivalent commands. Commands never contain passwords;
+// etcdctl prompts for them.
 import { type ByteText, toBase64 } from "../model/bytes.ts";
 import type { KeyRange } from "../model/kv.ts";
-import { extentOf, type Permission } from "../model/permissions.ts";
+import { classifyRange, type Permission } from "../model/permissions.ts";
 import { quoted, quotedBytes } from "../model/shell.ts";
 import type { Accounts } from "../model/users.ts";
 import type { Texts } from "../texts/english.ts";
@@ -15,7 +16,7 @@ export interface AccountContext {
   readonly accounts: Accounts;
 }
 
-/** One call of the API, and what follows "etcdctl" in the command for it. */
+/** One API call, and the arguments of the equivalent etcdctl command. */
 interface Step {
   readonly path: string;
   readonly request: object;
@@ -25,10 +26,7 @@ interface Step {
   readonly flag?: string | undefined;
 }
 
-function commandOf(
-  { words, operands = [], flag }: Step,
-  { command }: AccountContext,
-): string | undefined {
+function formatCommand({ words, operands = [], flag }: Step, { command }: AccountContext): string | undefined {
   if (operands.includes(undefined)) return undefined;
   // After "--", an operand that starts with a dash is not parsed as a flag.
   const end = operands.some((operand) => operand!.startsWith("-")) ? ["--"] : [];
@@ -36,10 +34,10 @@ function commandOf(
 }
 
 type Described = Pick<Action, "title" | "explanation" | "label"> &
-  Partial<Pick<Action, "isDangerous" | "barredBecause">>;
+  Partial<Pick<Action, "isDangerous" | "disabledReason">>;
 
-function actionOf(steps: readonly Step[], described: Described, context: AccountContext): Action {
-  const commands = steps.map((step) => commandOf(step, context));
+function createAction(steps: readonly Step[], described: Described, context: AccountContext): Action {
+  const commands = steps.map((step) => formatCommand(step, context));
   return {
     isDangerous: false,
     ...described,
@@ -50,8 +48,8 @@ function actionOf(steps: readonly Step[], described: Described, context: Account
   };
 }
 
-/** etcd refuses changes that would leave authentication enabled without the root user. */
-function keepingRoot(isAboutRoot: boolean, { t, accounts }: AccountContext): string | undefined {
+/** etcd rejects changes that would leave authentication enabled without the root user. */
+function checkRootRequired(isAboutRoot: boolean, { t, accounts }: AccountContext): string | undefined {
   return isAboutRoot && accounts.isAuthEnabled ? t.rootMustStay : undefined;
 }
 
@@ -63,7 +61,7 @@ interface NewUser {
 
 function addUserStep({ name, password }: NewUser): Step {
   const options = { no_password: password === undefined };
-  // etcdctl takes what follows a colon as the password.
+  // etcdctl parses the text after a colon as the password.
   const isSplit = password !== undefined && name.includes(":");
   return {
     path: "user/add",
@@ -77,7 +75,7 @@ function addUserStep({ name, password }: NewUser): Step {
 export function createUser(user: NewUser, context: AccountContext): Action {
   const { t } = context;
   const described = { title: t.newUser, explanation: t.newUserHint, label: t.create };
-  return actionOf([addUserStep(user)], described, context);
+  return createAction([addUserStep(user)], described, context);
 }
 
 export function setPassword(
@@ -93,25 +91,20 @@ export function setPassword(
   };
   const title = t.setPasswordTitle(name);
   const described = { title, explanation: t.setPasswordHint, label: t.setPassword };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
 export function deleteUser(name: string, context: AccountContext): Action {
   const { t } = context;
-  const step: Step = {
-    path: "user/delete",
-    request: { name },
-    words: "user delete",
-    operands: [quoted(name)],
-  };
+  const step: Step = { path: "user/delete", request: { name }, words: "user delete", operands: [quoted(name)] };
   const described: Described = {
     title: t.deleteUserTitle(name),
     explanation: t.deleteUserHint,
     label: t.delete,
     isDangerous: true,
-    barredBecause: keepingRoot(name === "root", context),
+    disabledReason: checkRootRequired(name === "root", context),
   };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
 interface RoleGrant {
@@ -138,7 +131,7 @@ export function grantRole(membership: RoleGrant, context: AccountContext): Actio
     explanation: role === "root" ? t.roleAllowsAll : t.roleAllowsThese(allowed.join("; ")),
     label: t.grant,
   };
-  return actionOf([grantRoleStep(membership)], described, context);
+  return createAction([grantRoleStep(membership)], described, context);
 }
 
 export function revokeRole({ user, role }: RoleGrant, context: AccountContext): Action {
@@ -154,21 +147,16 @@ export function revokeRole({ user, role }: RoleGrant, context: AccountContext): 
     explanation: t.revokeRoleHint(user),
     label: t.withdraw,
     isDangerous: true,
-    barredBecause: keepingRoot(user === "root" && role === "root", context),
+    disabledReason: checkRootRequired(user === "root" && role === "root", context),
   };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
 export function createRole(name: string, context: AccountContext): Action {
   const { t } = context;
-  const step: Step = {
-    path: "role/add",
-    request: { name },
-    words: "role add",
-    operands: [quoted(name || "NAME")],
-  };
+  const step: Step = { path: "role/add", request: { name }, words: "role add", operands: [quoted(name || "NAME")] };
   const described = { title: t.newRole, explanation: t.newRoleHint, label: t.create };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
 /** A sentence that lists the users with this role. */
@@ -179,26 +167,21 @@ function holders(role: string, { t, accounts }: AccountContext): string {
 
 export function deleteRole(name: string, context: AccountContext): Action {
   const { t } = context;
-  const step: Step = {
-    path: "role/delete",
-    request: { role: name },
-    words: "role delete",
-    operands: [quoted(name)],
-  };
+  const step: Step = { path: "role/delete", request: { role: name }, words: "role delete", operands: [quoted(name)] };
   const described: Described = {
     title: t.deleteRoleTitle(name),
     explanation: `${t.deleteRoleHint} ${holders(name, context)}`,
     label: t.delete,
     isDangerous: true,
-    barredBecause: keepingRoot(name === "root", context),
+    disabledReason: checkRootRequired(name === "root", context),
   };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
 const extentFlags = { prefix: "--prefix", everything: "--prefix", from: "--from-key" } as const;
 
 function rangeWords(range: KeyRange): Pick<Step, "flag"> & { readonly keys: Step["operands"] } {
-  const extent = extentOf(range);
+  const extent = classifyRange(range);
   if (extent === "everything") return { keys: ["''"], flag: extentFlags.everything };
   const key = range.key === "" ? "KEY" : quotedBytes(range.key);
   if (extent === "key") return { keys: [key] };
@@ -215,10 +198,7 @@ interface RolePermission {
   readonly permission: Permission;
 }
 
-export function grantPermission(
-  { role, permission }: RolePermission,
-  context: AccountContext,
-): Action {
+export function grantPermission({ role, permission }: RolePermission, context: AccountContext): Action {
   const { t, accounts } = context;
   const { access, range } = permission;
   const { keys, flag } = rangeWords(range);
@@ -238,13 +218,10 @@ export function grantPermission(
     explanation: `${holders(role, context)} ${replaced}`,
     label: t.grant,
   };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
-export function revokePermission(
-  { role, permission }: RolePermission,
-  context: AccountContext,
-): Action {
+export function revokePermission({ role, permission }: RolePermission, context: AccountContext): Action {
   const { t } = context;
   const { keys, flag } = rangeWords(permission.range);
   const step: Step = {
@@ -260,10 +237,10 @@ export function revokePermission(
     label: t.withdraw,
     isDangerous: true,
   };
-  return actionOf([step], described, context);
+  return createAction([step], described, context);
 }
 
-/** What authentication lacks before it can be enabled. */
+/** The missing prerequisite for enabling authentication, if any. */
 export function missingForAuth({ users }: Accounts): "rootUser" | "rootRole" | undefined {
   const root = users.find(({ name }) => name === "root");
   if (root === undefined) return "rootUser";
@@ -280,17 +257,12 @@ export function enableAuth(password: string, context: AccountContext): Action {
     { path: "enable", request: {}, words: "auth enable" },
   ];
   const described = { title: t.enableAuth, explanation: t.enableAuthHint, label: t.enable };
-  return actionOf(steps, described, context);
+  return createAction(steps, described, context);
 }
 
 export function disableAuth(context: AccountContext): Action {
   const { t } = context;
   const step: Step = { path: "disable", request: {}, words: "auth disable" };
-  const described = {
-    title: t.disableAuth,
-    explanation: t.disableAuthHint,
-    label: t.disable,
-    isDangerous: true,
-  };
-  return actionOf([step], described, context);
+  const described = { title: t.disableAuth, explanation: t.disableAuthHint, label: t.disable, isDangerous: true };
+  return createAction([step], described, context);
 }

@@ -26,10 +26,7 @@ interface AccountFormProps {
   readonly onDone: () => void;
 }
 
-export function AccountForm({
-  kind: form,
-  ...props
-}: AccountFormProps & { readonly kind: AccountFormKind }) {
+export function AccountForm({ kind: form, ...props }: AccountFormProps & { readonly kind: AccountFormKind }) {
   switch (form.kind) {
     case "enableAuth":
       return <EnableAuthForm {...props} />;
@@ -54,18 +51,12 @@ function useNewPassword({ t }: AccountContext, hasFocus = false) {
   const common = { type: "password", autoComplete: "new-password" } as const;
   const fields = (
     <>
-      <Field
-        label={t.newPassword}
-        value={password}
-        onInput={setPassword}
-        hasFocus={hasFocus}
-        {...common}
-      />
+      <Field label={t.newPassword} value={password} onInput={setPassword} hasFocus={hasFocus} {...common} />
       <Field
         label={t.passwordAgain}
         value={again}
         onInput={setAgain}
-        mistake={isWrong ? t.passwordsDiffer : undefined}
+        error={isWrong ? t.passwordsDiffer : undefined}
         {...common}
       />
     </>
@@ -78,11 +69,7 @@ function EnableAuthForm({ context, ...dialog }: AccountFormProps) {
   const { password, isReady, fields } = useNewPassword(context, true);
   const missing = missingForAuth(accounts);
   return (
-    <ActionDialog
-      action={enableAuth(password, context)}
-      isReady={missing !== "rootUser" || isReady}
-      {...dialog}
-    >
+    <ActionDialog action={enableAuth(password, context)} isReady={missing !== "rootUser" || isReady} {...dialog}>
       {missing === "rootUser" && <p>{t.rootUserFirst}</p>}
       {missing === "rootUser" && fields}
       {missing === "rootRole" && <p>{t.rootRoleFirst}</p>}
@@ -107,7 +94,7 @@ function NewUserForm({ context, ...dialog }: AccountFormProps) {
         label={t.userName}
         value={name}
         onInput={setName}
-        mistake={isTaken ? t.nameTaken : undefined}
+        error={isTaken ? t.nameTaken : undefined}
         hint={proof === "certificate" ? t.commonNameHint : undefined}
         hasFocus
       />
@@ -127,11 +114,7 @@ function NewUserForm({ context, ...dialog }: AccountFormProps) {
   );
 }
 
-function SetPasswordForm({
-  context,
-  user: { name },
-  ...dialog
-}: AccountFormProps & { readonly user: User }) {
+function SetPasswordForm({ context, user: { name }, ...dialog }: AccountFormProps & { readonly user: User }) {
   const { password, isReady, fields } = useNewPassword(context, true);
   const action = setPassword({ name, password }, context);
   return (
@@ -141,7 +124,7 @@ function SetPasswordForm({
   );
 }
 
-/** The role root can be granted before it exists. */
+/** The root role can be granted before it exists. */
 export function grantableRoles({ roles }: User, accounts: Accounts): readonly string[] {
   const names = new Set([...accounts.roles.map(({ name }) => name), "root"]);
   return [...names].filter((name) => !roles.includes(name));
@@ -153,13 +136,7 @@ function GrantRoleForm({ context, user, ...dialog }: AccountFormProps & { readon
   const [role, setRole] = useState(names[0]!);
   return (
     <ActionDialog action={grantRole({ user: user.name, role }, context)} {...dialog}>
-      <Select
-        label={t.role}
-        value={role}
-        onChange={setRole}
-        options={names.map((name) => [name, name])}
-        hasFocus
-      />
+      <Select label={t.role} value={role} onChange={setRole} options={names.map((name) => [name, name])} hasFocus />
     </ActionDialog>
   );
 }
@@ -170,13 +147,7 @@ function NewRoleForm({ context, ...dialog }: AccountFormProps) {
   const isTaken = accounts.roles.some((role) => role.name === name);
   return (
     <ActionDialog action={createRole(name, context)} isReady={name !== "" && !isTaken} {...dialog}>
-      <Field
-        label={t.roleName}
-        value={name}
-        onInput={setName}
-        mistake={isTaken ? t.nameTaken : undefined}
-        hasFocus
-      />
+      <Field label={t.roleName} value={name} onInput={setName} error={isTaken ? t.nameTaken : undefined} hasFocus />
     </ActionDialog>
   );
 }

@@ -26,13 +26,10 @@ export function memberName({ name, id }: Pick<ConsoleMember, "name" | "id">): st
   return name === "" ? memberHex(id) : name;
 }
 
-/** The command for this member alone. */
+/** The command with only this member as its endpoint. */
 function commandAt(command: string, { clientUrls }: ConsoleMember): string {
   const endpoints = `--endpoints=${quoted(clientUrls.join(","))}`;
-  const bare = command.replace(
-    / --(endpoints|discovery-srv|discovery-srv-name)=('[^']*'|\S)+/g,
-    "",
-  );
+  const bare = command.replace(/ --(endpoints|discovery-srv|discovery-srv-name)=('[^']*'|\S)+/g, "");
   return `${bare} ${endpoints}`;
 }
 
@@ -50,9 +47,7 @@ export function moveLeader(member: ConsoleMember, { t, command, members }: Actio
     command: `${leader === undefined ? command : commandAt(command, leader)} move-leader ${memberHex(member.id)}`,
     isDangerous: false,
     run: (gateway) =>
-      gateway.askHost(`member/${leader?.id ?? member.id}/maintenance/transfer-leadership`, {
-        targetID: member.id,
-      }),
+      gateway.callHost(`member/${leader?.id ?? member.id}/maintenance/transfer-leadership`, { targetID: member.id }),
   };
 }
 
@@ -86,7 +81,7 @@ export function defragment(member: ConsoleMember, { t, command }: ActionContext)
     label: t.defragment,
     command: `${commandAt(command, member)} defrag`,
     isDangerous: false,
-    run: (gateway) => gateway.askHost(`member/${member.id}/maintenance/defragment`, {}),
+    run: (gateway) => gateway.callHost(`member/${member.id}/maintenance/defragment`, {}),
   };
 }
 
@@ -123,9 +118,8 @@ export async function addMember(gateway: Gateway, member: NewMember): Promise<vo
 }
 
 export async function readAlarms(gateway: Gateway): Promise<readonly Alarm[]> {
-  const { alarms = [] } = await gateway.call<{ alarms?: { memberID: string; alarm: string }[] }>(
-    "maintenance/alarm",
-    { action: "GET" },
-  );
+  const { alarms = [] } = await gateway.call<{ alarms?: { memberID: string; alarm: string }[] }>("maintenance/alarm", {
+    action: "GET",
+  });
   return alarms.map(({ memberID, alarm }) => ({ memberId: memberID, name: alarm }));
 }

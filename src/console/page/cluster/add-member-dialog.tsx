@@ -43,19 +43,13 @@ export function AddMemberDialog({ onClose, onDone }: AddMemberDialogProps) {
             if (isValid && peerUrls.length > 0) run();
           }}
         >
-          <Field
-            label={t.memberName}
-            value={name}
-            onInput={setName}
-            hint={t.memberNameHint}
-            hasFocus
-          />
+          <Field label={t.memberName} value={name} onInput={setName} hint={t.memberNameHint} hasFocus />
           <Field
             label={t.peerUrls}
             value={urls}
             onInput={setUrls}
             placeholder="https://10.0.0.4:2380"
-            mistake={isValid ? undefined : t.wantUrl}
+            error={isValid ? undefined : t.invalidUrl}
             isCode
           />
           <Check label={t.asLearner} isOn={isLearner} onChange={setLearner} />

@@ -1,4 +1,4 @@
-// The state of the cluster, and the changes that operators make.
+// Cluster status and maintenance operations.
 import { useEffect, useState } from "preact/hooks";
 import type { ConsoleMember, ConsoleMembers } from "../../contract.ts";
 import { type Action, ActionDialog } from "../ui/action-dialog.tsx";
@@ -32,14 +32,11 @@ function useRefresh(reload: () => void): void {
 
 export function ClusterView() {
   const { gateway, t, host } = useApp();
-  const members = useLoad(
-    (signal) => gateway.askHost<ConsoleMembers>("members", undefined, { signal }),
-    [],
-  );
+  const members = useLoad((signal) => gateway.callHost<ConsoleMembers>("members", undefined, { signal }), []);
   const alarms = useLoad(() => readAlarms(gateway), []);
   const [action, setAction] = useState<Action>();
   const [isAdding, setAdding] = useState(false);
-  // Do not poll after an error: that would repeat refused requests and dismissed login prompts.
+  // Do not poll after an error: that would repeat rejected requests and dismissed login prompts.
   const reload = () => {
     for (const loaded of [members, alarms]) if (loaded.error === undefined) loaded.reload();
   };
@@ -48,8 +45,7 @@ export function ClusterView() {
     memberName(a).localeCompare(memberName(b), undefined, { numeric: true }),
   );
   const context: ActionContext = { t, command: host.command, members: list };
-  const nameOf = (id: string) =>
-    memberName(list.find((member) => member.id === id) ?? { id, name: "" });
+  const nameOf = (id: string) => memberName(list.find((member) => member.id === id) ?? { id, name: "" });
   const dialog = { onClose: () => setAction(undefined), onDone: reload };
   return (
     <div class="page">
@@ -111,7 +107,7 @@ function MemberRow({ member, context, onAction }: MemberRowProps) {
   const { t, host, format } = useApp();
   const { status, isLearner, id, clientUrls, peerUrls, failure } = member;
   const isServing = id === host.memberId;
-  const canAsk = status !== undefined && (isServing || host.unanswered.otherMembers === undefined);
+  const isReachable = status !== undefined && (isServing || host.unanswered.otherMembers === undefined);
   const button = (label: string, make: typeof remove) => (
     <Button kind="quiet" onClick={() => onAction(make(member, context))}>
       {label}
@@ -139,13 +135,11 @@ function MemberRow({ member, context, onAction }: MemberRowProps) {
       <td>{status?.version}</td>
       <td class="number">{status !== undefined && <StoreSize status={status} />}</td>
       <td class="number">{status !== undefined && format.number(BigInt(status.revision))}</td>
-      <td class="number">
-        {status?.lagEntries !== undefined && t.entries(format.number(status.lagEntries))}
-      </td>
+      <td class="number">{status?.lagEntries !== undefined && t.entries(format.number(status.lagEntries))}</td>
       <td class="row-actions">
         {isLearner && button(t.promoteDots, promote)}
-        {!isLearner && canAsk && !status.isLeader && button(t.moveLeaderDots, moveLeader)}
-        {canAsk && button(t.defragmentDots, defragment)}
+        {!isLearner && isReachable && !status.isLeader && button(t.moveLeaderDots, moveLeader)}
+        {isReachable && button(t.defragmentDots, defragment)}
         {button(t.removeDots, remove)}
       </td>
     </tr>

@@ -5,30 +5,30 @@ import type {
   ConsoleCertificates,
   ConsoleFinding,
   ConsoleFindings,
-  ConsoleQuestion,
+  ConsoleQuery,
 } from "../../contract.ts";
-import { code, RefusedError } from "../model/gateway.ts";
+import { code, RejectedError } from "../model/gateway.ts";
 import { type App, type Loaded, useApp, useLoad } from "../ui/app.ts";
 import { Button, describeError, Failure, Note } from "../ui/widgets.tsx";
 
 /** "Not found" and "permission denied" are not cluster failures. */
 function missingBecause(app: App, error: unknown): string | undefined {
-  if (!(error instanceof RefusedError)) return undefined;
+  if (!(error instanceof RejectedError)) return undefined;
   if (error.code === code.notFound) return error.message;
   return error.code === code.denied ? describeError(app, error) : undefined;
 }
 
 interface ReportProps {
   readonly title: string;
-  readonly question: ConsoleQuestion;
+  readonly query: ConsoleQuery;
   readonly loaded: Loaded<unknown>;
   readonly children: ComponentChildren;
 }
 
-function Report({ title, question, loaded, children }: ReportProps) {
+function Report({ title, query, loaded, children }: ReportProps) {
   const app = useApp();
   const { t, host } = app;
-  const reason = host.unanswered[question];
+  const reason = host.unanswered[query];
   const { error } = loaded;
   const missing = missingBecause(app, error);
   return (
@@ -43,45 +43,41 @@ function Report({ title, question, loaded, children }: ReportProps) {
       </div>
       {reason === undefined && missing === undefined && <Failure error={loaded.error} />}
       {(reason ?? missing) !== undefined && <p class="faint">{reason ?? missing}</p>}
-      {reason === undefined && loaded.isLoading && loaded.value === undefined && (
-        <p class="faint">{t.loading}</p>
-      )}
+      {reason === undefined && loaded.isLoading && loaded.value === undefined && <p class="faint">{t.loading}</p>}
       {children}
     </section>
   );
 }
 
-function useReport<T>(question: ConsoleQuestion, request?: object): Loaded<T | undefined> {
+function useReport<T>(query: ConsoleQuery, request?: object): Loaded<T | undefined> {
   const { gateway, host } = useApp();
   return useLoad(async (signal) => {
-    if (host.unanswered[question] !== undefined) return undefined;
-    return gateway.askHost<T>(question, request, { signal });
+    if (host.unanswered[query] !== undefined) return undefined;
+    return gateway.callHost<T>(query, request, { signal });
   }, []);
 }
 
 const findingKinds = { fine: "good", note: "plain", warning: "warning", problem: "bad" } as const;
 
-function isComplaint({ severity }: ConsoleFinding): boolean {
+function needsAttention({ severity }: ConsoleFinding): boolean {
   return severity !== "fine";
 }
 
 export function Findings() {
   const { t, format } = useApp();
   const loaded = useReport<ConsoleFindings>("doctor", {});
-  const findings = loaded.value?.findings ?? [];
-  const fine = findings.filter((finding) => !isComplaint(finding));
+  const findings = (loaded.value?.findings ?? []).map((finding) => t.finding(finding, format));
+  const fine = findings.filter((finding) => !needsAttention(finding));
   return (
-    <Report title={t.findings} question="doctor" loaded={loaded}>
-      {loaded.value !== undefined && !findings.some(isComplaint) && (
-        <Note kind="good">{t.allWell}</Note>
-      )}
+    <Report title={t.findings} query="doctor" loaded={loaded}>
+      {loaded.value !== undefined && !findings.some(needsAttention) && <Note kind="good">{t.allWell}</Note>}
       <ul class="plain">
-        {findings.filter(isComplaint).map(({ severity, about, text, remedy }, at) => (
+        {findings.filter(needsAttention).map(({ severity, about, text, remedy }, at) => (
           <li key={at}>
             <Note kind={findingKinds[severity]}>
               <div>
-                <b>{t.severities[severity]}</b> {t.finding(about)}: {t.finding(text)}
-                {remedy !== undefined && <small>{t.finding(remedy)}</small>}
+                <b>{t.severities[severity]}</b> {about}: {text}
+                {remedy !== undefined && <small>{remedy}</small>}
               </div>
             </Note>
           </li>
@@ -93,7 +89,7 @@ export function Findings() {
           <ul class="fine">
             {fine.map(({ about, text }, at) => (
               <li key={at}>
-                {t.finding(about)}: {t.finding(text)}
+                {about}: {text}
               </li>
             ))}
           </ul>
@@ -111,7 +107,7 @@ export function Certificates() {
   const loaded = useReport<ConsoleCertificates>("certificates");
   const { certificates = [], failures = [] } = loaded.value ?? {};
   return (
-    <Report title={t.certificates} question="certificates" loaded={loaded}>
+    <Report title={t.certificates} query="certificates" loaded={loaded}>
       {loaded.value !== undefined && certificates.length === 0 && failures.length === 0 && (
         <p class="faint">{t.noCertificates}</p>
       )}
@@ -155,11 +151,10 @@ export function Backups() {
   const loaded = useReport<ConsoleBackups>("backups");
   const backups = loaded.value?.backups ?? [];
   return (
-    <Report title={t.backups} question="backups" loaded={loaded}>
+    <Report title={t.backups} query="backups" loaded={loaded}>
       {loaded.value !== undefined && (
         <p class="small faint">
-          {backups.length === 0 ? t.noBackups : t.backupsIn}{" "}
-          <span class="code">{loaded.value.place}</span>
+          {backups.length === 0 ? t.noBackups : t.backupsIn} <span class="code">{loaded.value.place}</span>
         </p>
       )}
       {backups.length > 0 && (

@@ -1,4 +1,4 @@
-// What was typed and not yet saved. It outlives the view of the key, a lost connection and a login.
+// Unsaved edits. They survive navigation, a lost connection and a login.
 import type { ByteText } from "../model/bytes.ts";
 import type { Format } from "../model/formats.ts";
 import type { Entry } from "../model/kv.ts";
@@ -12,11 +12,11 @@ export interface Draft {
 
 const drafts = new Map<ByteText, Draft>();
 
-export function draftOf(key: ByteText): Draft | undefined {
+export function getDraft(key: ByteText): Draft | undefined {
   return drafts.get(key);
 }
 
-export function keepDraft(key: ByteText, draft: Draft | undefined): void {
+export function storeDraft(key: ByteText, draft: Draft | undefined): void {
   if (draft === undefined) drafts.delete(key);
   else drafts.set(key, draft);
 }

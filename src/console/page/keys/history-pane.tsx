@@ -3,14 +3,9 @@ import { useRef, useState } from "preact/hooks";
 import type { ConsoleWriters } from "../../contract.ts";
 import { type ByteText, noBytes } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
-import { comparableText, formatsOf } from "../model/formats.ts";
+import { comparableText, detectFormats } from "../model/formats.ts";
 import type { Gateway } from "../model/gateway.ts";
-import {
-  findEarlierVersions,
-  readVersions,
-  type Version,
-  type Versions,
-} from "../model/history.ts";
+import { findEarlierVersions, readVersions, type Version, type Versions } from "../model/history.ts";
 import { change } from "../model/transactions.ts";
 import { useApp, useLoad } from "../ui/app.ts";
 import { DiffView } from "../ui/diff-view.tsx";
@@ -71,7 +66,7 @@ function useHistory(name: ByteText, before: bigint) {
   return { ...loaded, more: () => setSteps(steps + 1) };
 }
 
-/** Who made the changes, or why they are not named, or the command that names them. */
+/** The authors of the changes, or the error from looking them up, or the command that lists them. */
 function useWriters(versions: readonly Version[]) {
   const app = useApp();
   const { gateway, host } = app;
@@ -81,7 +76,7 @@ function useWriters(versions: readonly Version[]) {
   }));
   const { value, error } = useLoad(async () => {
     if (host.unanswered.writers !== undefined || changes.length === 0) return undefined;
-    return gateway.askHost<ConsoleWriters>("writers", { changes: changes.slice(0, 1000) });
+    return gateway.callHost<ConsoleWriters>("writers", { changes: changes.slice(0, 1000) });
   }, [changes.length, changes[0]?.revision]);
   return {
     writers: value?.writers ?? {},
@@ -92,13 +87,7 @@ function useWriters(versions: readonly Version[]) {
 
 export function HistoryPane({ name, current, onSaved }: HistoryPaneProps) {
   const { t, format } = useApp();
-  const {
-    value: history,
-    error,
-    isLoading,
-    reload,
-    more,
-  } = useHistory(name, current.revision + 1n);
+  const { value: history, error, isLoading, reload, more } = useHistory(name, current.revision + 1n);
   const [chosen, setChosen] = useState<bigint>();
   const { writers, failure, command } = useWriters(history?.versions ?? []);
   const versions = history?.versions ?? [];
@@ -137,21 +126,13 @@ export function HistoryPane({ name, current, onSaved }: HistoryPaneProps) {
         )}
       </div>
       {version !== undefined && (
-        <VersionPane
-          {...{ name, version, current, onSaved }}
-          previous={versions[at + 1]}
-          isNewest={at === 0}
-        />
+        <VersionPane {...{ name, version, current, onSaved }} previous={versions[at + 1]} isNewest={at === 0} />
       )}
     </div>
   );
 }
 
-function WriterLine({
-  writer,
-}: {
-  readonly writer: ConsoleWriters["writers"][string] | undefined;
-}) {
+function WriterLine({ writer }: { readonly writer: ConsoleWriters["writers"][string] | undefined }) {
   const { format } = useApp();
   if (writer === undefined) return null;
   const name = writer.user ?? writer.certificate ?? writer.remote;
@@ -162,23 +143,13 @@ function WriterLine({
   );
 }
 
-function HistoryEnd({
-  history,
-  onMore,
-}: {
-  readonly history: History;
-  readonly onMore: () => void;
-}) {
+function HistoryEnd({ history, onMore }: { readonly history: History; readonly onMore: () => void }) {
   const { t } = useApp();
   if (history.before === "compacted") return <p class="faint small pad">{t.olderCompacted}</p>;
   if (history.isWhole) {
-    return (
-      <p class="faint small pad">{history.versions.length === 0 ? t.noHistory : t.wholeHistory}</p>
-    );
+    return <p class="faint small pad">{history.versions.length === 0 ? t.noHistory : t.wholeHistory}</p>;
   }
-  return (
-    <Button onClick={onMore}>{history.before === "more" ? t.showOlder : t.findEarlier}</Button>
-  );
+  return <Button onClick={onMore}>{history.before === "more" ? t.showOlder : t.findEarlier}</Button>;
 }
 
 interface VersionPaneProps extends HistoryPaneProps {
@@ -192,16 +163,14 @@ function VersionPane({ name, version, previous, current, isNewest, onSaved }: Ve
   const [against, setAgainst] = useState<"previous" | "current">("previous");
   const [error, setError] = useState<unknown>();
   const value = version.entry?.value;
-  const shownFormat = formatsOf(value ?? noBytes, showBytes(name))[0]!;
+  const shownFormat = detectFormats(value ?? noBytes, showBytes(name))[0]!;
   const text = (value: ByteText | undefined) => comparableText(value ?? noBytes, shownFormat);
   const other = against === "previous" ? previous?.entry?.value : current.entry?.value;
   const restore = async () => {
     setError(undefined);
     try {
       const seenRevision = current.entry?.modRevision ?? 0n;
-      const outcome = await change(gateway, [
-        { kind: "put", key: name, value: value ?? noBytes, seenRevision },
-      ]);
+      const outcome = await change(gateway, [{ kind: "put", key: name, value: value ?? noBytes, seenRevision }]);
       notify({ text: outcome.kind === "done" ? t.restored : t.notSavedChanged });
       onSaved(current.entry === undefined);
     } catch (error) {

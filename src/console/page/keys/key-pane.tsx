@@ -1,15 +1,15 @@
-// One key: what it is, its value, its history, and what can be done with it.
+// A single key: its metadata, value, history and actions.
 import { useState } from "preact/hooks";
 import type { ByteText } from "../model/bytes.ts";
 import { showBytes } from "../model/escapes.ts";
 import type { Entry } from "../model/kv.ts";
 import { leaseHex } from "../model/leases.ts";
 import { useApp } from "../ui/app.ts";
-import { addressOf } from "../ui/route.ts";
+import { formatRoute } from "../ui/route.ts";
 import { Button, Choice, CopyButton, Failure } from "../ui/widgets.tsx";
 import { CopyDialog } from "./copy-dialog.tsx";
 import { DeleteDialog } from "./delete-dialog.tsx";
-import { draftOf } from "./drafts.ts";
+import { getDraft } from "./drafts.ts";
 import { HistoryPane } from "./history-pane.tsx";
 import { useLiveEntry } from "./live-entry.ts";
 import { ValuePane } from "./value-pane.tsx";
@@ -41,10 +41,10 @@ export function KeyPane({ name, onChange }: KeyPaneProps) {
           {state.entry === undefined ? (
             <p class="facts">{t.noSuchKey}</p>
           ) : (
-            <Facts entry={state.entry} isNews={state.isNews} />
+            <Facts entry={state.entry} isLiveUpdate={state.isLiveUpdate} />
           )}
           <p class="unseen" role="status">
-            {state.isNews ? t.changedJustNow : ""}
+            {state.isLiveUpdate ? t.changedJustNow : ""}
           </p>
           <div class="tools">
             <Choice
@@ -65,7 +65,7 @@ export function KeyPane({ name, onChange }: KeyPaneProps) {
               </>
             )}
           </div>
-          {part === "history" && draftOf(name) === undefined ? (
+          {part === "history" && getDraft(name) === undefined ? (
             <HistoryPane name={name} current={state} onSaved={onSaved} />
           ) : (
             <ValuePane name={name} state={state} onSaved={onSaved} />
@@ -81,19 +81,17 @@ export function KeyPane({ name, onChange }: KeyPaneProps) {
           onChange={onChange}
         />
       )}
-      {dialog === "delete" && (
-        <DeleteDialog range={range} onClose={() => setDialog(undefined)} onChange={onChange} />
-      )}
+      {dialog === "delete" && <DeleteDialog range={range} onClose={() => setDialog(undefined)} onChange={onChange} />}
     </article>
   );
 }
 
-function Facts({ entry, isNews }: { readonly entry: Entry; readonly isNews: boolean }) {
+function Facts({ entry, isLiveUpdate }: { readonly entry: Entry; readonly isLiveUpdate: boolean }) {
   const { t, format } = useApp();
   const { modRevision, createRevision, version, lease, value } = entry;
   return (
     <ul class="facts">
-      <li key={String(modRevision)} class={isNews ? "news" : ""}>
+      <li key={String(modRevision)} class={isLiveUpdate ? "news" : ""}>
         {t.changedAt} <b>{format.number(modRevision)}</b>
       </li>
       <li>
@@ -103,7 +101,7 @@ function Facts({ entry, isNews }: { readonly entry: Entry; readonly isNews: bool
       <li>{format.bytes(value.length)}</li>
       {lease !== "0" && (
         <li>
-          <a href={addressOf("leases")}>
+          <a href={formatRoute("leases")}>
             {t.lease} <span class="code">{leaseHex(lease)}</span>
           </a>
         </li>

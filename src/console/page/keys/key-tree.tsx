@@ -5,7 +5,7 @@ import { type KeyTree, type Row, rowId } from "../model/tree.ts";
 import type { Target } from "../ui/route.ts";
 import { rowPixels, TreeRow } from "./tree-row.tsx";
 
-/** Rows above and below those that can be seen. */
+/** Rows rendered above and below the viewport. */
 const spareRows = 10;
 
 interface KeyTreeViewProps {
@@ -16,9 +16,7 @@ interface KeyTreeViewProps {
 }
 
 function targetOf(child: Child): Target {
-  return child.kind === "key"
-    ? { kind: "key", bytes: child.key }
-    : { kind: "prefix", bytes: child.range.key };
+  return child.kind === "key" ? { kind: "key", bytes: child.key } : { kind: "prefix", bytes: child.range.key };
 }
 
 function isSelected(row: Row, selected: Target | undefined): boolean {
@@ -27,7 +25,10 @@ function isSelected(row: Row, selected: Target | undefined): boolean {
   return target.kind === selected.kind && target.bytes === selected.bytes;
 }
 
-/** Checks the previous index first, as scanning a million rows would block the page. If the row is gone, the index is kept. */
+/**
+ * Checks the previous index first, as scanning a million rows would block the page. If the row is gone, the index is
+ * kept.
+ */
 function useActiveRow(rows: readonly Row[], isActive: (row: Row) => boolean): number {
   const last = useRef(0);
   const known = rows[last.current];
@@ -63,7 +64,7 @@ export function KeyTreeView({ tree, label, selected, onSelect }: KeyTreeViewProp
     list.current!.scrollTop = 0;
   }, [tree]);
   useEffect(() => {
-    for (const row of visible) if (row.kind === "more") tree.extend(row.folder);
+    for (const row of visible) if (row.kind === "more") tree.extend(row.node);
   });
 
   const active = useActiveRow(rows, (row) =>
@@ -81,7 +82,7 @@ export function KeyTreeView({ tree, label, selected, onSelect }: KeyTreeViewProp
     if (overhang > 0) element.scrollTop += overhang;
   };
   const choose = (row: Row | undefined) => {
-    if (row?.kind === "failure") tree.retry(row.folder);
+    if (row?.kind === "failure") tree.retry(row.node);
     if (row?.kind !== "child") return;
     setActiveId(rowId(row));
     onSelect(targetOf(row.child));
@@ -92,7 +93,7 @@ export function KeyTreeView({ tree, label, selected, onSelect }: KeyTreeViewProp
     // Rows are unmounted on scrolling, so the tree holds the focus.
     list.current?.focus();
     const row = rows[Number(element.dataset.row)];
-    if (row?.kind === "child" && row.child.kind === "folder") {
+    if (row?.kind === "child" && row.child.kind === "prefix") {
       tree.setOpen(row.child, !row.isOpen || !isSelected(row, selected));
     }
     choose(row);
@@ -119,12 +120,12 @@ export function KeyTreeView({ tree, label, selected, onSelect }: KeyTreeViewProp
     move();
   };
   const openOrEnter = (row: Row | undefined) => {
-    if (row?.kind !== "child" || row.child.kind !== "folder") return;
+    if (row?.kind !== "child" || row.child.kind !== "prefix") return;
     if (row.isOpen) moveTo(active + 1);
     else tree.setOpen(row.child, true);
   };
   const closeOrLeave = (row: Row | undefined) => {
-    if (row?.kind === "child" && row.isOpen && row.child.kind === "folder") {
+    if (row?.kind === "child" && row.isOpen && row.child.kind === "prefix") {
       return tree.setOpen(row.child, false);
     }
     for (let at = active - 1; at >= 0; at--) {

@@ -1,14 +1,14 @@
-// The view of the keys: on the left the tree or what a search found, on the right the key or prefix that is open.
+// The keys view: the tree or search results on the left, the selected key or prefix on the right.
 import { useEffect, useMemo, useReducer, useState } from "preact/hooks";
 import { type ByteText, fromText, noBytes, prefixEnd } from "../model/bytes.ts";
-import { folderOf } from "../model/children.ts";
+import { createPrefixNode } from "../model/children.ts";
 import { parseBytes } from "../model/escapes.ts";
 import { readRange } from "../model/kv.ts";
 import { readableRanges } from "../model/permissions.ts";
 import { KeyTree, type TreeRoots } from "../model/tree.ts";
 import { isDenied, readAccounts } from "../model/users.ts";
 import { type App, useApp, useLoad, useStored } from "../ui/app.ts";
-import { addressOf, goTo, type Target } from "../ui/route.ts";
+import { formatRoute, goTo, type Target } from "../ui/route.ts";
 import { Button, Failure, Field } from "../ui/widgets.tsx";
 import { KeyPane } from "./key-pane.tsx";
 import { KeyTreeView } from "./key-tree.tsx";
@@ -16,11 +16,11 @@ import { NewKeyDialog } from "./new-key-dialog.tsx";
 import { PrefixPane } from "./prefix-pane.tsx";
 import { SearchPane } from "./search-pane.tsx";
 
-/** Everything, or what the roles of this user allow. */
+/** The whole keyspace, or the ranges that this user's roles can read. */
 async function findRoots({ gateway, user }: App, signal: AbortSignal): Promise<TreeRoots> {
   try {
-    await readRange(gateway, { ...folderOf(noBytes).range, limit: 1, keysOnly: true, signal });
-    return { top: folderOf(noBytes), places: [] };
+    await readRange(gateway, { ...createPrefixNode(noBytes).range, limit: 1, keysOnly: true, signal });
+    return { top: createPrefixNode(noBytes), places: [] };
   } catch (error) {
     if (user === undefined || !isDenied(error)) throw error;
     const { roles } = await readAccounts(gateway, user);
@@ -30,7 +30,7 @@ async function findRoots({ gateway, user }: App, signal: AbortSignal): Promise<T
       places: ranges.map(({ key, end }) =>
         end === `${key}\0`
           ? { kind: "key", key, lease: "0" }
-          : { kind: "folder", prefix: prefixEnd(key) === end ? key : noBytes, range: { key, end } },
+          : { kind: "prefix", prefix: prefixEnd(key) === end ? key : noBytes, range: { key, end } },
       ),
     };
   }
@@ -39,7 +39,7 @@ async function findRoots({ gateway, user }: App, signal: AbortSignal): Promise<T
 function useKeyTree(roots: TreeRoots | undefined, separator: ByteText): KeyTree | undefined {
   const { gateway } = useApp();
   const [, render] = useReducer((turn: number) => turn + 1, 0);
-  // Roots are compared by value, so that folders stay open after a reconnect.
+  // Roots are compared by value, so that prefixes stay expanded after a reconnect.
   const tree = useMemo(
     () => roots && new KeyTree(gateway, { roots, separator, onChange: () => render(undefined) }),
     [gateway, JSON.stringify(roots), separator],
@@ -88,28 +88,18 @@ export function KeysView({ target }: { readonly target: Target | undefined }) {
               ↻
             </Button>
             <div class="separator">
-              <Field
-                label={t.separator}
-                value={separatorText}
-                onInput={setSeparatorText}
-                placeholder={t.flat}
-                isCode
-              />
+              <Field label={t.separator} value={separatorText} onInput={setSeparatorText} placeholder={t.flat} isCode />
             </div>
           </div>
         </div>
         <Failure error={roots.error} onRetry={roots.reload} />
         {roots.value?.top === undefined && roots.value !== undefined && (
-          <p class="faint small pad">
-            {roots.value.places.length === 0 ? t.mayReadNothing : t.mayReadOnly}
-          </p>
+          <p class="faint small pad">{roots.value.places.length === 0 ? t.mayReadNothing : t.mayReadOnly}</p>
         )}
         {sought !== "" ? (
           <SearchPane text={sought} roots={roots.value} selected={target} onSelect={select} />
         ) : (
-          tree !== undefined && (
-            <KeyTreeView tree={tree} label={t.keys} selected={target} onSelect={select} />
-          )
+          tree !== undefined && <KeyTreeView tree={tree} label={t.keys} selected={target} onSelect={select} />
         )}
       </section>
       <section class="pane" aria-label={t.openKey}>
@@ -119,18 +109,11 @@ export function KeysView({ target }: { readonly target: Target | undefined }) {
           </div>
         )}
         {target === undefined && <Welcome />}
-        {target?.kind === "key" && (
-          <KeyPane key={target.bytes} name={target.bytes} onChange={refresh} />
-        )}
-        {target?.kind === "prefix" && (
-          <PrefixPane key={target.bytes} prefix={target.bytes} onChange={refresh} />
-        )}
+        {target?.kind === "key" && <KeyPane key={target.bytes} name={target.bytes} onChange={refresh} />}
+        {target?.kind === "prefix" && <PrefixPane key={target.bytes} prefix={target.bytes} onChange={refresh} />}
       </section>
       {isCreating && (
-        <NewKeyDialog
-          prefix={target?.kind === "prefix" ? target.bytes : noBytes}
-          onClose={() => setCreating(false)}
-        />
+        <NewKeyDialog prefix={target?.kind === "prefix" ? target.bytes : noBytes} onClose={() => setCreating(false)} />
       )}
     </div>
   );
@@ -143,7 +126,7 @@ function Welcome() {
       <h2>{t.nothingOpen}</h2>
       <p>{t.nothingOpenHint}</p>
       <p>
-        <a class="button plain" href={addressOf("keys", { kind: "prefix", bytes: noBytes })}>
+        <a class="button plain" href={formatRoute("keys", { kind: "prefix", bytes: noBytes })}>
           {t.workOnAll}
         </a>
       </p>

@@ -12,7 +12,7 @@ interface KeyFieldProps {
   readonly hasFocus?: boolean;
 }
 
-/** Undefined if an escape is wrong. */
+/** Undefined if an escape sequence is invalid. */
 export function readKeyText(text: string): ByteText | undefined {
   const parsed = parseBytes(text);
   return parsed.kind === "bytes" ? parsed.bytes : undefined;
@@ -20,21 +20,21 @@ export function readKeyText(text: string): ByteText | undefined {
 
 export function KeyField({ label, text, onInput, hasFocus = false }: KeyFieldProps) {
   const { t } = useApp();
-  const isMistaken = readKeyText(text) === undefined;
+  const isInvalid = readKeyText(text) === undefined;
   return (
     <Field
       label={label}
       value={text}
       onInput={onInput}
       hint={t.keyHint}
-      mistake={isMistaken ? t.keyMistake : undefined}
+      error={isInvalid ? t.invalidEscape : undefined}
       isCode
       hasFocus={hasFocus}
     />
   );
 }
 
-/** The key is made when its value is saved. */
+/** The key is created when its value is saved. */
 export function NewKeyDialog({ prefix, onClose }: { prefix: ByteText; onClose: () => void }) {
   const { t } = useApp();
   const [text, setText] = useState(showBytes(prefix));

@@ -1,7 +1,8 @@
-// Search results. Prefix matches appear immediately. Substring search in keys and values runs only on request, as it reads everything.
+// Search results. Prefix matches appear immediately. Substring search in keys and values runs only on request, as it
+// reads everything.
 import { useEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import { type ByteText, fromText, keyAfter, noBytes, prefixEnd } from "../model/bytes.ts";
-import type { Folder } from "../model/children.ts";
+import type { PrefixNode } from "../model/children.ts";
 import { parseBytes } from "../model/escapes.ts";
 import type { KeyRange } from "../model/kv.ts";
 import { search } from "../model/search.ts";
@@ -29,7 +30,7 @@ interface SearchState {
 /** The search stops at this many results; more would not be useful. */
 const foundMax = 10_000;
 
-/** One range for each place that this user may read. */
+/** The ranges that this user may read. */
 function rangesOf(roots: TreeRoots | undefined): readonly KeyRange[] {
   if (roots?.top !== undefined) return [roots.top.range];
   return (roots?.places ?? []).map((place) =>
@@ -47,12 +48,8 @@ export function SearchPane({ text, roots, selected, onSelect }: SearchPaneProps)
   const prefix = parsed.kind === "bytes" ? parsed.bytes : fromText(text);
 
   const prefixTree = useMemo(() => {
-    const folder: Folder = {
-      kind: "folder",
-      prefix: noBytes,
-      range: { key: prefix, end: prefixEnd(prefix) },
-    };
-    const options = { roots: { top: folder, places: [] }, separator: noBytes };
+    const node: PrefixNode = { kind: "prefix", prefix: noBytes, range: { key: prefix, end: prefixEnd(prefix) } };
+    const options = { roots: { top: node, places: [] }, separator: noBytes };
     return new KeyTree(gateway, { ...options, onChange: () => render(undefined) });
   }, [gateway, prefix]);
   useEffect(() => () => prefixTree.close(), [prefixTree]);
@@ -94,8 +91,7 @@ export function SearchPane({ text, roots, selected, onSelect }: SearchPaneProps)
     setState((state) => state && { ...state, end: "stopped" });
   };
   const isRunning = state !== undefined && state.end === undefined && state.error === undefined;
-  const progress =
-    state && t.searchProgress(format.number(state.searched), format.number(state.total));
+  const progress = state && t.searchProgress(format.number(state.searched), format.number(state.total));
 
   return (
     <div class="search-pane">

@@ -4,10 +4,10 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { showBytes } from "../model/escapes.ts";
 import {
   applyTransfer,
+  type PendingPutPages,
   type Preview,
   type Progress,
   previewTransfer,
-  type WantedPages,
 } from "../model/transfer.ts";
 import { useApp } from "../ui/app.ts";
 import { Button, Check, Failure, Note, ProgressBar } from "../ui/widgets.tsx";
@@ -15,13 +15,13 @@ import { Button, Check, Failure, Note, ProgressBar } from "../ui/widgets.tsx";
 interface TransferFormProps {
   readonly children: ComponentChildren;
   /** What to write; undefined while the input is not complete. */
-  readonly plan: (() => Promise<WantedPages>) | undefined;
+  readonly plan: (() => Promise<PendingPutPages>) | undefined;
   /** Changing this invalidates the preview. */
   readonly input: string;
   readonly actionLabel: string;
-  /** Runs after the writing, and returns what to add to the report. @param isWhole no key was left out */
+  /** Runs after the writes, and returns a note for the report. @param isWhole no key was skipped */
   readonly finish?: ((isWhole: boolean) => Promise<string | undefined>) | undefined;
-  /** Replaces the batched writes if everything can be done at once. */
+  /** Replaces the batched writes if everything fits in one transaction. */
   readonly atOnce?: () => Promise<boolean>;
   readonly onClose: () => void;
   readonly onChange: (isWhole: boolean) => void;
@@ -30,7 +30,7 @@ interface TransferFormProps {
 type Step =
   | { readonly kind: "input" }
   | { readonly kind: "looking"; readonly preview?: Preview }
-  | { readonly kind: "preview"; readonly preview: Preview; readonly pages: WantedPages }
+  | { readonly kind: "preview"; readonly preview: Preview; readonly pages: PendingPutPages }
   | { readonly kind: "writing"; readonly total: number; readonly progress?: Progress }
   | { readonly kind: "done"; readonly progress: Progress; readonly note?: string | undefined };
 
@@ -59,7 +59,7 @@ export function TransferForm(props: TransferFormProps) {
       if (!stop.signal.aborted) setError(error);
     }
   };
-  const look = () =>
+  const runPreview = () =>
     attempt(async (signal) => {
       setStep({ kind: "looking" });
       const pages = await props.plan!();
@@ -70,7 +70,7 @@ export function TransferForm(props: TransferFormProps) {
       }
       if (!signal.aborted) setStep({ kind: "preview", preview: last!, pages });
     });
-  const write = (preview: Preview, pages: WantedPages) =>
+  const write = (preview: Preview, pages: PendingPutPages) =>
     attempt(async (signal) => {
       const total = preview.created + preview.overwritten + preview.same;
       setStep({ kind: "writing", total });
@@ -91,16 +91,14 @@ export function TransferForm(props: TransferFormProps) {
 
   /** A transfer interrupted after its last write still needs `finish`. */
   const hasWork = ({ created, overwritten, same }: Preview) =>
-    created > 0 ||
-    (overwritten > 0 && overwrites) ||
-    (overwritten === 0 && same > 0 && props.finish !== undefined);
+    created > 0 || (overwritten > 0 && overwrites) || (overwritten === 0 && same > 0 && props.finish !== undefined);
   const isBusy = step.kind === "looking" || step.kind === "writing";
   const stopButton = <Button onClick={() => running.current.abort()}>{t.stop}</Button>;
   return (
     <form
       onSubmit={(event) => {
         event.preventDefault();
-        if (step.kind === "input" && props.plan !== undefined) look();
+        if (step.kind === "input" && props.plan !== undefined) runPreview();
       }}
     >
       <fieldset class="bare" disabled={isBusy || step.kind === "done"}>
@@ -111,8 +109,7 @@ export function TransferForm(props: TransferFormProps) {
         {step.kind === "looking" && (
           <p class="faint">
             {t.comparing}{" "}
-            {step.preview &&
-              format.number(step.preview.created + step.preview.overwritten + step.preview.same)}
+            {step.preview && format.number(step.preview.created + step.preview.overwritten + step.preview.same)}
           </p>
         )}
         {step.kind === "preview" && <PreviewNote preview={step.preview} />}
@@ -139,11 +136,7 @@ export function TransferForm(props: TransferFormProps) {
           </Button>
         )}
         {step.kind === "preview" && (
-          <Button
-            kind="main"
-            disabled={!hasWork(step.preview)}
-            onClick={() => write(step.preview, step.pages)}
-          >
+          <Button kind="main" disabled={!hasWork(step.preview)} onClick={() => write(step.preview, step.pages)}>
             {props.actionLabel}
           </Button>
         )}
@@ -168,9 +161,7 @@ function PreviewNote({ preview }: { readonly preview: Preview }) {
     <div class="preview">
       <ul>
         {created > 0 && <li>{t.willCreate(created, format.number(created))}</li>}
-        {overwritten > 0 && (
-          <li class="warning-text">{t.wouldOverwrite(overwritten, format.number(overwritten))}</li>
-        )}
+        {overwritten > 0 && <li class="warning-text">{t.wouldOverwrite(overwritten, format.number(overwritten))}</li>}
         {same > 0 && <li>{t.areSame(same, format.number(same))}</li>}
       </ul>
       <ul class="examples code">
@@ -186,13 +177,7 @@ function PreviewNote({ preview }: { readonly preview: Preview }) {
   );
 }
 
-function Report({
-  progress,
-  note,
-}: {
-  readonly progress: Progress;
-  readonly note?: string | undefined;
-}) {
+function Report({ progress, note }: { readonly progress: Progress; readonly note?: string | undefined }) {
   const { t, format } = useApp();
   const { written, kept, conflicts } = progress;
   return (

@@ -1,5 +1,6 @@
-// Objects as a Kubernetes API server stores them: "k8s\0", then the message runtime.Unknown {1: {1: apiVersion, 2: kind}, 2: the object}.
-import { type Field, type FieldTable, fieldsOf } from "./field-table.ts";
+// Objects as a Kubernetes API server stores them: "k8s\0", then the message runtime.Unknown {1: {1: apiVersion, 2:
+// kind}, 2: the object}.
+import { type Field, type FieldTable, parseFields } from "./field-table.ts";
 import { readFields, type WireField, type WireValue } from "./protobuf-fields.ts";
 
 type Plain = string | number | bigint | boolean | null | readonly Plain[] | PlainMap;
@@ -10,7 +11,7 @@ type PlainMap = ReadonlyMap<string, Plain>;
 interface StoredObject {
   readonly apiVersion: string;
   readonly kind: string;
-  /** Whether the names of its fields are known; if not, their numbers stand for them. */
+  /** Whether its field names are known; if not, field numbers are used instead. */
   readonly isKnown: boolean;
   readonly content: PlainMap;
 }
@@ -30,8 +31,7 @@ export function decodeObject(stored: Uint8Array, table: FieldTable): StoredObjec
   const kind = lenientUtf8.decode(bytesOf(typeMeta, 2));
   const object = bytesOf(unknown, 2);
   const type = table.kinds[`${apiVersion} ${kind}`];
-  const fields =
-    type === undefined ? guessMessage(object, 0) : new Decoder(table).content(object, type, 0);
+  const fields = type === undefined ? guessMessage(object, 0) : new Decoder(table).content(object, type, 0);
   const content = new Map<string, Plain>([["apiVersion", apiVersion], ["kind", kind], ...fields]);
   return { apiVersion, kind, isKnown: type !== undefined, content };
 }
@@ -59,7 +59,7 @@ class Decoder {
   }
 
   message(bytes: Uint8Array, type: number, depth: number): Plain {
-    if (depth > depthMax) throw new RangeError("messages lie too deep in each other");
+    if (depth > depthMax) throw new RangeError("messages are nested too deeply");
     const special = this.#table.special[type];
     if (special === "Time" || special === "MicroTime") return timeOf(readFields(bytes));
     if (special === "FieldsV1" || special === "RawExtension" || special === "JSON") {
@@ -72,7 +72,7 @@ class Decoder {
   content(bytes: Uint8Array, type: number, depth: number): PlainMap {
     let fields = this.#fields.get(type);
     if (fields === undefined) {
-      fields = fieldsOf(this.#table, type);
+      fields = parseFields(this.#table, type);
       this.#fields.set(type, fields);
     }
     const content = new Map<string, Plain>();
@@ -152,9 +152,7 @@ function unwrap(special: string, content: ReadonlyMap<string, Plain>): Plain {
     case "Quantity":
       return content.get("string") ?? "0";
     case "IntOrString":
-      return content.get("type") === 1
-        ? (content.get("strVal") ?? "")
-        : (content.get("intVal") ?? 0);
+      return content.get("type") === 1 ? (content.get("strVal") ?? "") : (content.get("intVal") ?? 0);
     case "JSONSchemaPropsOrBool":
       return content.get("schema") ?? content.get("allows") ?? false;
     case "JSONSchemaPropsOrArray":
@@ -164,9 +162,9 @@ function unwrap(special: string, content: ReadonlyMap<string, Plain>): Plain {
   }
 }
 
-/** A message whose fields have no names. */
+/** Decodes a message without a schema. */
 function guessMessage(bytes: Uint8Array, depth: number): PlainMap {
-  if (depth > depthMax) throw new RangeError("messages lie too deep in each other");
+  if (depth > depthMax) throw new RangeError("messages are nested too deeply");
   const content = new Map<string, Plain>();
   for (const { number, value } of readFields(bytes)) {
     const name = String(number);
@@ -185,7 +183,7 @@ function guessValue(value: WireValue, depth: number): Plain {
     const text = strictUtf8.decode(value.bytes);
     if (!/[^\P{Cc}\n\t]/u.test(text)) return text;
   } catch {
-    // Not a text.
+    // Not valid UTF-8.
   }
   try {
     return guessMessage(value.bytes, depth + 1);

@@ -1,11 +1,11 @@
-// Lists a folder's children with a skip scan: after a key inside a subfolder, the next request starts past that subfolder. A million keys
-// in ten subfolders take about ten small responses.
+// Lists the children of a prefix with a skip scan: after a key under a child prefix, the next request starts past that
+// prefix. A million keys under ten child prefixes take about ten small responses.
 import { type ByteText, keyAfter, prefixEnd } from "./bytes.ts";
 import type { CallOptions, Gateway } from "./gateway.ts";
 import { type KeyRange, readRange } from "./kv.ts";
 
-export interface Folder {
-  readonly kind: "folder";
+export interface PrefixNode {
+  readonly kind: "prefix";
   /** The common prefix, omitted from the children's names. */
   readonly prefix: ByteText;
   readonly range: Required<KeyRange>;
@@ -17,21 +17,21 @@ interface Leaf {
   readonly lease: string;
 }
 
-export type Child = Folder | Leaf;
+export type Child = PrefixNode | Leaf;
 
-export function folderOf(prefix: ByteText): Folder {
-  return { kind: "folder", prefix, range: { key: prefix, end: prefixEnd(prefix) } };
+export function createPrefixNode(prefix: ByteText): PrefixNode {
+  return { kind: "prefix", prefix, range: { key: prefix, end: prefixEnd(prefix) } };
 }
 
-/** The part of a key that names a child: up to the next separator, but a separator at the beginning belongs to the name. */
+/**
+ * The part of a key that names a child: up to the next separator, but a separator at the beginning belongs to the name.
+ */
 export function childPrefix(
   key: ByteText,
   { prefix, separator }: { prefix: ByteText; separator: ByteText },
 ): ByteText | undefined {
   if (separator === "") return undefined;
-  const nameAt = key.startsWith(separator, prefix.length)
-    ? prefix.length + separator.length
-    : prefix.length;
+  const nameAt = key.startsWith(separator, prefix.length) ? prefix.length + separator.length : prefix.length;
   const at = key.indexOf(separator, nameAt);
   return at === -1 ? undefined : (key.slice(0, at + separator.length) as ByteText);
 }
@@ -39,7 +39,7 @@ export function childPrefix(
 interface ChildrenQuery extends CallOptions {
   /** Empty for a flat list. */
   readonly separator: ByteText;
-  /** Where to continue; initially the start of the folder. */
+  /** Where to continue; initially the start of the prefix's range. */
   readonly from: ByteText;
   /** Stop after this many children. */
   readonly wanted: number;
@@ -54,10 +54,10 @@ interface Children {
 const pageKeysMin = 2;
 const pageKeysMax = 1000;
 
-/** A page of keys becomes larger while most of them are children, and smaller while most lie in one subfolder. */
+/** The page size grows while most keys are direct children, and shrinks while most share one child prefix. */
 export async function readChildren(
   gateway: Gateway,
-  { prefix, range }: Folder,
+  { prefix, range }: PrefixNode,
   { separator, from, wanted, signal }: ChildrenQuery,
 ): Promise<Children> {
   const children: Child[] = [];
@@ -72,14 +72,12 @@ export async function readChildren(
     for (const { key, lease } of entries) {
       if (inside !== undefined && key.startsWith(inside)) continue;
       inside = childPrefix(key, { prefix, separator });
-      children.push(inside === undefined ? { kind: "key", key, lease } : folderOf(inside));
+      children.push(inside === undefined ? { kind: "key", key, lease } : createPrefixNode(inside));
     }
     if (!hasMore) return { children, next: undefined };
     next = inside === undefined ? keyAfter(entries.at(-1)!.key) : prefixEnd(inside);
     const isMostlyChildren = (children.length - before) * 2 >= entries.length;
-    pageKeys = isMostlyChildren
-      ? Math.min(pageKeys * 4, pageKeysMax)
-      : Math.max(pageKeys >> 2, pageKeysMin);
+    pageKeys = isMostlyChildren ? Math.min(pageKeys * 4, pageKeysMax) : Math.max(pageKeys >> 2, pageKeysMin);
   }
   return { children, next };
 }

@@ -1,17 +1,12 @@
-// Keys as people read and type them: UTF-8, in which a backslash begins an escape for a byte or character that would not be seen. What is
-// shown can be typed again and gives the same bytes.
+// Keys as displayed and typed: UTF-8, with backslash escapes for invalid bytes and invisible characters. The displayed
+// form parses back to the same bytes.
 import { type ByteText, fromText, toText } from "./bytes.ts";
 
 /** Invisible characters, and those that affect how others render. Private-use characters count as invisible. */
 const unseen = /[\p{C}\p{Zl}\p{Zp}\u00a0\u2000-\u200a\u202f\u205f\u3000\ufffd]/u;
 const plainAscii = /^[ -[\]-~]*$/;
 
-const shortEscapes: Readonly<Record<string, string>> = {
-  "\\": "\\\\",
-  "\n": "\\n",
-  "\r": "\\r",
-  "\t": "\\t",
-};
+const shortEscapes: Readonly<Record<string, string>> = { "\\": "\\\\", "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
 function escapeCharacter(character: string): string {
   const short = shortEscapes[character];
@@ -48,24 +43,23 @@ export function showBytes(bytes: ByteText): string {
   return shown;
 }
 
-const escapeOrText =
-  /\\(?:x([0-9a-f]{2})|u([0-9a-f]{4})|u\{([0-9a-f]{1,6})\}|([\\nrt]))|([^\\]+)/giy;
+const escapeOrText = /\\(?:x([0-9a-f]{2})|u([0-9a-f]{4})|u\{([0-9a-f]{1,6})\}|([\\nrt]))|([^\\]+)/giy;
 const shortMeanings: Readonly<Record<string, string>> = { "\\": "\\", n: "\n", r: "\r", t: "\t" };
 
 type ParsedBytes =
   | { readonly kind: "bytes"; readonly bytes: ByteText }
   /** @param at position of the invalid escape */
-  | { readonly kind: "mistake"; readonly at: number };
+  | { readonly kind: "invalid"; readonly at: number };
 
 export function parseBytes(text: string): ParsedBytes {
   let bytes = "";
   escapeOrText.lastIndex = 0;
   for (let at = 0; at < text.length; at = escapeOrText.lastIndex) {
     const match = escapeOrText.exec(text);
-    if (match === null) return { kind: "mistake", at };
+    if (match === null) return { kind: "invalid", at };
     const [, byte, shortCode, longCode, letter, plain] = match;
     const code = Number.parseInt(shortCode ?? longCode ?? "0", 16);
-    if (code > 0x10ffff) return { kind: "mistake", at };
+    if (code > 0x10ffff) return { kind: "invalid", at };
     if (byte !== undefined) bytes += String.fromCharCode(Number.parseInt(byte, 16));
     else if (letter !== undefined) bytes += shortMeanings[letter.toLowerCase()];
     else bytes += fromText(plain ?? String.fromCodePoint(code));

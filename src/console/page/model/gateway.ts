@@ -1,8 +1,8 @@
-// Client for the server that served the page: JSON calls and websocket watches. Tracks whether the server is reachable. If a call needs a
-// login, prompts for one and retries.
+// Client for the server that served the page: JSON calls and websocket watches. Tracks whether the server is reachable.
+// If a call needs a login, prompts for one and retries.
 import { type ConsoleError, consoleHeader } from "../../contract.ts";
 
-/** gRPC's codes that the page tells apart. */
+/** The gRPC status codes that the page distinguishes. */
 export const code = {
   cancelled: 1,
   notFound: 5,
@@ -13,10 +13,10 @@ export const code = {
   unauthenticated: 16,
 } as const;
 
-/** A refusal by the server. */
-export class RefusedError extends Error {
+/** An error response from the server. */
+export class RejectedError extends Error {
   readonly code: number;
-  /** etcdctl wants its own password again. */
+  /** `etcdctl console` requires its own password again. */
   readonly isVisitorUnknown: boolean;
 
   constructor({ code, message, login }: ConsoleError) {
@@ -30,11 +30,11 @@ export class RefusedError extends Error {
 export class UnreachableError extends Error {}
 
 interface GatewayOptions {
-  /** Where the page is: paths are relative to it. */
+  /** The page's URL; paths are relative to it. */
   readonly page: string;
   readonly fetch: typeof fetch;
-  /** Resolves to a token, or to undefined if the user does not want to log in. */
-  readonly askForLogin: () => Promise<string | undefined>;
+  /** Resolves to a token, or to undefined if the user cancels the login. */
+  readonly promptForLogin: () => Promise<string | undefined>;
   readonly token?: string | undefined;
 }
 
@@ -44,26 +44,23 @@ export interface CallOptions {
 
 const retryPauseMs = 1000;
 
-function isLoginMissing(error: RefusedError): boolean {
+function isLoginMissing(error: RejectedError): boolean {
   if (error.isVisitorUnknown) return false;
-  return (
-    error.code === code.unauthenticated ||
-    /user name is empty|revision of auth store is old/.test(error.message)
-  );
+  return error.code === code.unauthenticated || /user name is empty|revision of auth store is old/.test(error.message);
 }
 
-async function refusalOf(response: Response): Promise<RefusedError> {
+async function parseRejection(response: Response): Promise<RejectedError> {
   const text = await response.text();
   try {
     const error = JSON.parse(text) as Partial<ConsoleError>;
     if (typeof error.message === "string") {
-      return new RefusedError({ code: 2, ...error, message: error.message });
+      return new RejectedError({ code: 2, ...error, message: error.message });
     }
   } catch {
-    // Not an error of the API, such as a page of a proxy on the way.
+    // Not an API error; for example, the error page of an HTTP proxy.
   }
   const message = `${response.status} ${response.statusText || text.slice(0, 200)}`;
-  return new RefusedError({ code: response.status >= 502 ? code.unavailable : 2, message });
+  return new RejectedError({ code: response.status >= 502 ? code.unavailable : 2, message });
 }
 
 export class Gateway {
@@ -71,7 +68,7 @@ export class Gateway {
   readonly #listeners = new Set<() => void>();
   #token: string | undefined;
   #login: Promise<string | undefined> | undefined;
-  #lostBecause: string | undefined;
+  #disconnectReason: string | undefined;
 
   constructor(options: GatewayOptions) {
     this.#options = options;
@@ -83,8 +80,8 @@ export class Gateway {
   }
 
   /** Why the server is unreachable; undefined while it is reachable. */
-  get lostBecause(): string | undefined {
-    return this.#lostBecause;
+  get disconnectReason(): string | undefined {
+    return this.#disconnectReason;
   }
 
   /** Calls back whenever the token or the connection changes. */
@@ -95,26 +92,26 @@ export class Gateway {
 
   setToken(token: string | undefined): void {
     this.#token = token;
-    this.#tell();
+    this.#notify();
   }
 
-  /** A call of the API. @param path below /v3/, such as "kv/range" */
-  call<Answer>(path: string, request: object, options: CallOptions = {}): Promise<Answer> {
-    return this.#ask(`../v3/${path}`, request, options);
+  /** Calls the etcd API. @param path below /v3/, such as "kv/range" */
+  call<Result>(path: string, request: object, options: CallOptions = {}): Promise<Result> {
+    return this.#send(`../v3/${path}`, request, options);
   }
 
-  /** The token of a user. @throws {RefusedError} if the name or the password is wrong */
+  /** Returns the user's auth token. @throws {RejectedError} if the name or the password is wrong */
   async authenticate(name: string, password: string): Promise<string> {
     // A stale token would make the login fail.
     this.#token = undefined;
     const request = { name, password };
-    const answer = await this.#askOnce<{ token: string }>("../v3/auth/authenticate", request, {});
-    return answer.token;
+    const response = await this.#sendOnce<{ token: string }>("../v3/auth/authenticate", request, {});
+    return response.token;
   }
 
   /** A request to the page's host. @param path below api/ */
-  askHost<Answer>(path: string, request?: object, options: CallOptions = {}): Promise<Answer> {
-    return this.#ask(`api/${path}`, request, options);
+  callHost<Result>(path: string, request?: object, options: CallOptions = {}): Promise<Result> {
+    return this.#send(`api/${path}`, request, options);
   }
 
   socket(path: string): WebSocket {
@@ -123,20 +120,20 @@ export class Gateway {
     return new WebSocket(url, this.#token === undefined ? [] : ["Bearer", this.#token]);
   }
 
-  async #ask<Answer>(path: string, request: object | undefined, options: CallOptions) {
+  async #send<Result>(path: string, request: object | undefined, options: CallOptions) {
     const token = this.#token;
     try {
-      return await this.#askOnce<Answer>(path, request, options);
+      return await this.#sendOnce<Result>(path, request, options);
     } catch (error) {
-      if (!(error instanceof RefusedError) || !isLoginMissing(error)) throw error;
+      if (!(error instanceof RejectedError) || !isLoginMissing(error)) throw error;
       // Another call may have logged in since.
       if (this.#token === token && !(await this.#logIn())) throw error;
-      return await this.#askOnce<Answer>(path, request, options);
+      return await this.#sendOnce<Result>(path, request, options);
     }
   }
 
   async #logIn(): Promise<boolean> {
-    this.#login ??= this.#options.askForLogin().finally(() => {
+    this.#login ??= this.#options.promptForLogin().finally(() => {
       this.#login = undefined;
     });
     const token = await this.#login;
@@ -144,11 +141,7 @@ export class Gateway {
     return token !== undefined;
   }
 
-  async #askOnce<Answer>(
-    path: string,
-    request: object | undefined,
-    { signal }: CallOptions,
-  ): Promise<Answer> {
+  async #sendOnce<Result>(path: string, request: object | undefined, { signal }: CallOptions): Promise<Result> {
     const headers: Record<string, string> = { [consoleHeader]: "page" };
     if (this.#token !== undefined) headers.Authorization = this.#token;
     if (request !== undefined) headers["Content-Type"] = "application/json";
@@ -159,10 +152,10 @@ export class Gateway {
         ...(request === undefined ? {} : { body: JSON.stringify(request) }),
         ...(signal === undefined ? {} : { signal }),
       });
-      if (!response.ok) throw await refusalOf(response);
-      const answer = (await response.json()) as Answer;
-      this.#noteAnswer();
-      return answer;
+      if (!response.ok) throw await parseRejection(response);
+      const result = (await response.json()) as Result;
+      this.#noteResponse();
+      return result;
     } catch (error) {
       throw signal?.aborted ? error : this.#noteFailure(error);
     }
@@ -170,36 +163,34 @@ export class Gateway {
 
   /** Returns what the caller should throw. */
   #noteFailure(error: unknown): unknown {
-    if (error instanceof RefusedError && error.code !== code.unavailable) {
-      this.#noteAnswer();
+    if (error instanceof RejectedError && error.code !== code.unavailable) {
+      this.#noteResponse();
       return error;
     }
-    const isNew = this.#lostBecause === undefined;
-    this.#lostBecause = error instanceof RefusedError ? error.message : "";
+    const isNew = this.#disconnectReason === undefined;
+    this.#disconnectReason = error instanceof RejectedError ? error.message : "";
     if (isNew) {
-      this.#tell();
+      this.#notify();
       setTimeout(() => this.#tryAgain(), retryPauseMs);
     }
-    return error instanceof RefusedError ? error : new UnreachableError(String(error));
+    return error instanceof RejectedError ? error : new UnreachableError(String(error));
   }
 
-  #noteAnswer(): void {
-    if (this.#lostBecause === undefined) return;
-    this.#lostBecause = undefined;
-    this.#tell();
+  #noteResponse(): void {
+    if (this.#disconnectReason === undefined) return;
+    this.#disconnectReason = undefined;
+    this.#notify();
   }
 
   /** Any response except "unavailable", even "permission denied", shows that the cluster is back. */
   #tryAgain(): void {
-    if (this.#lostBecause === undefined) return;
-    this.#askOnce("../v3/kv/range", { key: btoa("\0"), limit: 1, keys_only: true }, {}).catch(
-      () => {
-        if (this.#lostBecause !== undefined) setTimeout(() => this.#tryAgain(), retryPauseMs);
-      },
-    );
+    if (this.#disconnectReason === undefined) return;
+    this.#sendOnce("../v3/kv/range", { key: btoa("\0"), limit: 1, keys_only: true }, {}).catch(() => {
+      if (this.#disconnectReason !== undefined) setTimeout(() => this.#tryAgain(), retryPauseMs);
+    });
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const listener of [...this.#listeners]) listener();
   }
 }

@@ -1,7 +1,7 @@
-// A key's retained versions, newest first. Each is found by reading the key just before the next version's revision. This cannot cross a
-// deletion, so earlier versions are found by scanning the changes since the last compaction.
+// A key's retained versions, newest first. Each is found by reading the key just before the next version's revision.
+// This cannot cross a deletion, so earlier versions are found by scanning the changes since the last compaction.
 import type { ByteText } from "./bytes.ts";
-import { code, type Gateway, RefusedError } from "./gateway.ts";
+import { code, type Gateway, RejectedError } from "./gateway.ts";
 import { type Entry, type KeyRange, readKey } from "./kv.ts";
 import { type KeyEvent, watch } from "./watch.ts";
 
@@ -25,7 +25,7 @@ interface HistoryQuery {
 }
 
 function isCompacted(error: unknown): boolean {
-  return error instanceof RefusedError && error.code === code.outOfRange;
+  return error instanceof RejectedError && error.code === code.outOfRange;
 }
 
 export async function readVersions(
@@ -50,14 +50,14 @@ export async function readVersions(
   return { versions, before: "more" };
 }
 
-/** More are of no use to people, and would fill the page's memory. */
+/** More would not be useful, and would use too much memory. */
 const foundVersionsMax = 1000;
 
 function toVersion({ kind, entry }: KeyEvent): Version {
   return { kind, revision: entry.modRevision, entry: kind === "put" ? entry : undefined };
 }
 
-/** All versions and deletions that are kept, the newest first. */
+/** All retained versions and deletions, newest first. */
 export function findEarlierVersions(
   gateway: Gateway,
   { key, before, signal }: HistoryQuery & { readonly signal: AbortSignal },
@@ -106,13 +106,16 @@ interface Replay extends KeyRange {
   readonly signal: AbortSignal;
 }
 
-/** Upstream etcd 3.4.23 reports progress before it has sent all events, so wait for this many reports with no event in between. */
-const quietAnswersWanted = 3;
+/**
+ * Upstream etcd 3.4.23 reports progress before it has sent all events, so wait for this many reports with no event in
+ * between.
+ */
+const quietResponsesWanted = 3;
 
-/** Goes through all changes since the last compaction. */
+/** Replays all changes since the last compaction. */
 function replay(gateway: Gateway, { add, signal, ...options }: Replay): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
-  let quietAnswers = 0;
+  let quietResponses = 0;
   const finish = () => {
     close();
     resolve();
@@ -121,13 +124,13 @@ function replay(gateway: Gateway, { add, signal, ...options }: Replay): Promise<
     ...options,
     from: 1n,
     onEvents: (events) => {
-      quietAnswers = 0;
+      quietResponses = 0;
       if (!events.every(add)) finish();
     },
     onProgress: () => {
-      if (++quietAnswers === quietAnswersWanted) finish();
+      if (++quietResponses === quietResponsesWanted) finish();
     },
-    onRefused: reject,
+    onRejected: reject,
   });
   signal.addEventListener("abort", () => {
     close();

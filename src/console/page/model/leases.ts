@@ -1,7 +1,8 @@
-// Leases, their keys, and the locks and elections built on them. Both etcd recipes write a key PREFIX/LEASE, with the lease ID in hex. The
-// oldest key under a prefix is the holder and the others wait, so all can be found from the leases without a scan.
+// Leases, their keys, and the locks and elections built on them. Both etcd recipes write a key PREFIX/LEASE, with the
+// lease ID in hex. The oldest key under a prefix is the holder and the others wait, so all can be found from the leases
+// without a scan.
 import { type ByteText, fromBase64, fromText } from "./bytes.ts";
-import { code, type Gateway, RefusedError } from "./gateway.ts";
+import { code, type Gateway, RejectedError } from "./gateway.ts";
 import { type Entry, readRange } from "./kv.ts";
 
 export interface Lease {
@@ -24,52 +25,42 @@ export async function listLeases(gateway: Gateway): Promise<readonly string[]> {
 }
 
 /** Undefined if the lease no longer exists. */
-export async function readLease(
-  gateway: Gateway,
-  id: string,
-  signal?: AbortSignal,
-): Promise<Lease | undefined> {
+export async function readLease(gateway: Gateway, id: string, signal?: AbortSignal): Promise<Lease | undefined> {
   try {
-    const answer = await gateway.call<{ TTL?: string; grantedTTL?: string; keys?: string[] }>(
+    const response = await gateway.call<{ TTL?: string; grantedTTL?: string; keys?: string[] }>(
       "lease/timetolive",
       { ID: id, keys: true },
       { signal },
     );
-    const secondsLeft = Number(answer.TTL ?? 0);
+    const secondsLeft = Number(response.TTL ?? 0);
     if (secondsLeft < 0) return undefined;
-    const keys = (answer.keys ?? []).map(fromBase64);
-    return { id, grantedSeconds: Number(answer.grantedTTL ?? 0), secondsLeft, keys };
+    const keys = (response.keys ?? []).map(fromBase64);
+    return { id, grantedSeconds: Number(response.grantedTTL ?? 0), secondsLeft, keys };
   } catch (error) {
-    if (error instanceof RefusedError && error.code === code.notFound) return undefined;
+    if (error instanceof RejectedError && error.code === code.notFound) return undefined;
     throw error;
   }
 }
 
-export interface Contest {
+export interface LockQueue {
   readonly prefix: ByteText;
   /** The holder, then the waiters in order. */
   readonly entries: readonly Entry[];
 }
 
 /** The prefix of a lock or an election, if the key belongs to one. */
-export function contestPrefix(key: ByteText, lease: string): ByteText | undefined {
+export function findLockPrefix(key: ByteText, lease: string): ByteText | undefined {
   const ending = fromText(`/${leaseHex(lease)}`);
-  return key.endsWith(ending)
-    ? (key.slice(0, key.length - ending.length + 1) as ByteText)
-    : undefined;
+  return key.endsWith(ending) ? (key.slice(0, key.length - ending.length + 1) as ByteText) : undefined;
 }
 
-export async function readContest(
-  gateway: Gateway,
-  prefix: ByteText,
-  signal?: AbortSignal,
-): Promise<Contest> {
+export async function readLockQueue(gateway: Gateway, prefix: ByteText, signal?: AbortSignal): Promise<LockQueue> {
   const end = `${prefix.slice(0, -1)}0` as ByteText;
   const { entries } = await readRange(gateway, { key: prefix, end, signal });
   return {
     prefix,
     entries: entries
-      .filter(({ key, lease }) => contestPrefix(key, lease) === prefix)
+      .filter(({ key, lease }) => findLockPrefix(key, lease) === prefix)
       .sort((a, b) => (a.createRevision < b.createRevision ? -1 : 1)),
   };
 }

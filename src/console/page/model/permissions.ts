@@ -1,5 +1,5 @@
-// "May this user do that to these keys?", answered with the reason. The same rules as in the server: the ranges of all roles of a user count
-// together, and the role root may do everything.
+// Checks a user's permission on a key range, and returns the reason. The rules are the server's: the ranges of all of a
+// user's roles are combined, and the root role has full access.
 import { type ByteText, keyAfter, noBytes, prefixEnd } from "./bytes.ts";
 import type { KeyRange } from "./kv.ts";
 
@@ -20,7 +20,7 @@ export interface User {
   readonly roles: readonly string[];
 }
 
-export interface AccessQuestion {
+export interface AccessQuery {
   readonly user: string;
   readonly access: Access;
   readonly range: KeyRange;
@@ -31,7 +31,7 @@ export interface Grant {
   readonly permission: Permission;
 }
 
-export type Verdict =
+export type AccessDecision =
   | { readonly kind: "everybody" }
   | { readonly kind: "unknownUser" }
   | { readonly kind: "root" }
@@ -42,7 +42,7 @@ export type Verdict =
 type Extent = "key" | "prefix" | "from" | "between" | "everything";
 
 /** Classifies a range for display. */
-export function extentOf({ key, end = noBytes }: KeyRange): Extent {
+export function classifyRange({ key, end = noBytes }: KeyRange): Extent {
   if (end === "") return "key";
   // Keys are never empty, so such a range starts at the first key.
   if (end === "\0" && key <= "\0") return "everything";
@@ -60,14 +60,10 @@ function isBefore(key: ByteText, end: ByteText | undefined): boolean {
   return end === undefined || key < end;
 }
 
-export function judge(
-  { user: name, access, range }: AccessQuestion,
-  state: {
-    readonly isAuthEnabled: boolean;
-    readonly users: readonly User[];
-    readonly roles: readonly Role[];
-  },
-): Verdict {
+export function checkPermission(
+  { user: name, access, range }: AccessQuery,
+  state: { readonly isAuthEnabled: boolean; readonly users: readonly User[]; readonly roles: readonly Role[] },
+): AccessDecision {
   if (!state.isAuthEnabled) return { kind: "everybody" };
   const user = state.users.find((user) => user.name === name);
   if (user === undefined) return { kind: "unknownUser" };
@@ -82,8 +78,7 @@ export function judge(
   let firstDenied: ByteText | undefined = range.key;
   for (const grant of granted) {
     const grantEnd = endOf(grant.permission.range);
-    const isInside: boolean =
-      isBefore(grant.permission.range.key, end) && isBefore(range.key, grantEnd);
+    const isInside: boolean = isBefore(grant.permission.range.key, end) && isBefore(range.key, grantEnd);
     if (isInside) grants.push(grant);
     if (firstDenied === undefined || grant.permission.range.key > firstDenied) continue;
     if (isBefore(firstDenied, grantEnd)) firstDenied = grantEnd;

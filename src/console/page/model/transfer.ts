@@ -1,25 +1,19 @@
-// Bulk writes: copy, move, restore and import. A transfer is previewed, then written in batches of one transaction each. Keys modified
-// after the preview are skipped and reported. A rerun after an interruption skips the keys already written.
+// Bulk writes: copy, move, restore and import. A transfer is previewed, then written in batches of one transaction
+// each. Keys modified after the preview are skipped and reported. A rerun after an interruption skips the keys already
+// written.
 import { type ByteText, toBase64 } from "./bytes.ts";
 import type { Gateway } from "./gateway.ts";
-import {
-  type Entry,
-  type JsonEntry,
-  type JsonHeader,
-  type KeyRange,
-  readPages,
-  toEntry,
-} from "./kv.ts";
+import { type Entry, type JsonEntry, type JsonHeader, type KeyRange, readPages, toEntry } from "./kv.ts";
 import { type Change, change } from "./transactions.ts";
 
-export interface Wanted {
+export interface PendingPut {
   readonly key: ByteText;
   readonly value: ByteText;
   /** If absent, a new key gets no lease and an existing key keeps its lease. */
   readonly lease?: string;
 }
 
-export type WantedPages = (signal: AbortSignal) => AsyncIterable<readonly Wanted[]>;
+export type PendingPutPages = (signal: AbortSignal) => AsyncIterable<readonly PendingPut[]>;
 
 interface TransferOptions {
   readonly signal: AbortSignal;
@@ -45,18 +39,18 @@ export interface Progress {
   readonly conflicts: readonly ByteText[];
 }
 
-/** Upstream servers take transactions of 128 operations, and requests of 1.5 MiB. */
-const keysPerPart = 100;
-const bytesPerPart = 512 * 1024;
+/** Upstream servers accept transactions of 128 operations, and requests of 1.5 MiB. */
+const keysPerBatch = 100;
+const bytesPerBatch = 512 * 1024;
 export const examplesMax = 8;
 
-async function* parts(pages: AsyncIterable<readonly Wanted[]>): AsyncGenerator<readonly Wanted[]> {
-  let part: Wanted[] = [];
+async function* parts(pages: AsyncIterable<readonly PendingPut[]>): AsyncGenerator<readonly PendingPut[]> {
+  let part: PendingPut[] = [];
   let bytes = 0;
   for await (const page of pages) {
     for (const wanted of page) {
       const size = wanted.key.length + wanted.value.length;
-      if (part.length === keysPerPart || (part.length > 0 && bytes + size > bytesPerPart)) {
+      if (part.length === keysPerBatch || (part.length > 0 && bytes + size > bytesPerBatch)) {
         yield part;
         part = [];
         bytes = 0;
@@ -73,30 +67,22 @@ interface CurrentEntries {
   readonly entries: ReadonlyMap<ByteText, Entry>;
 }
 
-async function readCurrent(
-  gateway: Gateway,
-  keys: readonly ByteText[],
-  signal?: AbortSignal,
-): Promise<CurrentEntries> {
-  const answer = await gateway.call<{
+async function readCurrent(gateway: Gateway, keys: readonly ByteText[], signal?: AbortSignal): Promise<CurrentEntries> {
+  const response = await gateway.call<{
     readonly header: JsonHeader;
     readonly responses?: readonly { response_range?: { kvs?: readonly JsonEntry[] } }[];
-  }>(
-    "kv/txn",
-    { success: keys.map((key) => ({ request_range: { key: toBase64(key) } })) },
-    { signal },
-  );
-  const found = (answer.responses ?? []).flatMap((r) => r.response_range?.kvs ?? []).map(toEntry);
+  }>("kv/txn", { success: keys.map((key) => ({ request_range: { key: toBase64(key) } })) }, { signal });
+  const found = (response.responses ?? []).flatMap((r) => r.response_range?.kvs ?? []).map(toEntry);
   return {
-    revision: BigInt(answer.header.revision ?? 0),
+    revision: BigInt(response.header.revision ?? 0),
     entries: new Map(found.map((entry) => [entry.key, entry])),
   };
 }
 
-/** Yields the preview so far after each part. */
+/** Yields the preview so far after each batch. */
 export async function* previewTransfer(
   gateway: Gateway,
-  pages: WantedPages,
+  pages: PendingPutPages,
   { signal }: TransferOptions,
 ): AsyncGenerator<Preview> {
   const examples: { key: ByteText; isNew: boolean }[] = [];
@@ -119,13 +105,7 @@ export async function* previewTransfer(
       if (examples.length < examplesMax) examples.push({ key, isNew: current === undefined });
     }
     // Keep the first revision: the preview may have missed changes made while later batches were compared.
-    preview = {
-      created,
-      overwritten,
-      same,
-      examples,
-      revision: preview.revision === 0n ? revision : preview.revision,
-    };
+    preview = { created, overwritten, same, examples, revision: preview.revision === 0n ? revision : preview.revision };
     yield preview;
   }
   if (preview.revision === 0n) yield preview;
@@ -137,10 +117,10 @@ interface ApplyOptions extends TransferOptions {
   readonly overwrites: boolean;
 }
 
-/** Yields the progress after each part. */
+/** Yields the progress after each batch. */
 export async function* applyTransfer(
   gateway: Gateway,
-  pages: WantedPages,
+  pages: PendingPutPages,
   { signal, revision, overwrites }: ApplyOptions,
 ): AsyncGenerator<Progress> {
   let progress: Progress = { written: 0, same: 0, kept: 0, conflicts: [] };
@@ -153,7 +133,7 @@ export async function* applyTransfer(
         part.map(({ key }) => key),
         signal,
       );
-      const plan = planPart(part, { entries, revision, overwrites });
+      const plan = planBatch(part, { entries, revision, overwrites });
       const outcome = plan.changes.length === 0 ? undefined : await change(gateway, plan.changes);
       // A concurrent write won. The retry reports its keys as conflicts.
       if (outcome?.kind === "conflict") continue;
@@ -169,17 +149,17 @@ export async function* applyTransfer(
   }
 }
 
-interface PartPlan {
+interface BatchPlan {
   readonly changes: readonly Change[];
   readonly conflicts: readonly ByteText[];
   readonly same: number;
   readonly kept: number;
 }
 
-function planPart(
-  part: readonly Wanted[],
+function planBatch(
+  part: readonly PendingPut[],
   { entries, revision, overwrites }: Pick<CurrentEntries, "entries"> & Omit<ApplyOptions, "signal">,
-): PartPlan {
+): BatchPlan {
   const changes: Change[] = [];
   const conflicts: ByteText[] = [];
   let same = 0;
@@ -204,7 +184,7 @@ interface CopyOptions {
 }
 
 /** The keys of a range as they were at a revision, under another prefix or the same one. */
-export function copyOf(gateway: Gateway, options: CopyOptions): WantedPages {
+export function copyPages(gateway: Gateway, options: CopyOptions): PendingPutPages {
   const { range, from, to, revision, keepsLeases = false } = options;
   return async function* (signal) {
     for await (const { entries } of readPages(gateway, { ...range, revision, signal })) {
@@ -221,10 +201,7 @@ export function copyOf(gateway: Gateway, options: CopyOptions): WantedPages {
 const movedAtOnceMax = 50;
 
 /** A move that is one transaction, if the keys are few enough; undefined if they are not. */
-export async function planMove(
-  gateway: Gateway,
-  options: CopyOptions,
-): Promise<readonly Change[] | undefined> {
+export async function planMove(gateway: Gateway, options: CopyOptions): Promise<readonly Change[] | undefined> {
   const changes: Change[] = [];
   let bytes = 0;
   for await (const { entries, hasMore } of readPages(gateway, options.range)) {
@@ -236,5 +213,5 @@ export async function planMove(
       bytes += value.length;
     }
   }
-  return bytes > bytesPerPart ? undefined : changes;
+  return bytes > bytesPerBatch ? undefined : changes;
 }

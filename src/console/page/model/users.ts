@@ -1,6 +1,6 @@
 // The users and roles visible to the caller. Every user may see their own account and roles.
 import { fromBase64 } from "./bytes.ts";
-import { code, type Gateway, RefusedError } from "./gateway.ts";
+import { code, type Gateway, RejectedError } from "./gateway.ts";
 import type { Permission, Role, User } from "./permissions.ts";
 
 export interface Accounts {
@@ -19,10 +19,7 @@ interface JsonPermission {
 
 function toPermission({ permType = "READ", key, range_end }: JsonPermission): Permission {
   const end = range_end === undefined ? undefined : fromBase64(range_end);
-  return {
-    access: permType.toLowerCase() as Permission["access"],
-    range: { key: fromBase64(key), end },
-  };
+  return { access: permType.toLowerCase() as Permission["access"], range: { key: fromBase64(key), end } };
 }
 
 async function readUser(gateway: Gateway, name: string): Promise<User> {
@@ -31,14 +28,12 @@ async function readUser(gateway: Gateway, name: string): Promise<User> {
 }
 
 async function readRole(gateway: Gateway, name: string): Promise<Role> {
-  const { perm = [] } = await gateway.call<{ perm?: JsonPermission[] }>("auth/role/get", {
-    role: name,
-  });
+  const { perm = [] } = await gateway.call<{ perm?: JsonPermission[] }>("auth/role/get", { role: name });
   return { name, permissions: perm.map(toPermission) };
 }
 
 /** Limits concurrency: browsers open few connections, and servers have other work. */
-async function mapInTurn<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+async function mapSequentially<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
   const results: R[] = [];
   for (const item of items) results.push(await work(item));
   return results;
@@ -49,7 +44,7 @@ async function readIsEnabled(gateway: Gateway): Promise<boolean> {
     const { enabled = false } = await gateway.call<{ enabled?: boolean }>("auth/status", {});
     return enabled;
   } catch (error) {
-    if (!(error instanceof RefusedError && error.code === code.unimplemented)) throw error;
+    if (!(error instanceof RejectedError && error.code === code.unimplemented)) throw error;
   }
   // Upstream etcd 3.4 reveals this only on a login attempt.
   const isOff = (error: Error) => error.message.includes("authentication is not enabled");
@@ -68,17 +63,17 @@ export async function readAccounts(gateway: Gateway, own: string | undefined): P
     return {
       isAuthEnabled,
       isOwnOnly: false,
-      users: await mapInTurn(names.users ?? [], (name) => readUser(gateway, name)),
-      roles: await mapInTurn(roleNames.roles ?? [], (name) => readRole(gateway, name)),
+      users: await mapSequentially(names.users ?? [], (name) => readUser(gateway, name)),
+      roles: await mapSequentially(roleNames.roles ?? [], (name) => readRole(gateway, name)),
     };
   } catch (error) {
     if (own === undefined || !isDenied(error)) throw error;
     const user = await readUser(gateway, own);
-    const roles = await mapInTurn(user.roles, (name) => readRole(gateway, name));
+    const roles = await mapSequentially(user.roles, (name) => readRole(gateway, name));
     return { isAuthEnabled: true, isOwnOnly: true, users: [user], roles };
   }
 }
 
 export function isDenied(error: unknown): boolean {
-  return error instanceof RefusedError && error.code === code.denied;
+  return error instanceof RejectedError && error.code === code.denied;
 }

@@ -1,14 +1,6 @@
 // Watches. A watch resumes after a reconnect without gaps or duplicates.
-import { type Gateway, RefusedError } from "./gateway.ts";
-import {
-  type Entry,
-  type JsonEntry,
-  type JsonHeader,
-  type KeyRange,
-  readRange,
-  toEntry,
-  toJsonRange,
-} from "./kv.ts";
+import { type Gateway, RejectedError } from "./gateway.ts";
+import { type Entry, type JsonEntry, type JsonHeader, type KeyRange, readRange, toEntry, toJsonRange } from "./kv.ts";
 
 export interface KeyEvent {
   readonly kind: "put" | "delete";
@@ -29,22 +21,18 @@ interface WatchOptions extends KeyRange {
   readonly onProgress?: () => void;
   /** History before this revision is compacted. The watch resumes there. */
   readonly onCompacted?: (revision: bigint) => void;
-  /** The server refuses the watch, and it has ended. */
-  readonly onRefused?: (error: RefusedError) => void;
+  /** The server rejected the watch, which is now closed. */
+  readonly onRejected?: (error: RejectedError) => void;
 }
 
-interface JsonWatchAnswer {
+interface JsonWatchResponse {
   readonly result?: {
     readonly header?: JsonHeader;
     readonly created?: boolean;
     readonly canceled?: boolean;
     readonly cancel_reason?: string;
     readonly compact_revision?: string;
-    readonly events?: readonly {
-      readonly type?: "DELETE";
-      readonly kv: JsonEntry;
-      readonly prev_kv?: JsonEntry;
-    }[];
+    readonly events?: readonly { readonly type?: "DELETE"; readonly kv: JsonEntry; readonly prev_kv?: JsonEntry }[];
   };
   readonly error?: { readonly code?: number; readonly message?: string };
 }
@@ -88,23 +76,26 @@ class RunningWatch {
       const request = { ...toJsonRange(this.#options), ...start, ...wanted };
       socket.send(JSON.stringify({ create_request: request }));
     };
-    socket.onmessage = ({ data }) => this.#take(JSON.parse(String(data)) as JsonWatchAnswer);
+    socket.onmessage = ({ data }) => this.#onMessage(JSON.parse(String(data)) as JsonWatchResponse);
     socket.onclose = () => {
-      if (socket === this.#socket) this.#comeBack();
+      if (socket === this.#socket) this.#reconnect();
     };
   }
 
-  /** A read of the same keys reveals why the watch ended, prompts for a login if needed, and waits while the server is unreachable. */
-  #comeBack(): void {
+  /**
+   * A read of the same keys reveals why the watch ended, prompts for a login if needed, and waits while the server is
+   * unreachable.
+   */
+  #reconnect(): void {
     clearTimeout(this.#timer);
     if (this.#isClosed) return;
     readRange(this.#gateway, { ...this.#options, limit: 1, keysOnly: true }).then(
       () => this.#later(retryPauseMs, () => this.#open()),
       (error: unknown) => {
-        if (error instanceof RefusedError && this.#gateway.lostBecause === undefined) {
-          this.#refuse(error);
+        if (error instanceof RejectedError && this.#gateway.disconnectReason === undefined) {
+          this.#reject(error);
         } else {
-          this.#later(retryPauseMs, () => this.#comeBack());
+          this.#later(retryPauseMs, () => this.#reconnect());
         }
       },
     );
@@ -115,28 +106,27 @@ class RunningWatch {
     if (!this.#isClosed) this.#timer = setTimeout(action, pauseMs);
   }
 
-  #refuse(error: RefusedError): void {
+  #reject(error: RejectedError): void {
     this.close();
-    this.#options.onRefused?.(error);
+    this.#options.onRejected?.(error);
   }
 
-  #take({ result, error }: JsonWatchAnswer): void {
+  #onMessage({ result, error }: JsonWatchResponse): void {
     if (this.#isClosed) return;
     if (result === undefined) {
-      // The socket closes after an error, and `#comeBack` finds the reason.
-      if (error?.code === 7)
-        this.#refuse(new RefusedError({ code: 7, message: error.message ?? "" }));
+      // The socket closes after an error, and `#reconnect` finds the reason.
+      if (error?.code === 7) this.#reject(new RejectedError({ code: 7, message: error.message ?? "" }));
       return;
     }
     if (result.canceled) {
-      this.#takeCancelled(result);
+      this.#onCancelled(result);
       return;
     }
     const revision = BigInt(result.header?.revision ?? 0);
     if (result.created) {
       this.#next ??= revision + 1n;
       this.#options.onStart?.(this.#next);
-      if (this.#options.onProgress !== undefined) this.#askForProgress();
+      if (this.#options.onProgress !== undefined) this.#requestProgress();
       return;
     }
     const events = result.events ?? [];
@@ -148,11 +138,11 @@ class RunningWatch {
     this.#options.onEvents(events.map(toEvent));
   }
 
-  #takeCancelled(result: NonNullable<JsonWatchAnswer["result"]>): void {
+  #onCancelled(result: NonNullable<JsonWatchResponse["result"]>): void {
     const compacted = BigInt(result.compact_revision ?? 0);
     if (compacted === 0n) {
       const message = result.cancel_reason ?? "";
-      this.#refuse(new RefusedError({ code: /permission/.test(message) ? 7 : 2, message }));
+      this.#reject(new RejectedError({ code: /permission/.test(message) ? 7 : 2, message }));
       return;
     }
     this.#next = compacted;
@@ -162,18 +152,14 @@ class RunningWatch {
     old?.close();
   }
 
-  #askForProgress(): void {
+  #requestProgress(): void {
     if (this.#socket?.readyState !== WebSocket.OPEN) return;
     this.#socket.send(JSON.stringify({ progress_request: {} }));
-    this.#later(progressPauseMs, () => this.#askForProgress());
+    this.#later(progressPauseMs, () => this.#requestProgress());
   }
 }
 
-function toEvent(event: {
-  readonly type?: "DELETE";
-  readonly kv: JsonEntry;
-  readonly prev_kv?: JsonEntry;
-}): KeyEvent {
+function toEvent(event: { readonly type?: "DELETE"; readonly kv: JsonEntry; readonly prev_kv?: JsonEntry }): KeyEvent {
   return {
     kind: event.type === "DELETE" ? "delete" : "put",
     entry: toEntry(event.kv),

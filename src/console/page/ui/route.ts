@@ -16,7 +16,7 @@ export interface Route {
   readonly target: Target | undefined;
 }
 
-export function addressOf(view: View, target?: Target): string {
+export function formatRoute(view: View, target?: Target): string {
   if (target === undefined) return `#/${view}`;
   return `#/${view}/${target.kind}/${encodeURIComponent(showBytes(target.bytes))}`;
 }
@@ -31,7 +31,7 @@ function parseAddress(hash: string): Route {
   } catch {
     // The URL is truncated or malformed.
   }
-  if (parsed.kind === "mistake") return { view, target: undefined };
+  if (parsed.kind === "invalid") return { view, target: undefined };
   return { view, target: { kind: kind as Target["kind"], bytes: parsed.bytes } };
 }
 
@@ -46,5 +46,5 @@ export function useRoute(): Route {
 }
 
 export function goTo(view: View, target?: Target): void {
-  location.hash = addressOf(view, target);
+  location.hash = formatRoute(view, target);
 }

@@ -1,7 +1,7 @@
-// The small parts that all views share.
+// Small components shared by all views.
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { code, RefusedError, UnreachableError } from "../model/gateway.ts";
+import { code, RejectedError, UnreachableError } from "../model/gateway.ts";
 import { type App, useApp } from "./app.ts";
 
 interface ButtonProps {
@@ -14,13 +14,7 @@ interface ButtonProps {
   readonly isPressed?: boolean;
 }
 
-export function Button({
-  children,
-  onClick,
-  kind = "plain",
-  type = "button",
-  ...rest
-}: ButtonProps) {
+export function Button({ children, onClick, kind = "plain", type = "button", ...rest }: ButtonProps) {
   const { disabled, label, isPressed } = rest;
   return (
     <button
@@ -39,10 +33,10 @@ export function Button({
 
 export function describeError({ t }: App, error: unknown): string {
   if (error instanceof UnreachableError) return t.errorUnreachable;
-  if (!(error instanceof RefusedError)) return String((error as Error)?.message ?? error);
+  if (!(error instanceof RejectedError)) return String((error as Error)?.message ?? error);
   if (error.isVisitorUnknown) return t.errorVisitor;
   if (error.code === code.denied) return t.errorDenied;
-  return t.errorRefused(error.message);
+  return t.errorRejected(error.message);
 }
 
 interface FailureProps {
@@ -116,7 +110,7 @@ interface FieldProps {
   readonly value: string;
   readonly onInput: (value: string) => void;
   readonly hint?: string | undefined;
-  readonly mistake?: string | undefined;
+  readonly error?: string | undefined;
   readonly type?: "text" | "password" | "search";
   readonly placeholder?: string;
   readonly autoComplete?: string;
@@ -124,21 +118,21 @@ interface FieldProps {
   readonly hasFocus?: boolean;
 }
 
-export function Field({ label, value, onInput, hint, mistake, ...rest }: FieldProps) {
+export function Field({ label, value, onInput, hint, error, ...rest }: FieldProps) {
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
   const { type = "text", placeholder, autoComplete = "off", isCode, hasFocus } = rest;
   useEffect(() => {
     if (hasFocus) input.current?.focus();
   }, []);
-  const note = mistake ?? hint;
+  const note = error ?? hint;
   return (
     <div class="field">
       <label for={id}>{label}</label>
       <input
         ref={input}
         id={id}
-        // Preact's types want one literal here.
+        // Preact's types require a single literal here.
         type={type as "text"}
         class={isCode ? "code" : ""}
         value={value}
@@ -146,11 +140,11 @@ export function Field({ label, value, onInput, hint, mistake, ...rest }: FieldPr
         autocomplete={autoComplete}
         spellcheck={false}
         onInput={(event) => onInput(event.currentTarget.value)}
-        aria-invalid={mistake !== undefined}
+        aria-invalid={error !== undefined}
         aria-describedby={note === undefined ? undefined : `${id}-note`}
       />
       {note !== undefined && (
-        <small id={`${id}-note`} class={mistake === undefined ? "" : "bad-text"}>
+        <small id={`${id}-note`} class={error === undefined ? "" : "bad-text"}>
           {note}
         </small>
       )}
@@ -177,12 +171,7 @@ export function Select<Value extends string>(props: SelectProps<Value>) {
   return (
     <div class="field">
       <label for={id}>{label}</label>
-      <select
-        ref={select}
-        id={id}
-        value={value}
-        onChange={(event) => onChange(event.currentTarget.value as Value)}
-      >
+      <select ref={select} id={id} value={value} onChange={(event) => onChange(event.currentTarget.value as Value)}>
         {options.map(([option, text]) => (
           <option key={option} value={option}>
             {text}
@@ -210,12 +199,7 @@ export function Choice<Value extends string>(props: ChoiceProps<Value>) {
       <legend class={isLabelHidden ? "unseen" : ""}>{label}</legend>
       {options.map(([option, text]) => (
         <label key={option} class={option === value ? "chosen" : ""}>
-          <input
-            type="radio"
-            name={name}
-            checked={option === value}
-            onChange={() => onChange(option)}
-          />
+          <input type="radio" name={name} checked={option === value} onChange={() => onChange(option)} />
           {text}
         </label>
       ))}
@@ -232,11 +216,7 @@ interface CheckProps {
 export function Check({ label, isOn, onChange }: CheckProps) {
   return (
     <label class="check">
-      <input
-        type="checkbox"
-        checked={isOn}
-        onChange={(event) => onChange(event.currentTarget.checked)}
-      />
+      <input type="checkbox" checked={isOn} onChange={(event) => onChange(event.currentTarget.checked)} />
       {label}
     </label>
   );
@@ -272,14 +252,7 @@ export function CopyButton({ text, label }: { readonly text: string; readonly la
 
 function CopyIcon() {
   return (
-    <svg
-      width={14}
-      height={14}
-      viewBox="0 0 14 14"
-      fill="none"
-      stroke="currentColor"
-      aria-hidden="true"
-    >
+    <svg width={14} height={14} viewBox="0 0 14 14" fill="none" stroke="currentColor" aria-hidden="true">
       <rect x={4.5} y={4.5} width={8} height={8} rx={1.5} />
       <path d="M9.5 2.5v-1h-8v8h1" />
     </svg>
@@ -297,15 +270,7 @@ async function copyText(text: string): Promise<void> {
   area.remove();
 }
 
-export function ProgressBar({
-  done,
-  total,
-  label,
-}: {
-  done: number;
-  total: number;
-  label: string;
-}) {
+export function ProgressBar({ done, total, label }: { done: number; total: number; label: string }) {
   return (
     <div class="progress">
       <progress value={done} max={Math.max(total, 1)} aria-label={label} />

@@ -1,0 +1,180 @@
+// Tests the script that imports the data of upstream etcd, on machines with unusual settings.
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
+import { startOn } from "../../test/bin/etcdutl/etcdutl.ts";
+import type { FoundHash } from "../../test/bin/etcdutl/filling.ts";
+import { ownCommand } from "../../test/support/own-command.ts";
+import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
+import { requireUpstream } from "../../test/support/upstream.ts";
+import { root } from "./identity.ts";
+
+interface Machine {
+  readonly dataDir: string;
+  readonly walDir: string;
+  /** @param failingMove number of the rename that fails, counted from 1 */
+  run(failingMove?: number): { readonly status: number | null; readonly said: string };
+  /** The commands that changed names, and `sync`, in order. */
+  steps(): readonly string[];
+}
+
+interface Upstream {
+  readonly directory: string;
+  readonly hash: FoundHash;
+}
+
+/** A stopped member with a separate WAL directory. */
+async function upstream(t: TestContext): Promise<Upstream | undefined> {
+  if (requireUpstream(t, "etcd") === undefined) return undefined;
+  const directory = join(await temporaryDirectory(t), "upstream");
+  const [data, wal] = [join(directory, "data"), join(directory, "wal")];
+  const { server, client } = await startOn(t, "upstream", data, ["--wal-dir", wal]);
+  await client.fill(new SeededRandom(21), { keys: 100, leases: [7n] });
+  const hash = await client.hash();
+  await server.stop();
+  return { directory, hash };
+}
+
+function put(path: string, text: string): void {
+  writeFileSync(path, text);
+  chmodSync(path, 0o755);
+}
+
+/** A copy of that member, and the script changed to read the settings from a directory. */
+function machineOf({ directory }: Upstream, place: string, conf: (at: Paths) => string): Machine {
+  const at = { dataDir: join(place, "data"), walDir: join(place, "wal") };
+  cpSync(directory, place, { recursive: true });
+  // Present if the WAL is on its own disk.
+  mkdirSync(join(at.walDir, "lost+found"));
+  const [etcdConf, defaults, bin] = ["etcd.conf", "default", "bin"].map((name) => join(place, name));
+  writeFileSync(etcdConf!, "ETCD_NAME=default\n");
+  writeFileSync(defaults!, conf(at));
+  mkdirSync(bin!);
+  put(join(bin!, "etcdutl"), `#!/bin/sh\nexec "${ownCommand("etcdutl").join('" "')}" "$@"\n`);
+  const counter = join(place, "moves");
+  put(
+    join(bin!, "mv"),
+    `#!/bin/sh\necho >>"${counter}"\n[ "$(wc -l <"${counter}")" != "$FAILING_MOVE" ] && exec "${place}/steps/mv" "$@"\nexit 1\n`,
+  );
+  const steps = join(place, "steps");
+  mkdirSync(steps);
+  for (const name of ["mv", "mkdir", "rm", "rmdir", "sync"]) {
+    put(
+      join(name === "mv" ? steps : bin!, name),
+      `#!/bin/sh\necho ${name} >>"${steps}/taken"\nexec /bin/${name} "$@"\n`,
+    );
+  }
+  const script = join(place, "import-upstream-data");
+  const text = readFileSync(join(root, "packaging/import-upstream-data"), "utf8");
+  put(script, text.replaceAll("/etc/etcd/etcd.conf", etcdConf!).replaceAll("/etc/default/etcd", defaults!));
+  return {
+    ...at,
+    run(failingMove = 0) {
+      const env = { ...process.env, PATH: `${bin}:${process.env.PATH}`, FAILING_MOVE: `${failingMove}` };
+      const { status, stdout, stderr } = spawnSync(script, { encoding: "utf8", env });
+      return { status, said: stdout + stderr };
+    },
+    steps: () => readFileSync(join(steps, "taken"), "utf8").trimEnd().split("\n"),
+  };
+}
+
+type Paths = Pick<Machine, "dataDir" | "walDir">;
+const isKept = (name: string): boolean => /official-\d{4}-\d\d-\d\dT\d{6}Z$/.test(name);
+
+async function assertImported(t: TestContext, { dataDir, walDir }: Machine, hash: FoundHash) {
+  const { client, server } = await startOn(t, "appliance", dataDir, ["--wal-dir", walDir]);
+  assert.deepEqual(await client.hash(), hash);
+  assert.deepEqual(await client.leases(), ["7"]);
+  await server.stop();
+}
+
+test("data and WAL directories are found through flags and variables, and both originals are kept", async (t) => {
+  const theirs = await upstream(t);
+  if (theirs === undefined) return;
+  const place = await temporaryDirectory(t);
+  const settings: readonly ((at: Paths) => string)[] = [
+    ({ dataDir, walDir }) =>
+      `ETCD_DATA_DIR=/nowhere\nETCD_WAL_DIR="${walDir}/"\nDAEMON_ARGS="--name default --data-dir ${dataDir}"\n`,
+    ({ dataDir, walDir }) => `ETCD_DATA_DIR='${dataDir}'\nDAEMON_ARGS='-wal-dir=/nowhere --wal-dir=${walDir}'\n`,
+  ];
+  for (const [n, conf] of settings.entries()) {
+    const machine = machineOf(theirs, join(place, `${n}`), conf);
+    const { status, said } = machine.run();
+    assert.equal(status, 0, said);
+    assert.match(said, /imported; the original is kept at \S+ and \S+, and can be deleted/);
+    const member = readdirSync(machine.dataDir).filter(isKept);
+    const log = readdirSync(machine.walDir).filter(isKept);
+    assert.deepEqual([member[0], member.length], [`member.${log[0]}`, 1]);
+    assert.ok(readdirSync(join(machine.walDir, log[0]!)).some((name) => name.endsWith(".wal")));
+    assert.match(machine.run().said, /contains no upstream etcd data: nothing to do/);
+    await assertImported(t, machine, theirs.hash);
+    assert.ok(readdirSync(machine.walDir).includes("lost+found"));
+  }
+});
+
+test("an import interrupted at any rename is completed by the next start", async (t) => {
+  const theirs = await upstream(t);
+  if (theirs === undefined) return;
+  const place = await temporaryDirectory(t);
+  for (let failing = 1; ; failing++) {
+    const machine = machineOf(
+      theirs,
+      join(place, `${failing}`),
+      ({ dataDir, walDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${walDir}\n`,
+    );
+    const { status, said } = machine.run(failing);
+    if (status === 0) {
+      assert.ok(failing > 4, "the renames of the member, of both WALs and of the new member");
+      break;
+    }
+    if (readdirSync(machine.dataDir).includes("member")) {
+      assert.equal(failing, 1, said);
+      assert.equal(machine.run().status, 0);
+    } else assert.match(machine.run().said, /interrupted before its last step; etcd completes it/);
+    await assertImported(t, machine, theirs.hash);
+  }
+});
+
+test("each step is durable before the next one", async (t) => {
+  const theirs = await upstream(t);
+  if (theirs === undefined) return;
+  const machine = machineOf(
+    theirs,
+    await temporaryDirectory(t),
+    ({ dataDir, walDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${walDir}\n`,
+  );
+  const { status, said } = machine.run();
+  assert.equal(status, 0, said);
+  const steps = machine.steps();
+  const taken = steps.slice(steps.indexOf("mv"));
+  assert.equal(taken.filter((step) => step === "mv").length, 5);
+  for (const [n, step] of taken.entries()) {
+    assert.ok(n % 2 === 0 || step === "sync", taken.join(" "));
+  }
+});
+
+test("data are not changed if the settings are unclear", async (t) => {
+  const theirs = await upstream(t);
+  if (theirs === undefined) return;
+  const place = await temporaryDirectory(t);
+  const cases: readonly (readonly [(at: Paths) => string, RegExp])[] = [
+    [() => `DAEMON_ARGS="--config-file /etc/etcd.yml"\n`, /etcd uses a configuration file/],
+    [() => `DAEMON_ARGS="--data-dir data"\n`, /data is not an absolute path/],
+    [
+      ({ dataDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${dataDir}/member/log\n`,
+      /is inside \S+\/member, which the import renames/,
+    ],
+    [
+      ({ dataDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${dataDir}/nowhere\n`,
+      /cannot import .*, which is unchanged/,
+    ],
+  ];
+  for (const [n, [conf, reason]] of cases.entries()) {
+    const machine = machineOf(theirs, join(place, `${n}`), conf);
+    assert.match(machine.run().said, reason);
+    assert.deepEqual(readdirSync(machine.dataDir), ["member"]);
+  }
+});

@@ -1,0 +1,71 @@
+// Upstream etcd, etcdctl and etcdutl of any version from 3.5 on, built by Go from their published modules into a cache
+// outside the repository. (The packages of 3.4 cannot be required as modules; Debian has 3.4.)
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
+
+/** Program to module, below `go.etcd.io/etcd/`. */
+const programs = { etcd: "server/v3", etcdctl: "etcdctl/v3", etcdutl: "etcdutl/v3" } as const;
+
+/** Concurrent compilers: few enough that a small machine stays usable. */
+const compilersMax = 2;
+
+/** Directory for the Go programs: ETCD_UPSTREAM_CACHE (or ETCD_OFFICIAL_CACHE), or a directory of the user's cache. */
+export function cacheDirectory(): string {
+  const { ETCD_UPSTREAM_CACHE, ETCD_OFFICIAL_CACHE, XDG_CACHE_HOME: cache = join(homedir(), ".cache") } = process.env;
+  return ETCD_UPSTREAM_CACHE ?? ETCD_OFFICIAL_CACHE ?? join(cache, "etcd-appliance", "upstream");
+}
+
+/** The programs of a version (`3.6.16`) are here once they are built. */
+export function upstreamDirectory(version: string): string {
+  return join(cacheDirectory(), version);
+}
+
+/** @throws {Error} With Go's output, if it fails. */
+function go(directory: string, args: readonly string[]): void {
+  const env = { ...process.env, GOFLAGS: "-mod=mod" };
+  const { status, error, stderr } = spawnSync("go", args, { cwd: directory, env, encoding: "utf8" });
+  const command = `go ${args.join(" ")}`;
+  if (error !== undefined) {
+    throw new Error(
+      `Cannot run ${command}: ${error.message}; building upstream etcd requires Go 1.24 or later (https://go.dev/dl) in the PATH`,
+    );
+  }
+  if (status !== 0) {
+    throw new Error(`Cannot build upstream etcd: ${command} exited with ${status}: ${stderr}`);
+  }
+}
+
+/**
+ * Returns the directory with `etcd`, `etcdctl` and `etcdutl` of the version. If needed they are built first, which
+ * takes minutes and some hundred megabytes in Go's own caches.
+ *
+ * @throws {Error} If the version is invalid, Go is missing, or the build fails; the cache is then unchanged.
+ */
+export function buildUpstream(version: string): string {
+  if (!/^3\.([5-9]|\d\d)\.\d+$/.test(version)) {
+    throw new Error(`Cannot build upstream etcd ${version}: expected version 3.5.0 or later, such as 3.6.16`);
+  }
+  const directory = upstreamDirectory(version);
+  if (existsSync(directory)) return directory;
+  console.error(`building upstream etcd ${version} into ${directory} ...`);
+  mkdirSync(cacheDirectory(), { recursive: true });
+  const work = mkdtempSync(join(cacheDirectory(), `building-${version}-`));
+  try {
+    // `go install <package>@<version>` rejects modules with `replace`, as etcd's are; as dependencies they are
+    // accepted.
+    writeFileSync(join(work, "go.mod"), "module official\n");
+    for (const module of Object.values(programs)) {
+      go(work, ["get", `go.etcd.io/etcd/${module}@v${version}`]);
+    }
+    for (const [program, module] of Object.entries(programs)) {
+      const target = ["-o", join("built", program), `go.etcd.io/etcd/${module}`];
+      go(work, ["build", "-p", String(compilersMax), ...target]);
+    }
+    renameSync(join(work, "built"), directory);
+  } finally {
+    rmSync(work, { recursive: true, force: true });
+  }
+  return directory;
+}

@@ -1,0 +1,34 @@
+// Limits of recorded changes and of copies.
+
+/** Size at which a new change file is started. */
+export const changeFileBytesMax = 64 << 20;
+/** A frame holds one watch response. No server sends a larger one. */
+export const frameBytesMax = 1 << 30;
+export const readBlockBytes = 1 << 20;
+/** How long recorded changes may stay unsynced. Lost changes can be fetched again. */
+export const syncEveryMs = 1_000;
+/** Interval between progress requests. Bounds how recent a time `restore --at` can reach. */
+export const progressEveryMs = 5_000;
+/** Timeout for a server that sends nothing. */
+export const silenceMsMax = 30_000;
+/** Pauses between attempts to reach a server. */
+export const retryMs = { first: 500, most: 30_000 } as const;
+/** Maximum number of leases tracked as having a recorded TTL. */
+export const knownLeasesMax = 1_000_000;
+/** Maximum number of concurrent lease TTL requests. */
+export const leaseRequestsMax = 100;
+
+// Limits of remote copies.
+
+/** Larger files are uploaded in parts of this size, each retried separately. S3 allows 10,000 parts. */
+export const partBytes = 16 << 20;
+export const attemptsMax = 5;
+export const copyRetryMs = { first: 500, most: 10_000 } as const;
+/** Idle timeout of a connection. */
+export const idleMsMax = 60_000;
+/** Maximum size of a response, except for file downloads. */
+export const responseBytesMax = 16 << 20;
+/** How often a growing file of changes is copied again. */
+export const copyChangesEveryMs = 60_000;
+/** Timeout of the copy command, per file. */
+export const commandMsMax = 6 * 60 * 60 * 1_000;

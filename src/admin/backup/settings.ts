@@ -1,0 +1,59 @@
+import { isAbsolute, join } from "node:path";
+import { invalidArgument } from "../error.ts";
+import type { Retention } from "./backup-directory.ts";
+import type { CopySettings } from "./copies.ts";
+
+/** The directory of etcd-backup.service. */
+export const backupDirectoryDefault = "/var/lib/etcd-backup/default";
+
+/** Defaults of the `copy-*` settings that have one. */
+export const copyDefaults = { "copy-region": "us-east-1", "copy-style": "path" } as const;
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+export const backupVariablePrefix = "ETCD_BACKUP_";
+
+export function backupVariable(flagName: string): string {
+  return backupVariablePrefix + flagName.toUpperCase().replaceAll("-", "_");
+}
+
+export interface BackupSettings {
+  readonly directory: string;
+  readonly retention: Retention;
+  /** Undefined: no metrics. */
+  readonly metricsFile: string | undefined;
+  /** Whether changes between the backups are recorded. */
+  readonly isContinuous: boolean;
+  /** Undefined: no copies elsewhere. */
+  readonly copies: CopySettings | undefined;
+}
+
+/**
+ * @param settingOf - returns the value of a setting, by the name of its flag
+ * @param env - provides `CREDENTIALS_DIRECTORY` and `AWS_PROFILE`
+ * @returns undefined if no copies are configured
+ * @throws {AdminError}
+ */
+export function parseCopySettings(settingOf: (name: string) => string, env: Environment): CopySettings | undefined {
+  const to = settingOf("copy-to");
+  if (to === "") return undefined;
+  const style = settingOf("copy-style");
+  if (style !== "path" && style !== "virtual-host") {
+    throw invalidArgument(`--copy-style must be path or virtual-host: ${JSON.stringify(style)}`);
+  }
+  const isBucket = /^https?:\/\/[^/?#]+\/[^/?#]+[^?#]*$/.test(to) && URL.canParse(to);
+  if (!isBucket && !isAbsolute(to)) {
+    throw invalidArgument(
+      `--copy-to must be https://HOST/BUCKET/PREFIX or the absolute path of a command: ${JSON.stringify(to)}`,
+    );
+  }
+  const systemdCredential = env.CREDENTIALS_DIRECTORY ? join(env.CREDENTIALS_DIRECTORY, "backup-copy") : "";
+  return {
+    to,
+    region: settingOf("copy-region"),
+    isVirtualHost: style === "virtual-host",
+    caFile: settingOf("copy-cacert"),
+    credentialsFile: settingOf("copy-credentials") || systemdCredential,
+    profile: env.AWS_PROFILE || undefined,
+  };
+}

@@ -1,0 +1,56 @@
+// Checks settings by running `etcd --check-config=json`, with the etcd that is installed with this etcdctl.
+
+import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { Finding } from "../platform/base/index.ts";
+import { AdminError } from "./error.ts";
+import type { Environment } from "./run-child.ts";
+
+export interface CheckResult {
+  readonly startable: boolean;
+  readonly findings: readonly Finding[];
+}
+
+/** The output is a few lines. Anything beyond this limit is dropped. */
+const outputBytesMax = 1024 * 1024;
+
+/**
+ * @param args - In addition to --check-config; none for the settings of the service.
+ * @throws {AdminError} if etcd cannot be run
+ */
+export async function checkConf(args: readonly string[], env: Environment): Promise<CheckResult> {
+  const [program, ...before] = etcdProgram();
+  const child = spawn(program, [...before, "--check-config=json", ...args], {
+    env: Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith("ETCD_"))),
+    stdio: ["ignore", "pipe", "pipe"],
+  });
+  const [stdout, stderr] = [child.stdout, child.stderr].map((stream) => {
+    let text = "";
+    stream.setEncoding("utf8").on("data", (piece: string) => {
+      if (text.length < outputBytesMax) text += piece;
+    });
+    return () => text;
+  }) as [() => string, () => string];
+  await new Promise<void>((resolve, reject) => {
+    child.once("error", (error) => reject(checkFailure(error.message)));
+    child.once("close", () => resolve());
+  });
+  try {
+    return JSON.parse(stdout()) as CheckResult;
+  } catch {
+    throw checkFailure(stderr().trim() || "it printed nothing");
+  }
+}
+
+function checkFailure(reason: string): AdminError {
+  const advice = "; use --skip-check to skip the check";
+  return new AdminError(`cannot run etcd --check-config: ${reason}${advice}`);
+}
+
+/** Next to this program, built or as source; otherwise from the PATH. */
+function etcdProgram(): [string, ...string[]] {
+  const directory = dirname(process.argv[1] ?? "");
+  const file = ["etcd.js", "etcd.ts"].map((name) => join(directory, name)).find(existsSync);
+  return file === undefined ? ["etcd"] : [process.execPath, file];
+}

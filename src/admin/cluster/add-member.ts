@@ -1,0 +1,127 @@
+// Adds a member as a learner, and promotes it once it has caught up. Each step is idempotent.
+
+import { setTimeout as pause } from "node:timers/promises";
+import { ClientError, formatUpstreamError } from "../../client/light/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { recordChange } from "../durable-changes.ts";
+import { AdminError } from "../error.ts";
+import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
+import { pollUntil } from "./poll.ts";
+import type { Step } from "./steps.ts";
+
+const { MemberAdd, MemberPromote, MemberRemove, MemberUpdate } = services["etcdserverpb.Cluster"];
+
+const retryIntervalMs = 300;
+/** The learner has not started, or not caught up; or the cluster is changing. */
+const retryableError =
+  /in sync with leader|unhealthy cluster|not enough started|timed out|no leader|leader changed|stopped|connect|deadline|transport|EOF/i;
+
+/** @returns the member ID, whether the member is new or was already added */
+export async function addLearner(access: ClusterAccess, peerUrl: string): Promise<bigint> {
+  const listed = await findByPeerUrl(access, peerUrl);
+  if (listed !== undefined) return listed.id;
+  const request = etcdserverpb.MemberAddRequest.create({ peerUrls: [peerUrl], isLearner: true });
+  try {
+    const { member } = await access.change(MemberAdd, request);
+    return member!.id;
+  } catch (error) {
+    // The response to the first attempt may have been lost.
+    const added = await findByPeerUrl(access, peerUrl);
+    if (added !== undefined) return added.id;
+    throw error;
+  }
+}
+
+export async function findByPeerUrl(access: ClusterAccess, peerUrl: string): Promise<MemberReport | undefined> {
+  return (await access.members()).find(({ peerUrls }) => peerUrls.includes(peerUrl));
+}
+
+/** Updates the member's peer URLs in the cluster. @throws {AdminError} */
+export async function recordPeerUrls(
+  access: ClusterAccess,
+  { id }: Pick<MemberReport, "id">,
+  peerUrls: readonly string[],
+): Promise<void> {
+  const request = etcdserverpb.MemberUpdateRequest.create({ id, peerUrls });
+  await access.change(MemberUpdate, request);
+}
+
+/** A running member responds to status requests before the cluster lists its name and client URLs. */
+export function hasStarted({ clientUrls, status }: MemberReport): boolean {
+  return clientUrls.length > 0 || status !== undefined;
+}
+
+/** Waits until the learner has started and caught up, then promotes it. @throws {AdminError} */
+export async function promoteLearner(access: ClusterAccess, id: bigint, timeoutMs: number): Promise<undefined> {
+  const deadlineMs = performance.now() + timeoutMs;
+  // It can catch up before it is listed as started. A repeated command would then mistake a voter for a new member, and
+  // set its data aside.
+  await pollUntil({
+    what: "the new member to start",
+    timeoutMs,
+    async poll() {
+      const member = (await access.members()).find((listed) => listed.id === id);
+      return member === undefined || member.clientUrls.length > 0 ? true : undefined;
+    },
+  });
+  const request = etcdserverpb.MemberPromoteRequest.create({ id });
+  for (;;) {
+    try {
+      await access.call(MemberPromote, request);
+      recordChange(`member ${id.toString(16)} votes`);
+      return;
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+      const text = formatUpstreamError(error);
+      if (!retryableError.test(text)) {
+        if (/can only promote a learner/.test(text)) return;
+        throw new AdminError(text, { cause: error });
+      }
+      if (performance.now() > deadlineMs) {
+        const seconds = Math.round(timeoutMs / 1_000);
+        throw new AdminError(`it did not catch up within ${seconds} s: ${text}`);
+      }
+    }
+    await pause(retryIntervalMs);
+  }
+}
+
+export interface NewMember {
+  readonly name: string;
+  readonly address: string;
+  readonly peerUrl: string;
+  /** Instructions for the operator to follow on the new machine. */
+  readonly advice: readonly string[];
+}
+
+/** The step that adds and promotes a learner while the operator sets up its machine. */
+export function addMemberStep(
+  access: ClusterAccess,
+  { name, address, peerUrl, advice }: NewMember,
+  waitMs: number,
+): Step {
+  return {
+    text: `add ${name} (${address}) as a learner, and promote it when it has caught up`,
+    async run(reporter) {
+      const id = await addLearner(access, peerUrl);
+      const isStarted = (await findByPeerUrl(access, peerUrl))?.status !== undefined;
+      if (!isStarted) for (const line of advice) reporter.info(line);
+      await promoteLearner(access, id, waitMs);
+      await access.waitUntilHealthy(waitMs);
+      return `${name} is a voting member`;
+    },
+    undo: () => removeUnstarted(access, peerUrl, name),
+  };
+}
+
+/** Removes a learner that never started. One that has started is harmless and is kept for the next run. */
+export async function removeUnstarted(
+  access: ClusterAccess,
+  peerUrl: string,
+  name: string,
+): Promise<string | undefined> {
+  const member = await findByPeerUrl(access, peerUrl);
+  if (member === undefined || !member.isLearner || hasStarted(member)) return undefined;
+  await access.change(MemberRemove, etcdserverpb.MemberRemoveRequest.create({ id: member.id }));
+  return `${name} never started, and was removed from the cluster`;
+}

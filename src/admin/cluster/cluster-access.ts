@@ -1,0 +1,312 @@
+// The cluster as seen from this machine: its members, their reachable endpoints and their status.
+
+import { ClientError, formatUpstreamError, type UnaryCaller } from "../../client/light/index.ts";
+import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
+import { type ConnectOptions, withEndpoint } from "../connection.ts";
+import { recordChange } from "../durable-changes.ts";
+import { AdminError } from "../error.ts";
+import { fetchPage } from "../fetch-page.ts";
+import { readMetrics } from "../server-metrics.ts";
+import { pollUntil } from "./poll.ts";
+
+const { MemberList } = services["etcdserverpb.Cluster"];
+const { Alarm, HashKV, MoveLeader, Status } = services["etcdserverpb.Maintenance"];
+
+/** Transient errors: an election, or members connected for less than five seconds. */
+const transientError =
+  /unhealthy cluster|not enough started members|leader changed|timed out|no leader|stopped|leadership/;
+/** A member within this many entries of the leader counts as caught up. Under load the lag is never zero. */
+const entriesBehindMax = 500;
+
+export interface MemberReport {
+  readonly id: bigint;
+  readonly name: string;
+  /** "m1 (10.0.0.1)" */
+  readonly shown: string;
+  /** The host of the member's client URL or, before it has started, of its peer URL. */
+  readonly host: string;
+  readonly peerUrls: readonly string[];
+  readonly clientUrls: readonly string[];
+  readonly isLearner: boolean;
+  /** The endpoint that responded; undefined if none did. */
+  readonly endpoint: string | undefined;
+  readonly status: etcdserverpb.StatusResponse | undefined;
+  /** Why there is no status. */
+  readonly failure: string | undefined;
+}
+
+export interface ProcessInfo {
+  /** Differs after each restart. */
+  readonly startedAtSeconds: number;
+  readonly isAppliance: boolean;
+}
+
+export class ClusterAccess {
+  readonly #connect: ConnectOptions;
+  /** Endpoints from the command line come first: advertised ones may be on other networks. */
+  readonly #endpoints: Set<string>;
+
+  constructor(connect: ConnectOptions) {
+    const { clientOptions } = connect;
+    // Members that are down are expected here, and need no log lines.
+    const quiet = { whenUnreachable: "fail", onFailedAttempt: () => {} } as const;
+    this.#connect = { ...connect, clientOptions: { ...clientOptions, ...quiet } };
+    this.#endpoints = new Set(clientOptions.endpoints);
+  }
+
+  get endpoints(): readonly string[] {
+    return [...this.#endpoints];
+  }
+
+  /**
+   * Tries each endpoint in turn until one responds.
+   * @throws {ClientError} the last error, preferring one from a server that was reached
+   */
+  async call<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Response> {
+    let last: ClientError | undefined;
+    for (const endpoint of this.#endpoints) {
+      try {
+        return await this.callAt(endpoint, method, request);
+      } catch (error) {
+        if (!(error instanceof ClientError && error.isTransient)) throw error;
+        if (last?.endpoint === undefined || error.endpoint !== undefined) last = error;
+      }
+    }
+    throw last;
+  }
+
+  callAt<Request, Response>(
+    endpoint: string,
+    method: MethodDescriptor<Request, Response>,
+    request: Request,
+  ): Promise<Response> {
+    const work = (caller: UnaryCaller) => caller.unary(method, request, this.#connect.options);
+    return withEndpoint(this.#connect, endpoint, work);
+  }
+
+  /** Like `call`, but retries transient errors. @throws {AdminError} */
+  async change<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Response> {
+    const outcome = await pollUntil({
+      what: "the cluster to accept the change",
+      timeoutMs: 30_000,
+      poll: async () => {
+        try {
+          const response = await this.call(method, request);
+          recordChange(`the cluster accepted ${method.name} ${formatRequest(request)}`);
+          return { response };
+        } catch (error) {
+          if (!(error instanceof ClientError)) throw error;
+          if (error.isTransient || transientError.test(error.message)) throw error;
+          return { rejection: error };
+        }
+      },
+    });
+    if (outcome.response !== undefined) return outcome.response;
+    throw new AdminError(formatUpstreamError(outcome.rejection!));
+  }
+
+  /** @param linearizable - false also works without a quorum. @throws {AdminError} if no endpoint responds */
+  async members(linearizable = true): Promise<readonly MemberReport[]> {
+    const request = etcdserverpb.MemberListRequest.create({ linearizable });
+    const list = await this.call(MemberList, request).catch((error: unknown) => {
+      if (!(error instanceof ClientError)) throw error;
+      const text = `cannot get the members from ${this.endpoints.join(", ")}: ${formatUpstreamError(error)}`;
+      throw new AdminError(text, { kind: "unreachable", cause: error });
+    });
+    const given = await Promise.all(this.endpoints.map((endpoint) => this.#getStatus(endpoint)));
+    const byId = new Map(
+      given.flatMap((seen) => (seen.status === undefined ? [] : [[seen.status.header!.memberId, seen] as const])),
+    );
+    return Promise.all(
+      list.members.map(async (member): Promise<MemberReport> => {
+        const seen = byId.get(member.id) ?? (await this.#find(member));
+        if (seen.endpoint !== undefined) this.#endpoints.add(seen.endpoint);
+        return { ...member, ...seen, ...describeMember(member) };
+      }),
+    );
+  }
+
+  /** A member may advertise an address that leads elsewhere from here, such as localhost. */
+  async #find({ id, clientUrls }: etcdserverpb.Member): Promise<Seen> {
+    let failure = clientUrls.length === 0 ? "it has not started yet" : "it does not respond";
+    for (const url of clientUrls) {
+      const seen = await this.#getStatus(url);
+      if (seen.status?.header?.memberId === id) return seen;
+      failure = seen.failure ?? `another server responds at ${url}`;
+    }
+    return { endpoint: undefined, status: undefined, failure };
+  }
+
+  /** Waits until the member responds at `endpoint`. @throws {AdminError} */
+  waitForEndpoint(endpoint: string, { id, shown }: MemberReport, timeoutMs: number): Promise<true> {
+    return pollUntil({
+      what: `${shown} to respond at ${endpoint}`,
+      timeoutMs,
+      poll: async () => {
+        const { failure, status } = await this.#getStatus(endpoint);
+        if (status === undefined) throw new Error(failure);
+        if (status.header!.memberId !== id) throw new Error("another member responds");
+        this.#endpoints.add(endpoint);
+        return true as const;
+      },
+    });
+  }
+
+  async #getStatus(endpoint: string): Promise<Seen> {
+    try {
+      const request = etcdserverpb.StatusRequest.create();
+      const status = await this.callAt(endpoint, Status, request);
+      return { endpoint, status, failure: undefined };
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+      return { endpoint: undefined, status: undefined, failure: formatUpstreamError(error) };
+    }
+  }
+
+  /** @throws {Error} if the member does not report these facts */
+  async getProcessInfo({ endpoint, shown }: Pick<MemberReport, "endpoint" | "shown">): Promise<ProcessInfo> {
+    if (endpoint === undefined) throw new Error(`${shown} does not respond`);
+    const metrics = await readMetrics(...this.#http(endpoint));
+    const startedAtSeconds = metrics.get("process_start_time_seconds");
+    if (startedAtSeconds === undefined) throw new Error(`${shown} has no start time at /metrics`);
+    return { startedAtSeconds, isAppliance: metrics.has("nodejs_eventloop_utilization") };
+  }
+
+  /** The version that all members have in common, `3.7.0`. @throws {Error} */
+  async clusterVersion(endpoint: string): Promise<string> {
+    const [options, timeoutMs] = this.#http(endpoint);
+    const { text } = await fetchPage(options, { path: "/version", timeoutMs });
+    return (JSON.parse(text) as { etcdcluster: string }).etcdcluster;
+  }
+
+  /** Metrics of the member by name, with their labels. @throws {Error} */
+  getMetrics(endpoint: string): ReturnType<typeof readMetrics> {
+    return readMetrics(...this.#http(endpoint));
+  }
+
+  #http(endpoint: string): Parameters<typeof readMetrics> {
+    const { clientOptions, options } = this.#connect;
+    return [{ ...clientOptions, endpoints: [endpoint] }, options.timeoutMs || 5_000];
+  }
+
+  /** Reasons why changing the cluster is unsafe, one line each; empty if it is healthy. */
+  async findProblems(members: readonly MemberReport[]): Promise<string[]> {
+    const silent = members.filter(({ status }) => status === undefined);
+    if (silent.length > 0) return silent.map(({ shown, failure }) => `${shown}: ${failure}`);
+    const leader = findLeader(members);
+    if (leader === undefined) return ["the members do not agree on a leader"];
+    // This request also appends a log entry. Upstream 3.6, started from a snapshot, reports nothing as applied until it
+    // applies one.
+    const request = etcdserverpb.AlarmRequest.create({ action: etcdserverpb.AlarmAction.GET });
+    const { alarms } = await this.call(Alarm, request);
+    const corrupt = alarms.filter(({ alarm }) => alarm === etcdserverpb.AlarmType.CORRUPT);
+    if (corrupt.length > 0) return ["there is a CORRUPT alarm: see etcdctl doctor"];
+    const target = leader.status!.raftAppliedIndex;
+    return members
+      .map(({ shown, status }) => ({ shown, behind: target - status!.raftAppliedIndex }))
+      .filter(({ behind }) => behind > entriesBehindMax)
+      .map(({ shown, behind }) => `${shown} is ${behind} log entries behind`);
+  }
+
+  /**
+   * Waits until all members are healthy and caught up.
+   * @param except - Members that need not be healthy.
+   * @throws {AdminError} on timeout, with the remaining problems
+   */
+  async waitUntilHealthy(
+    timeoutMs: number,
+    except: (member: MemberReport) => boolean = () => false,
+  ): Promise<readonly MemberReport[]> {
+    return pollUntil({
+      what: "all members to be healthy and caught up",
+      timeoutMs,
+      poll: async () => {
+        const members = await this.members();
+        const problems = await this.findProblems(members.filter((member) => !except(member)));
+        if (problems.length > 0) throw new Error(problems.join("; "));
+        return members;
+      },
+    });
+  }
+
+  /** Waits until the start time of the member's process differs from `startedAtSeconds`. @throws {AdminError} */
+  waitForRestart(member: MemberReport, startedAtSeconds: number, timeoutMs: number): Promise<ProcessInfo> {
+    return pollUntil({
+      what: `${member.shown} to come back`,
+      timeoutMs,
+      poll: async () => {
+        const facts = await this.getProcessInfo(member);
+        return facts.startedAtSeconds === startedAtSeconds ? undefined : facts;
+      },
+    });
+  }
+
+  /** Transfers leadership to another voter. @returns the new leader */
+  async transferLeadership(from: MemberReport, members: readonly MemberReport[]): Promise<MemberReport> {
+    const others = members.filter(({ id, isLearner }) => id !== from.id && !isLearner);
+    const [to] = others.toSorted((a, b) => appliedOf(b) - appliedOf(a));
+    if (to === undefined) throw new AdminError("there is no other voter");
+    return pollUntil({
+      what: `leadership to move away from ${from.shown}`,
+      timeoutMs: 30_000,
+      poll: async () => {
+        const present = await this.members();
+        const leader = findLeader(present);
+        if (leader !== undefined && leader.id !== from.id) return leader;
+        const request = etcdserverpb.MoveLeaderRequest.create({ targetId: to.id });
+        await this.callAt(from.endpoint!, MoveLeader, request);
+        return undefined;
+      },
+    });
+  }
+
+  /** Compares two members at one revision. @throws {AdminError} if their data differ */
+  async compareHashes(one: MemberReport, other: MemberReport): Promise<number> {
+    const revisionOf = ({ status }: MemberReport) => status!.header!.revision;
+    const revision = Math.min(revisionOf(one), revisionOf(other));
+    const request = etcdserverpb.HashKVRequest.create({ revision: BigInt(revision) });
+    const hashes = await pollUntil({
+      what: `${one.shown} and ${other.shown} to report their hashes`,
+      timeoutMs: 60_000,
+      poll: async () => {
+        const [a, b] = await Promise.all([one, other].map(({ endpoint }) => this.callAt(endpoint!, HashKV, request)));
+        // A compaction is under way: it changes the hash.
+        return a!.compactRevision === b!.compactRevision ? [a!.hash, b!.hash] : undefined;
+      },
+    });
+    if (hashes[0] === hashes[1]) return revision;
+    const text = `${one.shown} and ${other.shown} have different data at revision ${revision}`;
+    throw new AdminError(`${text}: see etcdctl doctor`);
+  }
+}
+
+function formatRequest(request: unknown): string {
+  return JSON.stringify(request, (_, value: unknown) => (typeof value === "bigint" ? value.toString(16) : value));
+}
+
+type Seen = Pick<MemberReport, "endpoint" | "status" | "failure">;
+
+const appliedOf = ({ status }: MemberReport) => status?.raftAppliedIndex ?? 0;
+
+/** Undefined unless all responding members agree on the leader. */
+export function findLeader(members: readonly MemberReport[]): MemberReport | undefined {
+  const ids = new Set(members.flatMap(({ status }) => (status ? [status.leader] : [])));
+  return ids.size === 1 ? members.find(({ id }) => ids.has(id)) : undefined;
+}
+
+/** How messages name a member. */
+export function describeMember({
+  clientUrls,
+  id,
+  name: given,
+  peerUrls,
+}: Pick<MemberReport, "clientUrls" | "id" | "name" | "peerUrls">): Pick<MemberReport, "host" | "name" | "shown"> {
+  const host = hostOf(clientUrls[0] ?? peerUrls[0]!);
+  const name = given || id.toString(16);
+  return { host, name, shown: `${name} (${host})` };
+}
+
+/** Without the brackets of IPv6. */
+function hostOf(url: string): string {
+  return new URL(url.replace(/^[a-z]+:/, "http:")).hostname.replace(/^\[|\]$/g, "");
+}

@@ -1,0 +1,237 @@
+// etcdctl cluster grow: adds machines to a running cluster, with one file for each of them.
+
+import { createSocket } from "node:dgram";
+import { isIP } from "node:net";
+import { certificateDirectory } from "../certs/host-settings.ts";
+import { AdminError, invalidArgument } from "../error.ts";
+import type { Host, Ports } from "../init/plan.ts";
+import { checkPorts } from "../init/validate.ts";
+import { addMemberStep, recordPeerUrls } from "./add-member.ts";
+import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
+import { formatPeerUrl, type JoinFile, urlAt } from "./join-file.ts";
+import {
+  addressSettings,
+  changeSettings,
+  findLocalMember,
+  type Own,
+  parsePort,
+  writeSettings,
+} from "./local-member.ts";
+import { filesStep, toNewMember } from "./machine-files.ts";
+import type { JoinFileOptions } from "./options.ts";
+import { createRestarter, type RestarterOptions } from "./restarter.ts";
+import type { Step, Task } from "./steps.ts";
+
+const initialCheckMs = 15_000;
+const loopbackHosts: ReadonlySet<string> = new Set(["localhost", "127.0.0.1", "::1"]);
+
+interface GrowOptions extends JoinFileOptions, RestarterOptions {
+  /** The machines to add. */
+  readonly hosts: readonly Host[];
+  /** The ports and the data directory of the new members. */
+  readonly ports: Ports;
+  readonly dataDir: string;
+  /** The new address of this machine's member if it listens only on loopback; empty to detect it. */
+  readonly address: string;
+}
+
+/** @throws {AdminError} */
+export async function planGrow(access: ClusterAccess, options: GrowOptions): Promise<Task> {
+  const { hosts } = options;
+  // An interrupted run may have added a machine that is not set up yet.
+  const isAwaited = ({ clientUrls, host, isLearner }: MemberReport) =>
+    isLearner && clientUrls.length === 0 && hosts.some(({ address }) => address === host);
+  const listed = await access.waitUntilHealthy(initialCheckMs, isAwaited);
+  const members = listed.filter((member) => !isAwaited(member));
+  const own = await findLocalMember(options.settingsFile, members);
+  const grown = await plannedCluster(options, { members, own });
+  const { files } = grown;
+  return {
+    title: `Grow the cluster of ${names(members)} by ${names(hosts)}`,
+    notes: growNotes(grown),
+    steps: [
+      ...(own === undefined ? [] : [ownSettingsStep(options, access, { grown, own })]),
+      filesStep(options, files, own !== undefined),
+      ...(own !== undefined && grown.ownAddress !== undefined
+        ? [await reachableStep(options, access, { grown, own })]
+        : []),
+      ...files.map((file) => addMemberStep(access, toNewMember(options, file), options.waitMs)),
+    ],
+  };
+}
+
+const names = (all: readonly { readonly name: string }[]) => all.map(({ name }) => name).join(", ");
+
+interface OwnGrown {
+  readonly grown: Grown;
+  readonly own: Own;
+}
+
+interface Grown {
+  readonly isSecure: boolean;
+  /** The current members, except learners that an interrupted run added and that have not started. */
+  readonly members: readonly MemberReport[];
+  readonly own: Own | undefined;
+  /** The new address of this machine's member, if its peer URL is on loopback. */
+  readonly ownAddress: string | undefined;
+  readonly files: readonly JoinFile[];
+  readonly initialCluster: string;
+}
+
+async function plannedCluster(
+  { address: givenAddress, dataDir, hosts, ports }: GrowOptions,
+  { members, own }: Pick<Grown, "members" | "own">,
+): Promise<Grown> {
+  const isSecure = members.every(({ peerUrls }) => peerUrls[0]!.startsWith("https:"));
+  checkPorts(ports);
+  const hidden = members.find(
+    ({ peerUrls }) => loopbackHosts.has(new URL(peerUrls[0]!).hostname) && !areAllLocal(hosts),
+  );
+  if (hidden !== undefined && (members.length > 1 || own === undefined)) {
+    const text = `${hidden.name} has the peer address ${hidden.peerUrls[0]}, which other machines cannot reach`;
+    throw new AdminError(`${text}: run this command on its machine`);
+  }
+  const ownAddress = hidden && (givenAddress || (await sourceAddress(hosts[0]!.address)));
+  const urlsOf = (member: MemberReport) =>
+    member === hidden ? [urlAt(ownAddress!, parsePort(member.peerUrls[0]!), isSecure)] : member.peerUrls;
+  const peerUrls = members.flatMap(urlsOf);
+  const files = hosts.map(
+    ({ name, address }): JoinFile => ({
+      format: 1,
+      name,
+      address,
+      dataDir,
+      ports,
+      isSecure,
+      peerUrls,
+      certificates: {},
+      replacesData: false,
+    }),
+  );
+  for (const file of files) checkNameIsFree(file, members, formatPeerUrl(file));
+  const initialCluster = [
+    ...members.flatMap((member) => urlsOf(member).map((peerUrl) => `${member.name}=${peerUrl}`)),
+    ...files
+      .filter(({ name }) => !members.some((member) => member.name === name))
+      .map((file) => `${file.name}=${formatPeerUrl(file)}`),
+  ].join(",");
+  return { isSecure, members, own, ownAddress, files, initialCluster };
+}
+
+function areAllLocal(hosts: readonly Host[]): boolean {
+  return hosts.every(({ address }) => loopbackHosts.has(address));
+}
+
+/** Rejects a name that is in use. A member with the same peer URL was added by an earlier run, and is accepted. */
+function checkNameIsFree({ name }: JoinFile, members: readonly MemberReport[], peerUrl: string): void {
+  const taken = members.find((member) => member.name === name);
+  if (taken === undefined || taken.peerUrls.includes(peerUrl)) return;
+  const text = `${name} is already a member, at ${taken.peerUrls.join(", ")}`;
+  throw new AdminError(`${text}: to replace it, run etcdctl init --replace ${name} on the machine`);
+}
+
+/** The local address that this machine uses to reach `host`. No packet is sent. */
+function sourceAddress(host: string): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const socket = createSocket(isIP(host) === 6 ? "udp6" : "udp4");
+    const fail = ({ message }: Error) => {
+      socket.close();
+      const text = `cannot find the address of this machine for ${host}: ${message}`;
+      reject(invalidArgument(`${text}; specify it with --address`));
+    };
+    socket.once("error", fail);
+    socket.connect(1, host, () => {
+      const { address } = socket.address();
+      socket.close();
+      resolve(address);
+    });
+  });
+}
+
+function growNotes({ initialCluster, members, own, ownAddress }: Grown): string[] {
+  const others = members.filter(({ name }) => name !== own?.member.name);
+  const settings = `ETCD_INITIAL_CLUSTER=${initialCluster} ETCD_INITIAL_CLUSTER_STATE=existing`;
+  return [
+    ...(ownAddress === undefined ? [] : ["writes are blocked while this machine's member restarts"]),
+    ...(others.length === 0
+      ? []
+      : [`set in the settings of ${names(others)}, in case one loses its data: ${settings}`]),
+  ];
+}
+
+/**
+ * Writes the new member list to the local member's settings, so that it does not bootstrap a new cluster after
+ * losing its data.
+ */
+function ownSettingsStep(
+  { settingsFile: file }: GrowOptions,
+  access: ClusterAccess,
+  { grown, own: { member } }: OwnGrown,
+): Step {
+  let before: string | undefined;
+  return {
+    text: `write the new member list to ${file}, the settings of ${member.name}`,
+    async run() {
+      before = await changeSettings(file, ownSettings(grown, member, file));
+      return undefined;
+    },
+    async undo() {
+      if (before === undefined || (await hasGrown(access, grown))) return;
+      await writeSettings(file, before);
+      return `restored ${file}`;
+    },
+  };
+}
+
+/**
+ * Whether a new member has joined. If so, address changes must not be rolled back: the members need them to reach each
+ * other.
+ */
+async function hasGrown(access: ClusterAccess, { files }: Grown): Promise<boolean> {
+  const members = await access.members();
+  return members.some(({ name }) => files.some((file) => file.name === name));
+}
+
+function ownSettings(
+  { initialCluster, isSecure, ownAddress }: Grown,
+  { clientUrls, name, peerUrls }: MemberReport,
+  file: string,
+): ReadonlyMap<string, string> {
+  const changed = new Map([
+    ["ETCD_INITIAL_CLUSTER", initialCluster],
+    ["ETCD_INITIAL_CLUSTER_STATE", "existing"],
+  ]);
+  if (ownAddress === undefined) return changed;
+  const ports = { client: parsePort(clientUrls[0]!), peer: parsePort(peerUrls[0]!) };
+  const certificates = isSecure ? certificateDirectory(file) : undefined;
+  const place = { name, address: ownAddress, dataDir: "", ports, certificates };
+  return addressSettings({ kind: "join", ...place, learner: false, add: false }, initialCluster);
+}
+
+/** Restarts a member that listened on localhost on a reachable address, and updates its peer URL in the cluster. */
+async function reachableStep(
+  options: GrowOptions,
+  access: ClusterAccess,
+  { grown, own: { member } }: OwnGrown,
+): Promise<Step> {
+  const { isSecure, ownAddress } = grown;
+  const restarter = await createRestarter(options);
+  const [peerUrl, clientUrl] = [member.peerUrls[0]!, member.clientUrls[0]!].map((former) =>
+    urlAt(ownAddress!, parsePort(former), isSecure),
+  ) as [string, string];
+  return {
+    text: `restart ${member.name} to listen on ${ownAddress}`,
+    async run(reporter) {
+      await restarter.restart(member, reporter);
+      await access.waitForEndpoint(clientUrl, member, options.waitMs);
+      await recordPeerUrls(access, member, [peerUrl]);
+      return `its peer URL is ${peerUrl}`;
+    },
+    /** The previous settings are restored after this, and take effect at the member's next start. */
+    async undo() {
+      if (await hasGrown(access, grown)) return;
+      await recordPeerUrls(access, member, member.peerUrls);
+      return `${member.name} is a member at ${member.peerUrls.join(", ")} again`;
+    },
+  };
+}

@@ -1,0 +1,36 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { ClientError, formatUpstreamError, Status as StatusCode } from "../../client/light/index.ts";
+import { AdminError } from "../error.ts";
+
+const pollIntervalMs = 200;
+
+interface PollOptions<T> {
+  /** Completes the timeout message "waited N s for ...". */
+  readonly what: string;
+  readonly timeoutMs: number;
+  /**
+   * Retried if it returns undefined or throws. Permission errors, and any `AdminError` but a connection failure, end
+   * the wait.
+   */
+  poll(): Promise<T | undefined>;
+}
+
+/** Polls until `poll` returns a value. @throws {AdminError} on timeout, with the last error */
+export async function pollUntil<T>({ what, timeoutMs, poll }: PollOptions<T>): Promise<T> {
+  const deadlineMs = performance.now() + timeoutMs;
+  for (let reason = ""; ; ) {
+    try {
+      const found = await poll();
+      if (found !== undefined) return found;
+    } catch (error) {
+      if (error instanceof AdminError && error.kind !== "unreachable" && error.kind !== "authentication") throw error;
+      if (error instanceof ClientError && error.code === StatusCode.permissionDenied) throw error;
+      reason = `: ${error instanceof ClientError ? formatUpstreamError(error) : (error as Error).message}`;
+    }
+    if (performance.now() > deadlineMs) {
+      const seconds = Math.round(timeoutMs / 1_000);
+      throw new AdminError(`waited ${seconds} s for ${what}${reason}`);
+    }
+    await pause(pollIntervalMs);
+  }
+}

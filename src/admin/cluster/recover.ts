@@ -1,0 +1,202 @@
+// etcdctl cluster recover: the quorum is permanently lost, and the survivor with the most data continues the cluster.
+
+import { readFile, rm } from "node:fs/promises";
+import type { Settings } from "../../platform/config/index.ts";
+import { replaceFile } from "../../platform/host/index.ts";
+import type { ConnectOptions } from "../connection.ts";
+import { recordChange } from "../durable-changes.ts";
+import { AdminError } from "../error.ts";
+import { getPeerTls, localPeerUrls, queryPeerMembers } from "../peer-queries.ts";
+import { addMemberStep } from "./add-member.ts";
+import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
+import { formatPeerUrl, type JoinFile, movedFile } from "./join-file.ts";
+import { changeSettings } from "./local-member.ts";
+import { filesStep, toNewMember } from "./machine-files.ts";
+import type { JoinFileOptions } from "./options.ts";
+import { pollUntil } from "./poll.ts";
+import { rejoinUpstreamSteps, type UpstreamMember } from "./recover-upstream.ts";
+import { createRestarter, type RestarterOptions } from "./restarter.ts";
+import type { Step, Task } from "./steps.ts";
+import { awaitVoteRequests, isAhead, type LogEnd, type Survey, type Survivor, surveyFrom } from "./survey.ts";
+
+const forcing = "ETCD_FORCE_NEW_CLUSTER";
+
+/** What an interrupted recovery still has to do. */
+interface RecoveryState {
+  readonly others: readonly JoinFile[];
+  /** Absent in the state files of older releases. */
+  readonly upstream?: readonly UpstreamMember[];
+}
+
+interface RecoverOptions extends JoinFileOptions, RestarterOptions {
+  /** The contents of the settings file. */
+  readonly settings: Settings;
+  /** The data directory of the survivors that rejoin. */
+  readonly dataDir: string;
+  /** Names of survivors to remove without comparing their logs. */
+  readonly without: readonly string[];
+}
+
+interface Context {
+  readonly options: RecoverOptions;
+  readonly access: ClusterAccess;
+  readonly own: Survivor;
+  readonly statePath: string;
+  readonly note: RecoveryState;
+  /** `m1=http://10.0.0.1:2380`, for each appliance. */
+  readonly appliances: readonly string[];
+}
+
+/** @throws {AdminError} */
+export async function planRecovery(connect: ConnectOptions, options: RecoverOptions): Promise<Task> {
+  const { dataDir, settings, settingsFile: file, waitMs, without } = options;
+  const survey = await surveyFrom(settings);
+  const { members, own, state } = survey;
+  const statePath = `${file}.recovering`;
+  const begun = await readRecoveryState(statePath);
+  // After its restart, this member is either the only member or in a cluster that has a leader again.
+  const isBegun = begun !== undefined && (members.length === 1 || state.leader !== "0");
+  const isKept = ({ has, name }: Survivor) => has !== "lost" && !without.includes(name);
+  if (!isBegun) {
+    checkQuorumLost(members);
+    const timeouts = { isAwaited: isKept, timeoutMs: waitMs };
+    checkMostUpToDate(await awaitVoteRequests(survey, settings, timeouts), isKept);
+  }
+  const kept = members.filter((member) => member.id !== own.id && isKept(member));
+  const note = isBegun ? begun : buildRecoveryState(kept, own, dataDir);
+  const lost = members.filter((member) => !isKept(member)).map(({ shown }) => shown);
+  // The other survivors still have the old membership.
+  const alone = { ...connect.clientOptions, endpoints: own.clientUrls };
+  const access = new ClusterAccess({ ...connect, clientOptions: alone });
+  const appliances = [
+    ...own.peerUrls.map((peerUrl) => `${own.name}=${peerUrl}`),
+    ...note.others.map((other) => `${other.name}=${formatPeerUrl(other)}`),
+  ];
+  const context = { options, access, own, statePath, note, appliances };
+  const { others, upstream = [] } = note;
+  return {
+    title: `Recover the cluster from ${own.shown}, which has revision ${state.revision}`,
+    notes: isBegun
+      ? ["resuming an interrupted recovery"]
+      : [`these members are permanently removed; never restart them with their old data: ${lost.join(", ")}`],
+    steps: [
+      ...(isBegun ? [] : [await forceNewClusterStep(context)]),
+      writeClusterStep(context),
+      ...(others.length === 0 ? [] : [filesStep(options, others, true)]),
+      ...others.map((one) => addMemberStep(access, toNewMember(options, one), waitMs)),
+      ...rejoinUpstreamSteps(access, { members: upstream, present: appliances, timeoutMs: waitMs }),
+    ],
+    cleanUp: () => rm(statePath, { force: true }),
+  };
+}
+
+function buildRecoveryState(kept: readonly Survivor[], own: Survivor, dataDir: string): RecoveryState {
+  const appliances = kept.filter(({ upstreamVersion }) => upstreamVersion === undefined);
+  return {
+    others: appliances.map((member) => buildJoinFile(member, own, dataDir)),
+    upstream: kept.flatMap(({ host, name, peerUrls, upstreamVersion: version }) =>
+      version === undefined ? [] : [{ name, address: host, peerUrls, version }],
+    ),
+  };
+}
+
+async function readRecoveryState(path: string): Promise<RecoveryState | undefined> {
+  try {
+    return JSON.parse(await readFile(path, "utf8")) as RecoveryState;
+  } catch {
+    return undefined;
+  }
+}
+
+/** @throws {AdminError} if a majority of the voters is alive */
+function checkQuorumLost(members: readonly Survivor[]): void {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const alive = voters.filter(({ has }) => has !== "lost");
+  if (alive.length * 2 <= voters.length) return;
+  const names = alive.map(({ name }) => name).join(", ");
+  const text = `the cluster has not lost its quorum: ${names} respond; see etcdctl doctor`;
+  throw new AdminError(text);
+}
+
+/** @throws {AdminError} if the log of another kept survivor is ahead, or may be */
+function checkMostUpToDate({ members, own }: Survey, isKept: (member: Survivor) => boolean): void {
+  const failure = (text: string) => new AdminError(text);
+  const compared = members.filter(isKept);
+  const unreported = compared.find(({ has }) => has === "unreported");
+  if (unreported !== undefined) {
+    const text = `${unreported.shown} runs upstream etcd, and has not sent ${own.name} a vote request with its log position`;
+    const advice = `compare the revision of "etcdutl snapshot status" for member/snap/db there with that of ${own.name}`;
+    throw failure(`${text}: ${advice}, and exclude it with --without ${unreported.name}`);
+  }
+  const most = compared.find(
+    ({ has }) => isAhead(has, own.has) && !compared.some((other) => isAhead(other.has, has as LogEnd)),
+  );
+  if (most === undefined) return;
+  const shownEnd = ({ index, term }: LogEnd) => `log index ${index} of term ${term}`;
+  const numbers = `${shownEnd(most.has as LogEnd)}, and ${own.name} only ${shownEnd(own.has)}`;
+  const first = most.upstreamVersion === undefined ? "" : "import its data into an appliance, and ";
+  throw failure(`${most.shown} is ahead: it has ${numbers}; ${first}run this command there`);
+}
+
+function buildJoinFile(member: Survivor, own: Survivor, dataDir: string): JoinFile {
+  const { address, ...file } = movedFile(member, member.host);
+  return { ...file, address, dataDir, peerUrls: own.peerUrls, replacesData: true };
+}
+
+/**
+ * Restarts as the only member. The setting is in the file for this start only: every start with it removes all other
+ * members.
+ */
+async function forceNewClusterStep(context: Context): Promise<Step> {
+  const { access, options, note, statePath, own } = context;
+  const restarter = await createRestarter(options);
+  const file = options.settingsFile;
+  return {
+    text: `restart ${own.shown} as the only member, with all its data`,
+    async run(reporter) {
+      await replaceFile(statePath, JSON.stringify(note), { mode: 0o600 });
+      recordChange(`${statePath} is written`);
+      await changeSettings(file, new Map([[forcing, "true"]]));
+      await restarter.restart(own, reporter);
+      await pollUntil({
+        what: `${own.shown} to come back`,
+        timeoutMs: options.waitMs,
+        poll: async () => (await isAlone(options.settings)) || undefined,
+      });
+      const [member] = await access.waitUntilHealthy(options.waitMs);
+      return `it is the leader, at revision ${member!.status!.header!.revision}`;
+    },
+    async undo() {
+      await changeSettings(file, new Map([[forcing, "false"]]));
+      return `${file} no longer forces a new cluster`;
+    },
+  };
+}
+
+async function isAlone(settings: Settings): Promise<boolean> {
+  const tls = getPeerTls(settings);
+  for (const peerUrl of localPeerUrls(settings)) {
+    const members = await queryPeerMembers(tls, peerUrl).catch(() => []);
+    if (members.length === 1) return true;
+  }
+  return false;
+}
+
+function writeClusterStep({ access, appliances, options }: Context): Step {
+  const file = options.settingsFile;
+  const settings = new Map([
+    [forcing, "false"],
+    ["ETCD_INITIAL_CLUSTER", appliances.join(",")],
+    ["ETCD_INITIAL_CLUSTER_STATE", "existing"],
+  ]);
+  return {
+    text: `write the recovered cluster to ${file}`,
+    async run() {
+      // An interrupted run may have added a survivor that has not started yet.
+      const isAwaited = ({ clientUrls }: MemberReport) => clientUrls.length === 0;
+      await access.waitUntilHealthy(options.waitMs, isAwaited);
+      await changeSettings(file, settings);
+      return undefined;
+    },
+  };
+}

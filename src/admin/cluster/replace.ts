@@ -1,0 +1,149 @@
+// etcdctl init --replace: this machine takes the place of a member that is dead.
+
+import { readFile, rm } from "node:fs/promises";
+import { replaceFile } from "../../platform/host/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { recordChange } from "../durable-changes.ts";
+import { AdminError, invalidArgument } from "../error.ts";
+import { buildInitialCluster } from "../init/join-cluster.ts";
+import { type JoinPlan, url } from "../init/plan.ts";
+import { addLearner, findByPeerUrl, hasStarted, promoteLearner, removeUnstarted } from "./add-member.ts";
+import { type ClusterAccess, findLeader, type MemberReport } from "./cluster-access.ts";
+import { clearData, hasData, rejectOtherMember, startLocalMember, writeJoinSettings } from "./local-member.ts";
+import type { SetupOptions } from "./options.ts";
+import type { Step, Task } from "./steps.ts";
+
+const { MemberRemove } = services["etcdserverpb.Cluster"];
+
+interface ReplaceOptions extends SetupOptions {
+  /** The current members. */
+  readonly members: readonly MemberReport[];
+  /** The new member, which has the name of the one that it replaces. */
+  readonly plan: JoinPlan;
+}
+
+interface Context {
+  readonly options: SetupOptions;
+  readonly access: ClusterAccess;
+  readonly plan: JoinPlan;
+  readonly peerUrl: string;
+  /** A marker file that exists from the removal of the old member until the new one is promoted. */
+  readonly statePath: string;
+}
+
+/** @throws {AdminError} */
+export async function planReplacement(access: ClusterAccess, options: ReplaceOptions): Promise<Task> {
+  const { members, plan } = options;
+  const { name } = plan;
+  const former = members.find((member) => member.name === name);
+  const peerUrl = url(plan, { host: plan.address, port: plan.ports.peer });
+  const statePath = `${options.settingsFile}.replacing-${name}`;
+  const context = { options, access, plan, peerUrl, statePath };
+  await rejectOtherMember(options, name);
+  const note = await readFile(statePath, "utf8").catch(() => undefined);
+  // The replacement has this peer URL, and either has not started or has a different ID than the removed member.
+  const isSuccessor = (member: MemberReport) =>
+    member.peerUrls.includes(peerUrl) &&
+    (member.clientUrls.length === 0 || (note !== undefined && member.id.toString(16) !== note));
+  const successor = members.find(isSuccessor);
+  const dead = former === successor ? undefined : former;
+  if (dead === undefined && successor === undefined && note === undefined) {
+    const names = members.map((member) => member.name).join(", ");
+    throw invalidArgument(`there is no member ${name} to replace: the members are ${names}`);
+  }
+  const others = members.filter((member) => member !== dead && member !== successor);
+  await checkMemberIsDead(access, others, dead);
+  const isSetUp = successor !== undefined && hasStarted(successor);
+  return {
+    title: `Replace ${dead?.shown ?? name} with this machine (${plan.address})`,
+    notes: [],
+    steps: [
+      ...(dead === undefined ? [] : [removeStep(context, dead)]),
+      ...(isSetUp ? [] : [addStep(context), settingsStep(context)]),
+      ...(successor?.status === undefined ? [startStep(context)] : []),
+      promoteStep(context),
+    ],
+  };
+}
+
+/** @throws {AdminError} if the member to replace is alive, or the other members are unhealthy */
+async function checkMemberIsDead(
+  access: ClusterAccess,
+  others: readonly MemberReport[],
+  dead: MemberReport | undefined,
+): Promise<void> {
+  const failure = (text: string) => new AdminError(text);
+  if (dead?.status !== undefined) {
+    throw failure(`${dead.shown} is alive: it responds at ${dead.endpoint}`);
+  }
+  const problems = await access.findProblems(others);
+  if (problems.length > 0) throw failure(`the other members are not healthy: ${problems.join("; ")}`);
+  if (dead === undefined) return;
+  const leader = findLeader(others)!;
+  const metrics = await access.getMetrics(leader.endpoint!);
+  const remote = `Remote="${dead.id.toString(16)}"`;
+  const isSeen = [...metrics].some(
+    ([key, value]) => key.startsWith("etcd_network_active_peers{") && key.includes(remote) && value === 1,
+  );
+  if (!isSeen) return;
+  throw failure(
+    `${dead.shown} is alive: it does not respond to this machine, but is connected to the leader ${leader.name}`,
+  );
+}
+
+function removeStep({ access, statePath }: Context, dead: MemberReport): Step {
+  return {
+    text: `remove the dead member ${dead.shown} from the cluster`,
+    async run() {
+      await replaceFile(statePath, dead.id.toString(16), { mode: 0o600 });
+      recordChange(`${statePath} is written`);
+      await access.change(MemberRemove, etcdserverpb.MemberRemoveRequest.create({ id: dead.id }));
+      return undefined;
+    },
+  };
+}
+
+function addStep({ access, peerUrl, plan }: Context): Step {
+  return {
+    text: `add this machine as a learner at ${peerUrl}`,
+    async run() {
+      await addLearner(access, peerUrl);
+      return undefined;
+    },
+    undo: () => removeUnstarted(access, peerUrl, plan.name),
+  };
+}
+
+function settingsStep({ access, options, peerUrl, plan }: Context): Step {
+  return {
+    text: `write ${options.settingsFile}`,
+    async run(reporter) {
+      const members = await access.members();
+      const kept = (await hasData(plan.dataDir)) ? await clearData(options, plan.dataDir) : "";
+      const { initialCluster } = buildInitialCluster(plan, {
+        members: members.map((member) => ({ ...member, name: member.clientUrls.length === 0 ? "" : member.name })),
+        peerUrl,
+      });
+      return `${await writeJoinSettings(plan, initialCluster, { ...options, reporter })}${kept}`;
+    },
+  };
+}
+
+function startStep({ options, plan }: Context): Step {
+  return { text: `start ${plan.name}`, run: () => startLocalMember(options) };
+}
+
+function promoteStep({ access, options, statePath, peerUrl, plan }: Context): Step {
+  return {
+    text: `promote ${plan.name} when it has caught up`,
+    async run() {
+      const timeoutMs = options.waitMs;
+      const member = await findByPeerUrl(access, peerUrl);
+      if (member === undefined) throw new AdminError("it is no longer a member");
+      await promoteLearner(access, member.id, timeoutMs);
+      await access.waitUntilHealthy(timeoutMs);
+      await rm(statePath, { force: true });
+      return `${plan.name} is a voting member`;
+    },
+  };
+}

@@ -1,0 +1,66 @@
+// A cluster operation is planned as a list of steps, which run in order and are rolled back on failure.
+
+import { runAsChange } from "../durable-changes.ts";
+import { AdminError } from "../error.ts";
+import { UnstartableError } from "../init/check-staged.ts";
+import type { Reporter } from "../reporter.ts";
+
+export interface Step {
+  /** An imperative sentence without its full stop: "restart m2 (10.0.0.2)". */
+  readonly text: string;
+  /**
+   * @param reporter - For instructions to the operator, and warnings.
+   * @returns an optional line that describes the result
+   */
+  run(reporter: Reporter): Promise<string | undefined>;
+  /** Rolls the step back after it or a later step failed. */
+  undo?(reporter: Reporter): Promise<string | undefined>;
+}
+
+/** Planning a task changes nothing. */
+export interface Task {
+  /** "Restart 3 of 3 members of cluster 1a2b, one at a time" */
+  readonly title: string;
+  /** What the operator should know before confirming. */
+  readonly notes: readonly string[];
+  readonly steps: readonly Step[];
+  /** Runs after all steps have succeeded, to remove the state that an interrupted run resumes from. */
+  cleanUp?(): Promise<void>;
+}
+
+/** @throws {AdminError} naming the failed step, after rolling back the earlier steps as far as possible */
+export async function runTask(task: Task, reporter: Reporter): Promise<void> {
+  const { steps } = task;
+  const details: Reporter = { info: (line) => reporter.info(`      ${line}`), warn: (line) => reporter.warn(line) };
+  for (const [at, step] of steps.entries()) {
+    reporter.info(`[${at + 1}/${steps.length}] ${step.text}`);
+    try {
+      const isLast = at === steps.length - 1;
+      const result = await (isLast ? step.run(details) : runAsChange(step.text, () => step.run(details)));
+      if (result !== undefined) details.info(result);
+    } catch (error) {
+      await rollBack(steps.slice(0, at + 1), details);
+      throw stepError(step, error);
+    }
+  }
+  reporter.info("Done");
+  await task.cleanUp?.();
+}
+
+async function rollBack(done: readonly Step[], reporter: Reporter): Promise<void> {
+  for (const { text, undo } of done.toReversed()) {
+    if (undo === undefined) continue;
+    try {
+      const result = await undo(reporter);
+      if (result !== undefined) reporter.warn(`Rolled back: ${result}`);
+    } catch (error) {
+      reporter.warn(`Cannot roll back "${text}": ${(error as Error).message}`);
+    }
+  }
+}
+
+function stepError({ text }: Step, error: unknown): unknown {
+  if (!(error instanceof Error) || error instanceof UnstartableError) return error;
+  const kind = error instanceof AdminError ? error.kind : "failed";
+  return new AdminError(`cannot ${text}: ${error.message}`, { kind, cause: error });
+}

@@ -1,0 +1,141 @@
+// Finds the survivors of a cluster without a quorum, and their log positions. Members started after the loss serve no
+// clients, but respond at their peer addresses. Upstream etcd members do not report their position there, but their
+// vote requests contain it.
+
+import { setTimeout as pause } from "node:timers/promises";
+import type { Settings } from "../../platform/config/index.ts";
+import {
+  getPeerTls,
+  type ListedMember,
+  localPeerUrls,
+  type PeerState,
+  type PeerTls,
+  queryPeerMembers,
+  queryPeerState,
+  queryUpstreamVersion,
+} from "../peer-queries.ts";
+import { describeMember } from "./cluster-access.ts";
+import { pollUntil } from "./poll.ts";
+
+/** The end of a member's log. */
+export interface LogEnd {
+  readonly term: number;
+  readonly index: number;
+}
+
+export interface Survivor extends ListedMember {
+  /** "m1 (10.0.0.1)" */
+  readonly shown: string;
+  readonly host: string;
+  /** "lost": no response. "unreported": the member runs, but has not reported its log position. */
+  readonly has: LogEnd | "lost" | "unreported";
+  /** `3.5.35`; undefined for an appliance. */
+  readonly upstreamVersion: string | undefined;
+}
+
+export interface Survey {
+  readonly own: Survivor & { readonly has: LogEnd };
+  readonly state: PeerState;
+  /** Including this machine's member. */
+  readonly members: readonly Survivor[];
+  /** The URL at which this machine's member responds. */
+  readonly peerUrl: string;
+}
+
+/** A member that has just been started responds within this time. */
+const startMs = 15_000;
+/**
+ * A member without a leader requests votes after one to two election timeouts; another candidate may delay that a few
+ * times.
+ */
+const candidacyMs = 30_000;
+const pollIntervalMs = 200;
+
+/** @throws {AdminError} unless a member runs on this machine */
+export function surveyFrom(settings: Settings): Promise<Survey> {
+  return pollUntil({
+    what: `${settings.name}, the member of this machine, to respond`,
+    timeoutMs: startMs,
+    poll: () => surveyOnce(settings),
+  });
+}
+
+async function surveyOnce(settings: Settings): Promise<Survey> {
+  const tls = getPeerTls(settings);
+  for (const peerUrl of localPeerUrls(settings)) {
+    const state = await queryPeerState(tls, peerUrl);
+    if (typeof state === "string") continue;
+    const listed = await queryPeerMembers(tls, peerUrl);
+    const members = await Promise.all(
+      listed.map(async (member): Promise<Survivor> => {
+        const isOwn = member.id.toString(16) === state.member;
+        const found = isOwn ? fromPeerState(state) : await probeMember(member, tls);
+        return { ...member, ...describeMember(member), ...found };
+      }),
+    );
+    const own = members.find(({ id }) => id.toString(16) === state.member);
+    if (own !== undefined) return { own: { ...own, has: toLogEnd(state) }, state, members, peerUrl };
+  }
+  throw new Error("start it if it is not running");
+}
+
+function toLogEnd({ lastIndex, lastTerm }: Pick<PeerState, "lastIndex" | "lastTerm">): LogEnd {
+  return { term: lastTerm, index: lastIndex };
+}
+
+type Found = Pick<Survivor, "has" | "upstreamVersion">;
+
+function fromPeerState(state: PeerState): Found {
+  return { has: toLogEnd(state), upstreamVersion: undefined };
+}
+
+async function probeMember({ id, peerUrls }: ListedMember, tls: PeerTls): Promise<Found> {
+  let found: Found = { has: "lost", upstreamVersion: undefined };
+  for (const peerUrl of peerUrls) {
+    const state = await queryPeerState(tls, peerUrl);
+    if (state === "silent") continue;
+    if (state === "unknown") {
+      found = { has: "unreported", upstreamVersion: await queryUpstreamVersion(tls, peerUrl) };
+    } else if (state.member === id.toString(16)) {
+      return fromPeerState(state);
+    }
+  }
+  return found;
+}
+
+interface AwaitOptions {
+  readonly isAwaited: (member: Survivor) => boolean;
+  readonly timeoutMs: number;
+}
+
+/** Waits for vote requests from the "unreported" survivors. Those that send none in time stay "unreported". */
+export async function awaitVoteRequests(
+  { members: surveyed, ...survey }: Survey,
+  settings: Settings,
+  { isAwaited, timeoutMs }: AwaitOptions,
+): Promise<Survey> {
+  const tls = getPeerTls(settings);
+  const isMissing = (member: Survivor) => member.has === "unreported" && isAwaited(member);
+  const startedMs = performance.now();
+  let members = surveyed;
+  const endMs = startedMs + Math.min(timeoutMs, candidacyMs);
+  while (members.some(isMissing) && performance.now() < endMs) {
+    await pause(pollIntervalMs);
+    const askedMs = performance.now();
+    const state = await queryPeerState(tls, survey.peerUrl);
+    const candidates = typeof state === "string" ? [] : (state.candidates ?? []);
+    // Ignore earlier vote requests: the candidate's log may have grown since.
+    const fresh = candidates.filter(({ agoMs }) => askedMs - agoMs > startedMs);
+    members = members.map((member) => {
+      const candidate = fresh.find((one) => one.member === member.id.toString(16));
+      const isSeen = candidate !== undefined && isMissing(member);
+      return isSeen ? { ...member, has: toLogEnd(candidate) } : member;
+    });
+  }
+  return { ...survey, members };
+}
+
+export function isAhead(one: Survivor["has"], other: LogEnd): boolean {
+  if (typeof one === "string") return false;
+  return one.term === other.term ? one.index > other.index : one.term > other.term;
+}

@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { mkdir, mkdtemp, rm, utimes, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { examineBackups } from "./examine.ts";
+
+const now = new Date("2030-06-15T12:00:00Z");
+
+async function place(t: TestContext): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), "etcdctl-doctor-"));
+  t.after(() => rm(directory, { recursive: true }));
+  return directory;
+}
+
+async function fileOf(directory: string, name: string, writtenAt: string): Promise<string> {
+  const path = join(directory, name);
+  await writeFile(path, "");
+  await utimes(path, new Date(writtenAt), new Date(writtenAt));
+  return path;
+}
+
+async function describe(path: string, serviceDirectory: string): Promise<string> {
+  const { severity, text } = await examineBackups({ path, serviceDirectory }, now);
+  return `${severity}: ${text}`;
+}
+
+test("without a path the service's backups are checked, if it exists on this machine", async (t) => {
+  const directory = await place(t);
+  const serviceDirectory = join(directory, "default");
+  assert.equal(await describe("", serviceDirectory), "note: none found on this machine");
+  await mkdir(serviceDirectory);
+  assert.equal(await describe("", serviceDirectory), `problem: there is no snapshot file at ${serviceDirectory}`);
+  const name = "etcd-2030-06-15T021503Z-r2.db";
+  const path = await fileOf(serviceDirectory, name, "2030-06-15T02:15:09Z");
+  await fileOf(serviceDirectory, ".etcd-backup-lock", "2030-06-15T11:59:00Z");
+  await mkdir(join(serviceDirectory, ".etcd-backup-in-progress"));
+  assert.equal(await describe("", serviceDirectory), `fine: the newest, ${path}, is 9 hours old`);
+  assert.equal(await describe(path, directory), `fine: the newest, ${path}, is 9 hours old`);
+  await utimes(path, new Date("2030-06-14T02:15:09Z"), new Date("2030-06-14T02:15:09Z"));
+  assert.equal(await describe("", serviceDirectory), `warning: the newest, ${path}, is 33 hours old`);
+});
+
+test("the age of unreadable backups is unknown", async (t) => {
+  const directory = await place(t);
+  // A name that is too long causes an error other than "missing", even for root, who may read everything.
+  const path = join(directory, "x".repeat(300));
+  assert.match(await describe(path, directory), /^note: their age is unknown: ENAMETOOLONG/);
+});

@@ -1,0 +1,129 @@
+// Renders and installs the settings file of a plan.
+
+import type { CertPaths } from "../certs/paths.ts";
+import { checkConf } from "../check-conf.ts";
+import type { Reporter } from "../reporter.ts";
+import type { Environment } from "../run-child.ts";
+import { checkStaged, formatFindings } from "./check-staged.ts";
+import { fillConf, StagedConf, writeOther } from "./conf-file.ts";
+import type { Joined } from "./join-cluster.ts";
+import {
+  type ConfValues,
+  clusterSettings,
+  joinSettings,
+  type Plan,
+  proxySettings,
+  serviceFile,
+  singleSettings,
+} from "./plan.ts";
+import { isSecure, type Secured, secureNewCluster } from "./secure-cluster.ts";
+
+export const kindDescriptions = {
+  single: "a single member",
+  cluster: "a new cluster",
+  join: "a joining member",
+  proxy: "a proxy",
+};
+
+/** The text of the settings file. @param joined - Required if the plan joins a cluster. */
+export function renderConf(
+  plan: Plan,
+  { joined, now }: { readonly joined: Joined | undefined; readonly now: Date },
+): string {
+  return fillConf(planSettings(plan, joined), formatTitle(plan, now));
+}
+
+interface InstallOptions extends CertPaths {
+  /** The result of `renderConf`. */
+  readonly conf: string;
+  /** Whether to keep a timestamped copy of the existing file. */
+  readonly keepsOld: boolean;
+  /** Directory for the settings files of a new cluster's other machines; empty for none. */
+  readonly otherHostsDirectory: string;
+  readonly skipCheck: boolean;
+  readonly env: Environment;
+  readonly reporter: Reporter;
+  readonly now: () => Date;
+}
+
+interface Installed {
+  /** The path of the old file's copy. */
+  readonly kept: string | undefined;
+  /** Undefined unless certificates were issued. */
+  readonly secured: Secured | undefined;
+  /** Paths of the settings files for other machines, by member name. */
+  readonly otherFiles: ReadonlyMap<string, string>;
+  /** Further findings about the service, which may have more settings in /etc/default/etcd. */
+  readonly serviceFindings: readonly string[];
+}
+
+/** Issues the certificates of a new cluster, checks the settings, and installs them. @throws {AdminError} */
+export async function installConf(plan: Plan, options: InstallOptions): Promise<Installed> {
+  const { caDirectory, env, now, reporter, settingsFile, skipCheck } = options;
+  const staged = await StagedConf.write(settingsFile, options.conf);
+  let otherFiles: ReadonlyMap<string, string>;
+  let secured: Secured | undefined;
+  let reported: readonly string[] = [];
+  try {
+    if (needsNewCertificates(plan)) {
+      const otherConfs = options.otherHostsDirectory === "" ? renderOtherConfs(plan, now()) : none;
+      secured = await secureNewCluster(staged, { settingsFile, caDirectory, now: now(), otherConfs });
+    }
+    if (!skipCheck)
+      reported = await checkStaged(staged, { settingsFile, hasCertificates: isSecure(plan), env, reporter });
+    otherFiles = await writeOtherFiles(plan, options);
+  } catch (error) {
+    await staged.discard();
+    throw error;
+  }
+  const kept = await staged.putInPlace(options.keepsOld, now());
+  const findings = settingsFile === serviceFile && !skipCheck ? formatFindings(await checkConf([], env)) : [];
+  return { kept, secured, otherFiles, serviceFindings: findings.filter((line) => !reported.includes(line)) };
+}
+
+/** A joining member must already have its certificate. */
+export function needsNewCertificates(plan: Plan): boolean {
+  return isSecure(plan) && plan.kind !== "join";
+}
+
+function planSettings(plan: Plan, joined: Joined | undefined): ConfValues {
+  switch (plan.kind) {
+    case "single":
+      return singleSettings(plan);
+    case "proxy":
+      return proxySettings(plan);
+    case "cluster":
+      return clusterSettings(plan, plan.hosts.find(({ name }) => name === plan.name)!);
+    case "join":
+      return joinSettings(plan, joined!.initialCluster);
+  }
+}
+
+function formatTitle({ kind, name }: Plan, now: Date): string {
+  return `Written by etcdctl init on ${now.toISOString().slice(0, 10)}: ${kindDescriptions[kind]}, ${name}.`;
+}
+
+async function writeOtherFiles(
+  plan: Plan,
+  { otherHostsDirectory: directory, now }: InstallOptions,
+): Promise<ReadonlyMap<string, string>> {
+  const written = new Map<string, string>();
+  if (directory === "") return written;
+  for (const [name, conf] of renderOtherConfs(plan, now())) {
+    written.set(name, await writeOther(directory, name, conf));
+  }
+  return written;
+}
+
+const none: ReadonlyMap<string, string> = new Map();
+
+function renderOtherConfs(plan: Plan, now: Date): ReadonlyMap<string, string> {
+  if (plan.kind !== "cluster") return none;
+  const others = plan.hosts.filter(({ name }) => name !== plan.name);
+  return new Map(
+    others.map((host) => {
+      const title = formatTitle({ ...plan, name: host.name }, now);
+      return [host.name, fillConf(clusterSettings(plan, host), title)];
+    }),
+  );
+}

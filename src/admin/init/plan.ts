@@ -1,0 +1,169 @@
+// What to set up, and the resulting settings.
+
+import { isIP } from "node:net";
+import { serviceFiles } from "../../platform/config/index.ts";
+import { filesIn, tlsSettings } from "../certs/host-settings.ts";
+
+export interface Host {
+  readonly name: string;
+  /** An IP address, or a name that the other machines can resolve. */
+  readonly address: string;
+}
+
+export interface Place {
+  readonly name: string;
+  readonly dataDir: string;
+  readonly ports: Ports;
+  /** Directory for certificates; undefined without TLS. */
+  readonly certificates: string | undefined;
+}
+
+export interface Ports {
+  readonly client: number;
+  readonly peer: number;
+}
+
+interface SinglePlan extends Place {
+  readonly kind: "single";
+  /** Undefined: listens on localhost only. */
+  readonly address: string | undefined;
+}
+
+export interface ClusterPlan extends Place {
+  readonly kind: "cluster";
+  /** All members; `name` is one of them. */
+  readonly hosts: readonly Host[];
+  readonly token: string;
+}
+
+export interface JoinPlan extends Place {
+  readonly kind: "join";
+  readonly address: string;
+  readonly learner: boolean;
+  /** Whether to add it to the cluster now. */
+  readonly add: boolean;
+}
+
+export interface ProxyPlan extends Place {
+  readonly kind: "proxy";
+  /** Undefined: listens on localhost only. */
+  readonly address: string | undefined;
+  /** Client URLs of members. */
+  readonly endpoints: readonly string[];
+  readonly isReadonly: boolean;
+  /** Files for connections to members; empty without. */
+  readonly files: { readonly ca: string; readonly cert: string; readonly key: string };
+}
+
+export type Plan = SinglePlan | ClusterPlan | JoinPlan | ProxyPlan;
+
+/** Values of ETCD_* variables, in the order in which they are printed. */
+export type ConfValues = ReadonlyMap<string, string>;
+
+/** The settings file that etcd.service reads. */
+export const serviceFile: string = serviceFiles[0]!;
+
+export function singleSettings(plan: SinglePlan): ConfValues {
+  const { name, dataDir, address, ports } = plan;
+  const localPeerUrl = url(plan, { host: "localhost", port: ports.peer });
+  // With an address others can join: a peer URL on localhost would be of no use to them.
+  const peers: Pair[] =
+    address === undefined
+      ? [
+          ["ETCD_LISTEN_PEER_URLS", localPeerUrl],
+          ["ETCD_INITIAL_ADVERTISE_PEER_URLS", localPeerUrl],
+        ]
+      : peerSettings(plan, address);
+  return new Map([
+    ["ETCD_NAME", name],
+    ["ETCD_DATA_DIR", dataDir],
+    ...clientSettings(plan, address ?? "localhost"),
+    ...peers,
+    ...certificateSettings(plan, name),
+  ]);
+}
+
+/** The settings for any machine of the cluster. */
+export function clusterSettings(plan: ClusterPlan, { name, address }: Host): ConfValues {
+  const { dataDir, hosts, ports, token } = plan;
+  const peerUrlOf = (host: Host) => url(plan, { host: host.address, port: ports.peer });
+  return new Map([
+    ["ETCD_NAME", name],
+    ["ETCD_DATA_DIR", dataDir],
+    ...clientSettings(plan, address),
+    ...peerSettings(plan, address),
+    ["ETCD_INITIAL_CLUSTER", hosts.map((host) => `${host.name}=${peerUrlOf(host)}`).join(",")],
+    ["ETCD_INITIAL_CLUSTER_TOKEN", token],
+    ["ETCD_INITIAL_CLUSTER_STATE", "new"],
+    ...certificateSettings(plan, name),
+  ]);
+}
+
+/** @param initialCluster - All members including this one, as `name=URL,name=URL`. */
+export function joinSettings(plan: JoinPlan, initialCluster: string): ConfValues {
+  const { name, dataDir, address } = plan;
+  return new Map([
+    ["ETCD_NAME", name],
+    ["ETCD_DATA_DIR", dataDir],
+    ...clientSettings(plan, address),
+    ...peerSettings(plan, address),
+    ["ETCD_INITIAL_CLUSTER", initialCluster],
+    ["ETCD_INITIAL_CLUSTER_STATE", "existing"],
+    ...certificateSettings(plan, name),
+  ]);
+}
+
+type Pair = readonly [string, string];
+
+function clientSettings(place: Place, address: string): Pair[] {
+  return [
+    ["ETCD_LISTEN_CLIENT_URLS", clientListeners(place, address)],
+    ["ETCD_ADVERTISE_CLIENT_URLS", url(place, { host: address, port: place.ports.client })],
+  ];
+}
+
+function peerSettings(place: Place, address: string): Pair[] {
+  const peerUrl = (host: string) => url(place, { host, port: place.ports.peer });
+  return [
+    ["ETCD_LISTEN_PEER_URLS", peerUrl(isIP(address) === 0 ? "0.0.0.0" : address)],
+    ["ETCD_INITIAL_ADVERTISE_PEER_URLS", peerUrl(address)],
+  ];
+}
+
+function certificateSettings({ certificates }: Place, name: string): Pair[] {
+  return certificates === undefined ? [] : tlsSettings(filesIn(certificates, name));
+}
+
+export function proxySettings(plan: ProxyPlan): ConfValues {
+  const { dataDir, endpoints, files, isReadonly, address } = plan;
+  const settings: (readonly [string, string])[] = [
+    ["ETCD_DATA_DIR", dataDir],
+    ["ETCD_LISTEN_CLIENT_URLS", clientListeners(plan, address ?? "localhost")],
+    ["ETCD_PROXY", isReadonly ? "readonly" : "on"],
+    ["ETCD_PROXY_ENDPOINTS", endpoints.join(",")],
+    ["ETCD_TRUSTED_CA_FILE", files.ca],
+    ["ETCD_CLIENT_CERT_FILE", files.cert],
+    ["ETCD_CLIENT_KEY_FILE", files.key],
+  ];
+  return new Map(settings.filter(([, value]) => value !== ""));
+}
+
+function clientListeners(place: Place, address: string): string {
+  return listenHosts(address)
+    .map((host) => url(place, { host, port: place.ports.client }))
+    .join(",");
+}
+
+/** Includes etcdctl's default address, except for loopback addresses: several members may share the machine then. */
+function listenHosts(address: string): string[] {
+  if (address === "localhost" || address.startsWith("127.")) return [address];
+  return isIP(address) === 0 ? ["0.0.0.0"] : [...new Set([address, "127.0.0.1"])];
+}
+
+export function url(
+  { certificates }: Pick<Place, "certificates">,
+  { host, port }: { readonly host: string; readonly port: number },
+): string {
+  const scheme = certificates === undefined ? "http" : "https";
+  return `${scheme}://${host.includes(":") ? `[${host}]` : host}:${port}`;
+}

@@ -1,0 +1,350 @@
+// The commands that upstream etcdctl lacks: certificates, tasks on a whole cluster, restore and undo, and the console.
+
+import { backupDirectoryDefault } from "../../../admin/backup/settings.ts";
+import type { Command, Flag } from "../../../platform/cli/index.ts";
+import { revisionFlag, timeFlag } from "../backup-flags.ts";
+
+export const stepFlags: readonly Flag[] = [
+  { name: "dry-run", kind: "bool", help: "shows what would be done, and changes nothing" },
+  { name: "yes", kind: "bool", help: "skips the confirmation prompt" },
+];
+
+const daysFlag: Flag = { name: "days", kind: "int", initial: "365", help: "validity of new certificates, in days" };
+
+export const caFlag: Flag = {
+  name: "ca-dir",
+  kind: "string",
+  help: "directory of the CA (default: ca, next to the settings file)",
+};
+
+const loadCerts = () => import("../certs.ts");
+
+export const certs: Command = {
+  name: "certs",
+  operands: "<subcommand>",
+  short: "Issues, renews and revokes the certificates of a cluster",
+  long: `The CA is on one machine. The files of this machine's member are written to the configured paths, and the
+member reloads them within a second. Files for other machines and for clients are written to directories in
+--ca-dir, and the commands to copy them are printed. The commands are safe to repeat. Files from other CAs are
+never replaced.
+`,
+  sharedFlags: [
+    { name: "file", kind: "string", initial: "/etc/etcd/etcd.conf", help: "settings file of this machine's member" },
+    caFlag,
+  ],
+  commands: [
+    {
+      name: "init",
+      short: "Creates the cluster's CA",
+      load: async () => (await loadCerts()).initCa,
+    },
+    {
+      name: "issue",
+      operands: "<subcommand>",
+      short: "Issues certificates",
+      sharedFlags: [daysFlag],
+      commands: [
+        {
+          name: "member",
+          operands: "[NAME=ADDRESS,...]...",
+          short: "Issues certificates for members, by default for all in the settings file",
+          long: "The SANs of a certificate are all addresses and host names of the member in the settings.\n",
+          load: async () => (await loadCerts()).issueMembers,
+        },
+        {
+          name: "client",
+          operands: "<name>...",
+          short: "Issues certificates for clients; the name is the CN, which authentication uses as the user name",
+          load: async () => (await loadCerts()).issueClients,
+        },
+        {
+          name: "prometheus",
+          short: "Issues a certificate for Prometheus, and prints how to use it",
+          load: async () => (await loadCerts()).issuePrometheus,
+        },
+      ],
+    },
+    {
+      name: "renew",
+      operands: "[name]...",
+      short: "Renews certificates, by default those with less than a third of their lifetime left",
+      flags: [daysFlag, { name: "all", kind: "bool", help: "renews all certificates" }],
+      load: async () => (await loadCerts()).renew,
+    },
+    {
+      name: "revoke",
+      operands: "<name>...",
+      short: "Revokes all certificates of a member or client",
+      load: async () => (await loadCerts()).revoke,
+    },
+    {
+      name: "rotate-ca",
+      short: "Rotates the CA, in three steps",
+      long: `The first run adds a new CA that is trusted together with the old one. The second reissues all certificates.
+The third removes the old CA. After each run, copy the files to all machines and clients. The next run checks
+that all members have them.
+`,
+      flags: [daysFlag, { name: "force", kind: "bool", help: "does not check whether the members are ready" }],
+      load: async () => (await loadCerts()).rotateCa,
+    },
+    {
+      name: "show",
+      short: "Shows all certificates, when they expire, and any problems",
+      load: async () => (await loadCerts()).show,
+    },
+  ],
+};
+
+const waitFlag: Flag = { name: "wait", kind: "duration", initial: "10m", help: "how long to wait for one member" };
+
+const restartCommandFlag: Flag = {
+  name: "restart-command",
+  kind: "string",
+  help: "command that restarts a member on another machine, such as 'ssh {host} systemctl restart etcd'; {name} is the member's name",
+};
+
+const settingsFlag: Flag = {
+  name: "file",
+  kind: "string",
+  initial: "/etc/etcd/etcd.conf",
+  help: "settings file of this machine's member",
+};
+
+/** Flags that set the contents of the files for other machines. */
+const machineFlags: readonly Flag[] = [
+  { name: "out", kind: "string", initial: ".", help: "directory for the join files, NAME.join" },
+  { name: "client-port", kind: "int", initial: "2379", help: "port for clients" },
+  { name: "peer-port", kind: "int", initial: "2380", help: "port for other members" },
+  { name: "data-dir", kind: "string", initial: "/var/lib/etcd/default", help: "data directory of the member" },
+];
+
+export const cluster: Command = {
+  name: "cluster",
+  operands: "<subcommand>",
+  short: "Runs multi-step operations on a whole cluster",
+  long: `Each command lists its steps and prompts for confirmation before it changes anything. Run an interrupted
+command again to resume it.
+`,
+  sharedFlags: stepFlags,
+  commands: [
+    {
+      name: "restart",
+      operands: "[options]",
+      short: "Restarts all members, one at a time",
+      long: `Performs a rolling restart, for example after an upgrade. All members must be healthy and caught up. The
+leader transfers leadership first. A restarted member must have the same data as the others before the next
+one is restarted. This machine's member is restarted with systemctl, and the others with --restart-command.
+Without that flag, the command waits for you to restart them.
+`,
+      flags: [
+        {
+          name: "when-safe",
+          kind: "bool",
+          help: "required: restarts a member only while all others are healthy",
+        },
+        restartCommandFlag,
+        {
+          name: "target-version",
+          kind: "string",
+          help: "the installed etcd version, such as 3.6.16; fails before the first restart if a member cannot change to it",
+        },
+        waitFlag,
+      ],
+      load: async () => (await import("../cluster.ts")).restart,
+    },
+    {
+      name: "grow",
+      operands: "NAME=ADDRESS,... [options]",
+      short: "Adds machines to a running cluster",
+      long: `Writes a join file for each machine. Copy it there and run "etcdctl init --from FILE". This command adds each
+machine as a learner and promotes it when it has caught up. It also writes the new member list to the settings
+of this machine's member, so that the member does not bootstrap an empty cluster if it loses its data. If the
+CA of "etcdctl certs" is on this machine, the join files contain the certificates.
+`,
+      flags: [
+        settingsFlag,
+        caFlag,
+        ...machineFlags,
+        {
+          name: "address",
+          kind: "string",
+          help: "address at which other members reach this machine, if its member listens only on localhost",
+        },
+        restartCommandFlag,
+        { ...waitFlag, initial: "1h" },
+      ],
+      load: async () => (await import("../cluster.ts")).grow,
+    },
+    {
+      name: "recover",
+      operands: "[options]",
+      short: "Recovers a cluster that has permanently lost its quorum",
+      long: `Run it on the machine of a surviving member, while the other survivors are running. It fails if a quorum
+responds, or if the log of another survivor is ahead. This machine's member then restarts as the only member,
+with all its data, and the other survivors are added again. Each gets a join file for "etcdctl init --from",
+which moves its old data aside. Never restart the lost members with their old data.
+`,
+      flags: [
+        settingsFlag,
+        caFlag,
+        ...machineFlags.filter(({ name }) => !name.endsWith("-port")),
+        { name: "without", kind: "strings", help: "names of survivors to remove without comparing their logs" },
+        restartCommandFlag,
+        { ...waitFlag, initial: "1h" },
+      ],
+      load: async () => (await import("../cluster.ts")).recover,
+    },
+    {
+      name: "move",
+      operands: "NAME=ADDRESS,... [options]",
+      short: "Moves members to new addresses",
+      long: `Moves members one at a time while the cluster runs. Each machine must already have its new address. This
+machine's member is changed directly. Every other member gets a join file for "etcdctl init --from", and this
+command waits for it. If the CA of "etcdctl certs" is on this machine, the join files contain certificates for
+the new addresses.
+
+Use --offline if the addresses changed while all members were down. Run it on one machine and copy its join
+files to the others, or run the same command on each machine.
+`,
+      flags: [
+        { name: "offline", kind: "bool", help: "all machines have moved, and the members cannot reach each other" },
+        settingsFlag,
+        caFlag,
+        ...machineFlags.filter(({ name }) => name === "out"),
+        restartCommandFlag,
+        { ...waitFlag, initial: "1h" },
+      ],
+      load: async () => (await import("../cluster.ts")).move,
+    },
+  ],
+};
+
+const dryRunFlag: Flag = { name: "dry-run", kind: "bool", help: "shows what would be done, and changes nothing" };
+
+const yesFlag: Flag = { name: "yes", kind: "bool", help: "skips the confirmation prompt" };
+
+const directoryFlag: Flag = {
+  name: "directory",
+  kind: "string",
+  help: `directory of the backups (default: that of the backup service, ${backupDirectoryDefault})`,
+};
+
+const memberFileFlag: Flag = {
+  name: "file",
+  kind: "string",
+  initial: "/etc/etcd/etcd.conf",
+  help: "settings file of the member",
+};
+
+export const restore: Command = {
+  name: "restore",
+  operands: "--latest | --revision N | --at TIME | --like NAME | <filename> [options]",
+  short: "Restores this machine's member from its backups, as its settings describe it",
+  long: `Finds the verified backup, applies the changes recorded after it, and restores the result as the member of
+/etc/etcd/etcd.conf. Only then does it stop the service, swap the data and start the service again. The
+previous data is kept in the data directory, and is put back if the service cannot start with the restored
+data. An interrupted restore can be run again.
+
+Run it on each machine of a cluster: the machines with the same data form the new cluster. Use --like with the
+name of the first member to restore the others to the same revision.
+`,
+  flags: [
+    { name: "latest", kind: "bool", help: "the newest backup, with all changes recorded after it" },
+    revisionFlag,
+    timeFlag,
+    {
+      name: "like",
+      kind: "string",
+      help: "name or peer URL of an already restored member; restores to the same revision",
+    },
+    dryRunFlag,
+    yesFlag,
+    directoryFlag,
+    memberFileFlag,
+    {
+      name: "service",
+      kind: "string",
+      help: "unit of the member (default: etcd, or etcd@NAME for /etc/etcd/NAME.conf)",
+    },
+    {
+      name: "initial-cluster",
+      kind: "string",
+      help: "all members of the restored cluster, as name=URL,... (default: as in the settings)",
+    },
+    {
+      name: "token",
+      kind: "string",
+      help: "value from which the new cluster's token is derived, the same on all its machines; use a new one to repeat a restore",
+    },
+    {
+      name: "raise-to",
+      kind: "uint",
+      help: "the revision after the restore, the same on all machines, so that clients with caches notice it; 0: not raised (default: the next billion above all known revisions)",
+    },
+    { name: "wait", kind: "duration", initial: "10m", help: "how long to wait until the member is healthy" },
+  ],
+  load: async () => (await import("../restore.ts")).restore,
+};
+
+export const undo: Command = {
+  name: "undo",
+  operands: "<key> | --prefix <prefix> [options]",
+  short: "Reverts a key or a prefix to an earlier state",
+  long: `Compares the keys with an earlier revision, shows the difference, and writes back those that were changed or
+deleted since. Keys that did not exist then are deleted. The earlier state is read from the cluster, or from
+the backups if it has been compacted. Without --revision or --at, the state before the last change is used.
+
+If a key is modified concurrently, the transaction that contains it writes nothing.
+`,
+  flags: [
+    { name: "prefix", kind: "bool", help: "all keys with this prefix" },
+    revisionFlag,
+    timeFlag,
+    dryRunFlag,
+    yesFlag,
+    directoryFlag,
+    memberFileFlag,
+  ],
+  load: async () => (await import("../undo.ts")).undo,
+};
+
+export const webConsole: Command = {
+  name: "console",
+  operands: "[options]",
+  short: "Serves a web console for viewing and managing the cluster",
+  long: `Prints the URL of the console, and serves it until Ctrl-C. Requests use the endpoints, certificates and user
+of this command. With --user, --cert, --audit-log, or a --listen address that other machines can reach, access
+requires the printed link.
+`,
+  flags: [
+    { name: "listen", kind: "string", initial: "127.0.0.1", help: "address to listen on" },
+    { name: "port", kind: "int", initial: "8080", help: "port to listen on; 0 for any free one" },
+    { name: "open", kind: "bool", help: "opens the console in this machine's browser" },
+    { name: "cert-file", kind: "string", help: "TLS certificate of the console; requires --key-file" },
+    { name: "key-file", kind: "string", help: "private key of this certificate" },
+    {
+      name: "password-file",
+      kind: "string",
+      help: "file with the password for the console (default: generated, and part of the link)",
+    },
+    {
+      name: "host-names",
+      kind: "strings",
+      help: "host names at which browsers reach the console, besides localhost and IP addresses",
+    },
+    {
+      name: "backup",
+      kind: "string",
+      help: "directory with backups to show (default: the directory of etcd-backup.service)",
+    },
+    {
+      name: "file",
+      kind: "string",
+      initial: "/etc/etcd/etcd.conf",
+      help: "settings file of this machine's member, whose certificates are shown",
+    },
+    caFlag,
+    { name: "audit-log", kind: "strings", help: "audit logs of the members, to show who changed a key" },
+  ],
+  load: async () => (await import("../console/console.ts")).serveConsole,
+};

@@ -1,0 +1,250 @@
+import { access } from "node:fs/promises";
+import { basename, join, resolve } from "node:path";
+import { type ClientOptions, LightClient, tlsOfFlags } from "../../client/light/index.ts";
+import { formatHexId, humanBytes, shellQuote } from "../../platform/base/index.ts";
+import { badArguments, CliError, type CliInvocation, exitCodes, readCredentials } from "../../platform/cli/index.ts";
+import { makeDurableDirectory, writeNewFile } from "../../platform/host/index.ts";
+import {
+  checkHash,
+  exists,
+  firstMembers,
+  isVacant,
+  memberTools,
+  openSnapshot,
+  parseFirstMembers,
+  restoreAsOwner,
+  type StoreStatus,
+  statusOf,
+  unfinishedPath,
+} from "../../store/datadir/index.ts";
+import type { ClusterMember } from "../../store/membership/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { asCliError } from "./output.ts";
+
+export async function restoreSnapshot(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  const [path] = args;
+  if (path === undefined || args.length > 1) {
+    throw badArguments("snapshot restore requires exactly one argument");
+  }
+  const isBumped = flags.integer("bump-revision") > 0n;
+  if (isBumped !== flags.bool("mark-compacted")) {
+    const text = "--mark-compacted required if --revision-bump > 0";
+    throw badArguments(text);
+  }
+  await restore(path, invocation).catch(asCliError);
+}
+
+async function restore(path: string, invocation: CliInvocation): Promise<void> {
+  const { flags, io } = invocation;
+  const report = (line: string): void => io.stderr.write(`${line}\n`);
+  const name = flags.text("name");
+  const first = firstMembers({
+    name,
+    initialCluster: initialClusterOf(flags),
+    token: flags.text("initial-cluster-token"),
+    advertisePeerUrls: flags.text("initial-advertise-peer-urls"),
+  });
+  const dataDir = flags.text("data-dir") || `${name}.etcd`;
+  const walDir = flags.text("wal-dir");
+  if (!(await isVacant(dataDir))) {
+    throw new Error(`data-dir ${JSON.stringify(dataDir)} not empty or could not be read`);
+  }
+  if (walDir !== "" && (await exists(walDir))) {
+    // A killed restore may leave its WAL behind, which cannot be distinguished from a member's WAL.
+    const isUnfinished = await exists(await unfinishedPath(dataDir));
+    const hint = isUnfinished ? "; if it was left by an interrupted restore, remove it" : "";
+    throw new Error(`wal-dir ${JSON.stringify(walDir)} exists${hint}`);
+  }
+  if (walDir !== "" && resolve(walDir) === resolve(dataDir)) {
+    throw new Error(
+      `wal-dir ${JSON.stringify(walDir)} is the same as data-dir; use a different directory, such as a subdirectory`,
+    );
+  }
+  const file = await openSnapshot(path);
+  try {
+    if (io.stderr.isTerminal) report("verifying the snapshot");
+    await checkHash(file, flags.bool("skip-hash-check"));
+    const { revision, totalKeys, totalBytes } = await statusOf(file.bolt);
+    const bump = flags.integer("bump-revision");
+    report(
+      `restoring ${basename(path)}: revision ${revision}, ${totalKeys} keys, ${humanBytes(totalBytes)}, written at ${file.writtenAt.toISOString()}; later writes to the cluster are not included`,
+    );
+    await reportLostRevisions(revision, invocation, report);
+    const bumpedRevision = bump === 0n ? undefined : checkedRevision(revision + bump);
+    const restoring = { file: file.bolt, first, dataDir, walDir, bumpedRevision };
+    await restoreAsOwner(restoring, memberTools(io));
+    for (const { id, name, peerUrls } of first.members) {
+      report(`added member ${formatHexId(id)} (${name}) at ${peerUrls.join(", ")}`);
+    }
+    report(`restored snapshot ${basename(path)}`);
+    const members = first.members.map((member) => member.name).join(", ");
+    report(`restored ${dataDir}: member ${name} of a new cluster of ${members}`);
+  } finally {
+    await file.close();
+  }
+}
+
+/** For a single member the list is its name and its own URLs. */
+function initialClusterOf(flags: CliInvocation["flags"]): string {
+  if (flags.isGiven("initial-cluster")) return flags.text("initial-cluster");
+  const urls = flags.text("initial-advertise-peer-urls").split(",");
+  return urls.map((url) => `${flags.text("name")}=${url}`).join(",");
+}
+
+function checkedRevision(revision: bigint): number {
+  if (revision <= BigInt(Number.MAX_SAFE_INTEGER)) return Number(revision);
+  throw new Error(`--bump-revision results in revision ${revision}; the maximum is ${Number.MAX_SAFE_INTEGER}`);
+}
+
+export async function planClusterRestore(invocation: CliInvocation): Promise<void> {
+  const { args, flags } = invocation;
+  const [path] = args;
+  if (path === undefined || args.length > 1) {
+    throw badArguments("cluster restore requires exactly one argument");
+  }
+  if (flags.text("initial-cluster") === "") {
+    throw new CliError(exitCodes.error, 'required flag(s) "initial-cluster" not set');
+  }
+  await planCommands(resolve(path), invocation).catch(asCliError);
+}
+
+async function planCommands(path: string, invocation: CliInvocation): Promise<void> {
+  const { flags, io } = invocation;
+  const report = (line: string): void => io.stderr.write(`${line}\n`);
+  const isUnchecked = flags.bool("skip-hash-check");
+  const status = await readVerifiedStatus(path, isUnchecked);
+  const { revision, totalKeys, totalBytes } = status;
+  report(`${path}: revision ${revision}, ${totalKeys} keys, ${humanBytes(totalBytes)}`);
+  await reportLostRevisions(revision, invocation, report);
+  const token = flags.text("initial-cluster-token") || `restored-${status.hash.toString(16)}`;
+  const initialCluster = flags.text("initial-cluster");
+  const members = parseFirstMembers(initialCluster, token);
+  const plan = { path, token, initialCluster, isUnchecked, dataDir: flags.text("data-dir") };
+  const scripts = members.map((member) => ({ member, lines: buildCommands(member, plan) }));
+  for (const { member, lines } of scripts) {
+    io.stdout.write(`# on the machine of ${member.name} (${member.peerUrls.join(", ")})\n`);
+    io.stdout.write(`${lines.join("\n")}\n\n`);
+  }
+  const dir = flags.text("script-dir");
+  if (dir === "") return;
+  await makeDurableDirectory(dir);
+  for (const { member, lines } of scripts) {
+    const file = join(dir, `restore-${member.name}.sh`);
+    await rejectExisting(file);
+    await writeNewFile(file, `#!/bin/sh\nset -eu\n${lines.join("\n")}\n`, { mode: 0o755 });
+    report(`wrote ${file}`);
+  }
+}
+
+async function readVerifiedStatus(path: string, isUnchecked: boolean): Promise<StoreStatus> {
+  const file = await openSnapshot(path);
+  try {
+    await checkHash(file, isUnchecked);
+    return await statusOf(file.bolt);
+  } finally {
+    await file.close();
+  }
+}
+
+interface Plan {
+  readonly path: string;
+  readonly token: string;
+  readonly initialCluster: string;
+  readonly isUnchecked: boolean;
+  readonly dataDir: string;
+}
+
+function buildCommands(member: ClusterMember, plan: Plan): string[] {
+  const shared = [
+    "--name",
+    member.name,
+    "--initial-cluster",
+    plan.initialCluster,
+    "--initial-cluster-token",
+    plan.token,
+    "--initial-advertise-peer-urls",
+    member.peerUrls.join(","),
+    "--data-dir",
+    plan.dataDir,
+  ];
+  const unchecked = plan.isUnchecked ? ["--skip-hash-check"] : [];
+  return [
+    "# stop etcd on this host first; the data directory must be empty, so move the old one away",
+    shellLine(["etcdutl", "snapshot", "restore", plan.path, ...shared, ...unchecked]),
+    "# then start etcd, with its usual listen and client URLs, on all machines",
+    `# ${shellLine(["etcd", ...shared])}`,
+  ];
+}
+
+function shellLine(words: readonly string[]): string {
+  return words.map(shellQuote).join(" ");
+}
+
+async function rejectExisting(path: string): Promise<void> {
+  const isThere = await access(path).then(
+    () => true,
+    () => false,
+  );
+  if (isThere) throw new Error(`${path} already exists and will not be overwritten`);
+}
+
+// Queries the running cluster that is being replaced, to report the writes that the snapshot lacks.
+
+/** Timeout per request: the cluster may be gone. */
+const requestTimeoutMs = 3_000;
+
+/** Reports the revision of the cluster to be replaced, if any of its members can be reached. */
+async function reportLostRevisions(
+  revision: bigint,
+  invocation: CliInvocation,
+  report: (line: string) => void,
+): Promise<void> {
+  if (invocation.flags.list("running-endpoints").length === 0) return;
+  try {
+    const now = await fetchRevision(await clientOptions(invocation));
+    const lost = now - revision;
+    report(
+      lost > 0n
+        ? `the running cluster is at revision ${now}: the ${lost} revisions written since the snapshot will be lost`
+        : `the running cluster is at revision ${now}: nothing was written since the snapshot`,
+    );
+  } catch (error) {
+    report(`cannot query the running cluster: ${(error as Error).message}`);
+  }
+}
+
+async function fetchRevision(options: ClientOptions): Promise<bigint> {
+  const client = new LightClient(options);
+  try {
+    const limit = { timeoutMs: requestTimeoutMs };
+    if (options.credentials !== undefined) await client.authenticate(limit);
+    const { Status } = services["etcdserverpb.Maintenance"];
+    const { header } = await client.unary(Status, etcdserverpb.StatusRequest.create({}), limit);
+    return BigInt(header?.revision ?? 0);
+  } finally {
+    client.close();
+  }
+}
+
+async function clientOptions({ io, flags }: CliInvocation): Promise<ClientOptions> {
+  const tlsFlags = {
+    caFile: flags.text("cacert"),
+    certFile: flags.text("cert"),
+    keyFile: flags.text("key"),
+    insecureSkipVerify: flags.bool("insecure-skip-tls-verify"),
+  };
+  const endpoints = flags.list("running-endpoints");
+  const tls = tlsOfFlags(tlsFlags, endpoints);
+  const credentials = await readCredentials(io, {
+    user: flags.text("user"),
+    password: flags.text("password"),
+    prompt: "Password: ",
+  });
+  return {
+    endpoints,
+    whenUnreachable: "fail",
+    ...(tls === undefined ? {} : { tls }),
+    ...(credentials === undefined ? {} : { credentials }),
+  };
+}

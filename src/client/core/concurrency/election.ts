@@ -1,0 +1,173 @@
+// An election by the recipe of etcd's Go client (client/v3/concurrency/election.go): each candidate has a key under
+// "<name>/", whose value is its proclamation; the oldest key wins.
+import { etcdserverpb, mvccpb, services } from "../../../wire/protobuf/index.ts";
+import { type CallOptions, ClientError, prefixRange } from "../../light/index.ts";
+import { streamLimits } from "../limits.ts";
+import {
+  type CancelOptions,
+  claim,
+  createQueueSlot,
+  deletion,
+  type Holder,
+  ifOwner,
+  oldestUnder,
+  type QueueSlot,
+  replacement,
+} from "./ownership.ts";
+import { waitDeletes } from "./wait-deletes.ts";
+
+const { Range } = services["etcdserverpb.KV"];
+const { RangeResponse } = etcdserverpb;
+const { EventType } = mvccpb;
+
+/** The operation needs a leader: this session, or any. */
+export class ElectionError extends Error {
+  override readonly name = "ElectionError";
+
+  constructor(what: "not leader" | "no leader") {
+    super(`election: ${what}`);
+  }
+}
+
+type Candidacy = { readonly kind: "none" } | { readonly kind: "candidate"; readonly revision: number };
+
+export class Election {
+  readonly #slot: QueueSlot;
+  #candidacy: Candidacy = { kind: "none" };
+  #header: etcdserverpb.ResponseHeader | undefined;
+
+  /** Only candidates need a lease. */
+  constructor(session: Holder, name: string) {
+    this.#slot = createQueueSlot(session, name);
+  }
+
+  /** The candidate's key; empty if it is not a candidate. */
+  get key(): string {
+    return this.#candidacy.kind === "none" ? "" : this.#slot.key.toString();
+  }
+
+  /** Create revision of the candidate's key; 0 if it is not a candidate. */
+  get revision(): number {
+    return this.#candidacy.kind === "none" ? 0 : this.#candidacy.revision;
+  }
+
+  /** Header of the last response that changed something. */
+  get header(): etcdserverpb.ResponseHeader | undefined {
+    return this.#header;
+  }
+
+  /**
+   * Campaigns and waits until elected. Cancelling the wait withdraws the candidacy.
+   * @throws {ClientError}
+   */
+  async campaign(value: Buffer, time: CancelOptions = {}): Promise<void> {
+    const { session, prefix } = this.#slot;
+    const claimed = await claim(this.#slot, value, time);
+    this.#candidacy = { kind: "candidate", revision: claimed.revision };
+    try {
+      if (claimed.value !== undefined && !claimed.value.equals(value)) await this.proclaim(value, time);
+      const createdUpTo = claimed.revision - 1;
+      await waitDeletes(session.client, { prefix, createdUpTo, signal: time.signal });
+    } catch (error) {
+      // If no server can be reached, the key is deleted when the lease expires.
+      await this.#resign({ timeoutMs: streamLimits.leaveQueueMs }).catch(() => {});
+      throw error;
+    }
+    this.#header = claimed.header;
+  }
+
+  /** Changes the proclamation. @throws {ElectionError} if it is not a candidate any more @throws {ClientError} */
+  async proclaim(value: Buffer, time: CancelOptions = {}): Promise<void> {
+    if (this.#candidacy.kind === "none") throw new ElectionError("not leader");
+    const { revision } = this.#candidacy;
+    const { session, key } = this.#slot;
+    const operation = replacement(key, value, session.leaseId);
+    const { succeeded, header } = await ifOwner({ ...this.#slot, revision }, operation, time);
+    if (!succeeded) {
+      this.#candidacy = { kind: "none" };
+      throw new ElectionError("not leader");
+    }
+    this.#header = header;
+  }
+
+  /** Resigns; does nothing if it is not a candidate. @throws {ClientError} */
+  resign(): Promise<void> {
+    return this.#resign({});
+  }
+
+  async #resign(time: CallOptions): Promise<void> {
+    if (this.#candidacy.kind === "none") return;
+    const { revision } = this.#candidacy;
+    this.#candidacy = { kind: "none" };
+    const operation = deletion(this.#slot.key);
+    this.#header = (await ifOwner({ ...this.#slot, revision }, operation, time)).header;
+  }
+
+  /** The leader's key and proclamation. @throws {ElectionError} if there is no leader @throws {ClientError} */
+  async leader(time: CancelOptions = {}): Promise<etcdserverpb.RangeResponse> {
+    const { session, prefix } = this.#slot;
+    const response = await session.client.unary(Range, oldestUnder(prefix), time);
+    if (response.kvs.length === 0) throw new ElectionError("no leader");
+    return response;
+  }
+
+  /** The leader, now and after each change of leader or proclamation; until the signal aborts. @throws {ClientError} */
+  async *observe(time: CancelOptions = {}): AsyncGenerator<etcdserverpb.RangeResponse> {
+    const { prefix, session } = this.#slot;
+    try {
+      for (;;) {
+        const response = await session.client.unary(Range, oldestUnder(prefix), time);
+        const present = response.kvs[0];
+        const elected =
+          present === undefined
+            ? await this.#firstElected(response.header?.revision ?? 0, time)
+            : { key: present.key, revision: response.header?.revision ?? 0, response };
+        if (elected === undefined) return;
+        yield elected.response;
+        yield* this.#proclamations(elected, time);
+        if (time.signal?.aborted === true) return;
+      }
+    } catch (error) {
+      if (error instanceof ClientError && time.signal?.aborted === true) return;
+      throw error;
+    }
+  }
+
+  /** The first key put under the prefix after `revision`. */
+  async #firstElected(revision: number, { signal }: CancelOptions): Promise<Elected | undefined> {
+    const { prefix, session } = this.#slot;
+    const range = prefixRange(prefix);
+    const watch = session.client.watch({ ...range, startRevision: revision + 1, signal });
+    for await (const { events, header } of watch) {
+      const kv = events.find(({ type }) => type === EventType.PUT)?.kv;
+      if (kv !== undefined) return toElected(kv, header);
+    }
+    return undefined;
+  }
+
+  /** The leader's later proclamations, until its key is deleted. */
+  async *#proclamations(
+    { key, revision }: Elected,
+    { signal }: CancelOptions,
+  ): AsyncGenerator<etcdserverpb.RangeResponse> {
+    const { client } = this.#slot.session;
+    const watch = client.watch({ key, startRevision: revision + 1, signal });
+    for await (const { events, header } of watch) {
+      for (const { type, kv } of events) {
+        if (type === EventType.DELETE) return;
+        if (kv !== undefined) yield toElected(kv, header).response;
+      }
+    }
+  }
+}
+
+interface Elected {
+  readonly key: Buffer;
+  /** `response` includes everything up to this revision. */
+  readonly revision: number;
+  readonly response: etcdserverpb.RangeResponse;
+}
+
+function toElected(kv: mvccpb.KeyValue, header: etcdserverpb.ResponseHeader | undefined): Elected {
+  return { key: kv.key, revision: kv.modRevision, response: RangeResponse.create({ header, kvs: [kv] }) };
+}

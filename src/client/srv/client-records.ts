@@ -1,0 +1,61 @@
+import { getServers, resolveSrv } from "node:dns/promises";
+
+/** A server from a domain's client SRV records. */
+export interface ClientRecord {
+  readonly scheme: "http" | "https";
+  /** Absolute, with a final dot. */
+  readonly host: string;
+  readonly port: number;
+  /** Servers with the lowest value are preferred. */
+  readonly priority: number;
+  /** Share of the clients, among servers of the same priority. */
+  readonly weight: number;
+}
+
+/** With the final dot, as in upstream etcdctl. */
+export function formatRecordUrl({ scheme, host, port }: ClientRecord): string {
+  return `${scheme}://${host}:${port}`;
+}
+
+/**
+ * The SRV records `_etcd-client-ssl._tcp.<domain>` and `_etcd-client._tcp.<domain>`, each with `-<serviceName>` after
+ * the service if one is given; each by priority, then by weight. @throws {Error} if neither can be looked up
+ */
+export async function findClientRecords(domain: string, serviceName: string): Promise<ClientRecord[]> {
+  const suffix = serviceName === "" ? "" : `-${serviceName}`;
+  const [secure, plain] = await Promise.allSettled([
+    lookUp(`_etcd-client-ssl${suffix}._tcp.${domain}`, "https"),
+    lookUp(`_etcd-client${suffix}._tcp.${domain}`, "http"),
+  ]);
+  if (secure.status === "rejected" && plain.status === "rejected") {
+    throw new Error(`dns lookup errors: ${formatLookupError(secure)} and ${formatLookupError(plain)}`);
+  }
+  return [secure, plain].flatMap((found) => (found.status === "fulfilled" ? found.value : []));
+}
+
+async function lookUp(name: string, scheme: ClientRecord["scheme"]): Promise<ClientRecord[]> {
+  const records = await resolveSrv(name);
+  return records
+    .toSorted((a, b) => a.priority - b.priority || b.weight - a.weight)
+    .map(({ name: host, port, priority, weight }) => {
+      return { scheme, host: `${host.replace(/\.$/, "")}.`, port, priority, weight };
+    });
+}
+
+/** With the messages of Go's net package. */
+const reasons: Readonly<Record<string, string>> = {
+  ENOTFOUND: "no such host",
+  ENODATA: "no such host",
+  ESERVFAIL: "server misbehaving",
+  EREFUSED: "server misbehaving",
+  ECONNREFUSED: "connection refused",
+  ETIMEOUT: "i/o timeout",
+};
+
+function formatLookupError({ reason }: PromiseRejectedResult): string {
+  const { code = "", hostname, message } = reason as NodeJS.ErrnoException & { hostname?: string };
+  const text = reasons[code];
+  if (text === undefined || hostname === undefined) return message;
+  const [server = ""] = getServers();
+  return `lookup ${hostname} on ${/:\d+$/.test(server) ? server : `${server}:53`}: ${text}`;
+}

@@ -1,0 +1,64 @@
+// The console of any cluster, as `etcdctl console` serves it: the page and, as the cluster may have none, the gateway.
+import type { Server } from "node:http";
+import type { Clock, Logger } from "../../../platform/base/index.ts";
+import { type HttpHandler, type HttpResponse, http1Server, notFound } from "../../../wire/http/index.ts";
+import {
+  type ConsoleApi,
+  checkRequestOrigin,
+  checkWebsocketOrigin,
+  consoleHandler,
+  forbidden,
+  isKnownHost,
+  PageFiles,
+  pageDirectory,
+  withSecurityHeaders,
+} from "../../index.ts";
+import type { ClusterGateway } from "./cluster-gateway.ts";
+import { Sessions } from "./sessions.ts";
+
+interface ServeOptions {
+  readonly api: ConsoleApi;
+  readonly gateway: ClusterGateway;
+  /** Names in lower case by which browsers may reach it, besides addresses and localhost. */
+  readonly hostNames: readonly string[];
+  /** The password that visitors must give; undefined if none is required. */
+  readonly password: string | undefined;
+  readonly port: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+const consoleRedirect: HttpResponse = { status: 307, headers: { Location: "console/" }, body: "" };
+
+/** The server receives sockets through its "connection" event. @throws {Error} without the page */
+export async function serveCluster(options: ServeOptions): Promise<Server> {
+  const { api, gateway, hostNames, password, port, clock, logger } = options;
+  const files = await PageFiles.read(await pageDirectory());
+  const console = consoleHandler({ files, api });
+  const sessions = password === undefined ? undefined : new Sessions({ password, port, clock });
+  const cluster = gateway.handler();
+  const handle: HttpHandler = async (request) => {
+    const { host, isWebsocket, path } = request;
+    // A websocket was already authorized at the upgrade.
+    if (isWebsocket) return cluster(request);
+    if (!isKnownHost(host, hostNames)) {
+      return { ...forbidden(`the host ${JSON.stringify(host)} is unknown: add it to --host-names`), status: 421 };
+    }
+    if (path === "/") return consoleRedirect;
+    if (path === "/console") return console(request);
+    if (sessions?.isAuthenticated(request) === false) return sessions.logIn(request);
+    if (path.startsWith("/console/")) return console(request);
+    if (!path.startsWith("/v3/")) return notFound;
+    const reason = checkRequestOrigin(request);
+    return reason === undefined ? withSecurityHeaders(await cluster(request)) : forbidden(reason);
+  };
+  const endpoints = {
+    handle,
+    acceptsWebsocket: (request: Parameters<HttpHandler>[0]) =>
+      request.path.startsWith("/v3/") &&
+      isKnownHost(request.host, hostNames) &&
+      sessions?.isAuthenticated(request) !== false &&
+      checkWebsocketOrigin(request) === undefined,
+  };
+  return http1Server(endpoints, logger);
+}

@@ -1,0 +1,83 @@
+// Converts members and certificates to the types of the contract, for both hosts.
+import type { etcdserverpb } from "../../wire/protobuf/index.ts";
+import type { ConsoleCertificate, ConsoleMemberStatus, ConsoleMembers } from "../contract.ts";
+
+type StatusResponse = etcdserverpb.StatusResponse;
+
+/** A member and its reported status. */
+export interface QueriedMember {
+  readonly member: etcdserverpb.Member;
+  readonly status?: StatusResponse;
+  /** Why there is no status. */
+  readonly failure?: string;
+}
+
+/**
+ * Members may disagree about the leader for a moment, or for as long as one of them is cut off: the newest term is
+ * right.
+ */
+export function toConsoleMembers(queried: readonly QueriedMember[]): ConsoleMembers {
+  const statuses = queried.flatMap(({ status }) => status ?? []);
+  const newestIndex = Math.max(0, ...statuses.map(({ raftIndex }) => Number(raftIndex)));
+  const newest = statuses
+    .filter(({ leader }) => leader !== 0n)
+    .reduce<StatusResponse | undefined>(
+      (best, status) => (best && best.raftTerm >= status.raftTerm ? best : status),
+      undefined,
+    );
+  return {
+    ...(newest !== undefined && { leaderId: String(newest.leader) }),
+    members: queried.map(({ member, status, failure }) => {
+      const { id, name, peerUrls, clientUrls, isLearner } = member;
+      const isLeader = id === newest?.leader;
+      return {
+        id: String(id),
+        name,
+        peerUrls,
+        clientUrls,
+        isLearner,
+        ...(status !== undefined && { status: toConsoleStatus(status, { isLeader, newestIndex }) }),
+        ...(failure !== undefined && { failure }),
+      };
+    }),
+  };
+}
+
+interface ClusterFacts {
+  readonly isLeader: boolean;
+  /** The last entry that any member is known to have. */
+  readonly newestIndex: number;
+}
+
+function toConsoleStatus(status: StatusResponse, { isLeader, newestIndex }: ClusterFacts): ConsoleMemberStatus {
+  const { header, raftIndex, raftAppliedIndex, dbSizeQuota } = status;
+  // Servers before 3.4 report no applied index, and those before 3.6 no quota.
+  const applied = Number(raftAppliedIndex) || Number(raftIndex);
+  return {
+    isLeader,
+    version: status.version,
+    revision: String(header?.revision ?? 0),
+    raftTerm: String(status.raftTerm),
+    raftIndex: String(raftIndex),
+    lagEntries: Math.max(0, newestIndex - applied),
+    storeBytes: Number(status.dbSize),
+    storeBytesInUse: Number(status.dbSizeInUse),
+    ...(Number(dbSizeQuota) > 0 && { quotaBytes: Number(dbSizeQuota) }),
+    errors: status.errors,
+  };
+}
+
+export interface CertificateFacts extends Pick<ConsoleCertificate, "holder" | "kind" | "hosts"> {
+  readonly end: Date;
+  readonly isRevoked?: boolean;
+}
+
+const dayMs = 24 * 3_600_000;
+
+export function toConsoleCertificate(
+  { end, isRevoked = false, ...facts }: CertificateFacts,
+  nowMs: number,
+): ConsoleCertificate {
+  const daysLeft = Math.floor((end.getTime() - nowMs) / dayMs);
+  return { ...facts, end: end.toISOString(), daysLeft, isRevoked };
+}

@@ -1,3 +1,0 @@
-export * from "./bitnami.ts";
-export { joinCluster } from "./join-cluster.ts";
-export { becomeOwnUser, ownUser } from "./own-user.ts";

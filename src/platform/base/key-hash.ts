@@ -1,0 +1,53 @@
+// Hashes of keys that clients choose. Each process has its own factors, so nobody can find keys that collide
+// ("multilinear" hashing: two different keys of up to 1,024 characters collide as rarely as random ones, whatever they
+// are).
+
+const factorsBits = 10;
+const factors = Int32Array.from({ length: 2 ** factorsBits }, () => Math.random() * 2 ** 32);
+const lastFactor = factors.length - 1;
+
+/**
+ * Applied every 1,024 characters, where the factors repeat. Otherwise swapping two such blocks would not change the
+ * hash.
+ */
+function scramble(sum: number): number {
+  return Math.imul(sum ^ (sum >>> 15), factors[0]! | 1);
+}
+
+/**
+ * Maps use the low bits. Sums of numbered keys are evenly spaced, so with some factors many low-bit values would never
+ * occur.
+ */
+function mixed(sum: number): number {
+  const once = Math.imul(sum ^ (sum >>> 16), 0x85ebca6b);
+  const twice = Math.imul(once ^ (once >>> 13), 0xc2b2ae35);
+  return twice ^ (twice >>> 16);
+}
+
+export function hashOfKey(key: string): number {
+  let sum = 0;
+  for (let at = 0; at < key.length; at++) {
+    // Add 1 to the char code so that trailing zeros affect the hash.
+    sum = (sum + Math.imul(factors[at & lastFactor]!, key.charCodeAt(at) + 1)) | 0;
+    if ((at & lastFactor) === lastFactor) sum = scramble(sum);
+  }
+  return mixed(sum);
+}
+
+export function hashOfBytes(key: Uint8Array): number {
+  let sum = 0;
+  for (let at = 0; at < key.length; at++) {
+    sum = (sum + Math.imul(factors[at & lastFactor]!, key[at]! + 1)) | 0;
+    if ((at & lastFactor) === lastFactor) sum = scramble(sum);
+  }
+  return mixed(sum);
+}
+
+/** Hashes a 64-bit identifier. */
+export function hashOfId(id: bigint): number {
+  const low = Number(BigInt.asUintN(32, id));
+  const high = Number(BigInt.asUintN(32, id >> 32n));
+  const sum = Math.imul(factors[0]!, low & 0xffff) + Math.imul(factors[1]!, low >>> 16);
+  const more = Math.imul(factors[2]!, high & 0xffff) + Math.imul(factors[3]!, high >>> 16);
+  return mixed((sum + more) | 0);
+}

@@ -1,0 +1,93 @@
+import { type Command, commandPath, flagsOf } from "../command.ts";
+import { type Flag, valueWhenBare } from "../flag.ts";
+
+/** What can follow a command, for all commands shown by help. */
+export interface Outline {
+  /** `etcdctl member add` */
+  readonly path: string;
+  readonly commands: readonly Command[];
+  /** In the order of their names. */
+  readonly flags: readonly Flag[];
+  /** Words that can be operands. */
+  readonly choices: readonly string[];
+}
+
+/** The program first, then each command after its parent. */
+export function outlinesOf(path: readonly Command[]): Outline[] {
+  const command = path.at(-1)!;
+  const commands = (command.commands ?? []).filter(({ hidden }) => !hidden);
+  const { own, inherited } = flagsOf(path);
+  const flags = [...own, ...inherited].filter(({ hidden }) => !hidden);
+  const outline: Outline = {
+    path: commandPath(path),
+    commands,
+    flags: flags.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
+    choices: command.choices ?? [],
+  };
+  return [outline, ...commands.flatMap((below) => outlinesOf([...path, below]))];
+}
+
+/** The parts that the scripts of several shells share. */
+interface Completed {
+  readonly outlines: readonly Outline[];
+  /** Name of the shell's function. */
+  readonly name: string;
+  readonly valued: readonly ValuedFlag[];
+  /**
+   * Positions of flags with values, as a pattern of command and word: `*" --write-out"|*" -w"|"etcdctl make-mirror
+   * --prefix"`.
+   */
+  readonly valuedPattern: string;
+  /** All commands except the program itself, as a pattern. */
+  readonly paths: string;
+}
+
+export function completed(root: Command): Completed {
+  const outlines = outlinesOf([root]);
+  const valued = flagsWithValues(outlines);
+  return {
+    outlines,
+    name: `_${root.name}`,
+    valued,
+    valuedPattern: valued.map(patternOf).join("|"),
+    paths: outlines
+      .slice(1)
+      .map(({ path }) => `"${path}"`)
+      .join("|"),
+  };
+}
+
+/** A flag that needs a value. */
+interface ValuedFlag {
+  readonly flag: Flag;
+  /** The command to which this applies, if the flag differs between commands; undefined: all. */
+  readonly path: string | undefined;
+}
+
+/** Every flag with a value, listed once if all commands agree on it. */
+export function flagsWithValues(outlines: readonly Outline[]): ValuedFlag[] {
+  const found = outlines.flatMap(({ path, flags }) => flags.map((flag) => ({ flag, path })));
+  const byName = Map.groupBy(found, ({ flag }) => flag.name);
+  return [...byName.values()].flatMap((same): ValuedFlag[] => {
+    const valued = same.filter(({ flag }) => valueWhenBare(flag) === undefined);
+    const kinds = new Set(same.map(({ flag }) => `${valueWhenBare(flag)} ${flag.choices}`));
+    return kinds.size > 1 ? valued : valued.slice(0, 1).map(({ flag }) => ({ flag, path: undefined }));
+  });
+}
+
+/** The word, after its command if that matters: `--write-out`, `-w`, `etcdctl make-mirror --prefix`. */
+export function placesOf({ flag, path }: ValuedFlag): string[] {
+  return spellings(flag).map((text) => (path === undefined ? text : `${path} ${text}`));
+}
+
+/** Pattern of a position, for bash and zsh. */
+export function patternOf(valued: ValuedFlag): string {
+  return placesOf(valued)
+    .map((place) => (valued.path === undefined ? `*" ${place}"` : `"${place}"`))
+    .join("|");
+}
+
+/** `--write-out` and `-w` */
+export function spellings({ name, short }: Flag): string[] {
+  return short === undefined ? [`--${name}`] : [`--${name}`, `-${short}`];
+}

@@ -1,0 +1,83 @@
+import { ConfigError } from "../config-error.ts";
+import { redactValue } from "../settings.ts";
+import { decodeFileText, type FileText, replacementCharacter } from "./file-text.ts";
+import type { Given, ParsedSource } from "./parsed-source.ts";
+
+/** Largest configuration file, in bytes. Etcd's own sample with every setting is 6 KiB. */
+export const configFileBytesMax = 1024 * 1024;
+
+/** Reads a whole file; rejects with the system error. */
+export type ReadFile = (path: string) => Promise<Uint8Array>;
+
+/**
+ * Determines the style by the first line that only one of them can have: an assignment for environment style, a key or
+ * mark of YAML for the other. Other lines are ignored, as by systemd. The file's name does not matter.
+ */
+export function configFileStyle(text: string): "yaml" | "environment" {
+  for (const line of text.split("\n")) {
+    if (/^\s*([#;]|$)/.test(line)) continue;
+    if (/^\s*[A-Za-z_][\w ]*=/.test(line)) return "environment";
+    if (/^\s*(---|%|[{-]|["']?[\w.-]+["']?\s*:(\s|$))/.test(line)) return "yaml";
+  }
+  return "yaml";
+}
+
+/**
+ * Reads the file in the setting config-file, in either style. The packages that parse it are loaded only here, so that
+ * a start without a file does not pay for them.
+ * @throws {ConfigError} If the file cannot be read or is invalid.
+ */
+export async function readConfigFile(named: Given, readFile: ReadFile): Promise<ParsedSource> {
+  const { text, isDamaged } = await readText(named, readFile);
+  const parsed = await readStyle(text, named.text);
+  if (isDamaged) rejectLostCharacters(parsed.givens);
+  if (parsed.givens.length > 0) return parsed;
+  const empty = { message: "the configuration file has no settings", fields: { file: named.text } };
+  return { givens: [], warnings: [...parsed.warnings, empty] };
+}
+
+async function readStyle(text: string, path: string): Promise<ParsedSource> {
+  if (configFileStyle(text) === "environment") {
+    const { readEnvironmentFile } = await import("./env-file.ts");
+    return readEnvironmentFile(text, path);
+  }
+  const { readYamlFile } = await import("./yaml-file.ts");
+  return readYamlFile(text, path);
+}
+
+/** Invalid UTF-8 is tolerated in comments but rejected in values, which would be misread. */
+function rejectLostCharacters(givens: readonly Given[]): void {
+  const given = givens.find(({ text }) => text.includes(replacementCharacter));
+  if (given === undefined) return;
+  throw new ConfigError({
+    setting: given.flag,
+    given: redactValue(given.setting, given.text),
+    source: given.source,
+    reason: "the value is not UTF-8",
+    allowed: "a value in UTF-8: save the file in that encoding",
+    exitCode: 1,
+  });
+}
+
+async function readText(named: Given, readFile: ReadFile): Promise<FileText> {
+  const readError = (reason: string, allowed: string) =>
+    new ConfigError({
+      setting: "config-file",
+      given: named.text,
+      source: named.source,
+      reason: `cannot read the configuration file: ${reason}`,
+      allowed,
+      exitCode: 1,
+    });
+  let bytes: Uint8Array;
+  try {
+    bytes = await readFile(named.text);
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    throw readError(reason, "the path of a readable file");
+  }
+  if (bytes.length > configFileBytesMax) {
+    throw readError(`it has ${bytes.length} bytes`, `at most ${configFileBytesMax} bytes`);
+  }
+  return decodeFileText(bytes);
+}

@@ -1,0 +1,56 @@
+// A configuration file in environment style: the same lines that systemd reads through EnvironmentFile=.
+// The `ini` package cannot read them: it has other rules for quotes, trailing comments and continued lines.
+import type { ConfigWarning, ParsedSource } from "./parsed-source.ts";
+import { scanAssignments } from "./systemd-assignments.ts";
+import { readVariables, type Variable } from "./variables.ts";
+
+const validName = /^[A-Za-z_][A-Za-z0-9_]*$/;
+const invalidNameWarning = "ignored a line with an invalid variable name";
+const byteOrderMark = "\ufeff";
+
+/** Whether systemd, which is stricter, or the program itself reads the lines. */
+export type LineReader = "systemd" | "etcd";
+
+/**
+ * Any text can be read; ignored lines cause a warning. In files that a shell reads as well, `export` may precede a
+ * name: systemd ignores such a line, but here it applies.
+ */
+export function readEnvironmentFile(text: string, path: string, reader: LineReader = "etcd"): ParsedSource {
+  const variables: Variable[] = [];
+  const warnings: ConfigWarning[] = [];
+  for (const assignment of scanAssignments(text)) {
+    const { line } = assignment;
+    const name = reader === "etcd" ? withoutExport(assignment.name) : assignment.name;
+    const fields = { file: `${path}:${line}`, name };
+    if (!validName.test(name)) {
+      warnings.push({ message: ignoredLineAdvice(name) ?? invalidNameWarning, fields });
+      continue;
+    }
+    if (!assignment.closed) {
+      warnings.push({ message: "unterminated quote: the value extends to the end of the file", fields });
+    }
+    variables.push({
+      name,
+      value: assignment.value,
+      source: { kind: "file", style: "environment", path, line, key: name },
+    });
+  }
+  const reading = readVariables(variables);
+  return { givens: reading.givens, warnings: [...warnings, ...reading.warnings] };
+}
+
+function withoutExport(name: string): string {
+  return name.replace(/^export\s+/, "");
+}
+
+/** What to do about a line with a variable that systemd does not find. */
+export function ignoredLineAdvice(name: string): string | undefined {
+  if (validName.test(name)) return undefined;
+  if (validName.test(withoutExport(name))) {
+    return "systemd ignores a line that begins with export: remove the word export";
+  }
+  if (name.startsWith(byteOrderMark) && validName.test(withoutExport(name.slice(1)))) {
+    return "systemd ignores the first line because the file begins with a byte-order mark: save it without one";
+  }
+  return undefined;
+}

@@ -1,0 +1,34 @@
+// Settings files as editors save them: UTF-8 or UTF-16, with or without a byte-order mark, and with any line ends.
+// Comments may have any encoding with ASCII's line ends, such as Latin-1 or GBK; values must be UTF-8.
+
+export interface FileText {
+  /** Lines end with "\n". Invalid UTF-8 becomes U+FFFD. */
+  readonly text: string;
+  /** Whether there was invalid UTF-8. */
+  readonly isDamaged: boolean;
+}
+
+/** Replaces invalid UTF-8. */
+export const replacementCharacter = "\ufffd";
+
+export function decodeFileText(bytes: Uint8Array): FileText {
+  const encoding = detectEncoding(bytes);
+  let text: string;
+  let isDamaged = false;
+  try {
+    text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch {
+    text = new TextDecoder(encoding).decode(bytes);
+    isDamaged = true;
+  }
+  return { text: text.replace(/\r\n?/g, "\n"), isDamaged };
+}
+
+/** Detected by the BOM, or by the zero byte that UTF-16 has for each ASCII character; text in UTF-8 has no zeros. */
+function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
+  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
+  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== undefined)) {
+    return "utf-16be";
+  }
+  return "utf-8";
+}

@@ -1,0 +1,209 @@
+// A configuration file in YAML with upstream etcd's keys: settings by their flag names, TLS and a few others in
+// separate maps. Scalars are used as written and parsed like any other value, so that large numbers stay exact and
+// "off" is a word. Lists may be YAML lists or comma-separated; durations may be whole nanoseconds; null means not
+// given.
+import {
+  type Document,
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  type Node,
+  type Pair,
+  parseDocument,
+  type YAMLMap,
+} from "yaml";
+import { ConfigError } from "../config-error.ts";
+import { nearestName } from "../nearest-name.ts";
+import { redactValue } from "../settings.ts";
+import { type NamedSetting, rowOf, settingByYamlPath } from "../table/settings-table.ts";
+import type { ConfigWarning, Given, ParsedSource } from "./parsed-source.ts";
+
+/** The key of a setting that is never shown. */
+const namesSecret = /(?:user(?:name)?|password)["']?\s*[:=]/i;
+/** Maximum number of aliases for one value. */
+const aliasHopsMax = 10;
+
+/**
+ * @throws {ConfigError} If the text is not YAML, its top is not a map, or the value of a setting is not a scalar or
+ * list.
+ */
+export function readYamlFile(text: string, path: string): ParsedSource {
+  return new YamlReader(withPlainSpaces(text), path).read();
+}
+
+/**
+ * Replaces tabs in indentation, which YAML forbids, and non-breaking spaces pasted from web pages, which YAML treats as
+ * text.
+ */
+function withPlainSpaces(text: string): string {
+  return text
+    .replace(/^[ \t\u00a0]+/gm, (indent) => indent.replaceAll("\t", "  ").replaceAll("\u00a0", " "))
+    .replace(/^( *["']?[\w.-]+["']?:)\u00a0+/gm, "$1 ");
+}
+
+class YamlReader {
+  readonly #path: string;
+  readonly #text: string;
+  readonly #lines = new LineCounter();
+  readonly #givens: Given[] = [];
+  readonly #warnings: ConfigWarning[] = [];
+
+  constructor(text: string, path: string) {
+    this.#text = text;
+    this.#path = path;
+  }
+
+  read(): ParsedSource {
+    const document = this.#parse();
+    const top = this.#resolved(document.contents, document);
+    if (top !== null) {
+      if (!isMap(top)) throw this.#syntaxError("the file is not a map of settings", { line: 1, given: "" });
+      this.#readMap(top, { prefix: "", document });
+    }
+    return { givens: this.#givens, warnings: this.#warnings };
+  }
+
+  /** A repeated key is kept: as for any setting given twice, the later one wins and a warning names both. */
+  #parse(): Document {
+    let document: Document;
+    try {
+      const options = { lineCounter: this.#lines, uniqueKeys: false, logLevel: "error" } as const;
+      document = parseDocument(this.#text, options);
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      throw this.#syntaxError(reason, { line: 1, given: "" });
+    }
+    const syntaxError = document.errors[0];
+    if (syntaxError === undefined) return document;
+    const line = this.#lineAt(syntaxError.pos[0]);
+    const reason = syntaxError.message.split("\n")[0]!.replace(/ at line \d+, column \d+:$/, "");
+    const given = this.#text.split("\n")[line - 1]?.trim() ?? "";
+    if (!this.#mayHaveSecret(given)) throw this.#syntaxError(reason, { line, given });
+    // The parser's message quotes the unexpected text, which may be a secret.
+    throw this.#syntaxError(reason.replace(/: ".*/, ""), { line, given: "***" });
+  }
+
+  /** In a file with a password, any line that does not set another known setting may be part of the password. */
+  #mayHaveSecret(line: string): boolean {
+    if (!namesSecret.test(this.#text)) return false;
+    const key = /^["']?([\w.-]+)["']?\s*:/.exec(line)?.[1] ?? "";
+    return namesSecret.test(line) || !settingByYamlPath.has(key);
+  }
+
+  #readMap(map: YAMLMap, at: { prefix: string; document: Document }): void {
+    for (const pair of map.items) {
+      const yamlPath = at.prefix + keyOf(pair);
+      const line = this.#lineOf(pair.key);
+      const node = this.#resolved(pair.value, at.document);
+      if (node === null) continue;
+      const named = settingByYamlPath.get(yamlPath) ?? settingByYamlPath.get(yamlPath.toLowerCase());
+      if (named !== undefined) {
+        this.#addGiven({ named, node, yamlPath, line, document: at.document });
+      } else if (isMap(node) && hasKeysBelow(yamlPath)) {
+        this.#readMap(node, { prefix: `${yamlPath}.`, document: at.document });
+      } else {
+        const nearest = nearestName(yamlPath, settingByYamlPath.keys());
+        const fields = { file: `${this.#path}:${line}`, key: yamlPath, nearest };
+        this.#warnings.push({ message: "unrecognized key in the configuration file", fields });
+      }
+    }
+  }
+
+  #addGiven(found: { named: NamedSetting; node: Node; yamlPath: string; line: number; document: Document }): void {
+    const { named, node, yamlPath, line } = found;
+    const source = { kind: "file", style: "yaml", path: this.#path, line, key: yamlPath } as const;
+    const text = this.#textOf(node, found.document);
+    if (text === undefined) {
+      const { flag, kind } = rowOf(named.name);
+      throw new ConfigError({
+        setting: flag,
+        given: redactValue(named.name, this.#sourceText(node)),
+        source,
+        reason: `${yamlPath} has a map or nested list as its value`,
+        allowed: kind.allowed,
+        exitCode: 1,
+      });
+    }
+    // In this case upstream etcd keeps its default, as for a key without a value.
+    if (text === "" && rowOf(named.name).kind.name === "URL list") return;
+    this.#givens.push({ setting: named.name, flag: named.flag, text: normalizeScalar(text, named, node), source });
+  }
+
+  /** The text of a scalar or of a list of scalars; undefined for anything deeper. */
+  #textOf(node: Node, document: Document): string | undefined {
+    if (isScalar(node)) return scalarText(node);
+    if (!isSeq(node)) return undefined;
+    const texts: string[] = [];
+    for (const item of node.items) {
+      const element = this.#resolved(item, document);
+      if (!isScalar(element)) return undefined;
+      texts.push(scalarText(element));
+    }
+    return texts.join(",");
+  }
+
+  /** The node behind aliases; null and a missing value are the same. */
+  #resolved(value: unknown, document: Document): Node | null {
+    let node = value as Node | null;
+    for (let hops = 0; isAlias(node) && hops < aliasHopsMax; hops++) {
+      node = node.resolve(document) ?? null;
+    }
+    return isScalar(node) && node.value === null ? null : node;
+  }
+
+  #sourceText(node: Node): string {
+    return node.range ? this.#text.slice(node.range[0], node.range[1]).trim() : "";
+  }
+
+  #lineOf(key: unknown): number {
+    const range = (key as Node | null)?.range;
+    return range ? this.#lineAt(range[0]) : 1;
+  }
+
+  #lineAt(offset: number): number {
+    return Math.max(1, this.#lines.linePos(offset).line);
+  }
+
+  #syntaxError(reason: string, at: { line: number; given: string }): ConfigError {
+    return new ConfigError({
+      setting: "config-file",
+      given: at.given,
+      source: { kind: "file", style: "yaml", path: this.#path, line: at.line, key: "YAML" },
+      reason: `cannot read the configuration file: ${reason}`,
+      allowed: "a YAML map of settings, or lines of ETCD_NAME=value",
+      exitCode: 1,
+    });
+  }
+}
+
+/** A key that is itself a list, map or alias names no setting; this text only has to say so. */
+function keyOf(pair: Pair): string {
+  return isScalar(pair.key) ? scalarText(pair.key) : "(non-scalar key)";
+}
+
+function scalarText(scalar: { value: unknown; source?: string }): string {
+  return typeof scalar.value === "string" ? scalar.value : (scalar.source ?? String(scalar.value));
+}
+
+function hasKeysBelow(yamlPath: string): boolean {
+  for (const known of settingByYamlPath.keys()) {
+    if (known.startsWith(`${yamlPath.toLowerCase()}.`)) return true;
+  }
+  return false;
+}
+
+const yamlSwitches: Readonly<Record<string, string>> = { yes: "true", on: "true", no: "false", off: "false" };
+
+/** Upstream etcd reads YAML 1.1, where yes and on mean true, and stores durations as nanoseconds. */
+function normalizeScalar(text: string, named: NamedSetting, node: Node): string {
+  const kind = rowOf(named.name).kind;
+  if (kind.isSwitch === true) return yamlSwitches[text.toLowerCase()] ?? text;
+  if (!isScalar(node) || typeof node.value !== "number" || kind.name === "text") return text;
+  // 8e9 or 1000.0: upstream etcd reads the file through JSON, which has only one type of number.
+  const isWhole = /^\d+$/.test(text) || !/^[\d.]+(e\+?\d+)?$/i.test(text);
+  const whole = isWhole || !Number.isSafeInteger(node.value) ? text : String(node.value);
+  const isCount = kind.yamlNumberUnit !== undefined && /^\d+$/.test(whole);
+  return isCount ? `${whole}${kind.yamlNumberUnit}` : whole;
+}

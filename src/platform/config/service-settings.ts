@@ -1,0 +1,90 @@
+// The settings of the etcd service from its unit (systemd/etcd.service): a variable, two files, and flags that these
+// may contain.
+import { ConfigError } from "./config-error.ts";
+import { type NamedDataDir, namedDataDirs } from "./named-data-dirs.ts";
+import { ignoredLineAdvice, readEnvironmentFile } from "./readers/env-file.ts";
+import type { ConfigWarning, Given, ParsedSource } from "./readers/parsed-source.ts";
+import { scanAssignments } from "./readers/systemd-assignments.ts";
+
+/** In the order in which the unit reads them: if a variable is in both, the later one wins. */
+export const serviceFiles: readonly string[] = ["/etc/etcd/etcd.conf", "/etc/default/etcd"];
+const serviceDataDir = "/var/lib/etcd/default";
+const argumentsVariable = "DAEMON_ARGS";
+
+export interface ServiceFile {
+  readonly path: string;
+  readonly text: string;
+}
+
+export interface ServiceSettings {
+  readonly environment: ParsedSource;
+  readonly argv: readonly string[];
+  /** Every data directory that the files name, even if a later line overrides it or systemd ignores the line. */
+  readonly dataDirs: readonly NamedDataDir[];
+}
+
+export function readServiceSettings(files: readonly ServiceFile[]): ServiceSettings {
+  const sources = files.map(({ path, text }) => readEnvironmentFile(text, path, "systemd"));
+  const givens = sources.flatMap((parsed) => parsed.givens);
+  const daemonArguments = files
+    .flatMap(({ text }) => scanAssignments(text))
+    .findLast(({ name }) => name === argumentsVariable);
+  return {
+    environment: {
+      givens: givens.some(({ setting }) => setting === "dataDir") ? givens : [unitDataDir, ...givens],
+      warnings: sources.flatMap((parsed) => parsed.warnings),
+    },
+    argv: splitWords(daemonArguments?.value ?? ""),
+    dataDirs: files.flatMap(({ path, text }) => namedDataDirs(readEnvironmentFile(text, path).givens)),
+  };
+}
+
+/** Settings in these files that never reach the program, as systemd finds no variable in their lines. */
+export function ignoredLineWarnings(files: readonly ServiceFile[]): ConfigWarning[] {
+  return files.flatMap(({ path, text }) =>
+    scanAssignments(text).flatMap(({ name, line }) => {
+      const message = ignoredLineAdvice(name);
+      return message === undefined ? [] : [{ message, fields: { file: `${path}:${line}`, name } }];
+    }),
+  );
+}
+
+/**
+ * An error in a variable is reported at its last line in these files, if it has any: that is where the unit has read
+ * it.
+ */
+export function locateInFiles(error: ConfigError, files: readonly ServiceFile[]): ConfigError {
+  const { source } = error;
+  if (source.kind !== "environment") return error;
+  const places = files.flatMap(({ path, text }) =>
+    scanAssignments(text)
+      .filter(({ name }) => name === source.variable)
+      .map(({ line }) => ({ path, line })),
+  );
+  const place = places.at(-1);
+  if (place === undefined) return error;
+  const { setting, given, reason, allowed, exitCode, hint } = error;
+  return new ConfigError({
+    setting,
+    given,
+    reason,
+    allowed,
+    exitCode,
+    hint,
+    source: { kind: "file", style: "environment", key: source.variable, ...place },
+  });
+}
+
+const unitDataDir: Given = {
+  setting: "dataDir",
+  flag: "data-dir",
+  text: serviceDataDir,
+  source: { kind: "environment", variable: "ETCD_DATA_DIR" },
+};
+
+/** Splits a value like systemd does for `$NAME` in a command line: at white space outside of quotes. */
+function splitWords(text: string): string[] {
+  return [...text.matchAll(/(?:"[^"]*"|'[^']*'|[^\s"']+)+/g)].map(([word]) =>
+    word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"),
+  );
+}

@@ -1,0 +1,109 @@
+import type { Feature } from "../values/feature-gates.ts";
+import type { Kind } from "../values/kind.ts";
+
+/** In the order of help and docs. */
+export const groups = {
+  general: "General",
+  member: "Member",
+  clustering: "Clustering",
+  discovery: "Discovery",
+  client: "Requests and connections",
+  compaction: "Compaction and history",
+  security: "Security",
+  auth: "Auth",
+  logging: "Logging",
+  monitoring: "Monitoring and profiling",
+  tracing: "Tracing",
+  corruption: "Corruption checks",
+  proxy: "Proxy",
+  unsafe: "Unsafe",
+} as const;
+export type Group = keyof typeof groups;
+
+/** An older or newer name of the same setting. */
+interface Alias {
+  readonly flag: string;
+  /** Dotted path in a YAML file; the flag's name unless given. */
+  readonly yaml?: string;
+}
+
+/** A setting for an unsupported feature. Only values that do not need the feature are accepted. */
+interface UnsupportedFeature<T> {
+  /** What is missing, as the subject of "is not supported yet". */
+  readonly feature: string;
+  /** Ends the error line: "allowed: …". */
+  readonly accepted: string;
+  rejects(value: T): boolean;
+  /** Rejected only if a member without data needs it to find its cluster. */
+  readonly onlyFor?: "discovery";
+}
+
+/** A setting for tuning, or for an extra feature, that this version lacks: it is accepted with a warning. */
+interface NoEffect<T> {
+  /** What is missing, as a whole sentence without its full stop. */
+  readonly consequence: string;
+  /** The part of the setting that is concerned, if not all of it. */
+  readonly part?: string;
+  isRequested(value: T): boolean;
+}
+
+/** One row of the table of settings, the source of flags, variables, file keys, help, docs and types. */
+export interface Setting<T> {
+  readonly flag: string;
+  readonly kind: Kind<T>;
+  /** As a user would write it; parsed by `kind` like any given value. */
+  readonly default: string;
+  readonly group: Group;
+  /** One or two sentences without a full stop at the end; other settings are named without dashes. */
+  readonly help: string;
+  /** Dotted path in a YAML file; the flag's name unless given; null if a file cannot set it. */
+  readonly yaml?: string | null;
+  /** False if a variable of this name has no effect. */
+  readonly environment?: false;
+  readonly aliases?: readonly Alias[];
+  /** The effective value when zero is given. */
+  readonly zeroMeans?: string;
+  /** An empty value means the default. */
+  readonly emptyIsDefault?: true;
+  /** The feature gate of etcd 3.6 that sets the same thing through the setting feature-gates. */
+  readonly feature?: Feature;
+  /** Never shown in a log line or message. */
+  readonly secret?: true;
+  readonly unsupported?: UnsupportedFeature<T>;
+  readonly noEffect?: NoEffect<T>;
+}
+
+/** Infers `T` of a row from its kind. */
+export function setting<T>(row: Setting<T>): Setting<T> {
+  return row;
+}
+
+/** Accepts only the default until the feature is supported. */
+function unsupportedSetting<T>(row: Setting<T>, feature: string): Setting<T> {
+  const defaultText = row.kind.format(row.kind.parse(row.default));
+  return {
+    ...row,
+    unsupported: {
+      feature,
+      accepted: `${defaultText === "" ? '""' : defaultText} (the default)`,
+      rejects: (value) => row.kind.format(value) !== defaultText,
+    },
+  };
+}
+
+/** Like `unsupportedSetting`, for settings that a member with data does not need. */
+export function unsupportedInDiscovery<T>(row: Setting<T>, feature: string): Setting<T> {
+  const restricted = unsupportedSetting(row, feature);
+  return { ...restricted, unsupported: { ...restricted.unsupported!, onlyFor: "discovery" } };
+}
+
+/** Accepts every value, with a warning that all but the default have no effect. */
+export function noEffectSetting<T>(row: Setting<T>, consequence: string): Setting<T> {
+  const defaultText = row.kind.format(row.kind.parse(row.default));
+  return { ...row, noEffect: { consequence, isRequested: (value) => row.kind.format(value) !== defaultText } };
+}
+
+/** ETCD_ and the flag's name in capitals, with underscores for dashes. */
+export function toVariableName(flag: string): string {
+  return `ETCD_${flag.toUpperCase().replaceAll("-", "_").replaceAll(".", "_")}`;
+}

@@ -1,0 +1,87 @@
+// The account that a member runs as, and its file permissions. The check itself may run as root, with more privileges.
+import { readFile, stat } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+
+export interface Account {
+  readonly name: string;
+  readonly uid: number;
+  /** The primary group first. */
+  readonly gids: readonly number[];
+  readonly home?: string | undefined;
+}
+
+/** User= of the unit. */
+const serviceUser = "etcd";
+
+/** The account of this process, unless root checks the settings of the service. */
+export async function resolveAccount({ isService }: { readonly isService: boolean }): Promise<Account> {
+  const uid = process.getuid!();
+  const own = { name: "this user", uid, gids: [process.getgid!(), ...process.getgroups!()] };
+  if (!isService || uid !== 0) return own;
+  return findAccount(serviceUser, await readAccountFiles()) ?? own;
+}
+
+/** The owner of a file. One that /etc/passwd does not list has only the file's group. */
+export async function findAccountById({ uid, gid }: Omit<Ownership, "mode">): Promise<Account> {
+  const files = await readAccountFiles();
+  const name = new RegExp(`^([^:\\n]+):[^:\\n]*:${uid}:`, "m").exec(files.passwd)?.[1];
+  const listed = name === undefined ? undefined : findAccount(name, files);
+  return listed ?? { name: `user ${uid}`, uid, gids: [gid] };
+}
+
+async function readAccountFiles(): Promise<{ readonly passwd: string; readonly group: string }> {
+  const read = (path: string): Promise<string> => readFile(path, "utf8").catch(() => "");
+  return { passwd: await read("/etc/passwd"), group: await read("/etc/group") };
+}
+
+/** Parses /etc/passwd and /etc/group; undefined if there is no such user. */
+export function findAccount(
+  name: string,
+  { passwd, group }: { readonly passwd: string; readonly group: string },
+): Account | undefined {
+  const rows = (text: string) => text.split("\n").map((line) => line.split(":"));
+  const user = rows(passwd).find(([candidate]) => candidate === name);
+  if (user === undefined) return undefined;
+  const memberships = rows(group).filter(([, , , members]) => members?.split(",").includes(name));
+  const gids = [user[3], ...memberships.map(([, , gid]) => gid)].map(Number);
+  return { name: `user ${name}`, uid: Number(user[2]), gids, home: user[5] };
+}
+
+/** Bits of a mode for others; shifted for the owner and the group. */
+const bits = { read: 4, write: 2, enter: 1 } as const;
+export type Right = keyof typeof bits;
+
+/** Why the account lacks these permissions on an existing file or directory; undefined if it has them. */
+export async function findAccessError(
+  account: Account,
+  path: string,
+  rights: readonly Right[],
+): Promise<string | undefined> {
+  const wanted: { path: string; rights: readonly Right[] }[] = [{ path: resolve(path), rights }];
+  for (let at = resolve(path); at !== "/"; at = dirname(at)) {
+    wanted.unshift({ path: dirname(at), rights: ["enter"] });
+  }
+  for (const step of wanted) {
+    try {
+      const facts = await stat(step.path);
+      const missing = step.rights.find((right) => !hasPermission(account, facts, right));
+      if (missing !== undefined) return `${account.name} may not ${missing} ${step.path}`;
+    } catch (error) {
+      return (error as Error).message;
+    }
+  }
+  return undefined;
+}
+
+interface Ownership {
+  readonly uid: number;
+  readonly gid: number;
+  readonly mode: number;
+}
+
+/** Whether the mode gives the account the permission; root may read and write everything. */
+export function hasPermission(account: Account, { uid, gid, mode }: Ownership, right: Right): boolean {
+  if (account.uid === 0) return true;
+  const shift = account.uid === uid ? 6 : account.gids.includes(gid) ? 3 : 0;
+  return ((mode >> shift) & bits[right]) !== 0;
+}

@@ -1,0 +1,125 @@
+import { chmod, readdir, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { makeDurableDirectory, pathExists } from "./names.ts";
+import { dataNames } from "./owned-directory.ts";
+import { rejectUntrustedLinks } from "./trusted-path.ts";
+
+/** Only the owner may access a data directory. */
+export const dataDirMode = 0o700;
+/** Known top-level names: etcd's own two, and the lock. */
+const knownNames: ReadonlySet<string> = new Set(["member", "proxy", "fixtures"]);
+/** Files created by importing the data of upstream etcd or by a restore, including the kept originals. */
+const importName = /^(imported(\.partial)?|member\.(official|before)-.*)$/;
+/** Maximum number of foreign names listed; the rest is counted. */
+const foreignNamesMax = 32;
+
+/** The content of a data directory before a member starts. */
+export interface DataDirReport {
+  /** Whether the directory already existed. */
+  readonly existed: boolean;
+  /** Set if group or others have access: the mode found, as "755". */
+  readonly looseMode: string | undefined;
+  /** Top-level entries not created by etcd, sorted, at most 32. */
+  readonly foreignNames: readonly string[];
+  /**
+   * "empty": no member. "member": one of the appliance. "upstream": one of upstream etcd (its key space is the bbolt
+   * file member/snap/db). "proxy": a directory of `--proxy` mode.
+   */
+  readonly holds: "empty" | "member" | "upstream" | "proxy";
+  /** One line for the operator if the appliance cannot use the content as it is; otherwise undefined. */
+  readonly notice: string | undefined;
+}
+
+async function detectContent(dataDir: string, applianceStore: string): Promise<DataDirReport["holds"]> {
+  if (await pathExists(join(dataDir, "member"))) {
+    if (await pathExists(join(dataDir, applianceStore))) return "member";
+    return (await pathExists(join(dataDir, "member", "snap", "db"))) ? "upstream" : "member";
+  }
+  return (await pathExists(join(dataDir, "proxy"))) ? "proxy" : "empty";
+}
+
+export interface DataDirOptions {
+  /** The setting that named the directory, for messages. Default "--data-dir". */
+  readonly setting?: string;
+  /** Name of the lock file, which does not count as a foreign entry. */
+  readonly lockName: string;
+  /** Path of the live store inside the directory: it identifies members of the appliance. */
+  readonly applianceStore: string;
+}
+
+/**
+ * Creates the directory (mode 0700), durably, if it is missing, and describes its content. Loose permissions of an
+ * existing one are reported, not changed: they may be intended.
+ * @throws {Error} If it cannot be created or read; one line that names setting and path.
+ */
+export function prepareDataDir(dataDir: string, options: DataDirOptions): Promise<DataDirReport> {
+  return withDataDirError(dataDir, options, async () => {
+    // A server that root starts may find the data of the service's account.
+    await rejectUntrustedLinks(dataDir, dataNames);
+    const report = await contentReport(dataDir, options);
+    if (report !== undefined) return report;
+    await makeDurableDirectory(dataDir, { mode: dataDirMode });
+    // The umask may have removed bits that the owner needs; it never adds any.
+    await chmod(dataDir, dataDirMode);
+    return missing;
+  });
+}
+
+/**
+ * Returns what `prepareDataDir` would find; creates and changes nothing.
+ * @throws {Error} If it cannot be read; one line that names setting and path.
+ */
+export function inspectDataDir(dataDir: string, options: DataDirOptions): Promise<DataDirReport> {
+  return withDataDirError(dataDir, options, async () => (await contentReport(dataDir, options)) ?? missing);
+}
+
+const missing: DataDirReport = {
+  existed: false,
+  looseMode: undefined,
+  foreignNames: [],
+  holds: "empty",
+  notice: undefined,
+};
+
+/** Undefined: the directory does not exist. */
+async function contentReport(dataDir: string, options: DataDirOptions): Promise<DataDirReport | undefined> {
+  const found = await stat(dataDir).catch(() => undefined);
+  if (found === undefined) return undefined;
+  const mode = found.mode & 0o777;
+  const names = await readdir(dataDir);
+  const foreign = names.filter((name) => !(knownNames.has(name) || importName.test(name) || name === options.lockName));
+  const holds = await detectContent(dataDir, options.applianceStore);
+  return {
+    existed: true,
+    looseMode: (mode & 0o077) === 0 ? undefined : mode.toString(8),
+    foreignNames: foreign.sort().slice(0, foreignNamesMax),
+    holds,
+    notice: formatNotice(dataDir, { holds, names }),
+  };
+}
+
+function formatNotice(
+  dataDir: string,
+  { holds, names }: Pick<DataDirReport, "holds"> & { readonly names: readonly string[] },
+): string | undefined {
+  if (holds === "upstream") {
+    return `${dataDir} holds a member of upstream etcd: its key space is ${join(dataDir, "member/snap/db")}`;
+  }
+  const aside = names.filter((name) => name.startsWith("member.before-")).sort();
+  if (holds !== "empty" || aside.length === 0) return undefined;
+  return `${dataDir} has no member, but ${aside.at(-1)}: a restore was interrupted. Run etcdctl restore again, or rename that directory to member`;
+}
+
+async function withDataDirError(
+  dataDir: string,
+  { setting = "--data-dir" }: DataDirOptions,
+  inspect: () => Promise<DataDirReport>,
+): Promise<DataDirReport> {
+  try {
+    return await inspect();
+  } catch (error) {
+    throw new Error(
+      `Cannot use data directory ${dataDir} (${setting}): ${(error as Error).message}; expected a directory owned by the user that runs etcd`,
+    );
+  }
+}

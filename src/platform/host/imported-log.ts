@@ -1,0 +1,42 @@
+// An upstream member's WAL in another directory (`--wal-dir`) is replaced inside that directory, which may be a mount
+// point:
+//
+//   <wal-dir>/imported           the complete new WAL; the upstream WAL is in <wal-dir> until it is moved aside
+//   <wal-dir>/placing            the same later, without the files already moved to <wal-dir>
+//   <wal-dir>/official-<time>    the upstream WAL
+import { mkdir, readdir, rename, rmdir } from "node:fs/promises";
+import { join } from "node:path";
+import { pathExists, syncDirectory } from "./names.ts";
+
+/** Segments, spare segments, and copies of damaged ones. */
+const logFile = /\.(wal|tmp|broken)$/;
+
+/** Where the new WAL is created. */
+export function importedLogDir(walDir: string): string {
+  return join(walDir, "imported");
+}
+
+/** Continues the replacement after a crash at any step. `aside`: the new name of the upstream WAL. */
+export async function putLogInPlace(walDir: string, aside: string): Promise<void> {
+  const [imported, placing] = [importedLogDir(walDir), join(walDir, "placing")];
+  if (await pathExists(imported)) {
+    await mkdir(join(walDir, aside), { recursive: true, mode: 0o700 });
+    await syncDirectory(walDir);
+    await moveFiles(walDir, join(walDir, aside));
+    await rename(imported, placing);
+    await syncDirectory(walDir);
+  }
+  if (await pathExists(placing)) {
+    await moveFiles(placing, walDir);
+    await rmdir(placing);
+    await syncDirectory(walDir);
+  }
+}
+
+async function moveFiles(from: string, to: string): Promise<void> {
+  for (const name of await readdir(from)) {
+    if (logFile.test(name)) await rename(join(from, name), join(to, name));
+  }
+  await syncDirectory(to);
+  await syncDirectory(from);
+}

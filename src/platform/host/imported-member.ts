@@ -1,0 +1,91 @@
+// A member created from upstream etcd's data replaces the original inside the data directory, which may be a mount
+// point and so cannot itself be renamed:
+//
+//   imported/member              the new member, complete
+//   member                       the upstream member, until it becomes member.official-<time>
+//
+// Between the two renames there is no `member`: the next start must then finish the replacement, not create a new
+// member. If the WAL is in another directory, imported/wal-dir contains its path, and it is replaced between the two.
+import { readdir, readFile, rename, rm } from "node:fs/promises";
+import { basename, join, resolve } from "node:path";
+import { putLogInPlace } from "./imported-log.ts";
+import { pathExists, syncDirectory } from "./names.ts";
+import { replaceFile } from "./staged-file.ts";
+
+const asidePrefix = "member.";
+const walDirMarkName = "wal-dir";
+
+/** Where the new member is created, as a data directory of its own. */
+export function importedDir(dataDir: string): string {
+  return join(dataDir, "imported");
+}
+
+/** Paths of the kept original. */
+export interface KeptOriginal {
+  readonly member: string;
+  /** undefined: inside `member`. */
+  readonly log: string | undefined;
+}
+
+/** @param walDir directory of the WAL, old and new; empty if it is in the data directory */
+export async function putImportedInPlace(dataDir: string, walDir: string, now: Date): Promise<KeptOriginal> {
+  const time = now.toISOString().replaceAll(":", "").slice(0, 17);
+  const aside = `official-${time}Z`;
+  if (walDir !== "") {
+    await replaceFile(walDirMark(dataDir), resolve(walDir), { mode: 0o600 });
+  }
+  const member = join(dataDir, asidePrefix + aside);
+  await rename(join(dataDir, "member"), member);
+  await syncDirectory(dataDir);
+  await finishImport(dataDir, walDir);
+  return { member, log: walDir === "" ? undefined : join(walDir, aside) };
+}
+
+/** Whether a crash has left work: the new member must still be moved, or its temporary directory removed. */
+export async function isImportUnfinished(dataDir: string): Promise<boolean> {
+  if (!(await pathExists(importedDir(dataDir)))) return false;
+  const names = await readdir(importedDir(dataDir));
+  return (await pathExists(join(dataDir, "member")))
+    ? names.every((name) => name === walDirMarkName)
+    : names.includes("member");
+}
+
+/**
+ * Finishes a replacement interrupted by a crash.
+ * @returns whether there was anything to do
+ * @param walDir `--wal-dir`; empty if the WAL is in the data directory
+ * @throws {Error} if the WAL is in another directory
+ */
+export async function finishImport(dataDir: string, walDir: string): Promise<boolean> {
+  if (!(await isImportUnfinished(dataDir))) return false;
+  const member = join(dataDir, "member");
+  if (!(await pathExists(member))) {
+    await finishLog(dataDir, walDir);
+    await rename(join(importedDir(dataDir), "member"), member);
+    await syncDirectory(dataDir);
+  }
+  await rm(importedDir(dataDir), { recursive: true, force: true });
+  await syncDirectory(dataDir);
+  return true;
+}
+
+async function finishLog(dataDir: string, walDir: string): Promise<void> {
+  const path = walDirMark(dataDir);
+  if (!(await pathExists(path))) return;
+  const mark = await readFile(path, "utf8");
+  if (walDir === "" || resolve(walDir) !== mark) {
+    throw new Error(`Cannot finish importing ${dataDir}: its WAL is in ${mark}; start with --wal-dir ${mark}`);
+  }
+  await putLogInPlace(walDir, await findAsideName(dataDir));
+}
+
+function walDirMark(dataDir: string): string {
+  return join(importedDir(dataDir), walDirMarkName);
+}
+
+/** `official-<time>`: the upstream member has already been renamed. */
+async function findAsideName(dataDir: string): Promise<string> {
+  const names = await readdir(dataDir);
+  const kept = names.filter((name) => name.startsWith(`${asidePrefix}official-`)).sort();
+  return basename(kept.at(-1) ?? `${asidePrefix}official`).slice(asidePrefix.length);
+}

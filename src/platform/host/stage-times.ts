@@ -1,0 +1,54 @@
+// Finds out where slow requests spend their time. Requests share stages (one WAL fsync serves all that arrived
+// meanwhile), so each stage records when it was slow, and a slow request is compared with these records.
+
+/**
+ * queue: the event loop was busy with other work. raft: waiting for a quorum, or the leader. fsync: writing the WAL.
+ * apply: applying log entries. read: reading pages. send: the client did not read its response.
+ */
+export type Stage = "queue" | "raft" | "fsync" | "apply" | "read" | "send";
+
+type NotedStage = Exclude<Stage, "raft" | "send">;
+
+interface Span {
+  readonly stage: NotedStage;
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+/** Maximum number of spans kept; the oldest is dropped first. */
+const spansMax = 256;
+/** Shorter spans do not make a request slow, in milliseconds. */
+const spanMsMin = 5;
+
+export class StageTimes {
+  readonly #spans: Span[] = [];
+  #next = 0;
+
+  /** Records that a stage was busy for this long, up to `endMs` of the monotonic clock. */
+  took(stage: NotedStage, durationMs: number, endMs: number): void {
+    if (durationMs < spanMsMin) return;
+    this.#spans[this.#next] = { stage, startMs: endMs - durationMs, endMs };
+    this.#next = (this.#next + 1) % spansMax;
+  }
+
+  /**
+   * The stage that took most of this time. Unrecorded time was spent waiting for other members.
+   * @returns the stage, and how long it was busy within the time
+   */
+  slowest(startMs: number, endMs: number): { readonly stage: Stage; readonly ms: number } {
+    const taken: Record<NotedStage, number> = { queue: 0, fsync: 0, apply: 0, read: 0 };
+    for (const span of this.#spans) {
+      const ms = Math.min(span.endMs, endMs) - Math.max(span.startMs, startMs);
+      if (ms > 0) taken[span.stage] += ms;
+    }
+    // Applying and reading also block the event loop: only the rest counts as queueing.
+    taken.queue = Math.max(0, taken.queue - taken.apply - taken.read);
+    const total = endMs - startMs;
+    const noted = taken.queue + taken.fsync + taken.apply + taken.read;
+    let found: { stage: Stage; ms: number } = { stage: "raft", ms: Math.max(0, total - noted) };
+    for (const [stage, ms] of Object.entries(taken) as [NotedStage, number][]) {
+      if (ms > found.ms) found = { stage, ms: Math.min(ms, total) };
+    }
+    return found;
+  }
+}

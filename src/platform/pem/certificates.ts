@@ -1,0 +1,103 @@
+import type { KeyObject, X509Certificate } from "node:crypto";
+import { type PemBlock, pemBlocks, type TlsFile, TlsFileError } from "./pem.ts";
+
+/** Loaded on first use: etcdctl starts without it. */
+const crypto = () => process.getBuiltinModule("node:crypto");
+
+const certificateLabels: ReadonlySet<string | undefined> = new Set([
+  undefined,
+  "CERTIFICATE",
+  "X509 CERTIFICATE",
+  "TRUSTED CERTIFICATE",
+]);
+
+/** All certificates of a file in order, without duplicates. @throws {TlsFileError} If there is none. */
+export function readCertificates(file: TlsFile, bytes: Buffer): X509Certificate[] {
+  const blocks = pemBlocks(bytes).filter(({ label }) => certificateLabels.has(label));
+  if (blocks.length === 0) {
+    throw new TlsFileError(file, `no certificate found${describeContents(bytes)}`);
+  }
+  const found = new Map<string, X509Certificate>();
+  for (const [index, { der }] of blocks.entries()) {
+    const certificate = parseCertificate(file, der, { number: index + 1, of: blocks.length });
+    found.set(certificate.fingerprint256, certificate);
+  }
+  return [...found.values()];
+}
+
+function parseCertificate(
+  file: TlsFile,
+  der: Buffer,
+  { number, of }: { readonly number: number; readonly of: number },
+): X509Certificate {
+  try {
+    return new (crypto().X509Certificate)(der);
+  } catch (cause) {
+    const which = of === 1 ? "the certificate" : `certificate ${number} of ${of}`;
+    throw new TlsFileError(file, `${which} is corrupt or truncated`, { cause });
+  }
+}
+
+/** The private key in a file. @throws {TlsFileError} If there is none, or it cannot be used. */
+export function readKey(file: TlsFile, bytes: Buffer): KeyObject {
+  const blocks = pemBlocks(bytes);
+  const block = blocks.find(({ label }) => label === undefined || label.endsWith("PRIVATE KEY"));
+  if (block === undefined) {
+    throw new TlsFileError(file, `no private key found${describeContents(bytes)}`);
+  }
+  if (block.isEncrypted) {
+    const remedy = "remove its passphrase (openssl pkey -in FILE -out NEWFILE)";
+    throw new TlsFileError(file, `the key is encrypted: ${remedy}`);
+  }
+  for (const type of keyForms(block)) {
+    try {
+      return crypto().createPrivateKey({ key: block.der, format: "der", type });
+    } catch {
+      // Try the next key encoding.
+    }
+  }
+  throw new TlsFileError(file, "the private key is corrupt or of an unknown type");
+}
+
+function keyForms({ label }: PemBlock): readonly ("pkcs8" | "pkcs1" | "sec1")[] {
+  if (label === "RSA PRIVATE KEY") return ["pkcs1"];
+  if (label === "EC PRIVATE KEY") return ["sec1"];
+  return ["pkcs8", "sec1", "pkcs1"];
+}
+
+/** What the file contains instead, as files are easily mixed up. */
+function describeContents(bytes: Buffer): string {
+  if (bytes.length === 0) return ": the file is empty";
+  const labels = new Set(pemBlocks(bytes).map(({ label }) => label ?? "DER"));
+  if (labels.size > 0) return `: the file contains ${[...labels].join(" and ")}`;
+  const isTruncated = bytes.includes("-----BEGIN ");
+  return isTruncated ? ": the PEM block is truncated" : ": the file is not in PEM format";
+}
+
+export interface Identity {
+  readonly leaf: X509Certificate;
+  /** The leaf, then the other certificates of its file: its issuers. */
+  readonly chain: readonly X509Certificate[];
+  readonly key: KeyObject;
+}
+
+export class KeyMismatchError extends TlsFileError {}
+
+/**
+ * A certificate with its key. In the file, the certificate may follow its issuers.
+ * @throws {KeyMismatchError} If the key belongs to no certificate in the file.
+ */
+export function parseIdentity(
+  cert: { readonly file: TlsFile; readonly bytes: Buffer },
+  key: { readonly file: TlsFile; readonly bytes: Buffer },
+): Identity {
+  const certificates = readCertificates(cert.file, cert.bytes);
+  const privateKey = readKey(key.file, key.bytes);
+  const leaf = certificates.find((certificate) => certificate.checkPrivateKey(privateKey));
+  if (leaf === undefined) {
+    const { path, setting } = cert.file;
+    throw new KeyMismatchError(key.file, `the key does not match the certificate in ${path} (${setting})`);
+  }
+  const chain = [leaf, ...certificates.filter((certificate) => certificate !== leaf)];
+  return { leaf, chain, key: privateKey };
+}

@@ -1,0 +1,92 @@
+// Which certificates, of those signed by a trusted CA, a port accepts. The rules are etcd's (package transport).
+import type { X509Certificate } from "node:crypto";
+import { formatSubject, matchesHost, parseCommonName, parseSans } from "./certificate-names.ts";
+import { normalSerial, type RevocationList } from "./revocation-list.ts";
+
+export interface AllowedNames {
+  /** The certificate must have one of these CNs; if empty, any CN is accepted. */
+  readonly commonNames: readonly string[];
+  /** The certificate must have a SAN for one of these names or addresses; if empty, any is accepted. */
+  readonly hostnames: readonly string[];
+}
+
+/** Why the certificate is rejected; undefined if it is accepted. */
+export function nameRejection(
+  certificate: X509Certificate,
+  { commonNames, hostnames }: AllowedNames,
+): string | undefined {
+  if (commonNames.length > 0) {
+    const name = parseCommonName(certificate.subject) ?? "";
+    if (commonNames.includes(name)) return undefined;
+    return `the certificate's CN is ${JSON.stringify(name)}; allowed: ${commonNames.join(", ")}`;
+  }
+  if (hostnames.length === 0 || hostnames.some((name) => matchesHost(certificate, name))) return undefined;
+  return `the certificate is valid for ${formatSans(certificate)}; allowed hostnames: ${hostnames.join(", ")}`;
+}
+
+/** Serial numbers of a certificate and of the issuers sent with it. */
+export function chainSerials(certificate: X509Certificate): string[] {
+  const serials: string[] = [];
+  let next: X509Certificate | undefined = certificate;
+  while (next !== undefined && serials.length < chainLengthMax) {
+    serials.push(normalSerial(next.serialNumber));
+    next = next.issuerCertificate;
+  }
+  return serials;
+}
+
+/** OpenSSL's maximum verification depth. */
+const chainLengthMax = 100;
+
+export function checkRevoked(serials: readonly string[], revoked: RevocationList | undefined): string | undefined {
+  const found = serials.find((serial) => revoked?.serials.has(serial));
+  return found === undefined ? undefined : `the certificate with serial number ${found} is revoked`;
+}
+
+export interface NameService {
+  /** All addresses of a name. Rejects if it has none. */
+  addressesOf(name: string): Promise<readonly string[]>;
+  /** Reverse DNS lookup. Rejects if it has none. */
+  nameOf(address: string): Promise<string>;
+}
+
+/**
+ * Why a certificate may not be used from `address`: a member's certificate must be for its address, or for a name that
+ * resolves to it or that it resolves to. Certificates without SANs and connections over a unix socket are not checked.
+ */
+export async function addressRejection(
+  certificate: X509Certificate,
+  address: string | undefined,
+  names: NameService,
+): Promise<string | undefined> {
+  const { dns, ip } = parseSans(certificate);
+  if (address === undefined || (dns.length === 0 && ip.length === 0)) return undefined;
+  if (ip.length > 0 && matchesHost(certificate, address)) return undefined;
+  if (dns.length > 0 && (await isAddressOf(address, certificate, { dns, names }))) return undefined;
+  return `source IP ${address} does not match the certificate, which is valid for ${formatSans(certificate)}`;
+}
+
+async function isAddressOf(
+  address: string,
+  certificate: X509Certificate,
+  { dns, names }: { readonly dns: readonly string[]; readonly names: NameService },
+): Promise<boolean> {
+  const plain = dns.filter((name) => !name.startsWith("*."));
+  const found = await Promise.all(plain.map((name) => names.addressesOf(name).catch((): readonly string[] => [])));
+  if (found.some((addresses) => addresses.includes(address))) return true;
+  const name = await names.nameOf(address).catch(() => undefined);
+  return name !== undefined && isNameOf(name, certificate, dns);
+}
+
+/** Like etcd, lets a wildcard match several labels. */
+function isNameOf(name: string, certificate: X509Certificate, dns: readonly string[]): boolean {
+  const bare = name.replace(/\.$/, "");
+  if (matchesHost(certificate, bare)) return true;
+  return dns.some((pattern) => pattern.startsWith("*.") && bare.endsWith(pattern.slice(1)));
+}
+
+/** The SANs of a certificate, for messages. */
+export function formatSans(certificate: X509Certificate): string {
+  const { dns, ip } = parseSans(certificate);
+  return [...dns, ...ip].join(", ") || `no host (${formatSubject(certificate.subject)})`;
+}

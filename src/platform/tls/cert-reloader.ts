@@ -1,0 +1,129 @@
+import type { SecureContext } from "node:tls";
+import type { Clock, Logger, MonotonicMs } from "../base/index.ts";
+import { FileWatcher } from "../reload/index.ts";
+import {
+  type Credentials,
+  clientContext,
+  type FileDeps,
+  readCredentials,
+  type ServerContexts,
+  serverContexts,
+  type TlsFiles,
+} from "./credentials.ts";
+import { pollIntervalMs, replacementMaxMs } from "./limits.ts";
+import type { ProtocolOptions } from "./protocol.ts";
+
+interface CertReloaderOptions {
+  /** For the log. */
+  readonly side: "client" | "peer";
+  readonly files: TlsFiles;
+  readonly protocol: ProtocolOptions;
+  /** Clients must present a certificate. */
+  readonly requiresClientCert: boolean;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly readFile: (path: string) => Promise<Buffer>;
+}
+
+/**
+ * The contents of the files, read again when they change. Files may be replaced one after another, or read while they
+ * are written: the old contents stay in use until the new ones can be read and match.
+ */
+export class CertReloader {
+  readonly #options: CertReloaderOptions;
+  readonly #fileDeps: FileDeps;
+  readonly #listeners: ((credentials: Credentials) => void)[] = [];
+  #credentials: Credentials;
+  #server: ServerContexts | undefined;
+  #client: SecureContext | undefined;
+  readonly #watcher: FileWatcher;
+  #failure: { readonly sinceMs: MonotonicMs; isLogged: boolean; error: string } | undefined;
+
+  /** @throws {TlsFileError} If a file cannot be used. */
+  static async open(options: CertReloaderOptions): Promise<CertReloader> {
+    const watcher = await FileWatcher.open(pathsOf(options.files), { clock: options.clock, pollIntervalMs });
+    const credentials = await readCredentials(options.files, createFileDeps(options));
+    return new CertReloader(options, credentials, watcher);
+  }
+
+  private constructor(options: CertReloaderOptions, credentials: Credentials, watcher: FileWatcher) {
+    this.#options = options;
+    this.#fileDeps = createFileDeps(options);
+    this.#credentials = credentials;
+    this.#server = this.#serverContexts(credentials);
+    this.#watcher = watcher;
+    watcher.start({ onChange: () => this.#read(), onPoll: () => this.#logFailure(replacementMaxMs) });
+  }
+
+  get current(): Credentials {
+    return this.#credentials;
+  }
+
+  /** For accepted connections; undefined without a certificate. */
+  get server(): ServerContexts | undefined {
+    return this.#server;
+  }
+
+  /** For outgoing connections. Created when first needed, as loading the system's CAs takes time. */
+  get client(): SecureContext {
+    this.#client ??= clientContext(this.#credentials, this.#options.protocol);
+    return this.#client;
+  }
+
+  /** Called whenever new contents come into use. */
+  onChange(listener: (credentials: Credentials) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Reads the files now, changed or not, and logs an error if they cannot be used. */
+  async reload(): Promise<void> {
+    await this.#watcher.markRead();
+    await this.#read();
+    this.#logFailure(0);
+  }
+
+  stop(): void {
+    this.#watcher.stop();
+  }
+
+  async #read(): Promise<undefined> {
+    const { side, files, clock, logger } = this.#options;
+    try {
+      const credentials = await readCredentials(files, this.#fileDeps);
+      this.#server = this.#serverContexts(credentials);
+      this.#client = undefined;
+      this.#credentials = credentials;
+    } catch (error) {
+      const sinceMs = this.#failure?.sinceMs ?? clock.monotonicMs();
+      this.#failure = { sinceMs, isLogged: false, error: (error as Error).message };
+      return;
+    }
+    this.#failure = undefined;
+    logger.info("reloaded the TLS files", { side, files: pathsOf(files) });
+    for (const listener of this.#listeners) listener(this.#credentials);
+  }
+
+  #logFailure(afterMs: number): void {
+    const failure = this.#failure;
+    if (failure === undefined || failure.isLogged) return;
+    if (this.#options.clock.monotonicMs() - failure.sinceMs < afterMs) return;
+    failure.isLogged = true;
+    this.#options.logger.error("cannot use the new TLS files; the old ones stay in use", {
+      side: this.#options.side,
+      error: failure.error,
+    });
+  }
+
+  #serverContexts(credentials: Credentials): ServerContexts | undefined {
+    const { protocol, requiresClientCert } = this.#options;
+    return serverContexts(credentials, protocol, requiresClientCert);
+  }
+}
+
+function createFileDeps({ readFile, clock }: CertReloaderOptions): FileDeps {
+  return { readFile, nextTurn: () => clock.yield() };
+}
+
+function pathsOf(files: TlsFiles): string[] {
+  return Object.values(files).map(({ path }) => path);
+}

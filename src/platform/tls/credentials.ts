@@ -1,0 +1,135 @@
+import { constants, type X509Certificate } from "node:crypto";
+import { createSecureContext, type SecureContext } from "node:tls";
+import {
+  type Identity,
+  identityOptions,
+  parseIdentity,
+  readCertificates,
+  type TlsFile,
+  TlsFileError,
+  trustOptions,
+} from "../pem/index.ts";
+import { fileBytesMax } from "./limits.ts";
+import type { ProtocolOptions } from "./protocol.ts";
+import { type RevocationList, readRevocationList } from "./revocation-list.ts";
+
+/** The files of one port: this member's identity there, and the trusted CAs. */
+export interface TlsFiles {
+  readonly cert?: TlsFile;
+  readonly key?: TlsFile;
+  /** The identity for outgoing connections; by default `cert` and `key`. */
+  readonly clientCert?: TlsFile;
+  readonly clientKey?: TlsFile;
+  /** Trusted CAs; by default those of the system. */
+  readonly caBundle?: TlsFile;
+  readonly revoked?: TlsFile;
+}
+
+/** The contents of the files at one moment. */
+export interface Credentials {
+  readonly identity: Identity | undefined;
+  readonly clientIdentity: Identity | undefined;
+  readonly caBundle: readonly X509Certificate[] | undefined;
+  readonly revoked: RevocationList | undefined;
+}
+
+export interface FileDeps {
+  /** Rejects with the system's error. */
+  readonly readFile: (path: string) => Promise<Buffer>;
+  /** Yields to the event loop. */
+  readonly nextTurn: () => Promise<void>;
+}
+
+/** @throws {TlsFileError} If a file cannot be read or used, or two files do not match. */
+export async function readCredentials(files: TlsFiles, deps: FileDeps): Promise<Credentials> {
+  const { cert, key, clientCert, clientKey, caBundle, revoked } = files;
+  const identity = await readIdentity(cert, key, deps);
+  const clientIdentity = (await readIdentity(clientCert, clientKey, deps)) ?? identity;
+  return {
+    identity,
+    clientIdentity,
+    caBundle: caBundle && readCertificates(caBundle, await read(caBundle, deps)),
+    revoked: revoked && (await readRevocationList(revoked, await read(revoked, deps), deps.nextTurn)),
+  };
+}
+
+async function readIdentity(
+  cert: TlsFile | undefined,
+  key: TlsFile | undefined,
+  deps: FileDeps,
+): Promise<Identity | undefined> {
+  if (cert === undefined || key === undefined) return undefined;
+  return parseIdentity({ file: cert, bytes: await read(cert, deps) }, { file: key, bytes: await read(key, deps) });
+}
+
+async function read(file: TlsFile, { readFile }: FileDeps): Promise<Buffer> {
+  let bytes: Buffer;
+  try {
+    bytes = await readFile(file.path);
+  } catch (cause) {
+    throw new TlsFileError(file, describeReadError(cause), { cause });
+  }
+  if (bytes.length <= fileBytesMax) return bytes;
+  throw new TlsFileError(file, `the file has ${bytes.length} bytes; expected at most ${fileBytesMax}`);
+}
+
+function describeReadError(cause: unknown): string {
+  const code = cause instanceof Error && "code" in cause ? cause.code : undefined;
+  if (code === "ENOENT") return "no such file";
+  if (code === "EACCES") return "permission denied for the member's user";
+  if (code === "EISDIR") return "it is a directory";
+  return cause instanceof Error ? cause.message : String(cause);
+}
+
+/** For accepted connections. */
+export interface ServerContexts {
+  /**
+   * With the certificate but no CAs. Given CAs, OpenSSL searches them in every handshake for issuers to send and
+   * verifies their signatures, and clients verify them again.
+   */
+  readonly own: SecureContext;
+  /** With the CAs as well, for `setKeyCert`; undefined if clients need no certificate. */
+  readonly trusting: SecureContext | undefined;
+}
+
+/**
+ * @throws {Error} from OpenSSL, for example if a key is too weak
+ * @param requiresClientCert - Clients must present a certificate, signed by a trusted CA.
+ */
+export function serverContexts(
+  { identity, caBundle }: Credentials,
+  protocol: ProtocolOptions,
+  requiresClientCert: boolean,
+): ServerContexts | undefined {
+  if (identity === undefined) return undefined;
+  const shown = identityOptions({ ...identity, chain: withIssuers(identity.chain, caBundle) });
+  // A resumed session is not verified again, though its certificate may have expired; and tickets cost a tenth of a
+  // handshake.
+  const options = { ...protocol, ...shown, secureOptions: constants.SSL_OP_NO_TICKET };
+  return {
+    own: createSecureContext({ ...options, ca: [] }),
+    trusting: requiresClientCert ? createSecureContext({ ...options, ...trustOptions(caBundle) }) : undefined,
+  };
+}
+
+/** If a certificate is alone in its file, appends its intermediate CAs from the CA file: clients may need them. */
+function withIssuers(
+  chain: readonly X509Certificate[],
+  caBundle: readonly X509Certificate[] = [],
+): readonly X509Certificate[] {
+  if (chain.length > 1) return chain;
+  const found = [...chain];
+  const isNext = (issuer: X509Certificate) =>
+    !found.includes(issuer) && !issuer.checkIssued(issuer) && found.at(-1)!.checkIssued(issuer);
+  for (;;) {
+    const issuer = caBundle.find(isNext);
+    if (issuer === undefined) return found;
+    found.push(issuer);
+  }
+}
+
+/** For outgoing connections. @throws {Error} from OpenSSL */
+export function clientContext({ clientIdentity, caBundle }: Credentials, protocol: ProtocolOptions): SecureContext {
+  const own = clientIdentity === undefined ? {} : identityOptions(clientIdentity);
+  return createSecureContext({ ...protocol, ...trustOptions(caBundle), ...own });
+}

@@ -1,0 +1,18 @@
+export { readCertificates, readKey, type TlsFile, TlsFileError } from "../pem/index.ts";
+export { TlsAcceptor } from "./acceptor.ts";
+export type { AllowedNames, NameService } from "./admission.ts";
+export { CertReloader } from "./cert-reloader.ts";
+export { matchesHost, parseSans } from "./certificate-names.ts";
+export type { TlsFiles } from "./credentials.ts";
+export { guardKeys } from "./guard-keys.ts";
+export {
+  type CertificateRequest,
+  issueCertificate,
+  type SubjectParts,
+} from "./issue-certificate.ts";
+export { isRevocationListOf, issueRevocationList } from "./issue-revocation-list.ts";
+export { protocolOptions } from "./protocol.ts";
+export { readRevocationList } from "./revocation-list.ts";
+export { SecureAgent, type TunnelTo } from "./secure-agent.ts";
+export { provideSelfSigned, renewSelfSigned } from "./self-signed.ts";
+export { watchValidity } from "./validity.ts";

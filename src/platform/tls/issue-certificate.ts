@@ -1,0 +1,139 @@
+// node:crypto reads certificates but cannot create them: node-forge writes their structure (RFC 5280, 4.1), node:crypto
+// signs it.
+//
+//   Certificate ::= SEQUENCE { TBSCertificate, AlgorithmIdentifier, signature BIT STRING }
+//   TBSCertificate ::= SEQUENCE { version, serial, AlgorithmIdentifier, issuer, validity, subject,
+//   SubjectPublicKeyInfo, extensions }
+import { createHash, createPublicKey, type KeyObject, randomBytes, sign, X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
+import type { asn1, pki } from "node-forge";
+import { derValueAt, derValuesIn } from "./der.ts";
+
+/** Parts of a name, the most general first: `[["O", "etcd"], ["CN", "etcd-1"]]`. */
+export type SubjectParts = readonly (readonly ["O" | "OU" | "CN", string])[];
+
+export interface CertificateRequest {
+  readonly subject: SubjectParts;
+  /** The certificate's SANs: DNS names and IP addresses. */
+  readonly hosts?: readonly string[];
+  readonly from: Date;
+  readonly to: Date;
+  /** A CA may sign other certificates. */
+  readonly isCa?: boolean;
+  readonly usages?: readonly ("serverAuth" | "clientAuth")[];
+  /** The key that the certificate is for. */
+  readonly publicKey: KeyObject;
+}
+
+export interface CertificateIssuer {
+  readonly subject: SubjectParts;
+  /** An elliptic curve key. */
+  readonly privateKey: KeyObject;
+}
+
+const ecdsaWithSha256 = "1.2.840.10045.4.3.2";
+const rsaWithSha256 = "1.2.840.113549.1.1.11";
+
+/** Positions in a TBSCertificate. */
+const algorithmAt = 2;
+const publicKeyAt = 6;
+
+export async function issueCertificate(
+  request: CertificateRequest,
+  issuer: CertificateIssuer,
+): Promise<X509Certificate> {
+  // Loading takes a tenth of a second, and few members need it.
+  const { default: forge } = await import("node-forge");
+  const { asn1, pki } = forge;
+  const { Class, Type } = asn1;
+  const algorithm = asn1.create(Class.UNIVERSAL, Type.SEQUENCE, true, [
+    asn1.create(Class.UNIVERSAL, Type.OID, false, asn1.oidToDer(ecdsaWithSha256).getBytes()),
+  ]);
+  const spki = request.publicKey.export({ type: "spki", format: "der" });
+  const certificate = fillCertificate(pki.createCertificate(), request, issuer);
+  // The library supports only RSA: its key and algorithm are placeholders, replaced below.
+  const { BigInteger } = forge.jsbn;
+  certificate.publicKey = pki.setRsaPublicKey(new BigInteger("3"), new BigInteger("3"));
+  certificate.siginfo.algorithmOid = rsaWithSha256;
+  certificate.signatureOid = rsaWithSha256;
+  const [toBeSigned] = pki.certificateToAsn1(certificate).value as [asn1.Asn1];
+  const parts = toBeSigned.value as asn1.Asn1[];
+  parts[algorithmAt] = algorithm;
+  parts[publicKeyAt] = asn1.fromDer(spki.toString("binary"));
+  const bytes = Buffer.from(asn1.toDer(toBeSigned).getBytes(), "binary");
+  const signature = sign("sha256", bytes, issuer.privateKey).toString("binary");
+  const signed = asn1.create(Class.UNIVERSAL, Type.SEQUENCE, true, [
+    toBeSigned,
+    algorithm,
+    // The first byte is the number of unused bits in the last one.
+    asn1.create(Class.UNIVERSAL, Type.BITSTRING, false, `\0${signature}`),
+  ]);
+  return new X509Certificate(Buffer.from(asn1.toDer(signed).getBytes(), "binary"));
+}
+
+function fillCertificate(
+  certificate: pki.Certificate,
+  request: CertificateRequest,
+  issuer: CertificateIssuer,
+): pki.Certificate {
+  const { isCa = false, hosts = [], usages = [] } = request;
+  certificate.serialNumber = serialNumber();
+  certificate.validity.notBefore = request.from;
+  certificate.validity.notAfter = request.to;
+  certificate.setSubject(attributesOf(request.subject));
+  certificate.setIssuer(attributesOf(issuer.subject));
+  const altNames = hosts.map((host) => (isIP(host) === 0 ? { type: 2, value: host } : { type: 7, ip: host }));
+  certificate.setExtensions([
+    { name: "basicConstraints", critical: true, cA: isCa },
+    {
+      name: "keyUsage",
+      critical: true,
+      digitalSignature: true,
+      keyEncipherment: usages.length > 0,
+      keyCertSign: isCa,
+      cRLSign: isCa,
+    },
+    ...(usages.length === 0
+      ? []
+      : [{ name: "extKeyUsage", ...Object.fromEntries(usages.map((usage) => [usage, true])) }]),
+    ...keyIdentifiers(request.publicKey, issuer.privateKey),
+    ...(altNames.length === 0 ? [] : [{ name: "subjectAltName", altNames }]),
+  ]);
+  return certificate;
+}
+
+/** 127 random bits, as the number must be positive. */
+function serialNumber(): string {
+  const bytes = randomBytes(16);
+  bytes[0] = (bytes[0]! & 0x7f) | 0x40;
+  return bytes.toString("hex");
+}
+
+/** X.680, table 1. */
+const utf8StringTag: number = 12;
+
+function attributesOf(parts: SubjectParts): pki.CertificateField[] {
+  return parts.map(([shortName, value]) => ({ shortName, value, valueTagClass: utf8StringTag }));
+}
+
+/**
+ * Identifiers of the certificate's and its issuer's key: SHA-1 of the public key, as with most CAs (RFC 5280,
+ * 4.2.1.2). Strict verifiers reject certificates without them (Python since 3.13).
+ */
+function keyIdentifiers(publicKey: KeyObject, issuerKey: KeyObject) {
+  const [own, above] = [keyIdentifier(publicKey), keyIdentifier(createPublicKey(issuerKey))];
+  return [
+    { id: "2.5.29.14", value: `\x04\x14${own}` },
+    { id: "2.5.29.35", value: `\x30\x16\x80\x14${above}` },
+  ];
+}
+
+/**
+ * 20 bytes, as latin1. The key itself is the last part of a SubjectPublicKeyInfo, a BIT STRING after its byte for
+ * unused bits.
+ */
+export function keyIdentifier(publicKey: KeyObject): string {
+  const spki = derValueAt(publicKey.export({ type: "spki", format: "der" }), 0);
+  const key = [...derValuesIn(spki.content)].at(-1)!.content.subarray(1);
+  return createHash("sha1").update(key).digest("binary");
+}

@@ -1,0 +1,120 @@
+import type { X509Certificate } from "node:crypto";
+import type { Clock, Logger, Timer } from "../base/index.ts";
+import type { Identity, TlsFile } from "../pem/index.ts";
+import type { CertReloader } from "./cert-reloader.ts";
+import { formatSubject, lacksUsage } from "./certificate-names.ts";
+import type { TlsFiles } from "./credentials.ts";
+import { expiryWarningDays } from "./limits.ts";
+
+const dayMs = 24 * 3_600_000;
+
+/** A certificate or CRL with its validity period. */
+interface ValidityPeriod {
+  readonly file: TlsFile;
+  /** `the certificate (CN=m1)` */
+  readonly what: string;
+  readonly from?: Date;
+  readonly end: Date;
+}
+
+interface ValidityOptions {
+  /** Outgoing connections to members use the listener's certificate, unless they have their own. */
+  readonly isMember: boolean;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Receives the expiry time of a setting's file, in Unix seconds. */
+  readonly report: (setting: string, endSeconds: number) => void;
+}
+
+/**
+ * Reports certificates and CRLs that are invalid or about to expire, as a metric and in the log: at startup, whenever
+ * the files change, and once a day.
+ */
+export function watchValidity(
+  files: TlsFiles,
+  reloader: CertReloader,
+  { isMember, clock, logger, report }: ValidityOptions,
+): Timer {
+  let timer: Timer;
+  const check = (): void => {
+    for (const period of listValidityPeriods(files, reloader)) {
+      report(period.file.setting, period.end.getTime() / 1_000);
+      logValidity(period, clock.wallMs(), logger);
+    }
+    for (const { file, text } of findUsageErrors(files, reloader, isMember)) {
+      logger.error(text, { path: file.path, setting: file.setting });
+    }
+  };
+  const checkDaily = (): void => {
+    check();
+    timer = clock.after(dayMs, checkDaily);
+  };
+  checkDaily();
+  reloader.onChange(check);
+  return { cancel: () => timer.cancel() };
+}
+
+function listValidityPeriods(
+  { cert, clientCert, caBundle, revoked }: TlsFiles,
+  { current }: CertReloader,
+): ValidityPeriod[] {
+  const all: ValidityPeriod[] = [];
+  const add = (file: TlsFile | undefined, certificate: X509Certificate | undefined): void => {
+    if (file === undefined || certificate === undefined) return;
+    const { validFromDate: from, validToDate: end } = certificate;
+    all.push({ file, what: `the certificate (${formatSubject(certificate.subject)})`, from, end });
+  };
+  add(cert, soonest(current.identity?.chain));
+  if (clientCert !== undefined) add(clientCert, soonest(current.clientIdentity?.chain));
+  // Old roots are kept beside new ones, so the last one to expire counts.
+  add(caBundle, byEnd(current.caBundle).at(-1));
+  const next = current.revoked?.nextUpdate;
+  if (revoked !== undefined && next !== undefined) {
+    all.push({ file: revoked, what: "the CRL", end: next });
+  }
+  return all;
+}
+
+function soonest(certificates: readonly X509Certificate[] | undefined) {
+  return byEnd(certificates)[0];
+}
+
+function byEnd(certificates: readonly X509Certificate[] = []): X509Certificate[] {
+  return certificates.toSorted((a, b) => a.validToDate.getTime() - b.validToDate.getTime());
+}
+
+function logValidity({ file, what, from, end }: ValidityPeriod, nowMs: number, logger: Logger): void {
+  const fields = { path: file.path, setting: file.setting };
+  if (from !== undefined && from.getTime() > nowMs) {
+    const times = { from: from.toISOString(), "clock-says": new Date(nowMs).toISOString() };
+    logger.error(`${what} is not valid yet and will be rejected`, { ...fields, ...times });
+    return;
+  }
+  const daysLeft = Math.floor((end.getTime() - nowMs) / dayMs);
+  if (daysLeft >= expiryWarningDays) return;
+  const times = { end: end.toISOString(), "days-left": daysLeft };
+  if (end.getTime() > nowMs) logger.warn(`${what} expires soon`, { ...fields, ...times });
+  else logger.error(`${what} has expired and will be rejected`, { ...fields, ...times });
+}
+
+function findUsageErrors(
+  { cert, clientCert }: TlsFiles,
+  { current }: CertReloader,
+  isMember: boolean,
+): { readonly file: TlsFile; readonly text: string }[] {
+  const checkUsage = (
+    file: TlsFile | undefined,
+    identity: Identity | undefined,
+    usage: "serverAuth" | "clientAuth",
+  ) => {
+    if (file === undefined || identity === undefined || !lacksUsage(identity.leaf, usage)) return [];
+    const who = usage === "serverAuth" ? "connecting clients will reject" : "other members will reject";
+    const subject = formatSubject(identity.leaf.subject);
+    const text = `the certificate (${subject}) lacks ${usage} in its extended key usage: ${who} it`;
+    return [{ file, text }];
+  };
+  return [
+    ...checkUsage(cert, current.identity, "serverAuth"),
+    ...(isMember ? checkUsage(clientCert ?? cert, current.clientIdentity, "clientAuth") : []),
+  ];
+}

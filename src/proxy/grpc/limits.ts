@@ -1,0 +1,63 @@
+const mib = 1024 * 1024;
+
+/** Limits and delays of the gRPC proxy. */
+export const proxyLimits = {
+  /** Largest request of a client, unless --max-send-bytes is larger (grpc-go's default). */
+  receiveBytesMin: 4 * mib,
+  /** A member that has not responded to a call after this time gets no further ones if others can be reached. */
+  slowMemberMs: 1_500,
+  /** Ping interval for a member with pending requests, and the ping timeout. */
+  pingMs: 10_000,
+  pongMs: 3_000,
+  /** Watchers that a client may have on one stream. */
+  watchersPerStreamMax: 100_000,
+  /**
+   * A watch gets a stream of its own client instead of the shared one if its request is larger than this, or if the
+   * shared stream has this many watches. Members end a stream at a request above 512 KiB + --max-request-bytes, and
+   * accept 100,000 watches on one.
+   */
+  sharedWatchBytesMax: 64 * 1024,
+  sharedWatchesMax: 90_000,
+  /**
+   * Time allowed for a watch at a past revision to start replaying. Until then, watches at the current revision are not
+   * merged into it.
+   */
+  historyPauseMs: 1_000,
+  /** Interval at which watches on the same range are merged. */
+  joinMs: 1_000,
+  /** Watch responses are split from this size on if the client allows it (etcd: --max-request-bytes). */
+  fragmentBytes: 1.5 * mib,
+  /** A lease is renewed at most once in this time, for all of its clients together. */
+  renewalIntervalMs: 200,
+  /** Renewals that a client may have in flight on one stream; then no further requests are read. */
+  renewalsPerStreamMax: 1_000,
+  /** Ranges and bytes in the cache, and the age of an entry. */
+  cachedRangesMax: 2_048,
+  cachedBytesMax: 64 * mib,
+  cachedAgeMaxMs: 5_000,
+  /** Responses above this size are not cached. */
+  cachedResponseBytesMax: mib,
+  /** Cached ranges that span more than one key. Every write scans all of them. */
+  cachedIntervalsMax: 256,
+  /** Interval at which a key's owner is checked, after it was asked to release the key. */
+  ownerPollIntervalMs: 10,
+  /** Time after which the keys of a proxy that was killed can be written again. */
+  ownerTtlSeconds: 10,
+  /** Keys that a proxy owns, and the longest value that it keeps of them; together 64 MiB. */
+  ownedKeysMax: 4_096,
+  ownedValueBytesMax: 16 * 1024,
+  /** Delay before a released key may be acquired again. Each acquisition costs a write. */
+  freedKeyMs: 2_000,
+  /** Interval at which the TLS files for the cluster are polled. A change is loaded at the second poll. */
+  filePollIntervalMs: 5_000,
+  /** Time limit for /health, for a read and for a watch. */
+  healthReadMs: 1_000,
+  healthWatchMs: 3_000,
+  /** Time and size limits for a member's page of metrics. */
+  memberMetricsMs: 10_000,
+  memberMetricsBytesMax: 64 * mib,
+  /** Pause before the next attempt to register the proxy. */
+  registerPauseMs: 1_000,
+  /** Time for open calls to end when the proxy stops. */
+  stopGraceMs: 300,
+} as const;

@@ -1,0 +1,399 @@
+// Multiplexes the watches of all clients with the same credentials on one stream to the cluster. Each watch starts as
+// the client requested it. Watches on the same range are merged once one has caught up with the other. When the stream
+// breaks, watches resume on another member at the revision after the last one delivered.
+
+import { type ClientStream, isHalting, isStaleToken, StreamLoop } from "../../../client/core/index.ts";
+import type { ClientDeps, ClientError } from "../../../client/light/index.ts";
+import { assert, type Clock, etcdErrors, type Timer } from "../../../platform/base/index.ts";
+import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
+import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
+import type { Cluster, Hold } from "../cluster/cluster.ts";
+import type { Caller } from "../cluster/credentials.ts";
+import { proxyLimits } from "../limits.ts";
+import { ClusterWatch, type WatchedRange, type Watcher } from "./cluster-watch.ts";
+import { Delivery, noWatchId } from "./delivery.ts";
+
+const { WatchCancelRequest, WatchCreateRequest, WatchProgressRequest, WatchRequest } = etcdserverpb;
+const { Watch } = services["etcdserverpb.Watch"];
+type WatchResponse = etcdserverpb.WatchResponse;
+type Stream = ClientStream<etcdserverpb.WatchRequest, WatchResponse>;
+
+export interface HubDeps {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+  readonly deps: ClientDeps;
+  /** Converts the cluster's keys to those of clients. */
+  readonly shown: (events: readonly mvccpb.Event[]) => readonly mvccpb.Event[];
+  /** Called with the cluster's events before they are delivered. */
+  readonly onEvents: (events: readonly mvccpb.Event[]) => void;
+  readonly metrics: WatchMetrics;
+}
+
+interface WatchMetrics {
+  /** Watchers that share a watch at the cluster with others. */
+  shared(change: number): void;
+  /** Events delivered without being sent by the cluster again. */
+  repeated(count: number): void;
+}
+
+interface Progress {
+  onStreamProgress(response: WatchResponse): void;
+}
+
+/** The watches of one range at the cluster. */
+interface RangeWatches {
+  readonly all: Set<ClusterWatch>;
+  /** The watch that others are merged into. */
+  main: ClusterWatch | undefined;
+}
+
+interface OpenStream {
+  readonly stream: Stream;
+  /** Requested and not confirmed yet: the cluster confirms in the order of the requests. */
+  readonly creating: ClusterWatch[];
+  readonly active: Map<bigint, ClusterWatch>;
+  /** The stream is cancelled as soon as the token is renewed. */
+  isTokenStale: boolean;
+}
+
+const pauseMs = { first: 1, factor: 1.25, max: 100 } as const;
+
+export class WatchHub {
+  readonly #deps: HubDeps;
+  readonly #caller: Caller;
+  readonly #onIdle: () => void;
+  readonly #ranges = new Map<string, RangeWatches>();
+  /** In the order in which their watches are requested. */
+  readonly #watches = new Set<ClusterWatch>();
+  readonly #loop: StreamLoop<Stream>;
+  readonly #progressRequesters = new Set<Progress>();
+  #hold: Hold | undefined;
+  #open: OpenStream | undefined;
+  #pauseMs: number = pauseMs.first;
+  /**
+   * The token was renewed since the last accepted watch. Prevents endless retries if a member rejects every new token.
+   */
+  #isTokenNew = false;
+  /** Consecutive attempts that reached a member without a leader. */
+  #leaderless = 0;
+  #joining: Timer | undefined;
+
+  /** `onIdle` is called whenever the last watcher has left. */
+  constructor(caller: Caller, deps: HubDeps, onIdle: () => void) {
+    this.#caller = caller;
+    this.#deps = deps;
+    this.#onIdle = onIdle;
+    this.#loop = new StreamLoop({
+      deps: deps.deps,
+      openStream: (signal) => this.#openStream(signal),
+      serve: (stream) => this.#serve(stream),
+      pauseMsAfter: (error) => this.#pauseMsAfter(error),
+      onFailure: (error) => this.#fail(error),
+    });
+  }
+
+  /** Watches at the cluster, including those that are not confirmed or merged yet. */
+  get size(): number {
+    return this.#watches.size;
+  }
+
+  /** Starts at the watcher's next revision. */
+  add(watcher: Watcher): void {
+    const watch = new ClusterWatch(watcher);
+    watcher.source = watch;
+    this.#watches.add(watch);
+    const { id } = watcher.range;
+    const range = this.#ranges.get(id) ?? { all: new Set(), main: undefined };
+    this.#ranges.set(id, range);
+    range.all.add(watch);
+    if (this.#loop.isRunning) this.#create(watch);
+    else this.#loop.begin();
+  }
+
+  remove(watcher: Watcher): void {
+    const { source } = watcher;
+    if (source === undefined) return;
+    watcher.source = undefined;
+    source.watchers.delete(watcher);
+    if (source.watchers.size > 0) this.#deps.metrics.shared(-1);
+    else this.#end(source);
+  }
+
+  /** Requests the revision up to which all watches of the stream have their events. */
+  requestProgress(requester: Progress): void {
+    this.#progressRequesters.add(requester);
+    this.#sendProgressRequest();
+  }
+
+  forget(requester: Progress): void {
+    this.#progressRequesters.delete(requester);
+  }
+
+  async #openStream(signal: AbortSignal): Promise<Stream> {
+    this.#hold?.release();
+    const hold = this.#deps.cluster.hold();
+    this.#hold = hold;
+    const { metadata, requiresLeader } = this.#caller;
+    try {
+      const options = this.#deps.cluster.callOptions({ signal, metadata, requiresLeader });
+      return await hold.client.stream(Watch, options);
+    } catch (error) {
+      hold.release();
+      throw error;
+    }
+  }
+
+  /** Resolves when the stream ends. @throws {ClientError} if it broke */
+  async #serve(stream: Stream): Promise<void> {
+    const open = { stream, creating: [], active: new Map(), isTokenStale: false };
+    const hold = this.#hold;
+    this.#open = open;
+    try {
+      for (const watch of this.#watches) this.#create(watch);
+      this.#sendProgressRequest();
+      for await (const response of stream.responses()) this.#onResponse(open, response);
+    } finally {
+      stream.cancel();
+      hold?.release();
+      if (this.#open === open) this.#open = undefined;
+      for (const watch of [...open.creating, ...open.active.values()]) {
+        if (watch.state.kind !== "ended") watch.state = { kind: "waiting" };
+      }
+    }
+  }
+
+  async #pauseMsAfter(error: ClientError | undefined): Promise<number> {
+    if (error?.message === etcdErrors.NoLeader.message) {
+      this.#leaderless += 1;
+      if (this.#leaderless > this.#deps.cluster.endpoints.length) throw error;
+    } else if (error !== undefined && isHalting(error)) throw error;
+    this.#pauseMs = Math.min(this.#pauseMs * pauseMs.factor, pauseMs.max);
+    return this.#pauseMs;
+  }
+
+  /** Handles an error that a new stream would not fix. */
+  #fail(error: Error): void {
+    this.#loop.stop();
+    this.#leaderless = 0;
+    const status = this.#deps.cluster.statusOf(error);
+    for (const watch of [...this.#watches]) this.#lose(watch, status);
+  }
+
+  #lose(watch: ClusterWatch, error: unknown): void {
+    for (const watcher of [...watch.watchers]) {
+      this.remove(watcher);
+      watcher.onLost(error);
+    }
+  }
+
+  #onResponse(open: OpenStream, response: WatchResponse): void {
+    this.#deps.cluster.latest.noteHeader(response.header);
+    if (response.created) this.#onCreated(open, response);
+    else if (response.watchId === noWatchId) this.#onStreamProgress(response);
+    else {
+      const watch = open.active.get(response.watchId);
+      // Late responses for a watch that has ended.
+      if (watch === undefined) return;
+      if (response.canceled) this.#onCanceled(open, watch, response);
+      else if (response.events.length > 0) this.#onEvents(watch, response);
+      else this.#onProgress(watch, response);
+    }
+  }
+
+  #onCreated(open: OpenStream, response: WatchResponse): void {
+    const watch = open.creating.shift();
+    assert(watch !== undefined, "the cluster confirms only requested watches");
+    if (response.canceled || response.watchId < 0n) {
+      if (!isStaleToken(response.cancelReason) || !this.#renewsToken(open)) {
+        this.#onRejected(watch, response);
+      } else if (watch.state.kind === "creating") watch.state = { kind: "waiting" };
+      return;
+    }
+    this.#isTokenNew = false;
+    if (watch.state.kind !== "creating") {
+      cancel(open, response.watchId);
+      return;
+    }
+    open.active.set(response.watchId, watch);
+    watch.accepted(response, this.#now());
+    this.#pauseMs = pauseMs.first;
+    this.#leaderless = 0;
+    for (const watcher of watch.watchers) {
+      if (watcher.nextRevision === 0) watcher.nextRevision = watch.nextRevision;
+      watcher.onCreated(response);
+    }
+    this.#join(watch);
+  }
+
+  /** The token belongs to the stream: all watches resume on another one. False: a new one would not help. */
+  #renewsToken(open: OpenStream): boolean {
+    const { cluster } = this.#deps;
+    if (open.isTokenStale) return true;
+    if (this.#isTokenNew || !cluster.hasUser || this.#hold === undefined) return false;
+    this.#isTokenNew = true;
+    open.isTokenStale = true;
+    void cluster.renewToken(this.#hold).then(() => open.stream.cancel());
+    return true;
+  }
+
+  /**
+   * If a resumed watch is rejected, the client must recreate it: its token may have been valid for the first stream
+   * only.
+   */
+  #onRejected(watch: ClusterWatch, response: WatchResponse): void {
+    const wasAccepted = watch.joinableFrom !== Number.POSITIVE_INFINITY;
+    if (wasAccepted && response.compactRevision === 0) {
+      this.#lose(watch, new StatusError(StatusCode.unavailable, response.cancelReason));
+      return;
+    }
+    for (const watcher of [...watch.watchers]) {
+      this.remove(watcher);
+      if (wasAccepted) watcher.onCanceled(response);
+      else watcher.onCreated(response);
+    }
+  }
+
+  #onCanceled(open: OpenStream, watch: ClusterWatch, response: WatchResponse): void {
+    open.active.delete(response.watchId);
+    watch.state = { kind: "waiting" };
+    for (const watcher of [...watch.watchers]) {
+      this.remove(watcher);
+      // Some watchers of this watch may be ahead of the compaction.
+      const isSpared = response.compactRevision > 0 && watcher.nextRevision >= response.compactRevision;
+      if (isSpared) this.add(watcher);
+      else watcher.onCanceled(response);
+    }
+  }
+
+  #onEvents(watch: ClusterWatch, response: WatchResponse): void {
+    const { onEvents, shown, metrics } = this.#deps;
+    onEvents(response.events);
+    const delivery = new Delivery({ ...response, events: shown(response.events) });
+    watch.delivered(delivery.lastRevision, this.#now());
+    metrics.repeated((watch.watchers.size - 1) * response.events.length);
+    for (const watcher of watch.watchers) {
+      if (watcher.nextRevision > delivery.lastRevision) continue;
+      if (watcher.onEvents(delivery)) watcher.nextRevision = delivery.lastRevision + 1;
+      else this.remove(watcher);
+    }
+    this.#join(watch);
+  }
+
+  #onProgress(watch: ClusterWatch, response: WatchResponse): void {
+    const revision = response.header?.revision ?? 0;
+    watch.progressed(revision);
+    for (const watcher of watch.watchers) {
+      if (watcher.nextRevision > revision + 1) continue;
+      watcher.nextRevision = revision + 1;
+      watcher.onProgress(response);
+    }
+  }
+
+  #onStreamProgress(response: WatchResponse): void {
+    const requesters = [...this.#progressRequesters];
+    this.#progressRequesters.clear();
+    for (const requester of requesters) requester.onStreamProgress(response);
+  }
+
+  #create(watch: ClusterWatch): void {
+    const open = this.#open;
+    if (open === undefined || watch.state.kind !== "waiting") return;
+    watch.state = { kind: "creating" };
+    open.creating.push(watch);
+    open.stream.send(createRequest(watch.range, watch.nextRevision));
+  }
+
+  #end(watch: ClusterWatch): void {
+    const { state } = watch;
+    watch.state = { kind: "ended" };
+    if (state.kind === "active" && this.#open !== undefined) {
+      this.#open.active.delete(state.watchId);
+      cancel(this.#open, state.watchId);
+    }
+    this.#watches.delete(watch);
+    const range = this.#ranges.get(watch.range.id);
+    range?.all.delete(watch);
+    if (range?.main === watch) range.main = undefined;
+    if (range?.all.size === 0) this.#ranges.delete(watch.range.id);
+    // Deferred, because a watcher may be about to be added again.
+    if (this.#watches.size === 0) this.#deps.clock.soon(() => this.#stopIfIdle());
+  }
+
+  #stopIfIdle(): void {
+    if (this.#watches.size > 0) return;
+    this.#loop.stop();
+    this.#open?.stream.cancel();
+    this.#open = undefined;
+    this.#hold?.release();
+    this.#joining?.cancel();
+    this.#joining = undefined;
+    this.#onIdle();
+  }
+
+  /** Merges two watches on a range if one will deliver every event that the other still needs. */
+  #join(watch: ClusterWatch): void {
+    const range = this.#ranges.get(watch.range.id);
+    if (range === undefined || watch.state.kind !== "active") return;
+    const { main } = range;
+    const { nowMs } = this.#now();
+    if (main === undefined) range.main = watch;
+    else if (main !== watch) {
+      if (main.canTake(watch, nowMs)) this.#move(watch, main);
+      else if (watch.canTake(main, nowMs)) {
+        range.main = watch;
+        this.#move(main, watch);
+      } else if (main.isInHistory(nowMs) && !watch.isInHistory(nowMs)) range.main = watch;
+    }
+    if (range.all.size > 1) this.#joinLater();
+  }
+
+  #move(from: ClusterWatch, to: ClusterWatch): void {
+    this.#deps.metrics.shared(1);
+    for (const watcher of from.watchers) {
+      watcher.source = to;
+      to.watchers.add(watcher);
+    }
+    from.watchers.clear();
+    this.#end(from);
+  }
+
+  /** Retries merging on a timer: an idle watch would otherwise never notice that it has caught up. */
+  #joinLater(): void {
+    this.#joining ??= this.#deps.clock.after(proxyLimits.joinMs, () => {
+      this.#joining = undefined;
+      for (const { all } of this.#ranges.values()) {
+        if (all.size < 2) continue;
+        for (const watch of [...all]) this.#join(watch);
+      }
+    });
+  }
+
+  #sendProgressRequest(): void {
+    if (this.#open === undefined || this.#progressRequesters.size === 0) return;
+    const progressRequest = WatchProgressRequest.create();
+    this.#open.stream.send(WatchRequest.create({ progressRequest }));
+  }
+
+  #now(): { readonly nowMs: number; readonly historyMs: number } {
+    return { nowMs: this.#deps.clock.monotonicMs(), historyMs: proxyLimits.historyPauseMs };
+  }
+}
+
+function createRequest(range: WatchedRange, nextRevision: number): etcdserverpb.WatchRequest {
+  const { key, rangeEnd, filters, prevKv } = range;
+  return WatchRequest.create({
+    createRequest: WatchCreateRequest.create({
+      key,
+      rangeEnd,
+      filters,
+      prevKv,
+      startRevision: BigInt(nextRevision),
+      progressNotify: true,
+    }),
+  });
+}
+
+function cancel({ stream }: OpenStream, watchId: bigint): void {
+  const cancelRequest = WatchCancelRequest.create({ watchId });
+  stream.send(WatchRequest.create({ cancelRequest }));
+}

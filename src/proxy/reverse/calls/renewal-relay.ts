@@ -1,0 +1,40 @@
+import { callLimits } from "../limits.ts";
+import type { CallDeps, CallStart } from "./call-deps.ts";
+import { prefixBytes } from "./message-splitter.ts";
+import { StreamRelay, type StreamTracker } from "./stream-relay.ts";
+
+/**
+ * Members respond to lease renewals in order, and renewals are idempotent: pending ones are resent to the next
+ * member.
+ */
+class Renewals implements StreamTracker {
+  #pending: Buffer[] = [];
+  #isFollowed = true;
+
+  onClientMessage(bytes: Buffer, start: number, end: number): void {
+    if (this.#pending.length >= callLimits.renewalsMax) this.#isFollowed = false;
+    else this.#pending.push(Buffer.from(bytes.subarray(start - prefixBytes, end)));
+  }
+
+  onMemberMessage(): "pass" {
+    this.#pending.shift();
+    return "pass";
+  }
+
+  missed(): void {
+    this.#isFollowed = false;
+  }
+
+  requestProgress(): undefined {}
+
+  restore(): readonly Buffer[] | undefined {
+    return this.#isFollowed ? [...this.#pending] : undefined;
+  }
+}
+
+/** LeaseKeepAlive. */
+export class RenewalRelay extends StreamRelay {
+  constructor(start: CallStart, deps: CallDeps, isWhole: boolean) {
+    super(start, deps, { follower: new Renewals(), isWhole });
+  }
+}

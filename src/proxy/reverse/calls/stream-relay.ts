@@ -1,0 +1,219 @@
+import { type MonotonicMs, StatusCode } from "../../../platform/base/index.ts";
+import type { ResponseHead } from "../../../wire/http2/index.ts";
+import { callLimits } from "../limits.ts";
+import type { Movable, Upstream } from "../upstream/upstream.ts";
+import { type CallDeps, type CallStart, lostText } from "./call-deps.ts";
+import { copyBytes } from "./copy-bytes.ts";
+import { responseHeaders } from "./headers.ts";
+import { type MessageSink, MessageSplitter, prefixBytes } from "./message-splitter.ts";
+import { MemberAttempt, Relay } from "./relay.ts";
+
+/** Tracks enough of a stream to resume it on another member. Messages are `bytes[start..end)`, without their prefix. */
+export interface StreamTracker {
+  /** Called for each message from the client. */
+  onClientMessage(bytes: Buffer, start: number, end: number): void;
+  /**
+   * Called for each message from the member. "drop": do not forward it. "broken": the stream cannot continue on this
+   * member.
+   */
+  onMemberMessage(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken";
+  /** Part of a message that is too long to be tracked. */
+  missed(): void;
+  /** Messages, with prefixes, that bring another member to the same point; undefined if that is impossible. */
+  restore(): readonly Buffer[] | undefined;
+  /** A progress request, with its prefix; undefined if none is needed. */
+  requestProgress(): Buffer | undefined;
+}
+
+/** A stream that resumes on another member when its member fails, leaves, or loses contact with the cluster. */
+export class StreamRelay extends Relay<UpstreamStream> implements Movable, MessageSink {
+  readonly #follower: StreamTracker;
+  readonly #fromClient = new MessageSplitter(this);
+  #isWhole: boolean;
+  #waitEndMs: MonotonicMs | undefined;
+
+  constructor(
+    start: CallStart,
+    deps: CallDeps,
+    { follower, isWhole }: { readonly follower: StreamTracker; readonly isWhole: boolean },
+  ) {
+    super(start, deps);
+    this.#follower = follower;
+    this.#isWhole = isWhole;
+    this.send();
+  }
+
+  // From the client
+
+  onRequestData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
+    this.#isWhole = isLast;
+    this.owedBytes += end - start;
+    this.#fromClient.push(bytes, start, end);
+    if (this.attempt?.isDrained === true) this.memberDrained();
+    if (isLast) this.attempt?.member.finish();
+  }
+
+  onMessage(bytes: Buffer, start: number, end: number): void {
+    this.#follower.onClientMessage(bytes, start + prefixBytes, end);
+    this.#toMember(bytes, start, end);
+  }
+
+  onPiece(bytes: Buffer, start: number, end: number): void {
+    this.#follower.missed();
+    this.#toMember(bytes, start, end);
+  }
+
+  // Movable
+
+  move(): void {
+    const upstreamStream = this.attempt;
+    if (upstreamStream === undefined || upstreamStream.isMidPiece) return;
+    if (this.isOver || !this.deps.pool.hasBetterThan(upstreamStream.upstream)) return;
+    upstreamStream.cancel();
+    this.lost();
+  }
+
+  refreshPosition(): void {
+    const upstreamStream = this.attempt;
+    if (upstreamStream === undefined || !upstreamStream.isDrained || this.#fromClient.isMidPiece) return;
+    const progressRequest = this.#follower.requestProgress();
+    if (progressRequest !== undefined) upstreamStream.isDrained = upstreamStream.member.sendPieces([progressRequest]);
+  }
+
+  // From the member
+
+  /** @returns false if the client's queue is long */
+  message(bytes: Buffer, start: number, end: number): boolean {
+    this.attempts = 0;
+    const verdict = this.#follower.onMemberMessage(bytes, start + prefixBytes, end);
+    if (verdict === "pass") return copyBytes(this.client, bytes, start, end);
+    if (verdict === "broken") this.fail(StatusCode.unavailable, lostText);
+    return true;
+  }
+
+  piece(bytes: Buffer, start: number, end: number): boolean {
+    this.#follower.missed();
+    return copyBytes(this.client, bytes, start, end);
+  }
+
+  /** The member has ended the stream. */
+  ended(trailers: ResponseHead, upstream: Upstream): void {
+    const status = trailers.get("grpc-status");
+    const isPassing = status === "14" || status === "1";
+    if (isPassing && this.deps.pool.hasBetterThan(upstream)) {
+      this.lost();
+      return;
+    }
+    this.isOver = true;
+    this.client.finish(
+      this.hasHead && trailers.status > 0
+        ? trailers.fields.map(({ name, value }) => [name, value] as const)
+        : responseHeaders(trailers),
+    );
+    this.deps.ended(undefined);
+  }
+
+  /** The stream has left its member. */
+  lost(): void {
+    this.attempt = undefined;
+    if (this.isOver) return;
+    if (this.#fromClient.isMidPiece || this.attempts >= callLimits.attemptsMax) {
+      this.fail(StatusCode.unavailable, lostText);
+    } else this.send();
+  }
+
+  left(upstream: Upstream): void {
+    upstream.movables.delete(this);
+  }
+
+  #toMember(bytes: Buffer, start: number, end: number): void {
+    const upstreamStream = this.attempt;
+    if (upstreamStream !== undefined) upstreamStream.isDrained = copyBytes(upstreamStream.member, bytes, start, end);
+  }
+
+  protected send(): void {
+    const upstream = this.deps.pool.upstreamFor(this.start.session);
+    const connection = upstream?.connection();
+    if (upstream === undefined || connection === undefined) {
+      const nowMs = this.deps.clock.monotonicMs();
+      this.#waitEndMs ??= nowMs + callLimits.memberWaitMs;
+      this.waitForMember(this.#waitEndMs - nowMs);
+      return;
+    }
+    const restored = this.#follower.restore();
+    if (restored === undefined) {
+      this.fail(StatusCode.unavailable, lostText);
+      return;
+    }
+    this.attempts++;
+    this.#waitEndMs = undefined;
+    const upstreamStream = new UpstreamStream(this, upstream, this.deps);
+    const headers = this.start.request.headers(connection.peer.isEncrypted);
+    upstreamStream.member = connection.request(headers, upstreamStream, false);
+    this.attempt = upstreamStream;
+    upstream.movables.add(this);
+    if (restored.length > 0) upstreamStream.isDrained = upstreamStream.member.sendPieces(restored);
+    if (upstreamStream.isDrained) this.memberDrained();
+    if (this.#isWhole) upstreamStream.member.finish();
+  }
+}
+
+class UpstreamStream extends MemberAttempt<StreamRelay> implements MessageSink {
+  /** Whether the member's queue is short. */
+  isDrained = true;
+  readonly #splitter = new MessageSplitter(this);
+  #isClientDrained = true;
+
+  /** Whether the client has only a part of a message. */
+  get isMidPiece(): boolean {
+    return this.#splitter.isMidPiece;
+  }
+
+  onHead(head: ResponseHead, isLast: boolean): void {
+    if (this.isOver) return;
+    if (!isLast) {
+      this.relay.head(head);
+      return;
+    }
+    this.end();
+    this.relay.ended(head, this.upstream);
+  }
+
+  onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
+    if (this.isOver) return;
+    this.#splitter.push(bytes, start, end);
+    if (this.isOver) return;
+    this.passed(end - start, this.#isClientDrained);
+    if (isLast) this.onReset();
+  }
+
+  onMessage(bytes: Buffer, start: number, end: number): void {
+    if (!this.isOver) this.#isClientDrained = this.relay.message(bytes, start, end);
+  }
+
+  onPiece(bytes: Buffer, start: number, end: number): void {
+    if (!this.isOver) this.#isClientDrained = this.relay.piece(bytes, start, end);
+  }
+
+  onReset(): void {
+    if (this.isOver) return;
+    this.end();
+    if (this.isMidPiece) this.relay.fail(StatusCode.unavailable, lostText);
+    else this.relay.lost();
+  }
+
+  override onDrain(): void {
+    this.isDrained = true;
+    super.onDrain();
+  }
+
+  override returnOwed(): void {
+    this.#isClientDrained = true;
+    super.returnOwed();
+  }
+
+  protected override end(): void {
+    super.end();
+    this.relay.left(this.upstream);
+  }
+}

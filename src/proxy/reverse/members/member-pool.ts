@@ -1,0 +1,128 @@
+import { choose } from "../upstream/classify-health.ts";
+import { Upstream, type UpstreamDeps } from "../upstream/upstream.ts";
+
+/**
+ * Which member serves a client's connection. It stays the same as long as that member can serve, as if the client were
+ * connected to it.
+ */
+export interface ClientSession {
+  upstream: Upstream | undefined;
+}
+
+interface PoolOptions extends UpstreamDeps {
+  /** False if the ID is that of another cluster. */
+  isOfCluster(clusterId: bigint): boolean;
+  /** Called when a member becomes available or unavailable. */
+  changed(): void;
+}
+
+/** The members, with their connections and health probes. */
+export class MemberPool {
+  readonly #options: PoolOptions;
+  #upstreams: readonly Upstream[] = [];
+  readonly #waiting = new Set<() => void>();
+  #roundRobin = 0;
+  /** The highest log index reported, and the one before the current round of probes. */
+  #reachedIndex = 0;
+  #roundStartMs = 0;
+  #roundIndex = 0;
+  #nextRoundIndex = 0;
+  #states = "";
+
+  constructor(options: PoolOptions) {
+    this.#options = options;
+  }
+
+  get upstreams(): readonly Upstream[] {
+    return this.#upstreams;
+  }
+
+  /** Members that serve everything. */
+  get fit(): readonly Upstream[] {
+    return this.#upstreams.filter(({ health }) => health === "fit");
+  }
+
+  /** Requests that wait for a member. */
+  get waitingCount(): number {
+    return this.#waiting.size;
+  }
+
+  /**
+   * Uses these members, each with its client URLs, from now on. Connections to others end when their requests are done.
+   */
+  use(members: readonly (readonly string[])[]): void {
+    const wanted = new Map(members.map((urls) => [urls.join(","), urls]));
+    const kept = this.#upstreams.filter(({ urls }) => wanted.delete(urls.join(",")));
+    const gone = this.#upstreams.filter((upstream) => !kept.includes(upstream));
+    const come = [...wanted.values()].map((urls) => this.#open(urls));
+    this.#upstreams = [...kept, ...come];
+    for (const upstream of gone) upstream.stop();
+  }
+
+  /** The member for a client's next request; undefined if none can serve. */
+  upstreamFor(session: ClientSession): Upstream | undefined {
+    const { upstream } = session;
+    if (upstream?.health === "fit") return upstream;
+    session.upstream = choose(this.#upstreams, this.#roundRobin++);
+    return session.upstream;
+  }
+
+  /** Whether a healthy member other than this one is available. */
+  hasBetterThan(upstream: Upstream): boolean {
+    return this.#upstreams.some((other) => other !== upstream && other.health === "fit");
+  }
+
+  /** Calls `tryAgain` once when there may be a member. @returns a function to stop waiting */
+  wait(tryAgain: () => void): () => void {
+    this.#waiting.add(tryAgain);
+    for (const upstream of this.#upstreams) upstream.redialSoon();
+    return () => this.#waiting.delete(tryAgain);
+  }
+
+  stop(): void {
+    for (const upstream of this.#upstreams) upstream.destroy();
+  }
+
+  #open(urls: readonly string[]): Upstream {
+    return new Upstream(urls, this.#options, {
+      changed: () => this.#changed(),
+      expectedIndex: () => this.#expectedIndex(),
+      reached: (index) => {
+        this.#reachedIndex = Math.max(this.#reachedIndex, index);
+      },
+      isOfCluster: (clusterId) => this.#options.isOfCluster(clusterId),
+    });
+  }
+
+  /**
+   * Uses an index from an earlier round: members are probed at about the same time, and may not have this round's
+   * highest yet.
+   */
+  #expectedIndex(): number {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (nowMs - this.#roundStartMs >= roundMs) {
+      this.#roundStartMs = nowMs;
+      this.#roundIndex = this.#nextRoundIndex;
+      this.#nextRoundIndex = this.#reachedIndex;
+    }
+    return this.#roundIndex;
+  }
+
+  #changed(): void {
+    const states = this.#upstreams.map(({ health }) => health).join();
+    if (states !== this.#states) {
+      this.#states = states;
+      this.#options.changed();
+    }
+    if (!this.#upstreams.some(({ isConnected }) => isConnected)) {
+      for (const upstream of this.#upstreams) upstream.redialSoon();
+    } else if (this.#upstreams.some(({ health }) => health !== "unfit")) {
+      const waiting = [...this.#waiting];
+      this.#waiting.clear();
+      for (const tryAgain of waiting) tryAgain();
+    }
+  }
+}
+
+/** Longer than the interval between two probes of one member. */
+const roundMs = 1_000;

@@ -1,0 +1,237 @@
+import { type Clock, EtcdError, statusNames } from "../../platform/base/index.ts";
+import type { LogSink } from "../../platform/host/index.ts";
+import {
+  type BidiCall,
+  type CallReport,
+  LargeMessage,
+  type RejectedCall,
+  type ServerCall,
+} from "../../wire/grpc/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { type AuditLine, extractSubject, type Subject, truncateName } from "./audit-line.ts";
+import { commonNameOf } from "./call-credentials.ts";
+import type { Gate } from "./gate.ts";
+import { ListSource } from "./long-lists.ts";
+import type { Caller, Exchange } from "./method.ts";
+import { ResponseSource } from "./response-source.ts";
+
+const { WatchResponse } = etcdserverpb;
+const watchPath = services["etcdserverpb.Watch"].Watch.path;
+const revokePath = services["etcdserverpb.Lease"].LeaseRevoke.path;
+const { Campaign, Proclaim, Resign } = services["v3electionpb.Election"];
+/**
+ * Lines for these methods have an explicit `"wrote":false`; without the field, `etcdctl history` has to guess.
+ */
+const recipePaths: ReadonlySet<string> = new Set(
+  [Campaign, Proclaim, Resign, ...Object.values(services["v3lockpb.Lock"])].map(({ path }) => path),
+);
+
+/** The output. It never blocks; lines beyond its buffer are dropped and counted. */
+export type AuditOutput = Pick<LogSink, "write">;
+
+interface AuditDeps {
+  readonly output: AuditOutput;
+  readonly clock: Clock;
+  readonly gate: Pick<Gate, "identify">;
+  /** The member's current revision. */
+  revision(): number;
+}
+
+/** State of a call whose line is not written yet. */
+interface AuditRecord {
+  readonly user: string | undefined;
+  readonly subject: Subject;
+  /** For a lease revocation: the member's revision when the call began. */
+  readonly startRevision: number | undefined;
+  /** The revision in the response. */
+  revision?: number | undefined;
+  /** The revisions that the call created. */
+  readonly created: number[];
+  /** The handler is still running, and may yet write. */
+  isRunning: boolean;
+  /** How the call ended, if it did so before its handler. */
+  report?: CallReport;
+}
+
+type Serve<Response> = (request: unknown, call: ServerCall) => Response | Promise<Response>;
+type Client = Pick<ServerCall, "metadata" | "peer">;
+
+/** `--audit-log`: writes a line when a call ends, and when a watch begins. */
+export class AuditLog {
+  readonly #deps: AuditDeps;
+  readonly #records = new WeakMap<ServerCall, AuditRecord>();
+
+  constructor(deps: AuditDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Wraps the handler of a unary method, and remembers user, request and revision. A write is applied even if its
+   * client stops waiting, so the line waits for the handler.
+   */
+  wrapUnary<Response>(path: string, serve: Serve<Response>): Serve<Response> {
+    return (request, call) => {
+      const note = this.#startRecord(path, request, call);
+      const noteResponse = (response: Response): Response => {
+        note.revision = revisionIn(response);
+        return response;
+      };
+      const response = serve(request, call);
+      if (!(response instanceof Promise)) return noteResponse(response);
+      note.isRunning = true;
+      return response.then(noteResponse).finally(() => {
+        note.isRunning = false;
+        if (note.report !== undefined) this.onCallEnd(note.report, call);
+      });
+    };
+  }
+
+  /** Wraps the handler of a method with one request and a stream of responses. None of them writes. */
+  wrapServerStream<Response>(path: string, serve: Serve<Response>): Serve<Response> {
+    return (request, call) => {
+      this.#startRecord(path, request, call);
+      return serve(request, call);
+    };
+  }
+
+  /** Remembers the revisions that a call creates. Only within a handler that `wrapUnary` wraps. */
+  followWrites(call: ServerCall, caller: Pick<Caller, "onWrite">): void {
+    const { created } = this.#records.get(call)!;
+    caller.onWrite((revision) => void created.push(revision));
+  }
+
+  /** The same for a streaming method. */
+  exchange(path: string, call: BidiCall<unknown, unknown>): Exchange<unknown, unknown> {
+    /** The request for a watch. Its response is sent before its listener returns. */
+    let watchRequest: unknown;
+    return {
+      onMessage: (listener) =>
+        call.onMessage((message) => {
+          if (!this.#records.has(call)) this.#startRecord(path, path === watchPath ? {} : message, call);
+          watchRequest = path === watchPath ? message : undefined;
+          listener(message);
+          watchRequest = undefined;
+        }),
+      sendEncoded: (pieces) => {
+        if (watchRequest !== undefined) this.#logWatchCreation(call, watchRequest, Buffer.concat(pieces));
+        return call.sendEncoded(pieces);
+      },
+      send: (message) => call.send(message),
+      onEnd: (listener) => call.onEnd(listener),
+      onDrain: (listener) => call.onDrain(listener),
+      onceWritten: (written) => call.onceWritten(written),
+      sendHead: () => call.sendHead(),
+      pause: () => call.pause(),
+      resume: () => call.resume(),
+      end: () => call.end(),
+      fail: (error) => call.fail(error),
+    };
+  }
+
+  onCallEnd(report: CallReport, call: ServerCall): void {
+    const { path, code, receivedMessages, durationMs } = report;
+    const note = this.#records.get(call);
+    if (note?.isRunning === true) {
+      note.report = report;
+      return;
+    }
+    this.#write(call, {
+      user: note?.user ?? this.#userOf(call),
+      method: path,
+      ...note?.subject,
+      outcome: statusNames[code] ?? String(code),
+      ...(note && describeWrites(path, note)),
+      requests: receivedMessages > 1 ? receivedMessages : undefined,
+      ms: Math.round(durationMs * 10) / 10,
+    });
+  }
+
+  onCallRejected(call: RejectedCall): void {
+    this.#write(call, {
+      user: this.#userOf(call),
+      method: truncateName(call.path) ?? "",
+      outcome: statusNames[call.code] ?? String(call.code),
+    });
+  }
+
+  #startRecord(path: string, request: unknown, call: ServerCall): AuditRecord {
+    const note: AuditRecord = {
+      user: this.#userOf(call),
+      subject: extractSubject(path, request),
+      startRevision: path === revokePath ? this.#deps.revision() : undefined,
+      created: [],
+      isRunning: false,
+    };
+    this.#records.set(call, note);
+    return note;
+  }
+
+  /** undefined without a user, or if the token is unknown. */
+  #userOf(call: Client): string | undefined {
+    try {
+      return truncateName(this.#deps.gate.identify(call).user);
+    } catch (error) {
+      if (error instanceof EtcdError) return undefined;
+      throw error;
+    }
+  }
+
+  #logWatchCreation(call: ServerCall, request: unknown, response: Buffer): void {
+    const { created, canceled, cancelReason, watchId, header } = WatchResponse.decode(response);
+    if (!created) return;
+    const [, code = "FailedPrecondition"] = / code = (\w+) /.exec(cancelReason) ?? [];
+    this.#write(call, {
+      user: this.#userOf(call),
+      method: watchPath,
+      ...extractSubject(watchPath, request),
+      outcome: canceled ? code : "OK",
+      revision: header?.revision,
+      watch: canceled ? undefined : String(watchId),
+    });
+  }
+
+  #write({ peer }: Client, { user, ...rest }: Omit<AuditLine, "time" | "remote" | "certificate">): void {
+    const { output, clock } = this.#deps;
+    const { remoteAddress: remote } = peer;
+    const line: AuditLine = {
+      time: new Date(clock.wallMs()).toISOString(),
+      user,
+      certificate: truncateName(commonNameOf(peer)),
+      remote,
+      ...rest,
+    };
+    const fields = { remote, revision: rest.revision };
+    output.write(formatLine(line), { level: "info", caller: "api/audit", msg: "audit", fields });
+  }
+}
+
+/** JSON allows these characters in strings, but some readers end a line at them. */
+const lineBreaks = /[\u0085\u2028\u2029]/g;
+
+function formatLine(line: AuditLine): string {
+  const toEscape = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return JSON.stringify(line).replace(lineBreaks, toEscape);
+}
+
+/** undefined if it has none, like responses about the cluster. */
+function revisionIn(response: unknown): number | undefined {
+  if (response instanceof LargeMessage) {
+    const { source } = response;
+    const hasHeader = source instanceof ResponseSource || source instanceof ListSource;
+    return hasHeader ? revisionIn(source.response) : undefined;
+  }
+  const { header } = (response ?? {}) as { readonly header?: { readonly revision?: number } };
+  return header?.revision || undefined;
+}
+
+function describeWrites(path: string, note: AuditRecord): Pick<AuditLine, "revision" | "wrote" | "created"> {
+  const revision = note.revision ?? note.created.at(-1);
+  if (revision === undefined) return {};
+  const others = note.created.filter((created) => created !== revision);
+  const facts = { revision, created: others.length > 0 ? others : undefined };
+  if (note.created.includes(revision)) return { ...facts, wrote: true };
+  // The result of a revocation does not say whether it deleted keys, but it cannot have created a revision that existed
+  // before.
+  const isKnown = note.startRevision === undefined ? recipePaths.has(path) : revision <= note.startRevision;
+  return { ...facts, wrote: isKnown ? false : undefined };
+}

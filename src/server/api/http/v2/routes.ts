@@ -1,0 +1,102 @@
+// The v2 API, which upstream etcd had up to 3.5 (`--enable-v2`).
+import { type Clock, EtcdError } from "../../../../platform/base/index.ts";
+import type { Metrics } from "../../../../platform/host/index.ts";
+import { type HttpHandler, type HttpResponse, notFound, textResponse } from "../../../../wire/http/index.ts";
+import type { Member } from "../../../core/index.ts";
+import { KeyMetrics } from "./key-metrics.ts";
+import { keysPath, serveKeys, type V2UserLimits } from "./keys.ts";
+import { membersPath, serveMembers } from "./members.ts";
+import { NodeSnapshotResponder } from "./node-snapshots.ts";
+import { messageResponse, rejectMethod } from "./responses.ts";
+import { serveStats, statsPath } from "./stats.ts";
+import { usersPath, V2Users } from "./users.ts";
+import { KeyWaits } from "./waits.ts";
+
+interface V2Deps {
+  /** `--name` */
+  readonly name: string;
+  readonly member: Member;
+  readonly clock: Clock;
+  readonly metrics: Pick<Metrics, "etcd">;
+  /** `--client-cert-auth` */
+  readonly areCertificatesUsers: boolean;
+  /** undefined: there is no limits file. */
+  readonly userLimits: V2UserLimits | undefined;
+}
+
+/** Handles paths below `/v2/`. */
+export function v2Endpoints(deps: V2Deps): HttpHandler {
+  const { member, clock } = deps;
+  const users = new V2Users(deps);
+  member.appendStats.begin();
+  const metrics = new KeyMetrics(deps.metrics.etcd, deps);
+  const keys = {
+    metrics,
+    member,
+    users,
+    userLimits: deps.userLimits,
+    waits: new KeyWaits(member),
+    snapshots: new NodeSnapshotResponder(clock),
+  };
+  return async (request) => {
+    const path = decoded(request.path);
+    if (path === undefined) return textResponse(400, "400 Bad Request");
+    const clean = cleaned(path);
+    if (clean !== path) return moved(request.method, clean, request.rawQuery);
+    const isAt = (root: string): boolean => path === root || path.startsWith(`${root}/`);
+    if (isAt(keysPath)) return serveKeys(keys, request, path);
+    if (isAt(membersPath)) return serveMembers({ member, users }, request, path).catch(unavailable);
+    if (isAt(usersPath)) return (await users.serve(request, path).catch(unavailable)) ?? notFound;
+    if (isAt(statsPath)) return serveStats(deps, request, path);
+    if (path === "/v2/machines") return serveMachines(member, request.method);
+    return notFound;
+  };
+}
+
+/** For a request whose password could not be checked, as too many checks are queued. */
+function unavailable(error: unknown): HttpResponse {
+  if (error instanceof EtcdError) return messageResponse(503, error.message);
+  throw error;
+}
+
+async function serveMachines({ members }: Member, method: string): Promise<HttpResponse> {
+  const rejection = rejectMethod(method, "GET", "HEAD");
+  if (rejection !== undefined) return rejection;
+  const all = await members.list({ linearizable: false });
+  const urls = all.flatMap(({ clientUrls }) => clientUrls).sort();
+  const headers = { "Content-Type": "text/plain; charset=utf-8" };
+  return { status: 200, headers, body: urls.join(", ") };
+}
+
+/** undefined if a percent sign stands alone. Bytes that are not UTF-8 are replaced. */
+function decoded(path: string): string | undefined {
+  if (!path.includes("%")) return path;
+  if (/%(?![0-9a-fA-F]{2})/.test(path)) return undefined;
+  const bytes = path.replace(/%(..)/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
+  return Buffer.from(bytes, "latin1").toString();
+}
+
+/** Without doubled slashes and dots; a last slash stays. */
+function cleaned(path: string): string {
+  const parts: string[] = [];
+  for (const part of path.split("/")) {
+    if (part === "..") parts.pop();
+    else if (part !== "" && part !== ".") parts.push(part);
+  }
+  const end = path.endsWith("/") && parts.length > 0 ? "/" : "";
+  return `/${parts.join("/")}${end}`;
+}
+
+/** Redirects to the clean path, like Go's ServeMux. */
+function moved(method: string, path: string, query: string): HttpResponse {
+  const escaped = encodeURI(path).replace(/[#?]/g, encodeURIComponent);
+  const target = query === "" ? escaped : `${escaped}?${query}`;
+  if (method !== "GET" && method !== "HEAD") {
+    return { status: 301, headers: { Location: target }, body: "" };
+  }
+  return {
+    status: 301,
+    headers: { "Content-Type": "text/html; charset=utf-8", Location: target },
+    body: `<a href="${target.replaceAll("&", "&amp;")}">Moved Permanently</a>.\n\n`,
+  };
+}

@@ -1,0 +1,48 @@
+// --initial-cluster-state new with an empty directory: the cluster may already run, and this member's data may be lost.
+import { formatHexId, type Logger } from "../../platform/base/index.ts";
+import { BootstrapError } from "./bootstrap-error.ts";
+import type { BootstrapQueries } from "./peer-queries.ts";
+
+/**
+ * Members of a new cluster are mostly not up yet; those without a response within this time are skipped (etcd:
+ * bootstrapTimeout).
+ */
+const responseTimeoutMs = 1_000;
+
+interface NewMember {
+  readonly memberId: bigint;
+  readonly ownPeerUrls: readonly string[];
+  /** The peer URLs of all other members. */
+  readonly peerUrls: readonly string[];
+}
+
+/**
+ * A member that was removed and added again has a different ID than the settings yield, but the same peer URL.
+ * @throws {BootstrapError} if a running member knows this one, either as one that has run before or as one that it
+ * waits for.
+ */
+export async function rejectBootstrapped(
+  { memberId, ownPeerUrls, peerUrls }: NewMember,
+  { peers, logger }: { readonly peers: BootstrapQueries; readonly logger: Logger },
+): Promise<void> {
+  const responses = await Promise.allSettled(peerUrls.map((url) => peers.members(url, responseTimeoutMs)));
+  const known = responses
+    .flatMap((response) => (response.status === "fulfilled" ? response.value.members : []))
+    .find((member) => {
+      return member.id === memberId || member.peerUrls.some((url) => ownPeerUrls.includes(url));
+    });
+  logger.debug("queried the other members for this member", {
+    asked: responses.length,
+    answered: responses.filter(({ status }) => status === "fulfilled").length,
+  });
+  if (known === undefined) return;
+  if (known.clientUrls.length === 0) {
+    if (known.id === memberId) return;
+    throw new BootstrapError(
+      `Cannot start a new cluster: the cluster is already running and waits for this member, ${formatHexId(known.id)}; start it with --initial-cluster-state existing`,
+    );
+  }
+  throw new BootstrapError(
+    `Cannot start a new cluster: member ${formatHexId(known.id)} has already been bootstrapped; restore its data, or remove the member, add it again and start it with --initial-cluster-state existing`,
+  );
+}

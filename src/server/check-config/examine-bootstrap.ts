@@ -1,0 +1,57 @@
+// How a member without data would find its cluster, as far as this is known without querying other members.
+import type { Finding } from "../../platform/base/index.ts";
+import { bootstrapError, type LookupHost, type RunResolution } from "../../platform/config/index.ts";
+import { finding } from "./catalog.ts";
+import { errorToFinding } from "./setting-findings.ts";
+
+const about = "--initial-cluster";
+
+/** @param holds - Contents of the data directory; undefined if unknown. */
+export async function examineBootstrap(
+  resolution: RunResolution,
+  holds: string | undefined,
+  lookup: LookupHost,
+): Promise<Finding[]> {
+  const { settings } = resolution;
+  if (holds === "proxy" || (holds === "empty" && settings.proxy !== "off")) {
+    return [finding("bootstrap-proxy", about)];
+  }
+  if (holds !== "empty") {
+    return [finding("bootstrap-ignored", about)];
+  }
+  const discovery = ["discovery", "discoverySrv"] as const;
+  if (discovery.some((name) => settings[name] !== "") || settings.discoveryEndpoints.length > 0) {
+    return [finding("bootstrap-discovery", about)];
+  }
+  const error = await bootstrapError(resolution, lookup);
+  if (error !== undefined) return [errorToFinding(error)];
+  return [...(await examineHosts(resolution, lookup)), ...examineMembers(resolution)];
+}
+
+async function examineHosts({ settings }: RunResolution, lookup: LookupHost): Promise<Finding[]> {
+  const hosts = new Set(
+    settings.initialCluster
+      .flatMap(({ peerUrls }) => peerUrls)
+      .flatMap((url) => (url.kind === "tcp" ? [url.host] : [])),
+  );
+  const findings = await Promise.all(
+    [...hosts].map(async (host): Promise<Finding[]> => {
+      const addresses = await lookup(host).catch((): readonly string[] => []);
+      if (addresses.length > 0) return [];
+      return [finding("bootstrap-host-unresolved", about, { host })];
+    }),
+  );
+  return findings.flat();
+}
+
+function examineMembers({ settings }: RunResolution): Finding[] {
+  const count = settings.initialCluster.length;
+  if (settings.initialClusterState === "existing") {
+    return [finding("bootstrap-join", about, { others: count - 1 })];
+  }
+  if (count === 1) return [finding("bootstrap-single", about)];
+  if (count % 2 === 0) {
+    return [finding("bootstrap-even", about, { members: count, tolerated: count / 2 - 1 })];
+  }
+  return [finding("bootstrap-new", about, { members: count })];
+}

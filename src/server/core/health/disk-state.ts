@@ -1,0 +1,32 @@
+import type { Logger } from "../../../platform/base/index.ts";
+
+/** Why writes cannot be persisted, by the component that detected it. */
+export class DiskState {
+  readonly #logger: Logger;
+  readonly #errors = new Map<"log" | "store" | "state", string>();
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  /** Why writes cannot be persisted right now; undefined if they can. */
+  get trouble(): string | undefined {
+    return this.#errors.values().next().value;
+  }
+
+  /** The disk used by this component is full or, without an error, has free space again. */
+  full(part: "log" | "store", error: Error | undefined): void {
+    if (error === undefined) {
+      this.#errors.delete(part);
+      this.#logger.warn("the disk has free space again: writes are accepted", { part });
+      return;
+    }
+    this.#errors.set(part, error.message);
+    this.#logger.error("the disk is full: writes are rejected until space is freed", { part, error: error.message });
+  }
+
+  /** State or disk cannot be trusted any more. Permanent. */
+  failed(error: unknown): void {
+    this.#errors.set("state", error instanceof Error ? error.message : String(error));
+  }
+}

@@ -1,0 +1,388 @@
+import { etcdError } from "../../../platform/base/index.ts";
+import { noMember, type RaftNode } from "../../../raft/index.ts";
+import { mayPropose } from "../../../store/apply/index.ts";
+import { createWatchHub, type WatchHub } from "../../../store/watch/index.ts";
+import { Proposals } from "../consensus/proposals.ts";
+import { Proposer } from "../consensus/proposer.ts";
+import { RaftLoop } from "../consensus/raft-loop.ts";
+import { createRaft, raftView, readIndexSource } from "../consensus/raft-view.ts";
+import { ReadBarrier } from "../consensus/read-barrier.ts";
+import { RequestIds } from "../consensus/request-id.ts";
+import { Ticker } from "../consensus/ticker.ts";
+import { DiskState } from "../health/disk-state.ts";
+import { Leadership } from "../leadership/leadership.ts";
+import { Maintenance } from "../maintenance/maintenance.ts";
+import type { Member } from "../member/member.ts";
+import { peerServices } from "../member/peer-services.ts";
+import { findOldestVersion } from "../membership/member-versions.ts";
+import { Publisher } from "../membership/publisher.ts";
+import { Removal } from "../membership/removal.ts";
+import { requestTimeoutBaseMs } from "../options/limits.ts";
+import type { MemberOptions } from "../options/member-options.ts";
+import { Peers } from "../peers/peers.ts";
+import { SnapshotManager } from "../snapshots/snapshot-manager.ts";
+import { AppliedWait } from "../state-machine/applied-wait.ts";
+import { ApplyMeter } from "../state-machine/apply-meter.ts";
+import { EntryApplier } from "../state-machine/entry-applier.ts";
+import { hashForStore } from "../users/member-users.ts";
+import { V2Expiry } from "../v2/expiry.ts";
+import { ClusterMonitor } from "./cluster-monitor.ts";
+import { createMember } from "./create-member.ts";
+import { EventDispatcher } from "./event-dispatcher.ts";
+import { registerMemberMetrics } from "./member-metrics.ts";
+import type { RuntimeDeps } from "./runtime-deps.ts";
+
+export interface RunningMember {
+  readonly member: Member;
+  /** Resolves once the member is published and can serve clients. */
+  readonly ready: Promise<void>;
+  /** Resolves if the member must stop because it was removed from the cluster. */
+  readonly removed: Promise<void>;
+  /** Acknowledges nothing from now on; everything acknowledged before is on disk when it resolves. */
+  stop(): Promise<void>;
+}
+
+/** Wires up a member's components and shuts them down. Their logic is in their own files. */
+export class MemberRuntime {
+  readonly #options: MemberOptions;
+  readonly #deps: RuntimeDeps;
+  readonly #dispatcher = new EventDispatcher();
+  readonly #timeoutMs: number;
+  readonly #ids: RequestIds;
+  readonly #disk: DiskState;
+  readonly #raft: RaftNode;
+  readonly #loop: RaftLoop;
+  readonly #applier: EntryApplier;
+  readonly #barrier: ReadBarrier;
+  readonly #proposer: Proposer;
+  readonly #proposals: Proposals;
+  readonly #snapshots: SnapshotManager;
+  readonly #hub: WatchHub;
+  readonly #maintenance: Maintenance;
+  readonly #leadership: Leadership;
+  readonly #member: Member;
+  readonly #peers: Peers;
+  readonly #appliedWait: AppliedWait;
+  readonly #monitor: ClusterMonitor;
+  readonly #ticker: Ticker;
+  readonly #removal: Removal;
+  readonly #v2Expiry: V2Expiry;
+  #stopping: Promise<void> | undefined;
+  #stopped = false;
+
+  /** Each component is created after those it needs. Events go through `#dispatcher`. */
+  constructor(options: MemberOptions, deps: RuntimeDeps) {
+    const { clock, log, logger, state, metrics } = deps;
+    const { memberId: ownId } = log.identity;
+    this.#options = options;
+    this.#deps = deps;
+    this.#timeoutMs = requestTimeoutBaseMs + 2 * options.electionTimeoutMs;
+    this.#ids = new RequestIds(ownId, clock.wallMs());
+    this.#disk = new DiskState(logger);
+    state.backend.onDiskFull((error) => this.#disk.full("store", error));
+    this.#removal = new Removal(clock, logger);
+    this.#appliedWait = new AppliedWait(clock, log.persisted.applied);
+    this.#raft = createRaft(options, deps);
+    this.#loop = new RaftLoop({ raft: this.#raft, wal: log.wal, clock, logger });
+    this.#barrier = this.#createBarrier();
+    this.#peers = this.#createPeers();
+    this.#leadership = this.#createLeadership();
+    this.#proposals = new Proposals({
+      clock,
+      timeoutError: (startedMs) => this.#leadership.timeoutError(startedMs),
+      lost: (proposal) => this.#dispatcher.proposalLost(proposal),
+    });
+    this.#applier = this.#createApplier();
+    this.#proposer = this.#createProposer();
+    this.#snapshots = this.#createSnapshots();
+    this.#hub = this.#createHub();
+    this.#member = createMember(options, {
+      ...deps,
+      raft: this.#raft,
+      view: raftView(this.#raft, this.#applier),
+      loop: this.#loop,
+      applier: this.#applier,
+      failed: this.#fail,
+      proposer: this.#proposer,
+      barrier: this.#barrier,
+      ids: this.#ids,
+      leadership: this.#leadership,
+      peers: this.#peers,
+      oldestVersion: this.#oldestVersion,
+      appliedWait: this.#appliedWait,
+      hub: this.#hub,
+      disk: this.#disk,
+      timeoutMs: this.#timeoutMs,
+    });
+    this.#maintenance = new Maintenance(options, {
+      state,
+      hub: this.#hub,
+      clock,
+      logger,
+      metrics: metrics.etcd,
+      member: this.#member,
+      failed: this.#fail,
+    });
+    this.#monitor = new ClusterMonitor(options, {
+      ...deps,
+      ownId,
+      member: this.#member,
+      proposer: this.#proposer,
+      barrier: this.#barrier,
+      queries: this.#peers.queries,
+    });
+    this.#v2Expiry = new V2Expiry({
+      ...deps,
+      raft: this.#member.raft,
+      proposer: this.#proposer,
+      oldestVersion: this.#oldestVersion,
+    });
+    this.#ticker = new Ticker(clock, { intervalMs: options.heartbeatIntervalMs, tick: () => this.#tick() });
+    this.#connect(ownId);
+    registerMemberMetrics(metrics.etcd, {
+      member: this.#member,
+      hub: this.#hub,
+      proposals: this.#proposals,
+      barrier: this.#barrier,
+      state,
+      version: options.version,
+    });
+  }
+
+  /** Connects raft's decisions to the components that carry them out. */
+  #connect(ownId: bigint): void {
+    this.#loop.connect({
+      send: (messages) => this.#peers.send(messages),
+      sendSnapshot: (message) => this.#snapshots.send(message),
+      saveSnapshot: (snapshot) => this.#snapshots.save(snapshot),
+      restoreSnapshot: (snapshot) => this.#snapshots.restore(snapshot),
+      commit: (entries) => this.#applier.enqueue(entries),
+      readAt: (index, context) => this.#barrier.confirmed(index, context),
+      roleChanged: (role) => this.#dispatcher.roleChanged(role),
+      diskFull: (error) => this.#disk.full("log", error),
+      diskFailed: this.#fail,
+    });
+    this.#dispatcher.connect({
+      ownId,
+      raft: this.#raft,
+      loop: this.#loop,
+      state: this.#deps.state,
+      cluster: this.#deps.cluster,
+      applier: this.#applier,
+      barrier: this.#barrier,
+      proposals: this.#proposals,
+      proposer: this.#proposer,
+      snapshots: this.#snapshots,
+      maintenance: this.#maintenance,
+      leadership: this.#leadership,
+      appliedWait: this.#appliedWait,
+      peers: this.#peers,
+      monitor: this.#monitor,
+      removal: this.#removal,
+      v2Expiry: this.#v2Expiry,
+    });
+  }
+
+  #tick(): void {
+    this.#raft.tick();
+    this.#leadership.tick();
+    // After a failed transfer the leader accepts proposals again without an election.
+    if (this.#raft.canPropose) this.#dispatcher.retryProposals();
+    this.#loop.poke();
+  }
+
+  #createBarrier(): ReadBarrier {
+    const { clock, log } = this.#deps;
+    const isAlone = (): boolean => this.#dispatcher.isLoneVoter;
+    const source = readIndexSource(this.#raft, { loop: this.#loop, isAlone, failed: this.#fail });
+    return new ReadBarrier(source, {
+      clock,
+      timeoutMs: this.#timeoutMs,
+      applied: log.persisted.applied,
+      nextId: () => this.#ids.next(),
+    });
+  }
+
+  /** Other members reach this one only once it has started: the services for them are created after the link. */
+  #createPeers(): Peers {
+    const { cluster, log, clock, connect } = this.#deps;
+    return new Peers({
+      identity: log.identity,
+      raft: this.#raft,
+      loop: this.#loop,
+      clock,
+      cluster,
+      services: peerServices({ member: () => this.#member, cluster }),
+      connect,
+      receiveSnapshot: (message, body) => this.#snapshots.receive(message, body),
+      gone: (id) => this.#dispatcher.memberGone(id),
+      removed: () => this.#removal.begin(),
+      failed: this.#fail,
+    });
+  }
+
+  #createLeadership(): Leadership {
+    const { log, state, cluster, clock, logger, metrics } = this.#deps;
+    return new Leadership(this.#options, {
+      ownId: log.identity.memberId,
+      raft: this.#raft,
+      state,
+      cluster,
+      clock,
+      logger,
+      metrics: metrics.etcd,
+      peers: this.#peers,
+      writingSinceMs: () => this.#loop.writingSinceMs,
+      diskTrouble: () => this.#disk.trouble,
+      poke: () => this.#loop.poke(),
+    });
+  }
+
+  #createApplier(): EntryApplier {
+    const { state, log, clock, logger, metrics, credentials } = this.#deps;
+    const { warnApplyMs } = this.#options;
+    const meter = new ApplyMeter({ metrics, clock, logger, warnApplyMs });
+    return new EntryApplier({
+      state,
+      proposals: this.#proposals,
+      clock,
+      logger,
+      hashPassword: (password) => hashForStore(credentials.passwords, password),
+      consistentIndex: state.backend.consistentIndex.index,
+      appliedIndex: log.persisted.applied,
+      hooks: {
+        confChange: (entry, isNew) => this.#dispatcher.confChange(entry, isNew),
+        applied: (index) => this.#dispatcher.applied(index),
+        spaceExhausted: () => this.#dispatcher.spaceExhausted(),
+        compacted: () => this.#dispatcher.compacted(),
+        failed: this.#fail,
+        took: (request, durationMs, rejection) => meter.took(request, durationMs, rejection),
+      },
+    });
+  }
+
+  #createProposer(): Proposer {
+    return new Proposer({
+      raft: this.#raft,
+      loop: this.#loop,
+      proposals: this.#proposals,
+      ids: this.#ids,
+      clock: this.#deps.clock,
+      requestBytesMax: this.#options.requestBytesMax,
+      timeoutMs: this.#timeoutMs,
+      diskTrouble: () => this.#disk.trouble,
+      isKnownToAll: (fields) => mayPropose(fields, this.#deps.cluster.version),
+      applied: () => this.#applier.applied,
+      failed: this.#fail,
+    });
+  }
+
+  #createSnapshots(): SnapshotManager {
+    return new SnapshotManager(this.#options, {
+      ...this.#deps,
+      raft: this.#raft,
+      applier: this.#applier,
+      peers: this.#peers,
+      replaceState: (loaded) => this.#dispatcher.stateReplaced(loaded),
+      poke: () => this.#loop.poke(),
+      failed: this.#fail,
+    });
+  }
+
+  #createHub(): WatchHub {
+    const { state, log } = this.#deps;
+    const hub = createWatchHub({
+      store: state.store,
+      identity: () => ({ ...log.identity, raftTerm: this.#raft.term }),
+      requestBytesMax: this.#options.requestBytesMax,
+      onLag: () => this.#dispatcher.watchersLag(),
+    });
+    state.onChanges((_revision, written) => {
+      if (written === undefined) hub.replaceStore(state.store);
+      else hub.notify(written);
+    });
+    return hub;
+  }
+
+  /** Call this before `start`. @throws {Error} if another member has different data */
+  async checkData(): Promise<void> {
+    this.#peers.membersChanged();
+    await this.#monitor.checkData();
+  }
+
+  start(): RunningMember {
+    const { cluster, log, clock, logger } = this.#deps;
+    this.#dispatcher.started();
+    this.#ticker.start();
+    this.#leadership.start();
+    this.#dispatcher.checkReplayed();
+    this.#loop.poke();
+    this.#maintenance.start();
+    this.#monitor.start();
+    const { name, advertiseClientUrls: clientUrls } = this.#options;
+    const { identity } = log;
+    const catchUp = async (): Promise<void> => {
+      // A read without a leader would count as slow or failed in the metrics.
+      const hasLeader = await this.#leadership.watch.until((id) => id !== noMember, this.#timeoutMs);
+      if (!hasLeader) throw etcdError("NoLeader");
+      await this.#barrier.wait();
+    };
+    const deps = { cluster, identity, proposer: this.#proposer, catchUp, clock, logger };
+    const publisher = new Publisher(deps, { name, clientUrls });
+    const ready = this.#dispatcher.replayed.then(() => publisher.publish());
+    const { due: removed } = this.#removal;
+    return { member: this.#member, ready, removed, stop: () => this.#stop() };
+  }
+
+  #stop(): Promise<void> {
+    this.#stopping ??= this.#stopOnce();
+    return this.#stopping;
+  }
+
+  async #stopOnce(): Promise<void> {
+    await this.#leadership.stepDown();
+    this.#stopped = true;
+    const { log, state, indexFile } = this.#deps;
+    this.#ticker.stop();
+    this.#removal.stop();
+    this.#maintenance.stop();
+    this.#monitor.stop();
+    this.#v2Expiry.stop();
+    this.#leadership.stop();
+    this.#proposer.stop();
+    this.#barrier.stop();
+    this.#snapshots.stopSending();
+    const applied = this.#applier.stop();
+    await this.#loop.stop();
+    await this.#peers.stop();
+    await applied;
+    await this.#snapshots.stopReceiving();
+    this.#maintenance.stopCommits();
+    const { backend, store } = state;
+    // Otherwise this would wait forever for space on a full disk. The WAL has everything that the store lacks.
+    const wasFull = this.#disk.trouble !== undefined;
+    if (wasFull) await backend.close();
+    await this.#snapshots.settled();
+    await store.close();
+    if (!wasFull && this.#disk.trouble === undefined) {
+      await backend.commit({ sync: true });
+      await indexFile.save(store, backend.consistentIndex);
+    }
+    await backend.close();
+    await log.wal.close();
+  }
+
+  readonly #oldestVersion = (): Promise<string | undefined> =>
+    findOldestVersion({
+      cluster: this.#deps.cluster,
+      queries: this.#peers.queries,
+      activeSinceMs: (id) => this.#peers.activeSinceMs(id),
+    });
+
+  /** State or disk cannot be trusted: nothing more is acknowledged, and the process exits. */
+  readonly #fail = (error: unknown): void => {
+    if (this.#stopped) return;
+    this.#disk.failed(error);
+    this.#deps.fatal(error);
+  };
+}

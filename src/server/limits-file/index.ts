@@ -1,0 +1,1 @@
+export { readLimits, type WatchedLimits, watchLimitsFile } from "./watch-limits-file.ts";

@@ -1,0 +1,6 @@
+export { type PeerDialer, peerDialer, type SecureAgentMaker } from "./http/client.ts";
+export type * from "./port.ts";
+export type { PeerMetrics } from "./port.ts";
+export { fetchMembers, fetchVersion } from "./queries/queries.ts";
+export { fetchPeerStore } from "./snapshots/store-recovery.ts";
+export { createTransport, type ServedTransport } from "./transport.ts";

@@ -1,0 +1,15 @@
+export { configErrorExitCode, FailedStarts, startServer } from "./failed-starts.ts";
+export {
+  isTls,
+  type MemberTls,
+  openMemberTls,
+  openSide,
+  type Resolved,
+  type Side,
+  type TlsDeps,
+  tlsAsClient,
+} from "./member-tls.ts";
+export { findOtherMember } from "./other-member.ts";
+export { type Environment, readSettingsFiles } from "./settings-files.ts";
+export { describeStart } from "./start-log.ts";
+export { storeDir } from "./store-dir.ts";

@@ -1,0 +1,38 @@
+export { clientError } from "./client-error.ts";
+export { checkComparedKeys, comparedKeys, compareInSlices, comparisonsHold } from "./compare.ts";
+export { sortInSteps } from "./item-steps.ts";
+export type { LeaseGranted } from "./leases.ts";
+export { needOfRange, needsOfTxn } from "./needs.ts";
+export { Quota } from "./quota.ts";
+export {
+  clampToNumber,
+  decode,
+  hasFilter,
+  keyRangeQuery,
+  rangeQuery,
+  shapeInSteps,
+  shapeRange,
+} from "./range.ts";
+export { ReadBudget, type ReadLimits, readLimitsDefault } from "./read-budget.ts";
+export type { ReplicatedCluster, ReplicatedState, V2Form } from "./replicated-state.ts";
+export {
+  applyRequest,
+  costOf,
+  isKnownToAll,
+  kindOf,
+  mayPropose,
+  needsOf,
+  type RequestKind,
+  type ResultOf,
+} from "./requests.ts";
+export type {
+  DeleteRangeResult,
+  OperationResult,
+  PutResult,
+  RangeResult,
+  TxnResult,
+} from "./results.ts";
+export { type Steps, Unfinished } from "./steps.ts";
+export { checkRevisions } from "./txn-path.ts";
+export { findPlaintextPassword, withPasswordHash } from "./users.ts";
+export { applyV2 } from "./v2.ts";

@@ -1,0 +1,70 @@
+/** One operation of an atomic write. */
+export type LevelOperation =
+  | { readonly type: "put"; readonly key: Buffer; readonly value: Buffer }
+  | { readonly type: "del"; readonly key: Buffer };
+
+/** From inclusive, to exclusive. */
+export interface StoredBounds {
+  readonly gte: Buffer;
+  readonly lt: Buffer;
+}
+
+/** A point-in-time view of the key-values. */
+export interface LevelSnapshot {
+  iterate(bounds: StoredBounds): LevelIterator;
+  close(): Promise<void>;
+}
+
+export interface LevelIterator {
+  /** The next key-values in key order, at most `count`; [] at the end. */
+  nextv(count: number): Promise<readonly (readonly [Buffer, Buffer])[]>;
+  close(): Promise<void>;
+}
+
+/**
+ * The operations that the backend needs of a LevelDB; `level`, `memory-level` and the crash-testing one provide them.
+ */
+export interface LevelPort {
+  /** Changes when `recover` reopens the database: only then may the name of a table be reused. */
+  readonly opening: object;
+  get(key: Buffer): Promise<Buffer | undefined>;
+  /**
+   * Atomic. With `sync` the log that contains it is durable when it resolves. Earlier batches may be in earlier logs,
+   * which are not synced. The operations may be read again, and until it resolves.
+   */
+  batch(operations: Iterable<LevelOperation>, options: { readonly sync: boolean }): Promise<void>;
+  /** The last key-value within the bounds. */
+  last(bounds: StoredBounds): Promise<readonly [Buffer, Buffer] | undefined>;
+  /** Sees the key-values as they are at the time of this call. */
+  iterate(bounds: StoredBounds): LevelIterator;
+  /** Includes every batch that has resolved. Reading it fails once `recover` has reopened the database. */
+  snapshot(): LevelSnapshot;
+  /** Deletes everything within the bounds; not atomic. */
+  clear(bounds: StoredBounds): Promise<void>;
+  /**
+   * After a batch hit a full disk: true once the database accepts batches again and there is room for this many bytes,
+   * false otherwise. Keeps everything that earlier batches wrote. Reads work meanwhile, or wait.
+   */
+  recover(bytes: number): Promise<boolean>;
+  /** Rewrites the key-values within the bounds without deleted and overwritten ones. */
+  compact(bounds: StoredBounds): Promise<void>;
+  diskBytes(): Promise<number>;
+  /**
+   * Puts the database's current files into an empty directory of the same file system. They may be read, but not opened
+   * there. Nothing may be written meanwhile. Background work may remove a file; then no copy of the files can be opened
+   * either.
+   */
+  copyTo(path: string): Promise<void>;
+  /** Links the current tables into an empty directory of the same file system, while the database stays in use. */
+  linkTablesTo(path: string): Promise<void>;
+  /** Unfinished iterations fail. */
+  close(): Promise<void>;
+}
+
+/** Opens databases, each in a directory of its own. */
+export interface LevelEngine {
+  /** Rejects if the database is damaged or already open, or if it does not exist and must not be created. */
+  open(path: string, options: { readonly create: boolean }): Promise<LevelPort>;
+  /** Removes the files of a closed database, and no others. */
+  remove(path: string): Promise<void>;
+}

@@ -1,0 +1,16 @@
+/** A received checkpoint file is written in blocks of this size: one is filled while another is written. */
+export const receivedBlockBytes = 1 << 20;
+
+/**
+ * Received checkpoint files that are synced together while the next ones arrive: with the first of them the file system
+ * writes the metadata of all. Up to twice as many files are open.
+ */
+export const filesSyncedTogether = 32;
+
+/** Checkpoint files that are linked or examined concurrently. */
+export const filesAtOnceMax = 32;
+
+/** Bytes of a batch copied for LevelDB's thread before yielding to the event loop. */
+export const batchSliceBytesMax = 1 << 20;
+/** Fixed cost of an operation, expressed as the number of bytes that take as long to copy. */
+export const operationCostBytes = 512;

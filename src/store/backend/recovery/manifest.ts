@@ -1,0 +1,102 @@
+// Reads a manifest of LevelDB: each record is an edit, each edit a list of fields, each with its tag first. Numbers are
+// varints, keys and names are length-prefixed.
+import { hasRecordsAfter, readRecords } from "./log-records.ts";
+
+const comparatorTag = 1;
+const logNumberTag = 2;
+const nextFileTag = 3;
+const lastSequenceTag = 4;
+const compactPointerTag = 5;
+const deletedFileTag = 6;
+const newFileTag = 7;
+const previousLogTag = 9;
+
+export interface Manifest {
+  /** Logs with lower numbers are in the tables, except `previousLog`, if there is one. */
+  readonly logNumber: number;
+  readonly previousLog: number;
+  /** Length of the valid edits. What follows was being written when power failed. */
+  readonly end: number;
+}
+
+interface Edit {
+  /** Numeric fields by tag. */
+  readonly numbers: ReadonlyMap<number, number>;
+  /** Numbers of the tables that the edit adds. */
+  readonly tables: readonly number[];
+  readonly end: number;
+}
+
+/**
+ * undefined if the file cannot be a database's manifest: it was not written completely, or it is damaged.
+ * @param isThere whether the table with this number exists. A table gets its name before the edit that adds it is
+ * synced.
+ */
+export function readManifest(file: Buffer, isThere: (table: number) => boolean): Manifest | undefined {
+  const edits: Edit[] = [];
+  for (const { data, end } of readRecords(file)) {
+    const edit = readEdit(data);
+    if (edit === undefined) return undefined;
+    edits.push({ ...edit, end });
+  }
+  // Edits are written and synced one at a time: an invalid one with another after it is damage, and hides tables.
+  if (hasRecordsAfter(file, edits.at(-1)?.end ?? 0)) return undefined;
+  if (edits.at(-1)?.tables.every(isThere) === false) edits.pop();
+  const found = new Map(edits.flatMap(({ numbers }) => [...numbers]));
+  const logNumber = found.get(logNumberTag);
+  if (logNumber === undefined || !found.has(nextFileTag) || !found.has(lastSequenceTag)) {
+    return undefined;
+  }
+  return { logNumber, previousLog: found.get(previousLogTag) ?? 0, end: edits.at(-1)!.end };
+}
+
+function readEdit(edit: Buffer): Omit<Edit, "end"> | undefined {
+  const numbers = new Map<number, number>();
+  const tables: number[] = [];
+  let at = 0;
+  const number = (): number => {
+    let value = 0;
+    for (let factor = 1; at < edit.length; factor *= 128) {
+      const byte = edit[at++]!;
+      value += (byte & 127) * factor;
+      if (byte < 128) return value;
+    }
+    return Number.NaN;
+  };
+  const skipText = (): void => {
+    const length = number();
+    at += length;
+  };
+  while (at < edit.length) {
+    const tag = number();
+    switch (tag) {
+      case comparatorTag:
+        skipText();
+        break;
+      case logNumberTag:
+      case nextFileTag:
+      case lastSequenceTag:
+      case previousLogTag:
+        numbers.set(tag, number());
+        break;
+      case compactPointerTag:
+        number();
+        skipText();
+        break;
+      case deletedFileTag:
+        number();
+        number();
+        break;
+      case newFileTag:
+        number();
+        tables.push(number());
+        number();
+        skipText();
+        skipText();
+        break;
+      default:
+        return undefined;
+    }
+  }
+  return at === edit.length ? { numbers, tables } : undefined;
+}

@@ -1,0 +1,415 @@
+import { readdir, rm } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { EtcdError, etcdVersion, formatHexId } from "../../platform/base/index.ts";
+import {
+  importedDir,
+  importedLogDir,
+  type KeptOriginal,
+  type MemberPaths,
+  memberPaths,
+  putImportedInPlace,
+} from "../../platform/host/index.ts";
+import { type Entry, EntryType } from "../../raft/index.ts";
+import { raftpb } from "../../wire/protobuf/index.ts";
+import type { BoltFile } from "../backend/bolt/index.ts";
+import type { Backend } from "../backend/index.ts";
+import { decodeConfChange, loadMembership, type MembershipStore } from "../membership/index.ts";
+import { adoptMembers, indexKey, readMeta, rebuildV2 } from "../snapshot/index.ts";
+import { loadV2Store, unixNs } from "../v2store/index.ts";
+import {
+  adaptLog,
+  type CopiedLog,
+  clusterChangeIn,
+  copyLog,
+  lowerVersion,
+  startLogAtStoreIndex,
+} from "./copied-log.ts";
+import { isFileLocked, type MemberTools } from "./data-dir.ts";
+import { exists, makeDirectory } from "./new-directory.ts";
+import { fillStore, firstTerm } from "./restore-member.ts";
+import { checkSameStore, openStoreFile, type StoreFile, type VerifiedStore } from "./store-file.ts";
+
+export interface MemberImport {
+  /** Data directory of a stopped upstream member. It is only read. */
+  readonly from: string;
+  /** Directory of its WAL; empty if in the data directory. */
+  readonly walDir: string;
+  /** Must not exist, or be empty. */
+  readonly to: string;
+  /** Directory for the new WAL: must not exist, or be empty. @default in `to` */
+  readonly toWal?: string;
+  /** Rejects the data of a member that has run. */
+  readonly onlyJustRestored?: boolean;
+}
+
+/** The data belong to a member that has run, but only those of a fresh restore are accepted. */
+export class MemberHasRunError extends Error {
+  override readonly name = "MemberHasRunError";
+}
+
+/** The result of moving a member. */
+export interface MovedMember extends VerifiedStore {
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  readonly memberNames: readonly string[];
+  /** The last log entry in the store, and in the log. */
+  readonly storeIndex: number;
+  readonly lastIndex: number;
+}
+
+/**
+ * Creates a data directory of the appliance with everything from an upstream member of 3.4 to 3.7: WAL, snapshots and
+ * store. The stores are compared before the directory is renamed into place.
+ * @throws {Error} with a single-line message, after removing the new directory
+ */
+export async function importMember(
+  { from, walDir, to, toWal, onlyJustRestored = false }: MemberImport,
+  tools: MemberTools,
+): Promise<MovedMember> {
+  const paths = memberPaths(from, walDir);
+  if (await exists(paths.store)) throw new Error(`${from} already holds a member of this etcd`);
+  if (!(await exists(paths.upstreamStore))) {
+    throw new Error(`${from} holds no member of upstream etcd: ${paths.upstreamStore} does not exist`);
+  }
+  if (await isFileLocked(paths.upstreamStore)) {
+    throw new Error(`${from} is in use by another process: stop that etcd first`);
+  }
+  await rejectSecondLog(from, walDir);
+  const fill = async (target: MemberPaths): Promise<MovedMember> => {
+    const log = await copyLog({ ...paths, store: paths.upstreamStore }, target, tools);
+    if (onlyJustRestored && !isJustRestored(log)) {
+      throw new MemberHasRunError(`${from} holds a member that has already run`);
+    }
+    const { file, place } = await openUpstreamStore(paths, log);
+    try {
+      let same: VerifiedStore | undefined;
+      let memberNames: readonly string[] = [];
+      // The v2 store is in the log and its snapshots.
+      const filled = { file: file.bolt, metadata: place, leftOut: ["v2store"] as const };
+      await fillStore(target.store, filled, {
+        tools,
+        async change(backend) {
+          same = await checkSameStore(file.bolt, backend, tools);
+          memberNames = await reconcileMembers(backend, { ...target, log, place }, tools);
+          await importV2Keys(backend, { log, place }, tools);
+        },
+      });
+      return {
+        ...same!,
+        memberId: log.memberId,
+        clusterId: log.clusterId,
+        memberNames,
+        storeIndex: place.index,
+        lastIndex: log.lastIndex,
+      };
+    } finally {
+      await file.close();
+    }
+  };
+  return makeDirectory(to, (building) =>
+    toWal === undefined
+      ? fill(memberPaths(building))
+      : makeDirectory(toWal, (buildingLog) => fill(memberPaths(building, buildingLog))),
+  );
+}
+
+/**
+ * Upstream's `snapshot restore` creates a WAL next to the store by default, while an old one may still be in `walDir`.
+ */
+async function rejectSecondLog(from: string, walDir: string): Promise<void> {
+  const { wal: beside } = memberPaths(from);
+  if (walDir === "" || resolve(walDir) === resolve(beside)) return;
+  const names = await readdir(beside).catch((): string[] => []);
+  if (!names.some((name) => name.endsWith(".wal"))) return;
+  throw new Error(
+    `Cannot import ${from}: found a WAL in both ${walDir} (--wal-dir) and ${beside}; after a restore the latter is the current one: replace the files in ${walDir} with its files`,
+  );
+}
+
+/** Rebuilds the v2 store up to the store's log position. The member applies later entries itself. */
+async function importV2Keys(
+  backend: Backend,
+  { log, place }: SettledStore,
+  { clock, logger }: MemberTools,
+): Promise<void> {
+  const store = await loadV2Store({ backend, nowNs: () => unixNs(clock) });
+  const entries = log.entriesAfter(0).filter(({ index }) => index <= place.index);
+  rebuildV2(store, { snapshot: log.snapshot, entries, logger });
+}
+
+interface SettledStore {
+  readonly log: CopiedLog;
+  readonly place: UpstreamStore["place"];
+}
+
+/** Makes sure that the members are known, and that the cluster's version is supported. */
+async function reconcileMembers(
+  backend: Backend,
+  target: SettledStore & { readonly wal: string; readonly snap: string },
+  tools: MemberTools,
+): Promise<readonly string[]> {
+  const { memberId } = target.log;
+  const membership = await membershipOf(backend, target, tools);
+  await adaptLog({ ...target, program: etcdVersion }, tools);
+  if (lowerVersion(membership, etcdVersion, tools)) {
+    await startLogAtStoreIndex({ ...target, membership }, tools);
+  }
+  if (membership.isRemoved(memberId)) {
+    tools.logger.warn(`member ${formatHexId(memberId)} was removed from its cluster: it will not start`);
+  }
+  return memberNamesOf(membership);
+}
+
+async function membershipOf(
+  backend: Backend,
+  { log, place }: SettledStore,
+  tools: MemberTools,
+): Promise<MembershipStore> {
+  const { index } = place;
+  if (place.isOfKeysOnly && hasConfChangeAfter(log, index)) {
+    return membersAt({ index, log }, backend, tools);
+  }
+  const membership = await loadMembership({ backend });
+  if (membership.members().length === 0 && log.snapshot !== undefined) {
+    adoptMembers(membership, log.snapshot, tools.logger);
+  }
+  return membership;
+}
+
+/** Member names, or IDs for members that have never run. */
+export function memberNamesOf(membership: MembershipStore): string[] {
+  return membership.members().map(({ id, name }) => (name === "" ? formatHexId(id) : name));
+}
+
+// Reads from `meta` upstream etcd's position in the log, and chooses the file that is the store.
+
+interface UpstreamStore {
+  readonly file: StoreFile;
+  readonly place: UpstreamPosition;
+}
+
+/** The last log entry in a store. */
+interface UpstreamPosition {
+  readonly index: number;
+  readonly term: number;
+  /** Members of 3.4 only count entries that change the key space: the store may contain more of the others. */
+  readonly isOfKeysOnly: boolean;
+}
+
+/**
+ * The store that an upstream member would start from: its own, or the one that came with a leader's snapshot, if the
+ * log begins with that and a crash came before it was used. The caller must close it.
+ * @throws {Error} if neither is complete up to the beginning of the log
+ */
+async function openUpstreamStore(
+  paths: { readonly snap: string; readonly upstreamStore: string },
+  log: CopiedLog,
+): Promise<UpstreamStore> {
+  const begin = log.snapshot?.metadata.index ?? 0;
+  const own = await openStoreFile(paths.upstreamStore);
+  try {
+    const { index, term } = await readPlace(own.bolt);
+    if (index >= begin) {
+      const isOfKeysOnly = term === undefined;
+      return { file: own, place: { index, term: termOf(log, index, term), isOfKeysOnly } };
+    }
+  } catch (error) {
+    await own.close();
+    throw error;
+  }
+  await own.close();
+  const received = join(paths.snap, `${begin.toString(16).padStart(16, "0")}.snap.db`);
+  if (!(await exists(received))) {
+    throw new Error(
+      `Cannot import ${paths.upstreamStore}: its WAL begins after index ${begin}, which the backend has not reached; start the upstream member once, so that it recovers`,
+    );
+  }
+  const file = await openStoreFile(received);
+  const { term } = log.snapshot!.metadata;
+  return { file, place: { index: begin, term, isOfKeysOnly: false } };
+}
+
+/** Members of 3.4 do not store the term. */
+function termOf(log: CopiedLog, index: number, stored: number | undefined): number {
+  const term = stored ?? log.termAt(index);
+  if (term !== undefined) return term;
+  if (index === 0) return 0;
+  throw new Error(
+    `Cannot determine the term of index ${index}, where the store ends: the WAL ends at index ${log.lastIndex}`,
+  );
+}
+
+async function readPlace(bolt: BoltFile): Promise<{ readonly index: number; readonly term: number | undefined }> {
+  const meta = await readMeta(bolt);
+  const numberOf = (key: string): number | undefined => {
+    const value = meta.get(key);
+    if (value === undefined) return undefined;
+    const number = value.length === 8 ? Number(value.readBigUInt64BE()) : Number.NaN;
+    if (Number.isSafeInteger(number)) return number;
+    throw new Error(`Cannot use meta/${key}: ${value.toString("hex")} is not an 8-byte safe integer`);
+  };
+  return { index: numberOf(indexKey) ?? 0, term: numberOf("term") };
+}
+
+// The store of a 3.4 member contains the members as of its last sync, but its position in the log is that of the last
+// write to the key space: later configuration changes would be applied twice, which is rejected. So the members are
+// taken from the snapshot, with the changes in the log up to the store's position.
+
+/**
+ * Sets the membership, including the backend's buckets, to its state at an index of the log.
+ * @throws {SnapshotRejectedError | MembershipFormatError}
+ */
+async function membersAt(
+  { index, log }: { readonly index: number; readonly log: CopiedLog },
+  backend: Backend,
+  { logger }: MemberTools,
+): Promise<MembershipStore> {
+  for (const bucket of ["members", "members_removed"] as const) {
+    for await (const pairs of backend.entries(bucket)) {
+      for (const { key } of pairs) backend.delete(bucket, key);
+    }
+  }
+  await backend.commit();
+  const membership = await loadMembership({ backend });
+  if (log.snapshot !== undefined) adoptMembers(membership, log.snapshot, logger);
+  for (const entry of log.entriesAfter(0)) {
+    if (entry.index <= index) apply(entry, membership);
+  }
+  return membership;
+}
+
+/** Whether the log has a configuration change that is not applied yet according to the store's position. */
+function hasConfChangeAfter(log: CopiedLog, index: number): boolean {
+  return log.entriesAfter(index).some(({ type }) => type !== EntryType.normal);
+}
+
+function apply(entry: Entry, membership: MembershipStore): void {
+  if (entry.type === EntryType.normal) {
+    const change = clusterChangeIn(entry);
+    if (change !== undefined) membership.applyCluster(change);
+    return;
+  }
+  const change = decodeConfChange(raftpb.ConfChange.decode(entry.data));
+  try {
+    membership.validate(change);
+    membership.applyConfiguration(change);
+  } catch (error) {
+    // The change was also rejected when it was first applied.
+    if (!(error instanceof EtcdError)) throw error;
+  }
+}
+
+// Recognizes a data directory created by upstream's `snapshot restore` in which no member has run yet: the log contains
+// the members, then a snapshot of the first term, and nothing else. The first election would start the second term.
+
+const firstTermSnapshot = /^0{15}1-[0-9a-f]{16}\.snap$/;
+
+/** Checks only the file names: cheap, but not sufficient. */
+export async function looksJustRestored({ wal, snap }: MemberPaths): Promise<boolean> {
+  const [logs, snapshots] = await Promise.all([namesIn(wal, ".wal"), namesIn(snap, ".snap")]);
+  return logs.length === 1 && snapshots.length === 1 && firstTermSnapshot.test(snapshots[0]!);
+}
+
+async function namesIn(path: string, suffix: string): Promise<string[]> {
+  const names = await readdir(path).catch((): string[] => []);
+  return names.filter((name) => name.endsWith(suffix));
+}
+
+/** Checks the contents of the log. */
+function isJustRestored({ snapshot, hardState, lastIndex }: CopiedLog): boolean {
+  return snapshot?.metadata.term === firstTerm && hardState.term === firstTerm && lastIndex === snapshot.metadata.index;
+}
+
+/** Information about an upstream member, read from its store alone. */
+interface UpstreamInfo {
+  /** Version of the cluster: `3.4.0`. */
+  readonly version: string | undefined;
+  readonly revision: bigint;
+  /** As in the store: names, or IDs. */
+  readonly members: readonly string[];
+}
+
+/** Advice on importing the data described by `describeUpstreamData`. */
+export function importAdvice(dataDir: string): string {
+  return `import it with "etcdutl import ${dataDir} --data-dir <new directory>", or start with --import-upstream-data`;
+}
+
+/** Describes the content of the directory, in one line. */
+export async function describeUpstreamData(dataDir: string): Promise<string> {
+  const what = `${dataDir} holds a member of upstream etcd`;
+  const facts = await factsOf(memberPaths(dataDir).upstreamStore).catch((error: Error) => error);
+  if (facts instanceof Error) return `${what}, whose store cannot be read (${facts.message})`;
+  const { version = "unknown", revision, members } = facts;
+  return `${what} (cluster version ${version}, revision ${revision}, members ${members.join(", ")})`;
+}
+
+interface InPlaceImport {
+  readonly dataDir: string;
+  /** `--wal-dir` of the upstream member, and of the new one; empty if the WAL is in the data directory. */
+  readonly logDir: string;
+  /** Rejects the data of a member that has run. */
+  readonly onlyJustRestored?: boolean;
+}
+
+/**
+ * Imports an upstream member's data in place: an appliance member replaces it, and the original is kept beside it under
+ * another name.
+ * @throws {MemberHasRunError} if only data of a fresh restore are accepted, and these are not
+ * @throws {Error} with a single-line message, with the directories unchanged
+ */
+export async function importInPlace(
+  { dataDir, logDir, onlyJustRestored = false }: InPlaceImport,
+  tools: MemberTools,
+): Promise<{ readonly moved: MovedMember; readonly keptAt: KeptOriginal }> {
+  const walDir = resolve(logDir) === resolve(memberPaths(dataDir).wal) ? "" : logDir;
+  const member = resolve(dataDir, "member");
+  if (walDir !== "" && `${resolve(walDir)}/`.startsWith(`${member}/`)) {
+    throw new Error(
+      `Cannot import ${dataDir} in place: its WAL directory ${walDir} is inside ${member}, which the import renames; run "etcdutl import ${dataDir} --wal-dir ${walDir} --data-dir <new directory>"`,
+    );
+  }
+  const to = importedDir(dataDir);
+  const toWal = walDir === "" ? undefined : importedLogDir(walDir);
+  const clear = async (): Promise<void> => {
+    for (const left of [to, toWal]) {
+      if (left !== undefined) await rm(left, { recursive: true, force: true });
+    }
+  };
+  // Left by an interrupted import: the upstream member may have run since.
+  await clear();
+  const elsewhere = { onlyJustRestored, ...(toWal !== undefined && { toWal }) };
+  const importing = importMember({ from: dataDir, walDir, to, ...elsewhere }, tools);
+  const moved = await importing.catch(async (error: unknown) => {
+    await clear().catch(() => undefined);
+    throw error;
+  });
+  const keptAt = await putImportedInPlace(dataDir, walDir, new Date(tools.clock.wallMs()));
+  return { moved, keptAt };
+}
+
+async function factsOf(path: string): Promise<UpstreamInfo> {
+  const file = await openStoreFile(path);
+  try {
+    return await readFacts(file);
+  } finally {
+    await file.close();
+  }
+}
+
+async function readFacts({ bolt }: StoreFile): Promise<UpstreamInfo> {
+  const names = await bolt.bucketNames();
+  const version = names.includes("cluster") ? await bolt.get("cluster", Buffer.from("clusterVersion")) : undefined;
+  const members: string[] = [];
+  if (names.includes("members")) {
+    for await (const pairs of bolt.pairs("members")) {
+      for (const { key, value } of pairs) members.push(nameOf(value) ?? key.toString());
+    }
+  }
+  const last = await bolt.last("key");
+  return { version: version?.toString(), revision: last === undefined ? 0n : last.key.readBigUInt64BE(), members };
+}
+
+function nameOf(json: Buffer): string | undefined {
+  const { name } = JSON.parse(json.toString()) as { readonly name?: string };
+  return name;
+}

@@ -1,0 +1,35 @@
+export { type CopiedLog, copyLog, isUsersV2Request } from "./copied-log.ts";
+export {
+  acquireDataDir,
+  DataInUseError,
+  findDataOwner,
+  type MemberTools,
+  memberTools,
+  rejectLinksIn,
+  stoppedMembers,
+  waitForDataDir,
+} from "./data-dir.ts";
+export { exportMember, writeStoreFile } from "./export-member.ts";
+export {
+  describeUpstreamData,
+  importAdvice,
+  importInPlace,
+  importMember,
+  looksJustRestored,
+  MemberHasRunError,
+  type MemberImport,
+  type MovedMember,
+} from "./import-member.ts";
+export { copyDatabases, exists, isVacant, unfinishedPath } from "./new-directory.ts";
+export { openSnapshot, type TestRestore, testRestore } from "./open-snapshot.ts";
+export {
+  type Point,
+  type RecordedRevision,
+  type RestoredPoint,
+  readPoint,
+  readSnapshotFacts,
+  restorePoint,
+} from "./point-restore.ts";
+export { firstMembers, parseFirstMembers, restoreAsOwner } from "./restore-member.ts";
+export { checkHash, hashOfFile, type StoreStatus, statusOf } from "./store-file.ts";
+export { isWrittenSinceRestore } from "./written-since-restore.ts";

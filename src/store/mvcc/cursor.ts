@@ -1,0 +1,98 @@
+import type { PageCache } from "./page-cache.ts";
+import { readStep, retainable, type StepBounds, type View } from "./range.ts";
+import type { Slicer } from "./slicer.ts";
+import type { Cursor, Payload, RangeQuery } from "./store-contract.ts";
+
+/** Index entries examined between two checks of the clock. */
+const stepEntries = 4096;
+
+interface CursorParts {
+  readonly view: View;
+  readonly cache: PageCache;
+  readonly slicer: Slicer;
+  readonly reader: OpenReader;
+}
+
+/** Reads a range in slices at one revision: newer writes are ignored. */
+export class StoreCursor implements Cursor {
+  readonly revision: number;
+  readonly #parts: CursorParts;
+  readonly #query: RangeQuery;
+  #nextKey: string | undefined;
+
+  /** @param query its revision must be resolved: not 0 */
+  constructor(query: RangeQuery, parts: CursorParts) {
+    this.revision = query.revision;
+    this.#query = query;
+    this.#parts = parts;
+    this.#nextKey = query.key;
+  }
+
+  async next(recordsMax: number, bytesMax = Number.POSITIVE_INFINITY): Promise<readonly Payload[]> {
+    const gathered: Payload[] = [];
+    let bytes = 0;
+    while (this.#nextKey !== undefined && gathered.length < recordsMax && bytes < bytesMax) {
+      const left = { recordsMax: recordsMax - gathered.length, bytesMax: bytesMax - bytes };
+      const step = await this.#step(this.#nextKey, left);
+      for (const { start, end } of step) bytes += end - start;
+      gathered.push(...step);
+      if (this.#parts.slicer.isDue) await this.#parts.slicer.pause();
+    }
+    return gathered;
+  }
+
+  async #step(key: string, bounds: Pick<StepBounds, "recordsMax" | "bytesMax">): Promise<readonly Payload[]> {
+    const { view, cache } = this.#parts;
+    // A single key's range is not continued: its end would move with it.
+    const end = this.#query.end === "" ? `${this.#query.key}\0` : this.#query.end;
+    const query = { ...this.#query, key, end };
+    const releases: (() => void)[] = [];
+    try {
+      for (;;) {
+        const step = readStep(view, query, { ...bounds, entriesMax: stepEntries });
+        if ("payloads" in step) {
+          this.#nextKey = step.nextKey;
+          return retainable(step.payloads, cache);
+        }
+        releases.push((await cache.load(step.pages)).release);
+      }
+    } finally {
+      for (const release of releases) release();
+    }
+  }
+
+  close(): void {
+    this.#nextKey = undefined;
+    this.#parts.reader.close();
+  }
+}
+
+/** A read that spans several event loop ticks and still needs a revision. */
+interface OpenReader {
+  close(): void;
+}
+
+/** Delays compaction until readers that started earlier no longer need what it removes. */
+export class Readers {
+  readonly #open = new Map<OpenReader, number>();
+  #waiting: (() => void)[] = [];
+
+  /** @param revision the lowest revision that the reader needs intact */
+  open(revision: number): OpenReader {
+    const reader: OpenReader = {
+      close: () => {
+        if (!this.#open.delete(reader)) return;
+        for (const wake of this.#waiting.splice(0)) wake();
+      },
+    };
+    this.#open.set(reader, revision);
+    return reader;
+  }
+
+  /** Resolves once no open reader needs anything below the revision. */
+  async passed(revision: number): Promise<void> {
+    while ([...this.#open.values()].some((needed) => needed < revision)) {
+      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    }
+  }
+}

@@ -1,0 +1,188 @@
+import type { EntryId, EntryTable } from "./entry-table.ts";
+import { CompactedError, FutureRevisionError } from "./errors.ts";
+import type { History } from "./history.ts";
+import { entryOf, type KeyIndex } from "./key-index.ts";
+import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
+import { findRecord, type Page, recordEnd, recordPayloadStart } from "./page.ts";
+import type { PageCache } from "./page-cache.ts";
+import type { Found, Payload, RangeQuery, RangeStep } from "./store-contract.ts";
+
+/** The state that a read sees. */
+export interface View {
+  readonly index: KeyIndex;
+  readonly history: History;
+  readonly currentRevision: number;
+  readonly compactRevision: number;
+}
+
+/** The revision to read at. @throws {CompactedError | FutureRevisionError} */
+export function readRevision(view: View, requested: number): number {
+  if (requested > view.currentRevision) throw new FutureRevisionError(requested, view.currentRevision);
+  if (requested <= 0) return view.currentRevision;
+  if (requested < view.compactRevision) throw new CompactedError(requested, view.compactRevision);
+  return requested;
+}
+
+/** Internal form of `Missing`. */
+export interface MissingPages {
+  readonly kind: "missing";
+  readonly pages: readonly Page[];
+}
+
+/** Collects payloads, or the missing pages that hold them. */
+class PayloadCollector {
+  readonly payloads: Payload[] = [];
+  readonly missing = new Set<Page>();
+  /** Bytes of the payloads and the missing pages. */
+  bytes = 0;
+
+  add(page: Page, offset: number): void {
+    const payload = payloadAt(page, offset);
+    if (payload !== undefined) {
+      this.payloads.push(payload);
+      this.bytes += payload.end - payload.start;
+    } else if (!this.missing.has(page)) {
+      this.missing.add(page);
+      this.bytes += page.byteLength;
+    }
+  }
+}
+
+function payloadAt(page: Page, offset: number): Payload | undefined {
+  const { bytes } = page;
+  if (bytes === undefined) return undefined;
+  page.wasUsed = true;
+  return { bytes, start: recordPayloadStart(offset), end: recordEnd(bytes, offset) };
+}
+
+/**
+ * Payloads for a reader that collects many. Each refers to its whole page, and a page that is evicted and loaded again
+ * is a new buffer. So if the cache is too small, the payloads are copied: otherwise a small key-value could retain 64
+ * KiB.
+ */
+export function retainable(payloads: readonly Payload[], cache: PageCache): readonly Payload[] {
+  if (payloads.length === 0 || !cache.isOverflowing) return payloads;
+  const bytes = Buffer.allocUnsafe(payloads.reduce((sum, { start, end }) => sum + end - start, 0));
+  let end = 0;
+  return payloads.map((payload) => {
+    const start = end;
+    end += payload.bytes.copy(bytes, start, payload.start, payload.end);
+    return { bytes, start, end };
+  });
+}
+
+/** Whether the key is alive at the revision. */
+function isAliveAt(table: EntryTable, id: EntryId, revision: number): boolean {
+  if (table.mod(id) <= revision) return table.version(id) > 0;
+  const older = table.older(id);
+  if (older === undefined) return false;
+  const place = olderAt(older, revision);
+  return place >= 0 && !olderIsTombstone(older, place);
+}
+
+/** Adds the key-value at the revision, at which it must be alive. */
+function gather({ index, history }: View, id: EntryId, revision: number, into: PayloadCollector): void {
+  const { table } = index;
+  if (table.mod(id) <= revision) {
+    into.add(history.pageNumbered(table.pageNumber(id)), table.offset(id));
+    return;
+  }
+  const older = table.older(id)!;
+  const at = olderRevision(older, olderAt(older, revision));
+  const page = history.pages[history.placeOf(at.main, at.sub)]!;
+  into.add(page, page.bytes === undefined ? 0 : findRecord(page.bytes, page.byteLength, at));
+}
+
+/** Reads one key at a revision that is neither compacted nor in the future. */
+export function keyValueAt(view: View, key: string, revision: number): Payload | undefined | MissingPages {
+  const id = view.index.find(key);
+  if (id === undefined || !isAliveAt(view.index.table, id, revision)) return undefined;
+  const collector = new PayloadCollector();
+  gather(view, id, revision, collector);
+  if (collector.missing.size > 0) return { kind: "missing", pages: [...collector.missing] };
+  return collector.payloads[0];
+}
+
+export function readRange(view: View, query: RangeQuery): Found | MissingPages {
+  const revision = readRevision(view, query.revision);
+  const collector = new PayloadCollector();
+  const limit = query.countOnly ? 0 : query.limit <= 0 ? Number.POSITIVE_INFINITY : query.limit;
+  const count =
+    query.end === ""
+      ? readOne(view, query.key, { revision, limit, into: collector })
+      : walk(view, query, { revision, limit, into: collector });
+  if (collector.missing.size > 0) return { kind: "missing", pages: [...collector.missing] };
+  return { kind: "found", revision: view.currentRevision, count, payloads: collector.payloads };
+}
+
+interface Walk {
+  readonly revision: number;
+  /** Maximum number of key-values to collect; further ones are only counted. */
+  readonly limit: number;
+  readonly into: PayloadCollector;
+}
+
+function readOne(view: View, key: string, { revision, limit, into }: Walk): number {
+  const id = view.index.find(key);
+  if (id === undefined || !isAliveAt(view.index.table, id, revision)) return 0;
+  if (limit > 0) gather(view, id, revision, into);
+  return 1;
+}
+
+/**
+ * Collects key-values up to the limit and returns the number of live keys in the range. The rest is counted in bulk.
+ */
+function walk(view: View, query: RangeQuery, { revision, limit, into }: Walk): number {
+  const { index } = view;
+  const { table } = index;
+  let from = query.key;
+  let gathered = 0;
+  if (limit > 0) {
+    const keys = index.walk(query.key, query.end, revision);
+    for (; !keys.isAtEnd && gathered < limit; keys.step()) {
+      const id = entryOf(keys.number);
+      if (!isAliveAt(table, id, revision)) continue;
+      gather(view, id, revision, into);
+      gathered++;
+    }
+    if (keys.isAtEnd) return gathered;
+    from = keys.key;
+  }
+  const isAlive = (number: number): boolean => isAliveAt(table, entryOf(number), revision);
+  return gathered + index.countAlive(from, query.end, { revision, isAlive });
+}
+
+/** Maximum number of pages that a step requests: 16 MiB. */
+const stepMissingMax = 256;
+
+/** Limits of a step. */
+export interface StepBounds {
+  readonly recordsMax: number;
+  /** The last key-value or page may exceed it. */
+  readonly bytesMax: number;
+  /** Maximum number of keys examined. */
+  readonly entriesMax: number;
+}
+
+/** The key-values from `query.key` on. None are returned while pages are missing. */
+export function readStep(view: View, query: RangeQuery, bounds: StepBounds): RangeStep | MissingPages {
+  const { index } = view;
+  const collector = new PayloadCollector();
+  const keys = index.walk(query.key, query.end, query.revision);
+  for (let examined = 0; !keys.isAtEnd; keys.step()) {
+    const isFull =
+      collector.payloads.length + collector.missing.size >= bounds.recordsMax ||
+      collector.missing.size >= stepMissingMax ||
+      collector.bytes >= bounds.bytesMax ||
+      examined++ >= bounds.entriesMax;
+    if (isFull) return finishStep(collector, keys.key);
+    const id = entryOf(keys.number);
+    if (isAliveAt(index.table, id, query.revision)) gather(view, id, query.revision, collector);
+  }
+  return finishStep(collector, undefined);
+}
+
+function finishStep(collector: PayloadCollector, nextKey: string | undefined): RangeStep | MissingPages {
+  if (collector.missing.size > 0) return { kind: "missing", pages: [...collector.missing] };
+  return { payloads: collector.payloads, nextKey };
+}

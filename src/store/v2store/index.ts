@@ -1,0 +1,10 @@
+export { errorJson, V2Error, type V2ErrorKind } from "./errors.ts";
+export { eventJson, isCreation, unixNs, type V2Event } from "./event.ts";
+export { listV2Keys, type V2Key } from "./keys.ts";
+export { loadV2Store } from "./load.ts";
+export { NodeSnapshot } from "./node-snapshot.ts";
+export { cleanPath, keysRoot, splitPath } from "./paths.ts";
+export { hasV2Keys } from "./persistence.ts";
+export { parseV2Index, parseV2Records, snapshotJson } from "./snapshot-json.ts";
+export { type V2Result, V2Store } from "./store.ts";
+export type { V2Watcher } from "./watchers.ts";

@@ -1,0 +1,110 @@
+import type { Change, ChangedSpan, Key, RangeEnd } from "../mvcc/index.ts";
+import type { WatchEvent } from "./event.ts";
+import { aboveAllKeys, type Interval } from "./intervals.ts";
+import type { WatchPieces } from "./response.ts";
+
+/** Which events of a range a client wants. */
+export interface WatchOptions {
+  readonly prevKv: boolean;
+  readonly puts: boolean;
+  readonly deletes: boolean;
+}
+
+/** All watchers of one range with the same options: they get exactly the same events. */
+export class WatchGroup {
+  readonly range: WatchRange;
+  readonly options: WatchOptions;
+  /** Watchers that get events as they are made. */
+  synced = new Set<Watcher>();
+  /** Number of watchers in any state. */
+  size = 0;
+
+  constructor(range: WatchRange, options: WatchOptions) {
+    this.range = range;
+    this.options = options;
+  }
+
+  wants({ kind, key }: Change): boolean {
+    const { puts, deletes } = this.options;
+    return (kind === "put" ? puts : deletes) && this.range.holds(key);
+  }
+}
+
+/** A watched range. */
+export class WatchRange implements Interval {
+  readonly key: Key;
+  readonly end: RangeEnd;
+  readonly upper: string;
+  readonly groups: WatchGroup[] = [];
+  /** Events of the transaction that is being delivered. */
+  readonly pending: WatchEvent[] = [];
+
+  constructor(key: Key, end: RangeEnd) {
+    this.key = key;
+    this.end = end;
+    this.upper = end === "\0" ? aboveAllKeys : end;
+  }
+
+  get isSingleKey(): boolean {
+    return this.end === "";
+  }
+
+  holds(key: Key): boolean {
+    return this.isSingleKey ? key === this.key : this.key <= key && key < this.upper;
+  }
+
+  /** Whether the range may contain a key of the span. */
+  overlaps({ first, last }: ChangedSpan): boolean {
+    const reachesFirst = this.isSingleKey ? this.key >= first : this.upper > first;
+    return reachesFirst && this.key <= last;
+  }
+
+  group(options: WatchOptions): WatchGroup {
+    const { prevKv, puts, deletes } = options;
+    const found = this.groups.find(({ options: o }) => o.prevKv === prevKv && o.puts === puts && o.deletes === deletes);
+    if (found !== undefined) return found;
+    const group = new WatchGroup(this, options);
+    this.groups.push(group);
+    return group;
+  }
+}
+
+/** Only the registry moves a watcher from one state to another. */
+export type WatcherState =
+  /** No events may be sent before the created response. */
+  | { readonly kind: "created"; readonly fromRevision: number }
+  /** In its group's `synced`: gets events as they are made, from this revision on. */
+  | { readonly kind: "synced"; readonly fromRevision: number }
+  /** Reads the history from `nextRevision` on; all events below it have been sent. */
+  | { readonly kind: "catching-up"; readonly nextRevision: number }
+  /** Removed, but possibly still in a queue. */
+  | { readonly kind: "cancelled" };
+
+/** A watcher's connection to its client. */
+export interface WatcherStream {
+  /** The client accepts no events now: watchers with pending events become unsynced. */
+  readonly isFull: boolean;
+  /** Lagging watchers that wait for the client. Only the registry changes it. */
+  readonly parked: Set<Watcher>;
+  /** Only while not full. */
+  sendEvents(response: WatchPieces): void;
+  /** Cancels a watcher whose next event is compacted. */
+  cancelCompacted(watcher: Watcher, compactRevision: number): void;
+  /** A watcher has caught up: a progress response may be due. */
+  sendPendingProgress(): void;
+}
+
+export interface Watcher {
+  readonly id: bigint;
+  /** `id` as encoded in responses. */
+  readonly idField: Buffer;
+  readonly stream: WatcherStream;
+  readonly group: WatchGroup;
+  /** As requested, 0 for the next revision. No progress is reported below it. */
+  readonly startRevision: number;
+  readonly allowsFragments: boolean;
+  readonly progressNotify: boolean;
+  state: WatcherState;
+  /** Nothing was sent since progress was last due. */
+  isQuiet: boolean;
+}

@@ -1,0 +1,27 @@
+export {
+  type AccessRules,
+  corsHeaders,
+  hostRejection,
+  preflightResponse,
+  withAccessRules,
+} from "./access-rules.ts";
+export { errorResponse } from "./gateway/errors.ts";
+export { jsonGateway } from "./gateway/gateway.ts";
+export { routes as gatewayRoutes } from "./gateway/routes.ts";
+export {
+  type HttpEndpoints,
+  type HttpHandler,
+  type HttpRequest,
+  type HttpResponse,
+  jsonResponse,
+  methodNotAllowed,
+  notFound,
+  textResponse,
+} from "./http-handler.ts";
+export { Http2Body, Http2ResponseWriter } from "./http2-body.ts";
+export { serializePipelined } from "./pipelining.ts";
+export { profileEndpoints } from "./profile-endpoints.ts";
+export { parseTarget, type RequestTarget } from "./request-target.ts";
+export { http1Server, http2Handler, onClientGone } from "./serve.ts";
+export { streamText } from "./stream-text.ts";
+export { isWebsocket } from "./websocket.ts";

@@ -1,0 +1,30 @@
+/** A client that reads nothing of a response for this long is disconnected, like a gRPC client. */
+export const sendStallMs = 300_000;
+
+/**
+ * Maximum size of a request's JSON, relative to the largest encoded message. Base64 and field names make JSON longer.
+ */
+export const jsonBytesPerMessageByte = 8;
+/** JSON of requests above `pieceBytes` that is being received or waits to be decoded, over all connections. */
+export const bufferedJsonBytesMax = 1024 ** 3;
+/**
+ * Maximum number of requests decoded concurrently, by the size of their JSON. A decoded request may take forty times
+ * that size. Smaller requests are decoded within a tick, and need no limit.
+ */
+export const decodingLanes = [
+  { aboveBytes: 256 * 1024, requestsMax: 2 },
+  { aboveBytes: 4 * 1024, requestsMax: 8 },
+] as const;
+/** Maximum number of requests queued in one of these lanes. */
+export const decodingWaitingMax = 10_000;
+/** Responses up to this size are sent whole, larger ones in pieces of it. */
+export const pieceBytes = 64 * 1024;
+/** Time spent on JSON per event loop tick. */
+export const sliceMs = 2;
+/**
+ * HTTP/1.1 requests that may be queued after the one being served on a connection. Beyond it the connection is
+ * closed.
+ */
+export const pipelinedRequestsMax = 1_000;
+/** Maximum size of a websocket message. Beyond it the websocket is closed. */
+export const websocketMessageBytesMax = 64 * 1024 ** 2;

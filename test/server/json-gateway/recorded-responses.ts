@@ -1,0 +1,17 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { JsonResponse } from "./json-client.ts";
+import { runConversation } from "./run-conversation.ts";
+
+/** The responses of upstream etcd 3.7.4 to the conversation, one per line. */
+export const gatewayRecordingFile = join(import.meta.dirname, "testdata/official-3.7.4.jsonl");
+
+export async function recordGateway(): Promise<string> {
+  const responses = await runConversation("upstream");
+  return responses.map((response) => `${JSON.stringify(response)}\n`).join("");
+}
+
+export function recordedResponses(): readonly JsonResponse[] {
+  const lines = readFileSync(gatewayRecordingFile, "utf8").trimEnd().split("\n");
+  return lines.map((line) => JSON.parse(line));
+}

@@ -1,0 +1,57 @@
+// The store is a copy of what WAL and snapshots hold: a member with a complete WAL can always rebuild it.
+import assert from "node:assert/strict";
+import { readdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+import { copyOf, rejectionOf, restartTwice, type StoppedMember, stoppedMember } from "./stopped-member.ts";
+
+const writes = 40;
+const storeDir = "member/store";
+
+/** Its WAL has every entry. */
+let withWholeLog: StoppedMember;
+/** Its WAL begins at a snapshot, which only the store has. */
+let withSnapshots: StoppedMember;
+
+before(async () => {
+  [withWholeLog, withSnapshots] = await Promise.all([
+    stoppedMember({ writes, settled: true }),
+    stoppedMember({ writes, settled: true, args: ["--snapshot-count", "10"] }),
+  ]);
+});
+
+after(() => Promise.all([withWholeLog, withSnapshots].map((m) => m?.remove())));
+
+/** Makes LevelDB reject the store. */
+async function withoutManifest(dataDir: string): Promise<void> {
+  const store = join(dataDir, storeDir);
+  await writeFile(join(store, "000900.ldb"), "a table");
+  for (const name of await readdir(store)) {
+    if (name.startsWith("MANIFEST-")) await writeFile(join(store, name), "damaged");
+  }
+}
+
+const damages: Record<string, (dataDir: string) => Promise<void>> = {
+  "without a valid manifest": withoutManifest,
+  "that is gone": (dataDir) => rm(join(dataDir, storeDir), { recursive: true }),
+};
+
+for (const [what, damage] of Object.entries(damages)) {
+  test(`a store ${what} is rebuilt from a complete WAL`, async () => {
+    const dataDir = copyOf(withWholeLog, what.replaceAll(" ", "-"));
+    await damage(dataDir);
+    const { found } = await restartTwice(dataDir);
+    assert.deepEqual(found, withWholeLog.written);
+    const names = await readdir(join(dataDir, "member"));
+    assert.deepEqual(names.sort(), ["snap", "store", "wal"], "the damaged one is removed at the end");
+  });
+}
+
+test("without other members, a damaged store with data that the WAL lacks is kept", async () => {
+  const dataDir = copyOf(withSnapshots, "alone");
+  await withoutManifest(dataDir);
+  for (let start = 0; start < 2; start++) {
+    assert.match(await rejectionOf(dataDir), /the WAL starts after index \d+; put the backend back/);
+    assert.ok((await readdir(join(dataDir, "member"))).includes("store.damaged"));
+  }
+});

@@ -1,0 +1,128 @@
+// Upstream programs that tests compare with. Where one is missing its tests are reported as skipped, by name; in CI
+// they fail instead, because there .ci/run installs all of them.
+//
+// ETCD_UPSTREAM (or ETCD_OFFICIAL) names another etcd than Debian's, with etcdctl beside it, as `npm run upstream`
+// builds them.
+import { type ChildProcess, spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import type { TestContext } from "node:test";
+import { freeAddress } from "./addresses.ts";
+import { EtcdProcess } from "./etcd-process.ts";
+import { getText } from "./get-text.ts";
+
+interface UpstreamProgram {
+  readonly path: string;
+  readonly debianPackage: string;
+  /** A command that succeeds only where the program is complete. */
+  readonly probe?: readonly string[];
+}
+
+export const upstreamEtcd = process.env.ETCD_UPSTREAM ?? process.env.ETCD_OFFICIAL ?? "/usr/bin/etcd";
+export const upstreamEtcdctl = join(dirname(upstreamEtcd), "etcdctl");
+const etcdutl = join(dirname(upstreamEtcd), "etcdutl");
+/** The tool that inspects and restores snapshot files: etcdctl until 3.5, and with 3.6 etcdutl only. */
+export const upstreamSnapshotTool = existsSync(etcdutl) ? etcdutl : upstreamEtcdctl;
+
+const programs = {
+  etcd: { path: upstreamEtcd, debianPackage: "etcd-server" },
+  etcdctl: { path: upstreamEtcdctl, debianPackage: "etcd-client" },
+  /** Debian installs python3-etcd3 for its own interpreter only. */
+  "python3-etcd3": { path: "/usr/bin/python3", debianPackage: "python3-etcd3", probe: ["-c", "import etcd3"] },
+  python3: { path: "/usr/bin/python3", debianPackage: "python3" },
+  "python3-venv": { path: "/usr/bin/python3", debianPackage: "python3-venv", probe: ["-c", "import ensurepip"] },
+  h2load: { path: "/usr/bin/h2load", debianPackage: "nghttp2-client" },
+} as const satisfies Record<string, UpstreamProgram>;
+
+export type UpstreamName = keyof typeof programs;
+
+const probed = new Map<UpstreamName, boolean>();
+
+function isInstalled(name: UpstreamName): boolean {
+  const known = probed.get(name);
+  if (known !== undefined) return known;
+  const program: UpstreamProgram = programs[name];
+  const works =
+    existsSync(program.path) && (program.probe === undefined || spawnSync(program.path, program.probe).status === 0);
+  probed.set(name, works);
+  return works;
+}
+
+/**
+ * The program's path; undefined after marking the test as skipped, when the caller returns:
+ *
+ *     const etcd = requireUpstream(t, "etcd");
+ *     if (etcd === undefined) return;
+ *
+ * @throws {Error} If it is missing and CI is set.
+ */
+export function requireUpstream(t: TestContext, name: UpstreamName): string | undefined {
+  const { path, debianPackage } = programs[name];
+  if (isInstalled(name)) return path;
+  const missing = `official ${name} is missing at ${path}: apt-get install ${debianPackage}`;
+  if (process.env.CI) throw new Error(missing);
+  t.skip(missing);
+  return undefined;
+}
+
+/** Debian's version, assumed if no upstream etcd is installed. */
+const debianVersion = "3.4.23";
+let versionKnown: string | undefined;
+
+/** `3.5.35`: the version that upstream etcd reports. */
+export function upstreamVersion(): string {
+  if (versionKnown === undefined) {
+    const { stdout } = spawnSync(upstreamEtcd, ["--version"], { encoding: "utf8" });
+    versionKnown = /^etcd Version: (3\.\d+\.\d+)/.exec(stdout ?? "")?.[1] ?? debianVersion;
+  }
+  return versionKnown;
+}
+
+/** The `5` of 3.5.35: for features that a version added or removed. */
+export function upstreamMinor(): number {
+  return Number(upstreamVersion().split(".")[1]);
+}
+
+export interface UpstreamEtcd {
+  readonly child: ChildProcess;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  readonly dataDir: string;
+}
+
+/**
+ * Starts a one-member upstream etcd in a fresh directory and waits until it is healthy. It is stopped after the test.
+ * Call `requireUpstream(t, "etcd")` first.
+ */
+export async function startUpstreamEtcd(t: TestContext, extraArgs: readonly string[] = []): Promise<UpstreamEtcd> {
+  const dataDir = await mkdtemp(join(tmpdir(), "official-etcd-"));
+  const [client, peer] = [await freeAddress(), await freeAddress()];
+  const [clientUrl, peerUrl] = [`http://${client}`, `http://${peer}`];
+  const server = new EtcdProcess([
+    upstreamEtcd,
+    "--data-dir",
+    dataDir,
+    "--listen-client-urls",
+    clientUrl,
+    "--advertise-client-urls",
+    clientUrl,
+    "--listen-peer-urls",
+    peerUrl,
+    "--initial-advertise-peer-urls",
+    peerUrl,
+    "--initial-cluster",
+    `default=${peerUrl}`,
+    ...extraArgs,
+  ]);
+  t.after(async () => {
+    await server.kill();
+    await rm(dataDir, { recursive: true, force: true });
+  });
+  while ((await getText(`http://${client}/health`))?.status !== 200) {
+    if (!server.isRunning) throw new Error(`upstream etcd ended:\n${server.log.tail}`);
+    await new Promise((resolve) => setTimeout(resolve, 20));
+  }
+  return { child: server.child, clientUrl, peerUrl, dataDir };
+}
