@@ -13,16 +13,7 @@ import {
   windowOverflow,
 } from "./client-rules.ts";
 import { ConnectionError, ErrorCode, StreamError } from "./error-code.ts";
-import {
-  clientPreface,
-  Flag,
-  FrameType,
-  initialWindowBytes,
-  maxStreamId,
-  putUint32,
-  SettingId,
-  uint31,
-} from "./frame.ts";
+import { clientPreface, Flag, FrameType, initialWindowBytes, maxStreamId, putUint32, uint31 } from "./frame.ts";
 import { errorCodeAt, paddingBytes } from "./frame-fields.ts";
 import { FrameReader, type FrameSink } from "./frame-reader.ts";
 import { HeadCache } from "./head-cache.ts";
@@ -37,7 +28,7 @@ import { ReceiveWindow } from "./receive-window.ts";
 import { ResetPacer } from "./reset-pacer.ts";
 import { type ResponseHead, readResponseHead } from "./response-head.ts";
 import { Sender, type SenderHost } from "./sender.ts";
-import { decodeSettings, encodeSettings } from "./settings.ts";
+import { decodeSettings, encodeClientSettings } from "./settings.ts";
 import type { Http2Stream, InPlaceBody, PullSource, StreamHost } from "./stream.ts";
 
 type State = "greeting" | "open" | "leaving" | "closed";
@@ -457,15 +448,9 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
   // Socket
 
   #greet(): void {
-    const { streamWindowBytes, connectionWindowBytes, headerListBytes } = this.#limits;
     this.#socket.write(clientPreface);
-    const settings = encodeSettings([
-      [SettingId.enablePush, 0],
-      [SettingId.initialWindowSize, streamWindowBytes],
-      [SettingId.maxHeaderListSize, headerListBytes],
-    ]);
-    this.#sender.control(FrameType.settings, 0, settings);
-    this.#sender.windowUpdate(0, connectionWindowBytes - initialWindowBytes);
+    this.#sender.control(FrameType.settings, 0, encodeClientSettings(this.#limits));
+    this.#sender.windowUpdate(0, this.#limits.connectionWindowBytes - initialWindowBytes);
   }
 
   readonly #onChunk = (chunk: Buffer): void => {

@@ -1,6 +1,7 @@
 // A SETTINGS payload is a sequence of (identifier: 2 bytes, value: 4 bytes), network order (RFC 9113 section 6.5).
 import { ConnectionError, ErrorCode } from "./error-code.ts";
 import { defaultFrameBytes, maxWindowBytes, putUint32, SettingId, uint32 } from "./frame.ts";
+import type { Http2Limits } from "./limits.ts";
 
 const entryBytes = 6;
 
@@ -51,4 +52,13 @@ export function decodeSettings(bytes: Buffer, start: number, end: number): PeerS
 function checkRange(name: string, value: number, range: { min: number; max: number }): void {
   if (value >= range.min && value <= range.max) return;
   throw new ConnectionError(ErrorCode.protocolError, `SETTINGS ${name} is ${value}`);
+}
+
+/** The payload of a client's first SETTINGS frame. */
+export function encodeClientSettings({ streamWindowBytes, headerListBytes }: Http2Limits): Buffer {
+  return encodeSettings([
+    [SettingId.enablePush, 0],
+    [SettingId.initialWindowSize, streamWindowBytes],
+    [SettingId.maxHeaderListSize, headerListBytes],
+  ]);
 }
