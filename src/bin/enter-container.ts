@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { LightClient } from "../client/light/index.ts";
 import { ConfigError, type RunResolution, resolveSettings, type Settings, tlsPairs } from "../platform/config/index.ts";
 import { dataDirLockName, inspectDataDir, keepAliveDuring, Log, RealClock } from "../platform/host/index.ts";
-import { guardKeys } from "../platform/tls/index.ts";
 import {
   becomeOwnUser,
   type Environment,
@@ -81,7 +80,7 @@ async function prepare(resolution: RunResolution, given: Environment): Promise<E
   };
 }
 
-function neededPaths({ settings, provenance }: RunResolution) {
+function neededPaths({ settings }: RunResolution) {
   const { dataDir, walDir, configFile } = settings;
   const keys = tlsPairs.filter(({ key }) => settings[key] !== "");
   const files = [
@@ -96,11 +95,6 @@ function neededPaths({ settings, provenance }: RunResolution) {
   return {
     directories: [dataDir, walDir].filter((path) => path !== ""),
     files: files.filter((path) => path !== ""),
-    async check() {
-      for (const { key } of keys) {
-        await guardKeys({ key: { setting: `--${provenance[key].flag}`, path: settings[key] } }, logger);
-      }
-    },
   };
 }
 

@@ -2,6 +2,7 @@
 import { join, relative } from "node:path";
 import { etcdctlRecordingFile, recordEtcdctl } from "../bin/etcdctl/transcripts.ts";
 import { grpcRecordingFile, grpcTranscript } from "../conformance/grpc-transcript.ts";
+import { recordGoVerdicts, x509RecordingFile } from "../conformance/x509/verdicts.ts";
 import { gatewayRecordingFile, recordGateway } from "../server/json-gateway/recorded-responses.ts";
 
 interface Recording {
@@ -22,4 +23,6 @@ export const recordings: readonly Recording[] = [
   })),
   { version: "3.7.4", path: inRepository(grpcRecordingFile), record: () => grpcTranscript("upstream") },
   { version: "3.7.4", path: inRepository(gatewayRecordingFile), record: recordGateway },
+  // Does not run etcd, but the Go that builds this version.
+  { version: "3.7.4", path: inRepository(x509RecordingFile), record: recordGoVerdicts },
 ];

@@ -23,6 +23,8 @@ export interface Zone {
   readonly srv: Readonly<Record<string, readonly SrvRecord[]>>;
   /** IPv4 addresses. */
   readonly a: Readonly<Record<string, string>>;
+  /** Further lines of resolv.conf. */
+  readonly resolvConf?: string;
 }
 
 /** A name in DNS format: each label after its length, a zero at the end (RFC 1035 section 3.1). */
@@ -103,7 +105,7 @@ export async function withDnsZone(t: TestContext, zone: Zone): Promise<readonly 
   await once(socket, "listening");
   t.after(() => socket.close());
   const file = join(await temporaryDirectory(t), "resolv.conf");
-  await writeFile(file, `nameserver ${loopbackHost}\n`);
+  await writeFile(file, `nameserver ${loopbackHost}\n${zone.resolvConf ?? ""}`);
   const script = 'mount --bind "$1" /etc/resolv.conf && shift && exec "$@"';
   return ["unshare", "--mount", "sh", "-c", script, "sh", file];
 }

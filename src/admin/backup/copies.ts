@@ -1,8 +1,10 @@
 // Copies backups and recorded changes elsewhere, and fetches them for a restore.
 import { readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
+import type { Environment } from "../../platform/dial/index.ts";
 import { type Account, actAs, hostDisk, makeNamesDurable } from "../../platform/host/index.ts";
 import { readCertificates } from "../../platform/pem/index.ts";
+import { TrustStore } from "../../platform/x509/index.ts";
 import {
   type Backup,
   handOverBackups,
@@ -22,12 +24,14 @@ export interface CopySettings {
   readonly to: string;
   readonly region: string;
   readonly isVirtualHost: boolean;
-  /** Empty: Node's default CAs. */
+  /** Empty: the public CAs. */
   readonly caFile: string;
   /** Empty if none is configured. See s3-credentials.ts. */
   readonly credentialsFile: string;
   /** The profile to read from that file, instead of the default one. */
   readonly profile?: string | undefined;
+  /** Names the HTTP proxy. @default none */
+  readonly env?: Environment;
 }
 
 /**
@@ -36,14 +40,14 @@ export interface CopySettings {
  */
 export async function openCopyStore(settings: CopySettings, owner?: Account): Promise<CopyStore> {
   if (settings.to.startsWith("/")) return new CommandStore(settings.to, owner);
-  const { caFile, credentialsFile, isVirtualHost, profile, region, to } = settings;
+  const { caFile, credentialsFile, env = {}, isVirtualHost, profile, region, to } = settings;
   if (credentialsFile === "") {
     throw new Error("ETCD_BACKUP_COPY_CREDENTIALS must be set to the credentials file for the bucket");
   }
-  const caBundle =
-    caFile === "" ? undefined : readCertificates({ path: caFile, setting: "--copy-cacert" }, await readFile(caFile));
+  const file = { path: caFile, setting: "--copy-cacert" };
+  const trust = caFile === "" ? undefined : TrustStore.of(readCertificates(file, await readFile(caFile)), caFile);
   const credentials = await readS3Credentials(credentialsFile, profile);
-  const store = new S3Store({ url: new URL(to), region, isVirtualHost, caBundle, credentials });
+  const store = new S3Store({ url: new URL(to), region, isVirtualHost, trust, credentials }, { env });
   return {
     place: store.place,
     list: () => store.list(),

@@ -1,14 +1,14 @@
 // Stores copies in a bucket of S3 or an S3-compatible server.
 
-import { createHash, createHmac, type X509Certificate } from "node:crypto";
+import { createHash, createHmac } from "node:crypto";
 import { createWriteStream } from "node:fs";
 import { open, stat } from "node:fs/promises";
-import { type ClientRequest, type IncomingMessage, request as plainRequest } from "node:http";
-import { request as secureRequest } from "node:https";
+import { type Agent, request as httpRequest, type IncomingMessage } from "node:http";
 import type { LookupFunction } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { setTimeout as pause } from "node:timers/promises";
-import { trustOptions } from "../../platform/pem/index.ts";
+import { createServiceAgent, type Environment, findHttpProxy } from "../../platform/dial/index.ts";
+import { CertificateError, type TrustStore } from "../../platform/x509/index.ts";
 import type { Copy, CopyStore } from "./copy-store.ts";
 import { attemptsMax, copyRetryMs, idleMsMax, partBytes, responseBytesMax } from "./limits.ts";
 
@@ -18,9 +18,16 @@ interface S3Target {
   readonly region: string;
   /** Whether the bucket is part of the host name instead of the path. */
   readonly isVirtualHost: boolean;
-  /** PEM; undefined: Node's default CAs. */
-  readonly caBundle: readonly X509Certificate[] | undefined;
+  /** undefined: the public CAs. */
+  readonly trust: TrustStore | undefined;
   readonly credentials: S3Credentials;
+}
+
+interface S3Network {
+  /** Finds the address of a host. @default the system's */
+  readonly lookup?: LookupFunction;
+  /** Names the HTTP proxy. @default none */
+  readonly env?: Environment;
 }
 
 interface S3Request {
@@ -45,13 +52,15 @@ export class S3Store implements CopyStore {
   readonly place: string;
   readonly #target: S3Target;
   readonly #lookup: LookupFunction | undefined;
+  readonly #env: Environment;
   readonly #bucket: string;
+  #agent: Agent | undefined;
   /** Empty, or ends in a slash. */
   readonly #prefix: string;
 
-  /** @param lookup finds the address of a host @default the system's */
-  constructor(target: S3Target, { lookup }: { readonly lookup?: LookupFunction } = {}) {
+  constructor(target: S3Target, { lookup, env = {} }: S3Network = {}) {
     this.#target = target;
+    this.#env = env;
     this.#lookup = lookup;
     const [bucket = "", ...directories] = decodeURIComponent(target.url.pathname)
       .split("/")
@@ -151,7 +160,7 @@ export class S3Store implements CopyStore {
         return await attempt();
       } catch (error) {
         const { message } = error as Error;
-        if (error instanceof S3Rejection || count === attemptsMax) {
+        if (error instanceof S3Rejection || error instanceof CertificateError || count === attemptsMax) {
           throw new Error(`${this.place}: ${message}`, { cause: error });
         }
       }
@@ -161,7 +170,7 @@ export class S3Store implements CopyStore {
   }
 
   #send({ method, key = "", query = {}, body = Buffer.alloc(0) }: S3Request) {
-    const { caBundle, credentials, isVirtualHost, region, url } = this.#target;
+    const { trust, credentials, isVirtualHost, region, url } = this.#target;
     const host = isVirtualHost ? `${this.#bucket}.${url.host}` : url.host;
     const path = encodePath(isVirtualHost ? `/${key}` : `/${this.#bucket}/${key}`);
     const headers = signedHeaders(
@@ -169,7 +178,13 @@ export class S3Store implements CopyStore {
       { credentials, region, now: new Date() },
     );
     const search = encodeQuery(query);
+    this.#agent ??= createServiceAgent(url, {
+      trust,
+      proxy: findHttpProxy(new URL(`${url.protocol}//${host}`), this.#env),
+    });
     const options = {
+      agent: this.#agent,
+      protocol: url.protocol,
       method,
       headers,
       timeout: idleMsMax,
@@ -179,10 +194,7 @@ export class S3Store implements CopyStore {
       path: search === "" ? path : `${path}?${search}`,
     };
     return new Promise<IncomingMessage>((resolve, reject) => {
-      const request: ClientRequest =
-        url.protocol === "https:"
-          ? secureRequest({ ...options, ...(caBundle === undefined ? {} : trustOptions(caBundle)) })
-          : plainRequest(options);
+      const request = httpRequest(options);
       request.on("response", resolve).on("error", reject);
       request.on("timeout", () => {
         request.destroy(new Error(`no response for ${idleMsMax / 1_000} s`));

@@ -53,6 +53,7 @@ export function parseCopySettings(settingOf: (name: string) => string, env: Envi
     region: settingOf("copy-region"),
     isVirtualHost: style === "virtual-host",
     caFile: settingOf("copy-cacert"),
+    env,
     credentialsFile: settingOf("copy-credentials") || systemdCredential,
     profile: env.AWS_PROFILE || undefined,
   };

@@ -1,10 +1,9 @@
 // How a proxy reaches the members: directly, or through the HTTP proxy that its environment names, as upstream etcd
 // does.
-import { Agent, request } from "node:http";
-import { connect, isIP, Socket } from "node:net";
+import { connect } from "node:net";
 import type { Duplex } from "node:stream";
-import { findHttpProxy, openTunnel } from "../../platform/host/index.ts";
-import type { SecureAgent, TunnelTo } from "../../platform/tls/index.ts";
+import { type Environment, findTunnelProxy, openTunnel, PlainAgents } from "../../platform/dial/index.ts";
+import type { TlsDialer } from "../../platform/tls/index.ts";
 import type { ProxyDeps } from "../../proxy/reverse/index.ts";
 import { type PeerDialer, peerDialer } from "../../server/peer/index.ts";
 import type { ProxyTls } from "./proxy-tls.ts";
@@ -18,53 +17,29 @@ interface MemberConnections extends Pick<ProxyDeps, "dial" | "transportFor"> {
   readonly dialPeer: PeerDialer;
 }
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
 export function memberConnections(tls: ProxyTls, env: Environment): MemberConnections {
-  /** As in gRPC for Go, `https_proxy` applies to gRPC with and without TLS. */
-  const tunnelTo = (target: string): Promise<Duplex> | undefined => {
-    const proxy = findHttpProxy(new URL(`https://${target}`), env);
-    return proxy === undefined ? undefined : openTunnel(proxy, target);
-  };
   const pooling = { keepAlive: true, maxFreeSockets: idleConnectionsMax, timeout: idleMaxMs };
-  const plain = new Agent(pooling);
-  const secure = tls.makeMemberAgent(pooling, tunnelTo);
-  const peers = peerDialer((options) => tls.makePeerAgent(options, tunnelTo));
-  /** Agents by HTTP proxy URL. Requests to an HTTP proxy carry absolute URLs (RFC 9112 section 3.2.2). */
-  const throughProxy = new Map<string, Agent>();
-  const plainAgentFor = (url: URL): Agent => {
-    const proxy = findHttpProxy(url, env)?.href;
-    if (proxy === undefined) return plain;
-    const known = throughProxy.get(proxy);
-    const agent = known ?? new Agent({ ...pooling, proxyEnv: { HTTP_PROXY: proxy } });
-    throughProxy.set(proxy, agent);
-    return agent;
-  };
+  const plain = new PlainAgents(pooling, env);
+  const secure = tls.http1.createAgent(pooling, env);
   return {
-    dial: (url) => dialMember(url, { agent: tls.http2Agent, tunnelTo }),
+    dial: (url) => dialMember(url, { tls: tls.http2, env }),
     transportFor(url) {
       if (/^(https|unixs):$/.test(url.protocol)) return { agent: secure, host: undefined };
-      const agent = plainAgentFor(url);
-      // A HTTP proxy needs the host to route the request to the member.
-      return { agent, host: agent === plain ? undefined : url.host };
+      const agent = plain.select(url);
+      // An HTTP proxy needs the host to route the request to the member.
+      return { agent, host: agent === plain.direct ? undefined : url.host };
     },
-    dialPeer(url, options) {
-      const agent = url.protocol === "http:" ? plainAgentFor(url) : plain;
-      return agent === plain ? peers.dial(url, options) : request(url, { ...options, agent });
-    },
+    dialPeer: peerDialer({ tls: tls.peers, env }).dial,
   };
 }
 
 /** Idle time before the kernel sends TCP keepalive probes. */
 const keepAliveMs = 15_000;
 
-/**
- * Connects to a client URL of a member.
- * @param tunnelTo for a machine whose connections go through an HTTP proxy @throws the system's error, or that of TLS
- */
+/** Connects to a client URL of a member. @throws the system's error, or that of TLS */
 async function dialMember(
   url: string,
-  { agent, tunnelTo }: { readonly agent: SecureAgent; readonly tunnelTo: TunnelTo },
+  { tls, env }: { readonly tls: TlsDialer; readonly env: Environment },
 ): Promise<Duplex> {
   const { protocol, hostname, port: givenPort, pathname, host } = new URL(url);
   const port = Number(givenPort || (protocol === "https:" ? 443 : 80));
@@ -72,15 +47,15 @@ async function dialMember(
   const bareHost = hostname.replace(/^\[|\]$/g, "");
   const place = isUnix ? { path: `${host}${pathname}` } : { host: bareHost, port };
   const isSecure = protocol === "https:" || protocol === "unixs:";
-  const tunnel = isUnix ? undefined : await tunnelTo(`${hostname}:${port}`);
+  const target = `${hostname}:${port}`;
+  const proxy = isUnix ? undefined : findTunnelProxy(target, env);
+  const tunnel = proxy && (await openTunnel(proxy, target));
   if (tunnel !== undefined && !isSecure) return tunnel;
   return new Promise((resolve, reject) => {
-    // An IP address is not a valid server name (RFC 6066 section 3).
-    const name = isIP(bareHost) === 0 && !isUnix ? { servername: bareHost } : {};
     const through = tunnel === undefined ? {} : { socket: tunnel };
-    const socket = isSecure ? agent.createConnection({ ...place, ...name, ...through })! : connect(place);
+    const socket = isSecure ? tls.connect({ ...place, ...through }) : connect(place);
     socket.once(isSecure ? "secureConnect" : "connect", () => {
-      if (socket instanceof Socket) socket.setNoDelay(true).setKeepAlive(true, keepAliveMs);
+      socket.setNoDelay(true).setKeepAlive(true, keepAliveMs);
       resolve(socket);
     });
     socket.once("error", reject);

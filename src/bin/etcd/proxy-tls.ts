@@ -1,17 +1,16 @@
 // TLS of a proxy: its listeners, and its connections to members.
-import type { AgentOptions } from "node:http";
-import { SecureAgent, TlsAcceptor, type TunnelTo } from "../../platform/tls/index.ts";
+import { TlsAcceptor, TlsDialer } from "../../platform/tls/index.ts";
 import { isTls, openSide, type Resolved, type Side, type TlsDeps } from "../../server/service/index.ts";
 
 export interface ProxyTls {
   /** undefined if no listener uses TLS. */
   readonly clients: TlsAcceptor | undefined;
   /** For the client URLs of members, over HTTP/2. */
-  readonly http2Agent: SecureAgent;
+  readonly http2: TlsDialer;
   /** For the client URLs of members, over HTTP/1.1. */
-  makeMemberAgent(options: AgentOptions, tunnelTo: TunnelTo): SecureAgent;
+  readonly http1: TlsDialer;
   /** For the peer URLs of members. */
-  makePeerAgent(options: AgentOptions, tunnelTo: TunnelTo): SecureAgent;
+  readonly peers: TlsDialer;
   /** Reads all files now, changed or not. */
   reload(): Promise<void>;
   stop(): void;
@@ -28,14 +27,10 @@ export async function openProxyTls(resolved: Resolved, deps: TlsDeps): Promise<P
   const hasFiles = autoTls || [certFile, clientCertFile, trustedCaFile].some((file) => file !== "");
   const toMembers = hasFiles ? client : peer;
   const listeners = [...settings.listenClientUrls, ...settings.listenClientHttpUrls, ...settings.listenMetricsUrls];
-  const agentOf = (
-    side: Side,
-    options: AgentOptions,
-    way: { readonly protocols?: readonly string[]; readonly tunnelTo?: TunnelTo },
-  ) =>
-    new SecureAgent(options, {
+  const createDialer = (side: Side, protocol: string) =>
+    new TlsDialer({
       ...side,
-      ...way,
+      protocols: [protocol],
       clock,
       // The names allowed for clients of this proxy do not apply to members.
       allowed: side.side === "client" ? { commonNames: [], hostnames: [] } : side.allowed,
@@ -46,9 +41,9 @@ export async function openProxyTls(resolved: Resolved, deps: TlsDeps): Promise<P
     clients: listeners.some(isTls)
       ? new TlsAcceptor({ ...client, protocols: ["h2", "http/1.1"], clock, logger })
       : undefined,
-    http2Agent: agentOf(toMembers, {}, { protocols: ["h2"] }),
-    makeMemberAgent: (options, tunnelTo) => agentOf(toMembers, options, { tunnelTo }),
-    makePeerAgent: (options, tunnelTo) => agentOf(peer, options, { tunnelTo }),
+    http2: createDialer(toMembers, "h2"),
+    http1: createDialer(toMembers, "http/1.1"),
+    peers: createDialer(peer, "http/1.1"),
     async reload() {
       await Promise.all(sides.map(({ reloader }) => reloader.reload()));
     },

@@ -6,6 +6,7 @@ import type { Socket } from "node:net";
 import { join } from "node:path";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { RunResolution, Settings } from "../../platform/config/index.ts";
+import { lookupSrv } from "../../platform/dial/index.ts";
 import {
   compileSooner,
   dataDirLockName,
@@ -32,7 +33,7 @@ import {
 } from "../../proxy/reverse/index.ts";
 import { listUrls } from "../../server/bootstrap/index.ts";
 import { fetchMembers } from "../../server/peer/index.ts";
-import { describeStart, isTls, startServer, storeDir } from "../../server/service/index.ts";
+import { acceptAt, describeStart, groupByAddress, startServer, storeDir } from "../../server/service/index.ts";
 import { decodeMembers } from "../../store/membership/index.ts";
 import { memberConnections } from "./member-connections.ts";
 import { openProxyTls, type ProxyTls } from "./proxy-tls.ts";
@@ -76,7 +77,7 @@ async function serve(
   const deps = createProxyDeps(settings, { clock, logger, metrics, tls, file });
   const options = await loadProxyOptions(resolution, { clock, logger: log.logger("proxy"), file });
   const proxy = new ClusterProxy(options, deps);
-  const listeners = await listen(settings, proxy, tls);
+  const listeners = await listen(settings, { proxy, tls, clock });
   for (const { url } of listeners) logger.info("serving client traffic", { address: url });
   proxy.start();
   surviveUncaughtErrors(deps.onInternalError);
@@ -182,7 +183,7 @@ function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file
     async findSeeds() {
       const clientUrls = settings.proxyEndpoints.map(({ href }) => href);
       if (clientUrls.length > 0) return { peerUrls: [], clientUrls };
-      return listUrls(settings, { logger: quiet, lookupSrv: (name) => resolver.resolveSrv(name) });
+      return listUrls(settings, { logger: quiet, lookupSrv: (name) => lookupSrv(name, resolver) });
     },
     async queryPeer(url) {
       const options = { clock, dial: dialPeer, timeoutMs: peerTimeoutMs };
@@ -208,21 +209,25 @@ function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file
 }
 
 /** @throws {ListenError} naming the setting and the address */
-async function listen(settings: Settings, proxy: ClusterProxy, tls: ProxyTls): Promise<Listener[]> {
+async function listen(
+  settings: Settings,
+  { proxy, tls, clock }: Pick<Environment, "tls" | "clock"> & { readonly proxy: ClusterProxy },
+): Promise<Listener[]> {
   const wanted = [
-    ...settings.listenClientUrls.map((url) => ({ url, setting: "--listen-client-urls" })),
-    ...settings.listenClientHttpUrls.map((url) => {
-      return { url, setting: "--listen-client-http-urls" };
-    }),
-    ...settings.listenMetricsUrls.map((url) => ({ url, setting: "--listen-metrics-urls" })),
+    ...groupByAddress(settings.listenClientUrls).map((address) => ({ address, setting: "--listen-client-urls" })),
+    ...groupByAddress(settings.listenClientHttpUrls).map((address) => ({
+      address,
+      setting: "--listen-client-http-urls",
+    })),
+    ...groupByAddress(settings.listenMetricsUrls).map((address) => ({ address, setting: "--listen-metrics-urls" })),
   ];
   const listeners: Listener[] = [];
-  for (const { url, setting } of wanted) {
+  for (const { address, setting } of wanted) {
     const accept = (socket: Socket): void =>
       setting === "--listen-metrics-urls" ? proxy.acceptForMetrics(socket) : proxy.accept(socket);
-    const onConnection = isTls(url) ? (socket: Socket) => void tls.clients?.accept(socket, accept) : accept;
+    const onConnection = (socket: Socket) => acceptAt(address, socket, { accept, tls: tls.clients, clock });
     const reusePort = settings.socketReusePort;
-    listeners.push(await openListener(url.href, { setting, onConnection, reusePort }));
+    listeners.push(await openListener(address[0].href, { setting, onConnection, reusePort }));
   }
   return listeners;
 }

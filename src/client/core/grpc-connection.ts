@@ -1,12 +1,7 @@
-import { isIP } from "node:net";
-import { checkServerIdentity } from "node:tls";
 import {
   Client as Channel,
-  type ChannelCredentials,
-  type ChannelOptions,
   type ClientUnaryCall,
   connectivityState,
-  credentials,
   Metadata as GrpcMetadata,
   type ServiceError,
   status,
@@ -18,13 +13,13 @@ import {
   type Connection,
   dialFailure,
   type Endpoint,
-  formatAuthority,
   type Metadata,
   type TlsMaterial,
   tlsFor,
   type UnaryRequest,
 } from "../light/index.ts";
 import { fromServiceError } from "./grpc-error.ts";
+import { grpcTransport } from "./grpc-transport.ts";
 import { streamLimits } from "./limits.ts";
 
 /** A connection over the gRPC library, for streams and unary calls. */
@@ -61,8 +56,8 @@ export class GrpcConnection implements Connection {
 
   #makeChannel(): Channel {
     const settings = this.#settings;
-    const { credentials, options } = grpcCredentials(this.#endpoint, this.#tls);
-    return new Channel(grpcTarget(this.#endpoint), credentials, {
+    const { target, credentials, options } = grpcTransport(this.#endpoint, this.#tls);
+    return new Channel(target, credentials, {
       ...options,
       "grpc.max_receive_message_length": settings.receiveBytesMax,
       "grpc.max_send_message_length": settings.sendBytesMax,
@@ -171,30 +166,4 @@ export function grpcMetadata(metadata: Metadata): GrpcMetadata {
 export function callOptions({ deadlineMs, deps }: CallLimit): { deadline?: number } {
   if (!Number.isFinite(deadlineMs)) return {};
   return { deadline: Date.now() + Math.max(0, deadlineMs - deps.monotonicMs()) };
-}
-
-/** The gRPC library's settings for TLS, or for a plain connection. */
-function grpcCredentials(
-  endpoint: Endpoint,
-  tls: TlsMaterial | undefined,
-): { readonly credentials: ChannelCredentials; readonly options: ChannelOptions } {
-  if (tls === undefined) return { credentials: credentials.createInsecure(), options: {} };
-  const name = tls.serverName ?? endpoint.serverName;
-  // An IP address must not be sent as server name (RFC 6066 section 3), and the library cannot omit the name: so it
-  // sends a reserved one (RFC 6761), for which the server returns its default certificate.
-  const options = { "grpc.ssl_target_name_override": isIP(name) === 0 ? name : "address.invalid" };
-  return { credentials: secure(tls, name), options };
-}
-
-function secure({ isUnverified, secureContext }: TlsMaterial, name: string): ChannelCredentials {
-  return credentials.createFromSecureContext(secureContext, {
-    rejectUnauthorized: !isUnverified,
-    checkServerIdentity: (_, certificate) => (isUnverified ? undefined : checkServerIdentity(name, certificate)),
-  });
-}
-
-/** The address that the gRPC library dials: "host:port", "unix:/run/etcd.sock" or "unix:./file". */
-function grpcTarget(endpoint: Endpoint): string {
-  if (endpoint.kind === "tcp") return formatAuthority(endpoint);
-  return endpoint.path.startsWith("/") ? `unix:${endpoint.path}` : `unix:./${endpoint.path}`;
 }

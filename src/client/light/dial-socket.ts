@@ -1,6 +1,7 @@
-import { connect, type NetConnectOpts, type Socket } from "node:net";
-import type { Endpoint } from "./endpoint.ts";
-import { tlsConnectOptions } from "./tls-connect.ts";
+import { connect, type Socket } from "node:net";
+import { findTunnelProxy, openTunnel, parseUrlAddress } from "../../platform/dial/index.ts";
+import { type Endpoint, formatAuthority } from "./endpoint.ts";
+import { connectEndpointTls } from "./tls-connect.ts";
 import { formatTlsError } from "./tls-errors.ts";
 import type { TlsMaterial } from "./tls-files.ts";
 
@@ -20,22 +21,29 @@ interface Dialling {
   abandon(): void;
 }
 
-/** Connects over TCP and TLS; without `tls`, over TCP only. The handshake offers only HTTP/2. */
+/** The HTTP proxy for gRPC calls to an endpoint. @throws {Error} if the environment has an invalid proxy URL */
+export function findEndpointProxy(endpoint: Endpoint): URL | undefined {
+  return endpoint.kind === "unix" ? undefined : findTunnelProxy(formatAuthority(endpoint), process.env);
+}
+
+/** Connects over TCP, through the environment's HTTP proxy if there is one, and with TLS if `tls` is given. */
 export function dialSocket(endpoint: Endpoint, tls: TlsMaterial | undefined): Dialling {
-  const to: NetConnectOpts =
-    endpoint.kind === "unix" ? { path: endpoint.path } : { host: endpoint.host, port: endpoint.port, noDelay: true };
-  const plain = connect(to);
-  const sockets: Socket[] = [plain];
-  const connected = opened(plain, "connect").then(async () => {
-    if (tls === undefined) return plain;
-    const secure = await startTls(plain, endpoint, tls);
-    sockets.push(secure);
-    return opened(secure, "secureConnect").catch((cause: unknown) => {
-      throw new HandshakeError(cause);
-    });
-  });
+  const sockets: Socket[] = [];
+  const track = (socket: Socket): Socket => {
+    sockets.push(socket);
+    return socket;
+  };
+  const dial = async (): Promise<Socket> => {
+    const proxy = findEndpointProxy(endpoint);
+    const address = endpoint.kind === "unix" ? { path: endpoint.path } : { host: endpoint.host, port: endpoint.port };
+    const socket = track(connect({ ...(proxy === undefined ? address : parseUrlAddress(proxy)), noDelay: true }));
+    const plain = await (proxy === undefined
+      ? opened(socket, "connect")
+      : openTunnel(proxy, formatAuthority(endpoint), { socket }));
+    return tls === undefined ? plain : track(await startTls(plain, { endpoint, tls }));
+  };
   return {
-    connected,
+    connected: dial(),
     abandon() {
       for (const socket of sockets) socket.destroy();
     },
@@ -56,8 +64,13 @@ function opened(socket: Socket, event: "connect" | "secureConnect"): Promise<Soc
   });
 }
 
-async function startTls(plain: Socket, endpoint: Endpoint, tls: TlsMaterial): Promise<Socket> {
-  // TLS takes a millisecond to load, which plain connections save.
-  const { connect: connectTls } = await import("node:tls");
-  return connectTls({ socket: plain, ALPNProtocols: ["h2"], ...tlsConnectOptions(endpoint, tls) });
+/** The handshake offers only HTTP/2. Closing `plain` aborts it. @throws {HandshakeError} */
+export async function startTls(
+  plain: Socket,
+  server: { readonly endpoint: Endpoint; readonly tls: TlsMaterial },
+): Promise<Socket> {
+  const secure = connectEndpointTls({ socket: plain, ALPNProtocols: ["h2"] }, server);
+  return opened(secure, "secureConnect").catch((cause: unknown) => {
+    throw new HandshakeError(cause);
+  });
 }

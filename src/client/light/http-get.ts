@@ -2,9 +2,11 @@
 import type { X509Certificate } from "node:crypto";
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import type { TLSSocket } from "node:tls";
+import { createPlainAgent, createTlsAgent, findHttpProxy } from "../../platform/dial/index.ts";
+import type { VerifiedPeer } from "../../platform/x509/index.ts";
 import { tlsFor } from "./client-options.ts";
 import { type Endpoint, formatAuthority } from "./endpoint.ts";
-import { tlsConnectOptions } from "./tls-connect.ts";
+import { connectEndpointTls } from "./tls-connect.ts";
 import type { TlsMaterial } from "./tls-files.ts";
 
 export interface HttpGetOptions {
@@ -27,22 +29,44 @@ export interface HttpGetResponse {
 /** Uses a new connection. @throws {Error} without a complete response, or if its body exceeds the limit */
 export async function httpGet(endpoint: Endpoint, options: HttpGetOptions): Promise<HttpGetResponse> {
   const tls = tlsFor(endpoint, options.tls);
-  const { get } = await (tls === undefined ? import("node:http") : import("node:https"));
+  const protocol = tls === undefined ? "http:" : "https:";
+  const url = `${protocol}//${formatAuthority(endpoint)}`;
+  const proxy = endpoint.kind === "tcp" && URL.canParse(url) ? findHttpProxy(new URL(url), process.env) : undefined;
+  let verified: X509Certificate | undefined;
+  const admit = ({ presented }: VerifiedPeer): void => {
+    verified = presented[0]!.x509;
+  };
+  const agent =
+    tls === undefined
+      ? createPlainAgent({}, proxy)
+      : createTlsAgent(
+          {},
+          {
+            findProxy: () => proxy,
+            connect: ({ servername: _, ...place }) => connectEndpointTls(place, { endpoint, tls, admit }),
+          },
+        );
   const request = {
-    ...(tls === undefined ? {} : tlsConnectOptions(endpoint, tls)),
     ...(endpoint.kind === "unix" ? { socketPath: endpoint.path } : { host: endpoint.host, port: endpoint.port }),
+    protocol,
+    agent,
     path: options.path,
     headers: { host: formatAuthority(endpoint) },
     signal: AbortSignal.timeout(options.timeoutMs),
-    agent: false,
   };
+  const { get } = await import("node:http");
   return new Promise((resolve, reject) => {
-    get(request, (response) => resolve(readResponse(response, options.bodyBytesMax))).on("error", reject);
+    get(request, (response) => {
+      const certificate = verified ?? (response.socket as Partial<TLSSocket>).getPeerX509Certificate?.();
+      resolve(readResponse(response, options.bodyBytesMax).then((rest) => ({ ...rest, certificate })));
+    }).on("error", reject);
   });
 }
 
-async function readResponse(response: IncomingMessage, bodyBytesMax: number): Promise<HttpGetResponse> {
-  const certificate = (response.socket as Partial<TLSSocket>).getPeerX509Certificate?.();
+async function readResponse(
+  response: IncomingMessage,
+  bodyBytesMax: number,
+): Promise<Omit<HttpGetResponse, "certificate">> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
@@ -51,5 +75,5 @@ async function readResponse(response: IncomingMessage, bodyBytesMax: number): Pr
     chunks.push(chunk);
   }
   const { statusCode: status = 0, headers } = response;
-  return { status, headers, text: Buffer.concat(chunks).toString(), certificate };
+  return { status, headers, text: Buffer.concat(chunks).toString() };
 }

@@ -21,6 +21,7 @@ export {
 export type { Connection, UnaryRequest } from "./connection.ts";
 export type { ClientDeps } from "./deps.ts";
 export { dialFailure } from "./dial-failure.ts";
+export { findEndpointProxy, startTls } from "./dial-socket.ts";
 export { type Endpoint, formatAuthority, parseEndpoint } from "./endpoint.ts";
 export { httpGet } from "./http-get.ts";
 export { type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";

@@ -1,18 +1,15 @@
-import { isIP } from "node:net";
-import type { ConnectionOptions } from "node:tls";
+import type { ConnectionOptions, TLSSocket } from "node:tls";
+import { connectTls, type TlsDial } from "../../platform/dial/index.ts";
 import type { Endpoint } from "./endpoint.ts";
 import type { TlsMaterial } from "./tls-files.ts";
 
-/** The options of `tls.connect` that verify the server at `endpoint`. */
-export function tlsConnectOptions(endpoint: Endpoint, tls: TlsMaterial): ConnectionOptions {
-  // Plain connections do not load TLS, which saves a millisecond.
-  const { checkServerIdentity } = process.getBuiltinModule("node:tls");
-  const name = tls.serverName ?? endpoint.serverName;
-  return {
-    secureContext: tls.secureContext,
-    rejectUnauthorized: !tls.isUnverified,
-    checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
-    // SNI does not allow an IP address (RFC 6066 section 3).
-    ...(isIP(name) === 0 ? { servername: name } : {}),
-  };
+interface Server extends Pick<TlsDial, "admit"> {
+  readonly endpoint: Endpoint;
+  readonly tls: TlsMaterial;
+}
+
+/** Starts TLS with the server at `endpoint`, and verifies it. */
+export function connectEndpointTls(options: ConnectionOptions, { endpoint, tls, ...more }: Server): TLSSocket {
+  const { secureContext, trust, serverName = endpoint.serverName } = tls;
+  return connectTls(options, { secureContext, trust, host: serverName, ...more });
 }

@@ -1,15 +1,15 @@
 import { readFileSync } from "node:fs";
 import type { SecureContext } from "node:tls";
 import {
-  identityOptions,
+  createTlsContext,
   KeyMismatchError,
   TlsFileError as PemError,
   parseIdentity,
   readCertificates,
   type TlsFile,
-  trustOptions,
 } from "../../platform/pem/index.ts";
 import { readFingerprintSync } from "../../platform/reload/index.ts";
+import { TrustStore } from "../../platform/x509/index.ts";
 import { formatSystemError } from "./system-errors.ts";
 
 /** Files in PEM form. */
@@ -29,7 +29,8 @@ export interface TlsOptions {
 export interface TlsMaterial {
   readonly secureContext: SecureContext;
   readonly serverName: string | undefined;
-  readonly isUnverified: boolean;
+  /** undefined: any server certificate is accepted. */
+  readonly trust: TrustStore | undefined;
 }
 
 /** A file needed for TLS cannot be used. The message is that of Go's crypto/tls, if it has one. */
@@ -59,17 +60,14 @@ export function readTlsFiles(options: TlsOptions): TlsMaterial {
     throw new TlsFileError(`KeyFile and CertFile must both be present[${files}]`);
   }
   const [ca, cert, key] = [read(caFile, "caFile"), read(certFile, "certFile"), read(keyFile, "keyFile")];
-  let secureContext: SecureContext;
   try {
-    // Loading TLS takes milliseconds, and loading the system's CAs tens of them: neither is done unless needed.
-    secureContext = process.getBuiltinModule("node:tls").createSecureContext({
-      ...(ca === undefined && insecureSkipVerify ? {} : trustOptions(ca && readCertificates(ca.file, ca.bytes))),
-      ...(cert && key && identityOptions(parseIdentity(cert, key))),
-    });
+    const caBundle = ca && readCertificates(ca.file, ca.bytes);
+    const secureContext = createTlsContext({ identity: cert && key && parseIdentity(cert, key), caBundle });
+    const trust = caBundle ? TrustStore.of(caBundle, ca.file.path) : TrustStore.system();
+    return { secureContext, serverName: options.serverName, trust: insecureSkipVerify ? undefined : trust };
   } catch (error) {
     throw contentError([caFile, certFile, keyFile], error as Error);
   }
-  return { secureContext, serverName: options.serverName, isUnverified: insecureSkipVerify };
 }
 
 /** The contents of the files, read again when the files change. */

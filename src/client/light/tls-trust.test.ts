@@ -39,7 +39,7 @@ test("an intermediate CA is trusted without its root, and another CA of that roo
   assert.equal(await get(root.caFile), "ok");
   assert.equal(await get(intermediate.cert), "ok");
   const sibling = await root.issue("sibling", { isCa: true, hosts: [], usages: [] });
-  await assert.rejects(get(sibling.cert), /issuer certificate/);
+  await assert.rejects(get(sibling.cert), /which is not among the CAs in \S+sibling\.crt$/);
 });
 
 test("a CA file may be DER or UTF-16, as for the server", async (t) => {

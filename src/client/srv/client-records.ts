@@ -1,4 +1,5 @@
 import { getServers, resolveSrv } from "node:dns/promises";
+import { lookupSrv } from "../../platform/dial/index.ts";
 
 /** A server from a domain's client SRV records. */
 export interface ClientRecord {
@@ -34,7 +35,7 @@ export async function findClientRecords(domain: string, serviceName: string): Pr
 }
 
 async function lookUp(name: string, scheme: ClientRecord["scheme"]): Promise<ClientRecord[]> {
-  const records = await resolveSrv(name);
+  const records = await lookupSrv(name, { resolveSrv });
   return records
     .toSorted((a, b) => a.priority - b.priority || b.weight - a.weight)
     .map(({ name: host, port, priority, weight }) => {

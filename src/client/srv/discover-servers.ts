@@ -1,7 +1,7 @@
-import type { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { Logger } from "../../platform/base/index.ts";
 import { readCertificates, type TlsFile } from "../../platform/pem/index.ts";
+import { TrustStore } from "../../platform/x509/index.ts";
 import { type ClientRecord, findClientRecords, formatRecordUrl } from "./client-records.ts";
 import { secureRecords } from "./secure-records.ts";
 
@@ -27,17 +27,17 @@ export async function discoverServers(
   const endpoints = records.map(formatRecordUrl);
   logger.info("discovered cluster from SRV", { "srv-server": domain, endpoints });
   if (isInsecure) return records;
-  const caBundle = caFile === "" ? undefined : await readCaBundle({ path: caFile, setting: caSetting });
-  const { usable, errors } = await secureRecords(records, { domain, caBundle });
+  const trust = caFile === "" ? undefined : await readTrustStore({ path: caFile, setting: caSetting });
+  const { usable, errors } = await secureRecords(records, { domain, trust });
   if (errors.length > 0) {
     logger.warn("ignored discovered endpoints", { "srv-server": domain, errors });
   }
   return usable;
 }
 
-async function readCaBundle(file: TlsFile): Promise<X509Certificate[]> {
+async function readTrustStore(file: TlsFile): Promise<TrustStore> {
   const bytes = await readFile(file.path).catch((cause: Error) => {
     throw new Error(`Cannot read ${file.path} (${file.setting}): ${cause.message}`, { cause });
   });
-  return readCertificates(file, bytes);
+  return TrustStore.of(readCertificates(file, bytes), `${file.path} (${file.setting})`);
 }

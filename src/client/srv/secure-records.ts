@@ -1,7 +1,7 @@
-import type { X509Certificate } from "node:crypto";
 import { connect as connectPlain } from "node:net";
-import { connect as connectSecure, createSecureContext } from "node:tls";
-import { trustOptions } from "../../platform/pem/index.ts";
+import { connectTls } from "../../platform/dial/index.ts";
+import { createTlsContext } from "../../platform/pem/index.ts";
+import type { TrustStore } from "../../platform/x509/index.ts";
 import { type ClientRecord, formatRecordUrl } from "./client-records.ts";
 
 /** Time for one server to accept a connection. */
@@ -11,7 +11,7 @@ interface Verification {
   /** The domain with the records. A server's certificate may be for it instead of for its own name. */
   readonly domain: string;
   /** Trusted CAs. If absent, a server only has to accept connections. */
-  readonly caBundle: readonly X509Certificate[] | undefined;
+  readonly trust: TrustStore | undefined;
 }
 
 interface Checked {
@@ -29,31 +29,26 @@ export async function secureRecords(records: readonly ClientRecord[], verificati
   };
 }
 
-async function checkRecord(record: ClientRecord, { domain, caBundle }: Verification): Promise<string | undefined> {
+async function checkRecord(record: ClientRecord, { domain, trust }: Verification): Promise<string | undefined> {
   if (record.scheme === "http") return "is insecure";
   const host = record.host.replace(/\.$/, "");
-  if (caBundle === undefined) return tryConnect(host, record.port);
-  const rejection = await tryConnect(host, record.port, { caBundle, name: host });
+  if (trust === undefined) return tryConnect(host, record.port);
+  const rejection = await tryConnect(host, record.port, { trust, host });
   if (rejection === undefined) return undefined;
-  return tryConnect(host, record.port, { caBundle, name: domain });
+  return tryConnect(host, record.port, { trust, host: domain });
 }
 
 /** Why no connection can be opened; undefined if one can. */
 function tryConnect(
   host: string,
   port: number,
-  tls?: { readonly caBundle: readonly X509Certificate[]; readonly name: string },
+  tls?: { readonly trust: TrustStore; readonly host: string },
 ): Promise<string | undefined> {
   return new Promise((resolve) => {
     const socket =
       tls === undefined
         ? connectPlain({ host, port })
-        : connectSecure({
-            host,
-            port,
-            servername: tls.name,
-            secureContext: createSecureContext(trustOptions(tls.caBundle)),
-          });
+        : connectTls({ host, port }, { ...tls, secureContext: createTlsContext() });
     const end = (reason?: string): void => {
       clearTimeout(timer);
       socket.destroy();

@@ -9,7 +9,6 @@ export * from "./resolve.ts";
 export { bootstrapError, type LookupHost } from "./rules/bootstrap.ts";
 export type { Resolved } from "./rules/rule.ts";
 export { tlsPairs } from "./rules/tls.ts";
-export { unsupported } from "./rules/unsupported.ts";
 export * from "./service-settings.ts";
 export type { Settings } from "./settings.ts";
 export * from "./source.ts";

@@ -8,8 +8,8 @@ import { type ReadFile, readConfigFile } from "./readers/config-file.ts";
 import { readCommandLine } from "./readers/flags.ts";
 import type { ConfigWarning, Given, ParsedSource } from "./readers/parsed-source.ts";
 import { readEnvironment } from "./readers/variables.ts";
+import { noEffectWarnings } from "./rules/no-effect.ts";
 import type { Resolved } from "./rules/rule.ts";
-import { noEffectWarnings, unsupported } from "./rules/unsupported.ts";
 import { validate } from "./rules/validate.ts";
 import type { Provenance, Settings } from "./settings.ts";
 import { describeSource } from "./source.ts";
@@ -196,7 +196,7 @@ function resolveSources(sources: Sources, options: DeriveOptions): ResolvedSourc
   const { provenance } = merged;
   const resolved = { settings, provenance };
   return {
-    errors: [...validate(resolved), ...unsupported(resolved)],
+    errors: validate(resolved),
     resolution: {
       kind: "run",
       ...resolved,

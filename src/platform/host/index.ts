@@ -4,7 +4,6 @@ export { compileSooner } from "./compile-sooner.ts";
 export * from "./data-dir.ts";
 export * from "./data-dir-lock.ts";
 export { hostDisk } from "./disk.ts";
-export * from "./http-proxy.ts";
 export { importedLogDir } from "./imported-log.ts";
 export * from "./imported-member.ts";
 export { priorities } from "./journal-entry.ts";

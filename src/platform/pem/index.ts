@@ -1,3 +1,3 @@
 export { type Identity, KeyMismatchError, parseIdentity, readCertificates, readKey } from "./certificates.ts";
 export { pemBlocks, type TlsFile, TlsFileError } from "./pem.ts";
-export { identityOptions, trustOptions } from "./tls-options.ts";
+export { createTlsContext, hasWeakKey } from "./tls-context.ts";

@@ -37,7 +37,7 @@ test("clients with a certificate from the CA are accepted, others are logged by 
   const stranger = await (await TestCa.createIn(testCa.directory, "other")).issue("bob");
   assert.notEqual(await as(stranger), "hello");
   await log.matching(
-    /rejected connection on client endpoint .*the remote certificate \(CN=bob\) was signed by CN=other, which is not among the CAs in ca\.pem/,
+    /rejected connection on client endpoint .*the remote certificate \(CN=bob\) was signed by CN=other, which is not among the CAs in \S+test-CA\.pem/,
   );
 });
 

@@ -3,17 +3,11 @@ import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import type { Clock, Logger, MonotonicMs, Timer } from "../base/index.ts";
 import { LogRateLimiter } from "../host/index.ts";
-import {
-  type AllowedNames,
-  addressRejection,
-  chainSerials,
-  checkRevoked,
-  type NameService,
-  nameRejection,
-} from "./admission.ts";
+import { CertificateError, markVerified, takePresented, verifyPeer } from "../x509/index.ts";
+import { type AllowedNames, addressRejection, type NameService, nameRejection } from "./admission.ts";
 import type { CertReloader } from "./cert-reloader.ts";
 import { parseSans } from "./certificate-names.ts";
-import { formatHandshakeError, formatVerifyError } from "./handshake-errors.ts";
+import { formatHandshakeError, noCertificateText } from "./handshake-errors.ts";
 import { type HandshakeSocket, HandshakeThrottle } from "./handshake-throttle.ts";
 import {
   abortedPerTick,
@@ -34,8 +28,6 @@ export interface AcceptorOptions {
   /** Clients must present a certificate. */
   readonly requiresClientCert: boolean;
   readonly allowed: AllowedNames;
-  /** For the log: the CA file and its setting. */
-  readonly caBundle: string;
   /** Used to match a peer's source IP against the SANs in its certificate. If absent, every address is accepted. */
   readonly names?: NameService;
   readonly protocols: readonly string[];
@@ -45,12 +37,9 @@ export interface AcceptorOptions {
   readonly logger: Logger;
 }
 
-/**
- * What Node's own server does after a handshake (internal/tls/wrap, onServerSocketSecure). Node's server either closes
- * a rejected socket before its certificate can be read, or makes certificates optional, so it is done here.
- */
+/** Node's own server cannot use the verifier, so what it does after a handshake (onServerSocketSecure) is done here. */
 interface ServerSide extends TLSSocket {
-  readonly ssl: (HandshakeSocket["ssl"] & { verifyError(): NodeJS.ErrnoException | null | undefined }) | null;
+  readonly ssl: HandshakeSocket["ssl"] | null;
   /** From then on, the socket emits the connection's errors. */
   _releaseControl(): boolean;
 }
@@ -174,14 +163,13 @@ export class TlsAcceptor {
         finish();
         if (socket.destroyed) return;
         if (rejection !== undefined) {
+          // Node cannot send an alert, as upstream does.
           this.#logRejection(remote, rejection);
           socket.destroy();
           return;
         }
-        socket.authorized = requiresClientCert;
         socket._releaseControl();
         socket.off("close", finish);
-        this.#verified.add(socket);
         onSocket(socket);
         // The owner's listener must be in place before this one is removed.
         socket.off("error", onError);
@@ -193,23 +181,23 @@ export class TlsAcceptor {
     try {
       return this.#options.requiresClientCert ? await this.#verifyCertificate(handshake) : undefined;
     } catch (error) {
+      if (error instanceof CertificateError) return error.message;
       return `cannot read the remote certificate: ${String(error)}`;
     }
   }
 
   async #verifyCertificate({ socket, address }: Handshake): Promise<string | undefined> {
-    const { allowed, caBundle, reloader, names, clock } = this.#options;
-    const certificate = socket.getPeerX509Certificate();
-    const failure = socket.ssl?.verifyError();
-    if (failure || certificate === undefined) {
-      const other = { certificate, caBundle, side: "client", nowMs: clock.wallMs() } as const;
-      return formatVerifyError(failure?.code ?? "", other);
-    }
-    const { revoked } = reloader.current;
+    const { allowed, reloader, names, clock } = this.#options;
+    const presented = takePresented(socket);
+    const [certificate] = presented;
+    if (certificate === undefined) return noCertificateText;
+    const peer = verifyPeer(presented, { trust: reloader.current.trust, usage: "clientAuth", nowMs: clock.wallMs() });
     const rejection =
-      (revoked && checkRevoked(chainSerials(certificate), revoked)) ?? nameRejection(certificate, allowed);
-    if (rejection !== undefined || names === undefined) return rejection;
-    return this.#addressRejection(certificate, address, names);
+      this.#verified.add(socket, peer) ??
+      nameRejection(certificate, allowed) ??
+      (names && (await this.#addressRejection(certificate, address, names)));
+    if (rejection === undefined) markVerified(socket, peer);
+    return rejection;
   }
 
   async #addressRejection(

@@ -1,7 +1,7 @@
 // Which certificates, of those signed by a trusted CA, a port accepts. The rules are etcd's (package transport).
 import type { X509Certificate } from "node:crypto";
-import { formatSubject, matchesHost, parseCommonName, parseSans } from "./certificate-names.ts";
-import { normalSerial, type RevocationList } from "./revocation-list.ts";
+import { formatSubject } from "../x509/index.ts";
+import { matchesHost, parseCommonName, parseSans } from "./certificate-names.ts";
 
 export interface AllowedNames {
   /** The certificate must have one of these CNs; if empty, any CN is accepted. */
@@ -22,25 +22,6 @@ export function nameRejection(
   }
   if (hostnames.length === 0 || hostnames.some((name) => matchesHost(certificate, name))) return undefined;
   return `the certificate is valid for ${formatSans(certificate)}; allowed hostnames: ${hostnames.join(", ")}`;
-}
-
-/** Serial numbers of a certificate and of the issuers sent with it. */
-export function chainSerials(certificate: X509Certificate): string[] {
-  const serials: string[] = [];
-  let next: X509Certificate | undefined = certificate;
-  while (next !== undefined && serials.length < chainLengthMax) {
-    serials.push(normalSerial(next.serialNumber));
-    next = next.issuerCertificate;
-  }
-  return serials;
-}
-
-/** OpenSSL's maximum verification depth. */
-const chainLengthMax = 100;
-
-export function checkRevoked(serials: readonly string[], revoked: RevocationList | undefined): string | undefined {
-  const found = serials.find((serial) => revoked?.serials.has(serial));
-  return found === undefined ? undefined : `the certificate with serial number ${found} is revoked`;
 }
 
 export interface NameService {

@@ -130,7 +130,7 @@ test("CRLs made by openssl are read, as DER and as PEM", async (t) => {
   openssl("crl", "-in", pem, "-outform", "der", "-out", der);
   for (const revoked of [pem, der]) {
     const reloader = await openReloader(t, { cert, key, revoked });
-    assert.deepEqual([...reloader.current.revoked!.serials], [certificate.serialNumber]);
+    assert.deepEqual([...reloader.current.revoked!.serials.keys()], [certificate.serialNumber]);
     assert.ok(reloader.current.revoked!.nextUpdate!.getTime() > Date.now());
   }
 });

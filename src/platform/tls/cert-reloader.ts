@@ -64,7 +64,7 @@ export class CertReloader {
     return this.#server;
   }
 
-  /** For outgoing connections. Created when first needed, as loading the system's CAs takes time. */
+  /** For outgoing connections. Created when first needed, as members without TLS do not load it. */
   get client(): SecureContext {
     this.#client ??= clientContext(this.#credentials, this.#options.protocol);
     return this.#client;

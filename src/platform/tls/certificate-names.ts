@@ -1,6 +1,6 @@
 // SANs, subject and key usages of a certificate, parsed from the strings of node:crypto.
 import type { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
+import { allowsUsage, matchesHostName, parseIp, type Usage } from "../x509/index.ts";
 
 interface CertificateNames {
   readonly dns: readonly string[];
@@ -21,30 +21,12 @@ export function parseSans({ subjectAltName = "" }: X509Certificate): Certificate
 
 /** Whether the certificate is valid for a DNS name or an IP address. The CN is ignored, as in Go. */
 export function matchesHost(certificate: X509Certificate, host: string): boolean {
-  const bare = host.replace(/^\[|\]$/g, "");
-  if (isIP(bare) !== 0) return certificate.checkIP(bare) !== undefined;
-  const wanted = bare.toLowerCase().replace(/\.$/, "");
-  return parseSans(certificate).dns.some((name) => covers(name.toLowerCase(), wanted));
+  const { dns, ip } = parseSans(certificate);
+  return matchesHostName({ dnsNames: dns, ipAddresses: ip.flatMap((text) => parseIp(text) ?? []) }, host);
 }
 
-/** A wildcard matches one label. Go accepts `*.test`, which OpenSSL rejects. */
-function covers(name: string, host: string): boolean {
-  if (!name.startsWith("*.")) return name === host;
-  const dot = host.indexOf(".");
-  return dot > 0 && host.slice(dot) === name.slice(1);
-}
-
-const usageIds = { serverAuth: "1.3.6.1.5.5.7.3.1", clientAuth: "1.3.6.1.5.5.7.3.2" } as const;
-
-/** A certificate without an extended key usage is valid for all usages. */
-export function lacksUsage(certificate: X509Certificate, usage: "serverAuth" | "clientAuth"): boolean {
-  const usages: readonly string[] | undefined = certificate.keyUsage;
-  return usages !== undefined && usages.length > 0 && !usages.includes(usageIds[usage]);
-}
-
-/** One line: `CN=etcd-1, O=example`. */
-export function formatSubject(distinguishedName: string | undefined): string {
-  return (distinguishedName ?? "").split("\n").filter(Boolean).join(", ") || "empty name";
+export function lacksUsage(certificate: X509Certificate, usage: Usage): boolean {
+  return !allowsUsage(certificate.keyUsage, usage);
 }
 
 /**

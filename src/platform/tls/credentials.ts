@@ -1,14 +1,14 @@
 import { constants, type X509Certificate } from "node:crypto";
-import { createSecureContext, type SecureContext } from "node:tls";
+import type { SecureContext } from "node:tls";
 import {
+  createTlsContext,
   type Identity,
-  identityOptions,
   parseIdentity,
   readCertificates,
   type TlsFile,
   TlsFileError,
-  trustOptions,
 } from "../pem/index.ts";
+import { TrustStore } from "../x509/index.ts";
 import { fileBytesMax } from "./limits.ts";
 import type { ProtocolOptions } from "./protocol.ts";
 import { type RevocationList, readRevocationList } from "./revocation-list.ts";
@@ -30,6 +30,8 @@ export interface Credentials {
   readonly identity: Identity | undefined;
   readonly clientIdentity: Identity | undefined;
   readonly caBundle: readonly X509Certificate[] | undefined;
+  /** `caBundle`, or the CAs of this machine. */
+  readonly trust: TrustStore;
   readonly revoked: RevocationList | undefined;
 }
 
@@ -45,10 +47,12 @@ export async function readCredentials(files: TlsFiles, deps: FileDeps): Promise<
   const { cert, key, clientCert, clientKey, caBundle, revoked } = files;
   const identity = await readIdentity(cert, key, deps);
   const clientIdentity = (await readIdentity(clientCert, clientKey, deps)) ?? identity;
+  const cas = caBundle && readCertificates(caBundle, await read(caBundle, deps));
   return {
     identity,
     clientIdentity,
-    caBundle: caBundle && readCertificates(caBundle, await read(caBundle, deps)),
+    caBundle: cas,
+    trust: cas ? TrustStore.of(cas, `${caBundle.path} (${caBundle.setting})`) : TrustStore.system(),
     revoked: revoked && (await readRevocationList(revoked, await read(revoked, deps), deps.nextTurn)),
   };
 }
@@ -88,7 +92,7 @@ export interface ServerContexts {
    * verifies their signatures, and clients verify them again.
    */
   readonly own: SecureContext;
-  /** With the CAs as well, for `setKeyCert`; undefined if clients need no certificate. */
+  /** For `setKeyCert`: with the CAs, whose names tell clients which certificate to send. undefined without any. */
   readonly trusting: SecureContext | undefined;
 }
 
@@ -102,34 +106,16 @@ export function serverContexts(
   requiresClientCert: boolean,
 ): ServerContexts | undefined {
   if (identity === undefined) return undefined;
-  const shown = identityOptions({ ...identity, chain: withIssuers(identity.chain, caBundle) });
   // A resumed session is not verified again, though its certificate may have expired; and tickets cost a tenth of a
   // handshake.
-  const options = { ...protocol, ...shown, secureOptions: constants.SSL_OP_NO_TICKET };
+  const options = { ...protocol, identity, caBundle, secureOptions: constants.SSL_OP_NO_TICKET };
   return {
-    own: createSecureContext({ ...options, ca: [] }),
-    trusting: requiresClientCert ? createSecureContext({ ...options, ...trustOptions(caBundle) }) : undefined,
+    own: createTlsContext(options),
+    trusting: requiresClientCert && caBundle ? createTlsContext({ ...options, ca: caBundle.map(String) }) : undefined,
   };
-}
-
-/** If a certificate is alone in its file, appends its intermediate CAs from the CA file: clients may need them. */
-function withIssuers(
-  chain: readonly X509Certificate[],
-  caBundle: readonly X509Certificate[] = [],
-): readonly X509Certificate[] {
-  if (chain.length > 1) return chain;
-  const found = [...chain];
-  const isNext = (issuer: X509Certificate) =>
-    !found.includes(issuer) && !issuer.checkIssued(issuer) && found.at(-1)!.checkIssued(issuer);
-  for (;;) {
-    const issuer = caBundle.find(isNext);
-    if (issuer === undefined) return found;
-    found.push(issuer);
-  }
 }
 
 /** For outgoing connections. @throws {Error} from OpenSSL */
 export function clientContext({ clientIdentity, caBundle }: Credentials, protocol: ProtocolOptions): SecureContext {
-  const own = clientIdentity === undefined ? {} : identityOptions(clientIdentity);
-  return createSecureContext({ ...protocol, ...trustOptions(caBundle), ...own });
+  return createTlsContext({ ...protocol, identity: clientIdentity, caBundle });
 }

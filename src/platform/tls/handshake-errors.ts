@@ -1,57 +1,10 @@
 // Why a TLS connection failed, in one line that shows which side has to change a file.
 import type { X509Certificate } from "node:crypto";
+import { formatSubject } from "../x509/index.ts";
 import { formatSans } from "./admission.ts";
-import { formatSubject, lacksUsage, matchesHost } from "./certificate-names.ts";
+import { lacksUsage, matchesHost } from "./certificate-names.ts";
 
-/** What is known about the other side. */
-interface RemoteSide {
-  /** undefined if it presented none */
-  readonly certificate: X509Certificate | undefined;
-  /** The CA file that it was verified with, and its setting. */
-  readonly caBundle: string;
-  /** Its role in the connection. */
-  readonly side: "client" | "server";
-  readonly nowMs: number;
-}
-
-/** Describes what is wrong with a certificate, by OpenSSL's code. */
-export function formatVerifyError(code: string, { certificate, caBundle, side, nowMs }: RemoteSide): string {
-  if (certificate === undefined) return "the remote side presented no certificate, but one is required";
-  const subject = `the remote certificate (${formatSubject(certificate.subject)})`;
-  switch (code) {
-    case "CERT_HAS_EXPIRED":
-      if (certificate.validToDate.getTime() > nowMs) return `an issuer of ${subject} has expired`;
-      return `${subject} expired on ${certificate.validToDate.toISOString()}${clockHint(nowMs)}`;
-    case "CERT_NOT_YET_VALID":
-      return `${subject} is valid only from ${certificate.validFromDate.toISOString()}${clockHint(nowMs)}`;
-    case "UNABLE_TO_GET_ISSUER_CERT":
-    case "UNABLE_TO_GET_ISSUER_CERT_LOCALLY":
-    case "UNABLE_TO_VERIFY_LEAF_SIGNATURE":
-    case "SELF_SIGNED_CERT_IN_CHAIN":
-    case "DEPTH_ZERO_SELF_SIGNED_CERT":
-      return `${subject} was signed by ${formatSubject(topIssuer(certificate))}, which is not among the CAs in ${caBundle}`;
-    case "CERT_SIGNATURE_FAILURE":
-      return `${subject} was not signed by the CA ${formatSubject(certificate.issuer)} in ${caBundle}, but by another CA of that name`;
-    case "INVALID_PURPOSE":
-      return `${subject} lacks ${side === "client" ? "clientAuth" : "serverAuth"} in its extended key usage`;
-    default:
-      return `${subject} cannot be verified: ${code}`;
-  }
-}
-
-/** Valid certificates fail if a clock is wrong. */
-function clockHint(nowMs: number): string {
-  return `; the system time is ${new Date(nowMs).toISOString()}`;
-}
-
-function topIssuer(certificate: X509Certificate): string {
-  let top = certificate;
-  for (let above = top.issuerCertificate; above !== undefined && above !== top; ) {
-    top = above;
-    above = top.issuerCertificate;
-  }
-  return top.issuer;
-}
+export const noCertificateText = "the remote side presented no certificate, but one is required";
 
 /** The remote side's TLS alerts about this member's certificate (RFC 8446, section 6), by OpenSSL's names. */
 const alerts: readonly [RegExp, string][] = [
@@ -68,7 +21,7 @@ const handshakeTexts: readonly [RegExp, string][] = [
     /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|UNKNOWN_PROTOCOL|RECORD_LAYER_FAILURE|BAD_RECORD_TYPE|UNEXPECTED_MESSAGE/,
     "the connection is not TLS; use https:// in the endpoint",
   ],
-  [/DID_NOT_RETURN_A_CERTIFICATE/, "the remote side presented no certificate, but one is required"],
+  [/DID_NOT_RETURN_A_CERTIFICATE/, noCertificateText],
   [/UNSUPPORTED_PROTOCOL|PROTOCOL_VERSION/, "no TLS version in common"],
   [/NO_SHARED_CIPHER|HANDSHAKE_FAILURE/, "no cipher suite in common"],
   [/NO_APPLICATION_PROTOCOL/, "the remote side supports neither HTTP/2 nor HTTP/1.1"],

@@ -4,7 +4,8 @@ export type { AllowedNames, NameService } from "./admission.ts";
 export { CertReloader } from "./cert-reloader.ts";
 export { matchesHost, parseSans } from "./certificate-names.ts";
 export type { TlsFiles } from "./credentials.ts";
-export { guardKeys } from "./guard-keys.ts";
+export { acceptPlainOrTls } from "./detect-tls.ts";
+export { TlsDialer } from "./dialer.ts";
 export {
   type CertificateRequest,
   issueCertificate,
@@ -13,6 +14,6 @@ export {
 export { isRevocationListOf, issueRevocationList } from "./issue-revocation-list.ts";
 export { protocolOptions } from "./protocol.ts";
 export { readRevocationList } from "./revocation-list.ts";
-export { SecureAgent, type TunnelTo } from "./secure-agent.ts";
 export { provideSelfSigned, renewSelfSigned } from "./self-signed.ts";
+export { warnAboutSharedKeys } from "./shared-keys.ts";
 export { watchValidity } from "./validity.ts";

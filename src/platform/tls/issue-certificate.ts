@@ -7,7 +7,7 @@
 import { createHash, createPublicKey, type KeyObject, randomBytes, sign, X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { asn1, pki } from "node-forge";
-import { derValueAt, derValuesIn } from "./der.ts";
+import { derValueAt, derValuesIn } from "../x509/index.ts";
 
 /** Parts of a name, the most general first: `[["O", "etcd"], ["CN", "etcd-1"]]`. */
 export type SubjectParts = readonly (readonly ["O" | "OU" | "CN", string])[];

@@ -2,7 +2,7 @@
 // revocation-list.ts for the structure.
 import { type KeyObject, sign, verify, type X509Certificate } from "node:crypto";
 import { pemBlocks } from "../pem/index.ts";
-import { derTag, derValueAt, derValuesIn, encodeDer } from "./der.ts";
+import { derTag, derValueAt, derValuesIn, encodeDer } from "../x509/index.ts";
 import { keyIdentifier } from "./issue-certificate.ts";
 
 interface Ca {

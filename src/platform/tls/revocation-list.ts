@@ -7,11 +7,11 @@
 //                              SEQUENCE OF SEQUENCE { serial INTEGER, revocationDate Time, ... } OPTIONAL, ... }
 
 import { pemBlocks, type TlsFile, TlsFileError } from "../pem/index.ts";
-import { type DerValue, derTag, derTime, derValueAt, derValuesIn } from "./der.ts";
+import { type DerValue, derTag, derTime, derValueAt, derValuesIn } from "../x509/index.ts";
 
 export interface RevocationList {
-  /** As formatted by `formatSerial`. */
-  readonly serials: ReadonlySet<string>;
+  /** In upper-case hexadecimal without leading zeros, each with the encoded names of the issuers that list it. */
+  readonly serials: ReadonlyMap<string, readonly string[]>;
   /** When the issuer planned to publish the next list; the earliest of several lists. */
   readonly nextUpdate: Date | undefined;
 }
@@ -32,7 +32,7 @@ export async function readRevocationList(
   if (blocks.length === 0) {
     throw new TlsFileError(file, "no CRL found (X509 CRL)");
   }
-  const serials = new Set<string>();
+  const serials = new Map<string, readonly string[]>();
   let nextUpdate: Date | undefined;
   try {
     for (const { der } of blocks) {
@@ -40,9 +40,11 @@ export async function readRevocationList(
       if (list.nextUpdate !== undefined && !(nextUpdate !== undefined && nextUpdate < list.nextUpdate)) {
         nextUpdate = list.nextUpdate;
       }
+      const issuers = [list.issuerId];
       let entries = 0;
       for (const entry of derValuesIn(list.revoked)) {
-        serials.add(formatSerial(expected(derValueAt(entry.content, 0), derTag.integer).content));
+        const serial = formatSerial(expected(derValueAt(entry.content, 0), derTag.integer).content);
+        serials.set(serial, serials.get(serial)?.concat(issuers) ?? issuers);
         if (++entries % entriesPerTick === 0) await nextTurn();
       }
     }
@@ -54,17 +56,23 @@ export async function readRevocationList(
   return { serials, nextUpdate };
 }
 
-function parseCrl(der: Buffer): { readonly nextUpdate: Date | undefined; readonly revoked: Buffer } {
+interface ParsedCrl {
+  readonly issuerId: string;
+  readonly nextUpdate: Date | undefined;
+  readonly revoked: Buffer;
+}
+
+function parseCrl(der: Buffer): ParsedCrl {
   const list = expected(derValueAt(der, 0), derTag.sequence);
   const parts = [...derValuesIn(expected(derValueAt(list.content, 0), derTag.sequence).content)];
   if (parts[0]?.tag === derTag.integer) parts.shift();
   const [algorithm, issuer, thisUpdate, ...rest] = parts;
   expected(algorithm, derTag.sequence);
-  expected(issuer, derTag.sequence);
+  const issuerId = expected(issuer, derTag.sequence).content.toString("latin1");
   if (thisUpdate === undefined || !isTime(thisUpdate)) throw new SyntaxError("missing thisUpdate");
   const next = rest[0] !== undefined && isTime(rest[0]) ? rest.shift() : undefined;
   const revoked = rest[0]?.tag === derTag.sequence ? rest[0].content : Buffer.alloc(0);
-  return { nextUpdate: next && derTime(next), revoked };
+  return { issuerId, nextUpdate: next && derTime(next), revoked };
 }
 
 function isTime({ tag }: DerValue): boolean {
@@ -76,12 +84,9 @@ function expected(value: DerValue | undefined, tag: number): DerValue {
   throw new SyntaxError("unexpected ASN.1 structure");
 }
 
-/** A serial number as in X509Certificate, without leading zeros. */
 function formatSerial(content: Buffer): string {
-  return normalSerial(content.toString("hex"));
-}
-
-/** Two serial numbers are equal if and only if these texts are. */
-export function normalSerial(hex: string): string {
-  return hex.toUpperCase().replace(/^0+(?=.)/, "");
+  return content
+    .toString("hex")
+    .toUpperCase()
+    .replace(/^0+(?=.)/, "");
 }

@@ -1,8 +1,9 @@
 import type { X509Certificate } from "node:crypto";
 import type { Clock, Logger, Timer } from "../base/index.ts";
-import type { Identity, TlsFile } from "../pem/index.ts";
+import { hasWeakKey, type Identity, type TlsFile } from "../pem/index.ts";
+import { findParseError, formatSubject } from "../x509/index.ts";
 import type { CertReloader } from "./cert-reloader.ts";
-import { formatSubject, lacksUsage } from "./certificate-names.ts";
+import { lacksUsage } from "./certificate-names.ts";
 import type { TlsFiles } from "./credentials.ts";
 import { expiryWarningDays } from "./limits.ts";
 
@@ -44,6 +45,9 @@ export function watchValidity(
     for (const { file, text } of findUsageErrors(files, reloader, isMember)) {
       logger.error(text, { path: file.path, setting: file.setting });
     }
+    const { identity, clientIdentity } = reloader.current;
+    if (files.cert && identity) logUnfitCertificates(identity, { file: files.cert, logger });
+    if (files.clientCert && clientIdentity) logUnfitCertificates(clientIdentity, { file: files.clientCert, logger });
   };
   const checkDaily = (): void => {
     check();
@@ -95,6 +99,18 @@ function logValidity({ file, what, from, end }: ValidityPeriod, nowMs: number, l
   const times = { end: end.toISOString(), "days-left": daysLeft };
   if (end.getTime() > nowMs) logger.warn(`${what} expires soon`, { ...fields, ...times });
   else logger.error(`${what} has expired and will be rejected`, { ...fields, ...times });
+}
+
+function logUnfitCertificates(
+  { chain }: Identity,
+  { file, logger }: { readonly file: TlsFile; readonly logger: Logger },
+): void {
+  for (const certificate of chain) {
+    const what = `the certificate (${formatSubject(certificate.subject)})`;
+    const error = findParseError(certificate);
+    if (error !== undefined) logger.error(`${what} is malformed and will be rejected`, { ...file, error });
+    else if (hasWeakKey(certificate)) logger.warn(`${what} has an RSA key of less than 2048 bits`, { ...file });
+  }
 }
 
 function findUsageErrors(

@@ -1,12 +1,13 @@
 import type { TLSSocket } from "node:tls";
-import { chainSerials, checkRevoked } from "./admission.ts";
+import type { VerifiedPeer } from "../x509/index.ts";
 import type { CertReloader } from "./cert-reloader.ts";
+import { checkRevoked, listSerials, type PeerSerials } from "./revocation.ts";
 
 /** Connections authenticated by a certificate: they are closed when it is revoked. */
 export class VerifiedConnections {
   readonly #reloader: CertReloader;
-  /** With the serial numbers; only kept while there is a CRL. */
-  readonly #open = new Map<TLSSocket, readonly string[]>();
+  /** Only kept while there is a CRL. */
+  readonly #open = new Map<TLSSocket, PeerSerials>();
 
   constructor(reloader: CertReloader, onRevoked: (socket: TLSSocket, reason: string) => void = () => {}) {
     this.#reloader = reloader;
@@ -20,10 +21,13 @@ export class VerifiedConnections {
     });
   }
 
-  add(socket: TLSSocket): void {
-    const certificate = this.#reloader.current.revoked && socket.getPeerX509Certificate();
-    if (certificate === undefined) return;
-    this.#open.set(socket, chainSerials(certificate));
+  /** @returns why the peer is rejected, if it is revoked already */
+  add(socket: TLSSocket, peer: VerifiedPeer): string | undefined {
+    const { revoked, trust } = this.#reloader.current;
+    if (revoked === undefined) return undefined;
+    const serials = listSerials(peer, trust);
+    this.#open.set(socket, serials);
     socket.on("close", () => this.#open.delete(socket));
+    return checkRevoked(serials, revoked);
   }
 }

@@ -4,12 +4,12 @@ import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { Metrics } from "../../platform/host/index.ts";
 import {
   CertReloader,
-  guardKeys,
   protocolOptions,
   provideSelfSigned,
   renewSelfSigned,
   TlsAcceptor,
   type TlsFiles,
+  warnAboutSharedKeys,
   watchValidity,
 } from "../../platform/tls/index.ts";
 import type { ListenerTlsSettings } from "./settings.ts";
@@ -33,7 +33,7 @@ export async function openListenerTls(
 ): Promise<ListenerTls | undefined> {
   const files = await resolveTlsFiles(settings, { host, clock, logger });
   if (files === undefined) return undefined;
-  await guardKeys(files, logger);
+  await warnAboutSharedKeys(files, logger);
   const asksForCertificate = files.caBundle !== undefined;
   const reloader = await CertReloader.open({
     side: "client",
@@ -58,7 +58,6 @@ export async function openListenerTls(
     clock,
     logger,
     allowed: { commonNames: [], hostnames: [] },
-    caBundle: `${settings.caBundleFile} (--trusted-ca-file)`,
     protocols: ["h2", "http/1.1"],
   });
   return { acceptor, reload: () => reloader.reload() };

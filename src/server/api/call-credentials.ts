@@ -13,7 +13,7 @@ export function tokenIn(metadata: Caller["metadata"]): string | undefined {
 
 /** As in Go, the last of several CNs is used. */
 export function commonNameOf(peer: Caller["peer"]): string | undefined {
-  return [peer.certificate()?.subject?.CN].flat().at(-1);
+  return peer.commonNames[0];
 }
 
 export function extractCredentials({ metadata, peer }: Call): CallCredentials {

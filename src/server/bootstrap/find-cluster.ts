@@ -6,7 +6,6 @@ import {
   parseInitialCluster,
   type Resolved,
   type Settings,
-  unsupported,
 } from "../../platform/config/index.ts";
 import { initialMembers, type Sha1 } from "../../store/membership/index.ts";
 import { BootstrapError, describeError } from "./bootstrap-error.ts";
@@ -37,10 +36,6 @@ export interface FoundCluster {
  */
 export async function findCluster(resolved: Resolved, deps: BootstrapDeps): Promise<FoundCluster> {
   const { settings } = resolved;
-  if (settings.discovery !== "" || settings.discoveryEndpoints.length > 0) {
-    const missing = unsupported(resolved, "discovery")[0];
-    if (missing !== undefined) throw missing;
-  }
   const discovery = await openDiscovery(settings);
   try {
     const initialCluster = await listedCluster(settings, deps, discovery !== undefined);

@@ -31,7 +31,7 @@ export async function openDiscovery(settings: Settings): Promise<DiscoveryServic
   }
   if (settings.discovery === "") return undefined;
   const { openUrlDiscovery } = await import("./url-discovery.ts");
-  return openUrlDiscovery(settings.discovery);
+  return openUrlDiscovery(settings.discovery, settings.discoveryProxy);
 }
 
 /** The user name may include the password, after a colon. */

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import { TransientDiscoveryError } from "./discover-cluster.ts";
 import { openUrlDiscovery } from "./url-discovery.ts";
@@ -97,4 +98,20 @@ test("an invalid URL is named", () => {
   for (const url of ["tok", "ftp://a/tok"]) {
     assert.throws(() => openUrlDiscovery(url), new RegExp(`${url} is not a discovery URL`));
   }
+});
+
+test("requests go through --discovery-proxy and follow redirects, with credentials only for the first host", async (t) => {
+  const seen: string[] = [];
+  const proxy = createServer(({ url, headers }, response) => {
+    seen.push(`${url} ${headers.authorization}`);
+    if (url!.includes("first.test")) response.writeHead(307, { location: "http://second.test/size" }).end();
+    else response.end(JSON.stringify({ node: { value: "3" } }));
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  t.after(() => proxy.close());
+  const service = openUrlDiscovery("http://u:p@first.test/tok", `127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+  t.after(() => service.close());
+  assert.equal(await service.size(), "3");
+  assert.deepEqual(seen, ["http://first.test/tok/_config/size Basic dTpw", "http://second.test/size undefined"]);
+  assert.throws(() => openUrlDiscovery("http://first.test/tok", "ftp://x"), /ftp:\/\/x \(--discovery-proxy\)/);
 });

@@ -5,7 +5,10 @@
 //
 // Responses are {"node":{"key","value","createdIndex","nodes":[..]}} or {"errorCode","message"}; header X-Etcd-Index
 // has the service's position.
+import { once } from "node:events";
+import { type Agent, type IncomingMessage, request } from "node:http";
 import { redactCredentials } from "../../platform/base/index.ts";
+import { createServiceAgent, parseHttpProxy } from "../../platform/dial/index.ts";
 import { BootstrapError, describeError } from "./bootstrap-error.ts";
 import {
   type DiscoveryService,
@@ -18,6 +21,8 @@ import {
 const responseTimeoutMs = 30_000;
 /** Far more than the members of a cluster need. */
 const responseBytesMax = 1024 * 1024;
+/** As in Go's HTTP client. */
+const redirectsMax = 10;
 const keyNotFound = 100;
 const nodeExists = 105;
 
@@ -28,15 +33,22 @@ interface DiscoveryResponse {
   readonly body: Json;
 }
 
-/** @throws {BootstrapError} for anything but an http URL */
-export function openUrlDiscovery(url: string): DiscoveryService {
+/**
+ * @param proxy - `--discovery-proxy`. As in etcd, the environment's HTTP proxy is not used.
+ * @throws {BootstrapError} for anything but http URLs
+ */
+export function openUrlDiscovery(url: string, proxy = ""): DiscoveryService {
   const parsed = URL.parse(url);
   if (parsed === null || (parsed.protocol !== "http:" && parsed.protocol !== "https:")) {
     throw new BootstrapError(
       `Cannot discover the cluster: ${redactCredentials(url)} is not a discovery URL; expected http://host/token`,
     );
   }
-  return new UrlDiscovery(url, parsed);
+  try {
+    return new UrlDiscovery(url, proxy === "" ? undefined : parseHttpProxy(proxy, "--discovery-proxy"));
+  } catch (cause) {
+    throw new BootstrapError(describeError(cause));
+  }
 }
 
 class UrlDiscovery implements DiscoveryService {
@@ -46,15 +58,20 @@ class UrlDiscovery implements DiscoveryService {
   readonly #base: string;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #closing = new AbortController();
+  readonly #proxy: URL | undefined;
+  /** By protocol, as a redirect may change it. */
+  readonly #agents = new Map<string, Agent>();
 
-  constructor(url: string, parsed: URL) {
+  constructor(url: string, proxy: URL | undefined) {
+    const parsed = new URL(url);
+    this.#proxy = proxy;
     this.name = redactCredentials(url);
     this.token = url;
     const { username, password } = parsed;
     const hasUser = username !== "" || password !== "";
     const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
     this.#headers = hasUser ? { Authorization: `Basic ${Buffer.from(credentials).toString("base64")}` } : {};
-    // `fetch` rejects URLs with credentials.
+    // Errors name this URL.
     this.#base = (hasUser ? urlWithoutUser(parsed) : url).replace(/\/+$/, "");
   }
 
@@ -73,7 +90,7 @@ class UrlDiscovery implements DiscoveryService {
 
   async register(id: string, value: string): Promise<void> {
     const form = new URLSearchParams({ value });
-    const { body } = await this.#request(`/${id}?prevExist=false`, { method: "PUT", body: form });
+    const { body } = await this.#request(`/${id}?prevExist=false`, { form });
     if (body.errorCode === undefined) return;
     const reason = body.errorCode === nodeExists ? "discovery: found duplicate id" : stringOrEmpty(body.message);
     throw new BootstrapError(`Cannot discover the cluster: ${reason}: ${this.#base}/${id}`);
@@ -85,26 +102,56 @@ class UrlDiscovery implements DiscoveryService {
 
   close(): void {
     this.#closing.abort();
+    for (const agent of this.#agents.values()) agent.destroy();
   }
 
   async #request(
     path: string,
-    options: { method?: "PUT"; body?: URLSearchParams; isPoll?: true } = {},
+    { form, isPoll }: { form?: URLSearchParams; isPoll?: true } = {},
   ): Promise<DiscoveryResponse> {
-    const { isPoll, ...request } = options;
     const timeout = isPoll === true ? [] : [AbortSignal.timeout(responseTimeoutMs)];
     const signal = AbortSignal.any([this.#closing.signal, ...timeout]);
     const url = `${this.#base}${path}`;
     try {
-      const response = await fetch(url, { ...request, signal, headers: this.#headers });
-      if (response.status >= 500) throw new Error(`the response has status ${response.status}`);
+      const response = await this.#send(new URL(url), { form, signal });
+      if (response.statusCode! >= 500) {
+        response.destroy();
+        throw new Error(`the response has status ${response.statusCode}`);
+      }
       const body = await readJson(response);
       if (typeof body !== "object" || body === null) throw new Error("the response is not a JSON object");
-      return { body: { ...body }, position: Number(response.headers.get("X-Etcd-Index") ?? 0) };
+      return { body: { ...body }, position: Number(response.headers["x-etcd-index"] ?? 0) };
     } catch (error) {
       const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
       throw new TransientDiscoveryError(`${url}: ${describeError(cause)}`, { cause: error });
     }
+  }
+
+  /** A PUT if there is a form. Follows redirects; the credentials go only to the first origin. */
+  async #send(
+    first: URL,
+    { form, signal }: { readonly form: URLSearchParams | undefined; readonly signal: AbortSignal },
+  ): Promise<IncomingMessage> {
+    for (let url = first, redirects = 0; redirects <= redirectsMax; redirects++) {
+      const agent = this.#agents.get(url.protocol) ?? createServiceAgent(url, { proxy: this.#proxy });
+      this.#agents.set(url.protocol, agent);
+      const headers = {
+        ...(url.origin === first.origin && this.#headers),
+        ...(form && { "content-type": "application/x-www-form-urlencoded" }),
+      };
+      const outgoing = request(url, { method: form ? "PUT" : "GET", agent, headers, signal });
+      // Later errors also end the response.
+      outgoing.on("error", () => undefined).end(form?.toString());
+      const [response] = (await once(outgoing, "response")) as [IncomingMessage];
+      const {
+        statusCode = 0,
+        headers: { location },
+      } = response;
+      if (statusCode < 300 || statusCode >= 400 || location === undefined) return response;
+      response.destroy();
+      url = new URL(location, url);
+    }
+    throw new Error(`more than ${redirectsMax} redirects`);
   }
 }
 
@@ -116,10 +163,10 @@ function urlWithoutUser({ href }: URL): string {
 }
 
 /** @throws {Error} if it is too long, or not JSON */
-async function readJson({ body }: Response): Promise<unknown> {
+async function readJson(response: IncomingMessage): Promise<unknown> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
-  for await (const chunk of body ?? []) {
+  for await (const chunk of response as AsyncIterable<Buffer>) {
     bytes += chunk.length;
     if (bytes > responseBytesMax) {
       throw new Error(`the response exceeds ${responseBytesMax} bytes`);

@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import type { Finding } from "../../platform/base/index.ts";
 import { type EtcdUrl, plainListeners, type Settings, type TcpUrl, type UnixUrl } from "../../platform/config/index.ts";
 import { type Account, findAccessError, ListenError, type Listener, openListener } from "../../platform/host/index.ts";
+import { groupByAddress } from "../service/index.ts";
 import { finding } from "./catalog.ts";
 
 interface Environment {
@@ -25,7 +26,7 @@ export async function examineListeners(settings: Settings, environment: Environm
       ["--listen-client-http-urls", settings.listenClientHttpUrls],
       ["--listen-metrics-urls", settings.listenMetricsUrls],
     ] as const
-  ).flatMap(([about, urls]) => urls.map((url) => ({ about, url })));
+  ).flatMap(([about, urls]) => groupByAddress(urls).map(([url]) => ({ about, url })));
   const bound: Listener[] = [];
   try {
     const findings: Finding[] = [];

@@ -82,7 +82,6 @@ async function readOne(file: TlsFile, { account }: Environment, findings: Findin
   return undefined;
 }
 
-/** At a start, `guard-keys.ts` corrects the mode if it can. */
 async function examineKeyMode({ path, setting }: TlsFile): Promise<Finding[]> {
   const { mode } = await stat(path);
   if ((mode & 0o007) === 0) return [];

@@ -13,7 +13,7 @@ import { ownUser } from "./own-user.ts";
 function becomeIn(directory: string): string {
   const script = `
     import { becomeOwnUser } from ${JSON.stringify(new URL("own-user.ts", import.meta.url))};
-    const paths = { directories: [${JSON.stringify(directory)}], files: [], async check() {} };
+    const paths = { directories: [${JSON.stringify(directory)}], files: [] };
     console.log(await becomeOwnUser(paths).then(() => process.getuid(), (error) => error.message));
   `;
   const args = ["--input-type=module", "--eval", script];

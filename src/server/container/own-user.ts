@@ -22,8 +22,6 @@ interface NeededPaths {
   readonly directories: readonly string[];
   /** Files that are only read. */
   readonly files: readonly string[];
-  /** Runs with the user's permissions. Throws if the server could not start with them. */
-  check(): Promise<void>;
 }
 
 /**
@@ -31,7 +29,7 @@ interface NeededPaths {
  * @returns why this process stays root, if it does
  * @throws {UntrustedLinkError} if the user has left a link there that root must not follow
  */
-export async function becomeOwnUser({ directories, files, check }: NeededPaths): Promise<string | undefined> {
+export async function becomeOwnUser({ directories, files }: NeededPaths): Promise<string | undefined> {
   const { uid, gid } = ownUser;
   // Keep the supplementary groups that a platform adds for its volumes.
   const gids = [gid, ...process.getgroups!().filter((group) => group !== 0)];
@@ -40,7 +38,6 @@ export async function becomeOwnUser({ directories, files, check }: NeededPaths):
   try {
     await actAs(account, async () => {
       for (const file of files) await (await open(file, "r")).close();
-      await check();
     });
     for (const directory of directories) await takeOwnership(directory, account);
     becomeAccount(account);

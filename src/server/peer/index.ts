@@ -1,4 +1,4 @@
-export { type PeerDialer, peerDialer, type SecureAgentMaker } from "./http/client.ts";
+export { type PeerDialer, type PeerRoutes, peerDialer } from "./http/client.ts";
 export type * from "./port.ts";
 export type { PeerMetrics } from "./port.ts";
 export { fetchMembers, fetchVersion } from "./queries/queries.ts";

@@ -4,7 +4,7 @@ import { type Clock, formatHexId, type LogFields, type Logger, type MonotonicMs 
 import { type Message, MessageType, noMember, type ReceivedMessage } from "../../raft/index.ts";
 import { logInternalErrors, type OnInternalError } from "../../wire/http2/index.ts";
 import { EntryFrames } from "./codec/msgapp.ts";
-import { type PeerDialer, peerDialer, type SecureAgentMaker, UrlPicker } from "./http/client.ts";
+import { type PeerDialer, type PeerRoutes, peerDialer, UrlPicker } from "./http/client.ts";
 import type { PeerIdentity } from "./http/identity.ts";
 import {
   HttpServer,
@@ -54,7 +54,7 @@ interface TransportDeps {
   /** @default over its own pools */
   readonly dial?: PeerDialer;
   /** For members at https URLs, with the default dialer. */
-  readonly makeSecureAgent?: SecureAgentMaker;
+  readonly routes?: PeerRoutes;
   /** Where a member is, if its machine has moved since the cluster recorded its URLs. */
   readonly movedUrls?: ((id: bigint, recorded: readonly string[]) => readonly string[]) | undefined;
 }
@@ -92,7 +92,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
   constructor(own: PeerIdentity, handler: PeerHandler, deps: TransportDeps) {
     const { clock, logger, metrics = noPeerMetrics } = deps;
     const logLimiter = new PeerLogLimiter({ clock, logger });
-    const dialer = deps.dial === undefined ? peerDialer(deps.makeSecureAgent) : { dial: deps.dial, close() {} };
+    const dialer = deps.dial === undefined ? peerDialer(deps.routes) : { dial: deps.dial, close() {} };
     const { dial } = dialer;
     this.#own = own;
     this.#handler = handler;

@@ -9,23 +9,23 @@ import type { EtcdMetrics } from "../../platform/host/index.ts";
 import {
   type AllowedNames,
   CertReloader,
-  guardKeys,
   type NameService,
   protocolOptions,
   provideSelfSigned,
   renewSelfSigned,
-  SecureAgent,
   TlsAcceptor,
+  TlsDialer,
   type TlsFiles,
+  warnAboutSharedKeys,
   watchValidity,
 } from "../../platform/tls/index.ts";
-import type { SecureAgentMaker } from "../peer/index.ts";
+import type { PeerRoutes } from "../peer/index.ts";
 
 export interface MemberTls {
   /** For client and metrics listeners; undefined if none of them uses TLS. */
   readonly clients: TlsAcceptor | undefined;
   readonly peers: TlsAcceptor | undefined;
-  readonly makePeerAgent: SecureAgentMaker;
+  readonly peerRoutes: PeerRoutes;
   /** Reads all files now, changed or not. */
   reload(): Promise<void>;
   stop(): void;
@@ -47,8 +47,6 @@ export interface Side {
   readonly isSelfSigned: boolean;
   readonly requiresClientCert: boolean;
   readonly allowed: AllowedNames;
-  /** Where the trusted CAs are, for messages. */
-  readonly caBundle: string;
   readonly timers: readonly Timer[];
 }
 
@@ -62,18 +60,18 @@ export async function openMemberTls(resolved: Resolved, deps: TlsDeps): Promise<
   // Members found by DNS discovery may have a certificate for the domain.
   const isForDomain = settings.discoverySrv !== "" && settings.peerTrustedCaFile === "";
   const sides = clients === undefined ? [peers] : [clients, peers];
+  const peerDialer = new TlsDialer({
+    ...peers,
+    isUnverified: peers.isSelfSigned,
+    ...(isForDomain && { serverName: settings.discoverySrv }),
+    clock,
+  });
   return {
     clients: clients && new TlsAcceptor({ ...clients, protocols: ["h2", "http/1.1"], clock, logger }),
     peers: listenersOf(settings).peer.some(isTls)
       ? new TlsAcceptor({ ...peers, ...names, protocols: ["http/1.1"], clock, logger })
       : undefined,
-    makePeerAgent: (options) =>
-      new SecureAgent(options, {
-        ...peers,
-        isUnverified: peers.isSelfSigned,
-        ...(isForDomain && { serverName: settings.discoverySrv }),
-        clock,
-      }),
+    peerRoutes: { tls: peerDialer, env: process.env },
     async reload() {
       await Promise.all(sides.map(({ reloader }) => reloader.reload()));
     },
@@ -143,7 +141,7 @@ export async function openSide(side: Side["side"], { settings, provenance }: Res
     const own = { cert: { setting, path: cert }, key: { setting, path: key } };
     files = side === "client" ? { ...given, ...own } : own;
   }
-  await guardKeys(files, logger);
+  await warnAboutSharedKeys(files, logger);
   const requiresClientCert = files.caBundle !== undefined || (settings[clientCertAuthSettings[side]] && !isSelfSigned);
   const reloader = await CertReloader.open({
     side,
@@ -158,22 +156,11 @@ export async function openSide(side: Side["side"], { settings, provenance }: Res
     logger,
     readFile,
   });
-  reloader.onChange(() => {
-    guardKeys(files, logger).catch((error: Error) => logger.error(error.message, { side }));
-  });
+  reloader.onChange(() => void warnAboutSharedKeys(files, logger));
   const report = (setting: string, endSeconds: number) =>
     metrics.etcd_server_certificate_expiry_timestamp_seconds.labels(setting).set(endSeconds);
   timers.push(watchValidity(files, reloader, { isMember: side === "peer", clock, logger, report }));
-  const { caBundle } = files;
-  return {
-    side,
-    reloader,
-    isSelfSigned,
-    requiresClientCert,
-    timers,
-    allowed: allowedIn(settings, side),
-    caBundle: caBundle === undefined ? "this machine's trust store" : `${caBundle.path} (${caBundle.setting})`,
-  };
+  return { side, reloader, isSelfSigned, requiresClientCert, timers, allowed: allowedIn(settings, side) };
 }
 
 const clientCertAuthSettings = { client: "clientCertAuth", peer: "peerClientCertAuth" } as const;

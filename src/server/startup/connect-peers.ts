@@ -36,11 +36,11 @@ export function connectPeers(
         logger,
         metrics: peerMetrics(metrics.etcd, own.memberId.toString(16)),
         onInternalError: internalErrorReporter({ clock, logger, metrics: metrics.etcd }),
-        makeSecureAgent: tls.makePeerAgent,
+        routes: tls.peerRoutes,
         movedUrls: moved && ((id, recorded) => moved.urlsOf(id, recorded)),
       },
     );
-    listeners.servePeers((socket) => transport.accept(socket), { logger, tls });
+    listeners.servePeers((socket) => transport.accept(socket), { logger, tls, clock });
     return transport;
   };
 }

@@ -7,14 +7,14 @@ import type { TlsOptions } from "../../client/light/index.ts";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import { etcdVersion } from "../../platform/config/index.ts";
 import type { MemberIdentity, MemberPlace } from "../core/index.ts";
-import { fetchPeerStore, peerDialer, type SecureAgentMaker } from "../peer/index.ts";
+import { fetchPeerStore, type PeerRoutes, peerDialer } from "../peer/index.ts";
 
 export interface StoreSources {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ownPeerUrls: readonly string[];
   /** For peer URLs. */
-  readonly makeSecureAgent: SecureAgentMaker | undefined;
+  readonly routes: PeerRoutes | undefined;
   /** For client URLs. */
   readonly tls: TlsOptions | undefined;
 }
@@ -28,7 +28,7 @@ export async function* fetchStore(
   { peerUrls, clientUrls }: MemberPlace,
   sources: StoreSources,
 ): AsyncGenerator<Buffer> {
-  const dialer = peerDialer(sources.makeSecureAgent);
+  const dialer = peerDialer(sources.routes);
   try {
     const body = await fromPeerUrls(peerUrls, {
       own: { ...own, peerUrls: () => sources.ownPeerUrls, serverVersion: etcdVersion },

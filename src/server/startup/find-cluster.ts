@@ -3,16 +3,17 @@ import { createHash } from "node:crypto";
 import { lookup, Resolver } from "node:dns/promises";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { RunResolution } from "../../platform/config/index.ts";
+import { lookupSrv } from "../../platform/dial/index.ts";
 import { decodeMembers } from "../../store/membership/index.ts";
 import { type BootstrapQueries, type FoundCluster, findCluster } from "../bootstrap/index.ts";
-import { fetchMembers, fetchVersion, peerDialer, type SecureAgentMaker } from "../peer/index.ts";
+import { fetchMembers, fetchVersion, type PeerRoutes, peerDialer } from "../peer/index.ts";
 import { readPeersFile } from "./peers-file.ts";
 
 interface Network {
   readonly clock: Clock;
   readonly logger: Logger;
   /** For members at https URLs. */
-  readonly makeSecureAgent?: SecureAgentMaker;
+  readonly routes?: PeerRoutes;
   /** Queries SRV records. @default the DNS servers of this machine */
   readonly resolver?: Resolver;
 }
@@ -22,9 +23,9 @@ interface Network {
  */
 export async function findClusterFor(
   resolution: RunResolution,
-  { clock, logger, makeSecureAgent, resolver = new Resolver() }: Network,
+  { clock, logger, routes, resolver = new Resolver() }: Network,
 ): Promise<FoundCluster> {
-  const dialer = peerDialer(makeSecureAgent);
+  const dialer = peerDialer(routes);
   // The clock's timers do not keep the process alive, and between two attempts there is only a timer.
   const alive = setInterval(() => {}, 60_000);
   try {
@@ -34,7 +35,7 @@ export async function findClusterFor(
       knownPeerUrls: await readPeersFile(resolution.settings.dataDir),
       peers: peerQueries({ clock, dial: dialer.dial }),
       lookupHost: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
-      lookupSrv: (name) => resolver.resolveSrv(name),
+      lookupSrv: (name) => lookupSrv(name, resolver),
       sha1: (bytes) => createHash("sha1").update(bytes).digest(),
     });
   } finally {

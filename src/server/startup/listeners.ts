@@ -2,14 +2,13 @@ import type { Socket } from "node:net";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import { type EtcdUrl, etcdVersion, type Settings } from "../../platform/config/index.ts";
 import { internalErrorReporter, type Listener, type Metrics, openListener } from "../../platform/host/index.ts";
-import type { TlsAcceptor } from "../../platform/tls/index.ts";
 import { type HttpHandler, http1Server, profileEndpoints } from "../../wire/http/index.ts";
 import type { Profiler } from "../../wire/pprof/index.ts";
 import { clientEndpoints, type EndpointSource, metricsEndpoints, v2Endpoints } from "../api/http/index.ts";
 import { type AuditOutput, createClientServer, UserLimits } from "../api/index.ts";
 import { grpcOverheadBytes, type Member } from "../core/index.ts";
 import type { WatchedLimits } from "../limits-file/index.ts";
-import { isTls, type MemberTls } from "../service/index.ts";
+import { type Accept, acceptAt, groupByAddress, isTls, type ListenAddress, type MemberTls } from "../service/index.ts";
 import type { Tracing } from "../tracing/index.ts";
 import { debugVars } from "./debug-vars.ts";
 
@@ -31,52 +30,46 @@ interface ListenersDeps {
   readonly console: ((gateway: HttpHandler) => HttpHandler) | undefined;
 }
 
-type Accept = (socket: Socket) => void;
+type Serving = Parameters<typeof acceptAt>[2];
 
 /** Accepts the connections of one kind of listener. Until the member serves them, they wait unread. */
 class PendingListener {
   readonly setting: string;
-  #waiting: (readonly [Socket, isTls: boolean])[] = [];
-  #accept: { readonly plain: Accept; readonly secure: Accept } | undefined;
+  #waiting: (readonly [ListenAddress, Socket])[] = [];
+  #serving: Serving | undefined;
 
   constructor(setting: string) {
     this.setting = setting;
   }
 
-  readonly acceptPlain = (socket: Socket): void => {
-    if (this.#accept !== undefined) this.#accept.plain(socket);
-    else this.#wait(socket, false);
-  };
-
-  readonly acceptSecure = (socket: Socket): void => {
-    if (this.#accept !== undefined) this.#accept.secure(socket);
-    else this.#wait(socket, true);
-  };
-
-  /** @param tls - Terminates TLS on listeners that use it. */
-  open(accept: Accept, tls: TlsAcceptor | undefined): void {
-    const secure = (socket: Socket): void => tls?.accept(socket, accept);
-    this.#accept = { plain: accept, secure };
-    for (const [socket, isTls] of this.#waiting) (isTls ? secure : accept)(socket);
-    this.#waiting = [];
+  accept(address: ListenAddress, socket: Socket): void {
+    if (this.#serving !== undefined) acceptAt(address, socket, this.#serving);
+    else if (this.#waiting.length < waitingSocketsMax) this.#waiting.push([address, socket]);
+    else socket.destroy();
   }
 
-  #wait(socket: Socket, isTls: boolean): void {
-    if (this.#waiting.length < waitingSocketsMax) this.#waiting.push([socket, isTls]);
-    else socket.destroy();
+  open(serving: Serving): void {
+    this.#serving = serving;
+    for (const [address, socket] of this.#waiting) acceptAt(address, socket, serving);
+    this.#waiting = [];
   }
 }
 
 /** Connections that may wait while the member is loading; further ones are closed. */
 const waitingSocketsMax = 10_000;
 
+interface Bound {
+  readonly listener: Listener;
+  readonly address: ListenAddress;
+}
+
 /**
  * All listeners of a member. They are bound first, so that an address in use aborts startup before anything is
  * changed; connections wait until the member serves.
  */
 export class Listeners {
-  readonly #listeners: Listener[] = [];
-  readonly #peerListeners: Listener[] = [];
+  readonly #listeners: Bound[] = [];
+  readonly #peerListeners: Bound[] = [];
   readonly #peers = new PendingListener("--listen-peer-urls");
   readonly #clients = new PendingListener("--listen-client-urls");
   readonly #metrics = new PendingListener("--listen-metrics-urls");
@@ -85,31 +78,31 @@ export class Listeners {
   /** @throws {ListenError} naming the setting and the address */
   static async bind(settings: Settings): Promise<Listeners> {
     const bound = new Listeners();
-    const wanted: readonly { url: EtcdUrl; pending: PendingListener; setting?: string }[] = [
-      ...settings.listenPeerUrls.map((url) => ({ url, pending: bound.#peers })),
-      ...settings.listenClientUrls.map((url) => ({ url, pending: bound.#clients })),
-      ...settings.listenClientHttpUrls.map((url) => {
-        return { url, pending: bound.#clients, setting: "--listen-client-http-urls" };
-      }),
-      ...settings.listenMetricsUrls.map((url) => ({ url, pending: bound.#metrics })),
+    const wanted: readonly { urls: readonly EtcdUrl[]; pending: PendingListener; setting?: string }[] = [
+      { urls: settings.listenPeerUrls, pending: bound.#peers },
+      { urls: settings.listenClientUrls, pending: bound.#clients },
+      { urls: settings.listenClientHttpUrls, pending: bound.#clients, setting: "--listen-client-http-urls" },
+      { urls: settings.listenMetricsUrls, pending: bound.#metrics },
     ];
     const reusePort = settings.socketReusePort;
-    for (const { url, pending, setting = pending.setting } of wanted) {
-      const onConnection = isTls(url) ? pending.acceptSecure : pending.acceptPlain;
-      const listeners = pending === bound.#peers ? bound.#peerListeners : bound.#listeners;
-      listeners.push(await openListener(url.href, { setting, onConnection, reusePort }));
+    for (const { urls, pending, setting = pending.setting } of wanted) {
+      for (const address of groupByAddress(urls)) {
+        const onConnection = (socket: Socket) => pending.accept(address, socket);
+        const listener = await openListener(address[0].href, { setting, onConnection, reusePort });
+        (pending === bound.#peers ? bound.#peerListeners : bound.#listeners).push({ listener, address });
+      }
     }
     return bound;
   }
 
   /** Serves other members long before clients, as nothing starts without them. */
-  servePeers(accept: Accept, { logger, tls }: Pick<ListenersDeps, "logger" | "tls">): void {
-    this.#peers.open(accept, tls.peers);
-    for (const { url } of this.#peerListeners) logger.info("serving peer traffic", { address: url });
+  servePeers(accept: Accept, { logger, tls, clock }: Pick<ListenersDeps, "logger" | "tls" | "clock">): void {
+    this.#peers.open({ accept, tls: tls.peers, clock });
+    for (const { listener } of this.#peerListeners) logger.info("serving peer traffic", { address: listener.url });
   }
 
   serve(settings: Settings, deps: ListenersDeps): void {
-    const { logger, tls, profiler } = deps;
+    const { logger, tls, profiler, clock } = deps;
     const source = endpointSource(deps);
     const areCertificatesUsers = settings.clientCertAuth;
     const rules = { corsOrigins: settings.cors, hosts: settings.hostWhitelist };
@@ -144,29 +137,31 @@ export class Listeners {
       },
     });
     const metrics = http1Server(metricsEndpoints(source), logger, { onInternalError });
-    this.#clients.open((socket) => clients.accept(socket), tls.clients);
-    this.#metrics.open((socket) => void metrics.emit("connection", socket), tls.clients);
+    this.#clients.open({ accept: (socket) => clients.accept(socket), tls: tls.clients, clock });
+    this.#metrics.open({ accept: (socket) => void metrics.emit("connection", socket), tls: tls.clients, clock });
     this.#close = async (graceMs) => {
       await clients.stop(graceMs);
       metrics.closeAllConnections();
     };
-    for (const { url, target } of this.#listeners) {
-      const message = isTls(target)
-        ? "serving client traffic securely"
-        : "serving client traffic insecurely; this is strongly discouraged!";
-      logger.info(message, { traffic: "grpc+http", address: url });
+    for (const { listener, address } of this.#listeners) {
+      for (const scheme of new Set(address.map((url) => url.scheme))) {
+        const message = isTls({ scheme })
+          ? "serving client traffic securely"
+          : "serving client traffic insecurely; this is strongly discouraged!";
+        logger.info(message, { traffic: "grpc+http", address: listener.url.replace(/^\w+/, scheme) });
+      }
     }
   }
 
   /** Accepts no new clients; running calls get `graceMs` to finish. Other members are still served. */
   async close(graceMs: number): Promise<void> {
-    await Promise.all(this.#listeners.map((listener) => listener.close()));
+    await Promise.all(this.#listeners.map(({ listener }) => listener.close()));
     await this.#close(graceMs);
   }
 
   /** To be called once the member has stopped. */
   async closePeers(): Promise<void> {
-    await Promise.all(this.#peerListeners.map((listener) => listener.close()));
+    await Promise.all(this.#peerListeners.map(({ listener }) => listener.close()));
   }
 }
 

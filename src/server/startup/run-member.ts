@@ -121,8 +121,8 @@ async function serve(
       logger.error("cannot reload the TLS files", { error: String(error) });
     });
   });
-  const makeSecureAgent = tls.makePeerAgent;
-  const found = isNew ? await findClusterFor(resolution, { clock, logger, makeSecureAgent }) : undefined;
+  const routes = tls.peerRoutes;
+  const found = isNew ? await findClusterFor(resolution, { clock, logger, routes }) : undefined;
   const listeners = await Listeners.bind(settings);
   const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
   const moved = isNew ? undefined : await MovedMembers.read(settings.dataDir);
@@ -276,7 +276,7 @@ async function openMember(
     moved: deps.moved,
     sources: {
       ownPeerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href),
-      makeSecureAgent: deps.tls.makePeerAgent,
+      routes: deps.tls.peerRoutes,
       tls: tlsAsClient(settings),
     },
   });

@@ -190,7 +190,7 @@ test("a local call's large response is rejected before it is built, until earlie
     logger,
     unreadResponseBytesMax: 2 * length,
   });
-  const peer = { remoteAddress: "a", localAddress: "b", isEncrypted: false, certificate: () => undefined };
+  const peer = { remoteAddress: "a", localAddress: "b", isEncrypted: false, commonNames: [] };
   const begin = (path: string) => {
     const call = calls.begin(path, { metadata: new Metadata([]), timeoutMs: undefined, peer })!;
     void call.send(Buffer.from("x"), { isLast: true });

@@ -20,7 +20,7 @@ const peer = {
   remoteAddress: "127.0.0.1:1",
   localAddress: "127.0.0.1:2",
   isEncrypted: false,
-  certificate: () => undefined,
+  commonNames: [],
 };
 
 function setUp() {

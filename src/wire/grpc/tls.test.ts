@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import { generateKeyPairSync } from "node:crypto";
+import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import { createServer } from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import forge from "node-forge";
 import { RealClock } from "../../platform/host/index.ts";
+import { markVerified, TrustStore, takePresented, verifyPeer } from "../../platform/x509/index.ts";
 import { createGrpcServer, unary } from "./index.ts";
 import { rawMethod } from "./testing/raw-methods.ts";
 
@@ -41,13 +42,17 @@ test("calls work over TLS, and the handler sees the client's certificate", async
   const server = createGrpcServer({ clock: new RealClock(), logger: silent }).addService([
     unary(rawMethod("/t.T/Echo"), (request, call) => {
       assert.equal(call.peer.isEncrypted, true);
-      names.push(String(call.peer.certificate()?.subject.CN));
+      names.push(String(call.peer.commonNames[0]));
       return request;
     }),
   ]);
   const listener = createServer(
     { ...own, ca: theirs.cert, requestCert: true, rejectUnauthorized: true, ALPNProtocols: ["h2"] },
-    (socket) => server.accept(socket),
+    (socket) => {
+      const trust = TrustStore.of([new X509Certificate(theirs.cert)], "ca.pem");
+      markVerified(socket, verifyPeer(takePresented(socket), { trust, usage: "clientAuth", nowMs: Date.now() }));
+      server.accept(socket);
+    },
   );
   await new Promise<void>((resolve) => listener.listen(0, "127.0.0.1", resolve));
   const address = listener.address();

@@ -105,7 +105,7 @@ test("beyond their common limit, local calls queue one response each", async () 
     logger,
     backpressureBytes: 4.5 * message.length,
   });
-  const peer = { remoteAddress: "a", localAddress: "b", isEncrypted: false, certificate: () => undefined };
+  const peer = { remoteAddress: "a", localAddress: "b", isEncrypted: false, commonNames: [] };
   const begin = () => calls.begin(shape.path, { metadata: new Metadata([]), timeoutMs: undefined, peer })!;
   const [stalled, reader] = [begin(), begin()];
   assert.deepEqual(

@@ -1,6 +1,6 @@
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import type { PeerCertificate, TLSSocket } from "node:tls";
+import { findVerifiedCommonNames } from "../../platform/x509/index.ts";
 
 /** The other end of a connection. */
 export interface Peer {
@@ -8,8 +8,8 @@ export interface Peer {
   readonly remoteAddress: string;
   readonly localAddress: string;
   readonly isEncrypted: boolean;
-  /** The peer's verified certificate, with its issuers; undefined if it sent none. */
-  certificate(): PeerCertificate | undefined;
+  /** The CN of the peer's verified certificate, then those of its issuers; empty without a certificate. */
+  readonly commonNames: readonly (string | undefined)[];
 }
 
 function joinAddress(host: string | undefined, port: number | undefined): string {
@@ -23,9 +23,8 @@ let lastLocalAddress = "";
 class SocketPeer implements Peer {
   readonly remoteAddress: string;
   readonly localAddress: string;
-  readonly #tls: TLSSocket | undefined;
-  // Cached on first use: the certificate does not change, and every call may need it.
-  #certificate: PeerCertificate | undefined | null = null;
+  readonly isEncrypted: boolean;
+  readonly commonNames: Peer["commonNames"];
 
   constructor(socket: Duplex) {
     const net = socket instanceof Socket ? socket : undefined;
@@ -34,19 +33,8 @@ class SocketPeer implements Peer {
     this.remoteAddress = joinAddress(net?.remoteAddress, net?.remotePort);
     this.localAddress = lastLocalAddress;
     // `instanceof` would load node:tls, which takes longer than anything else in a start.
-    this.#tls = "encrypted" in socket ? (socket as TLSSocket) : undefined;
-  }
-
-  get isEncrypted(): boolean {
-    return this.#tls !== undefined;
-  }
-
-  certificate(): PeerCertificate | undefined {
-    if (this.#certificate === null) {
-      const shown = this.#tls?.getPeerCertificate(true);
-      this.#certificate = shown?.raw === undefined ? undefined : shown;
-    }
-    return this.#certificate;
+    this.isEncrypted = "encrypted" in socket;
+    this.commonNames = findVerifiedCommonNames(socket);
   }
 }
 

@@ -10,6 +10,7 @@ import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { loopbackHost } from "../../support/addresses.ts";
+import { startHttpProxy } from "../../support/http-proxy.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
 import { accessKey, S3Server, secretKey } from "./s3-server.ts";
@@ -112,7 +113,7 @@ test("the bucket may be part of the host name", async (t) => {
     url: new URL(`http://s3.test:${port}/bucket/etcd`),
     region: "us-east-1",
     isVirtualHost: true,
-    caBundle: undefined,
+    trust: undefined,
     credentials: { accessKey, secretKey, sessionToken: undefined },
   };
   const store = new S3Store(target, {
@@ -158,4 +159,33 @@ test("a backup that cannot be copied is kept, and the command fails", async (t) 
   assert.equal((await place.names()).length, 1);
   const refused = await place.run(server.endpoint, ["--copy-to", "bucket"]);
   assert.match(refused.stderr, /--copy-to must be https:\/\/HOST\/BUCKET\/PREFIX or the absolute path/);
+});
+
+test("a bucket is reached through the HTTP proxy, and its certificate is verified there too", async (t) => {
+  const proxy = await startHttpProxy(t, () => loopbackHost);
+  const place = await BackupPlace.make(t);
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
+  const ca = new TestCa(await temporaryDirectory(t));
+  await ca.writeCa();
+  const { cert, key } = await ca.issue("s3", { dns: ["s3.test"] });
+  const identity = { cert: await readFile(cert), key: await readFile(key) };
+  const [plain, secure] = [await S3Server.start(t), await S3Server.start(t, { identity })];
+  const credentials = await credentialsFile(t);
+  const copy = (scheme: string, s3: S3Server, more = {}) =>
+    place.run(server.endpoint, [], {
+      ETCD_BACKUP_COPY_TO: `${scheme}://${s3.host.replace(loopbackHost, "s3.test")}/bucket`,
+      ETCD_BACKUP_COPY_CREDENTIALS: credentials,
+      [`${scheme.toUpperCase()}_PROXY`]: proxy.url,
+      ...more,
+    });
+  assert.match((await copy("https", secure)).stderr, /which is not among the CAs in this machine's trust store/);
+  assert.deepEqual(secure.requests, []);
+  for (const [scheme, s3] of [
+    ["http", plain],
+    ["https", secure],
+  ] as const) {
+    const { exit, stderr } = await copy(scheme, s3, { ETCD_BACKUP_COPY_CACERT: ca.caFile });
+    assert.equal(exit, 0, stderr);
+    assert.ok(s3.objects.size > 0);
+  }
 });

@@ -1,9 +1,8 @@
 // Goal: settings about browsers and HTTP proxies apply to a proxy, too.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { createServer, request as openRequest } from "node:http";
-import { type AddressInfo, connect } from "node:net";
-import { type TestContext, test } from "node:test";
+import { request as openRequest } from "node:http";
+import { test } from "node:test";
 import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { loopbackHost } from "../../support/addresses.ts";
@@ -11,6 +10,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { requireNamespaces } from "../../support/cluster/network/ip.ts";
 import { makeHosts } from "../../support/hosts.ts";
+import { startHttpProxy } from "../../support/http-proxy.ts";
 import { startProxiedServer } from "./support/proxied-server.ts";
 import { ProxyProcess } from "./support/proxy-process.ts";
 
@@ -38,53 +38,20 @@ test("--cors and --host-whitelist apply to the proxy's own URL", async (t) => {
   assert.doesNotMatch(proxy.log, /have no effect on a proxy/);
 });
 
-/** An HTTP proxy that records its requests. */
-async function startWebProxy(t: TestContext) {
-  const asked = new Set<string>();
-  const server = createServer((incoming, outgoing) => {
-    asked.add(`${incoming.method} ${incoming.url}`);
-    const { method, headers } = incoming;
-    const onward = openRequest(incoming.url!, { method, headers }, (response) => {
-      outgoing.writeHead(response.statusCode!, response.headers);
-      response.pipe(outgoing);
-    });
-    onward.on("error", () => outgoing.destroy());
-    incoming.pipe(onward);
-  });
-  server.on("connect", (incoming, socket, head) => {
-    asked.add(`CONNECT ${incoming.url}`);
-    const [host, port] = incoming.url!.split(":");
-    const onward = connect(Number(port), host);
-    for (const side of [socket, onward]) side.on("error", () => undefined);
-    onward.once("connect", () => {
-      socket.write("HTTP/1.1 200 OK\r\n\r\n");
-      onward.write(head);
-      onward.pipe(socket).pipe(onward);
-    });
-  });
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  t.after(() => {
-    server.close();
-    server.closeAllConnections();
-  });
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
-}
-
 test("members are reached through the HTTP proxy of http_proxy and https_proxy, except for no_proxy", async (t) => {
   // Upstream etcd never uses one for this machine's own addresses.
   if (!requireNamespaces(t)) return;
   const [host] = makeHosts(t, 1);
   const { address, launcher } = host!;
   const place = { client: `${address}:2379`, peer: `${address}:2380`, launcher };
-  const web = await startWebProxy(t);
+  const web = await startHttpProxy(t);
   const ca = await TestCa.create(t);
   // Members accept a peer only from an address in its certificate: here, that of the HTTP proxy.
   const hosts = [address, address.replace(/\d+$/, "1"), loopbackHost, "localhost"];
   const tls = { caFile: ca.caFile, ...(await ca.issue("all", { hosts })) };
   /** The requests to the HTTP proxy while a proxy starts and serves. */
   const askedWith = async (member: ClusterMember, ...variables: readonly string[]) => {
-    web.asked.clear();
+    web.requests.clear();
     const { caFile, cert, key } = tls;
     const files = ["--peer-trusted-ca-file", caFile, "--peer-cert-file", cert];
     const proxy = await ProxyProcess.start({
@@ -98,7 +65,7 @@ test("members are reached through the HTTP proxy of http_proxy and https_proxy, 
     } finally {
       await proxy.dispose();
     }
-    return [...web.asked].sort();
+    return [...web.requests].sort();
   };
   const both = [`http_proxy=${web.url}`, `https_proxy=${web.url}`];
   await Cluster.with({ members: [{ kind: "appliance", place }] }, async ({ members: [member] }) => {

@@ -37,9 +37,6 @@ const clients: Readonly<Record<string, Profile>> = {
   "any usage": { extensions: ["extendedKeyUsage=anyExtendedKeyUsage"] },
 };
 
-/** OpenSSL requires the specific usage to be listed. */
-const known = { "any usage": false };
-
 test("client certificates of all kinds are accepted or rejected as by upstream etcd", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
   const testCa = await OpensslCa.create(t);
@@ -71,7 +68,7 @@ test("client certificates of all kinds are accepted or rejected as by upstream e
       return found;
     });
   const [appliance, upstream] = await Promise.all([outcomes("appliance"), outcomes("upstream")]);
-  assert.deepEqual(appliance, { ...upstream, ...known });
+  assert.deepEqual(appliance, upstream);
   assert.equal(upstream["kubeadm: client only"], true);
   assert.equal(upstream["a server's"], false);
 });

@@ -1,6 +1,6 @@
 // Certificates as other tools create them: openssl with their profiles.
 import { execFile } from "node:child_process";
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
@@ -54,6 +54,13 @@ export class OpensslCa {
     const extensions = ["basicConstraints=critical,CA:true", "keyUsage=critical,keyCertSign"];
     const made = await this.issue(commonName, { subject: [`CN=${commonName}`], extensions });
     return new OpensslCa(this.directory, made);
+  }
+
+  /** A file with this CA and the root. */
+  async withRoot(): Promise<string> {
+    const path = `${this.caFile}.with-root`;
+    await writeFile(path, [await readFile(this.caFile), await readFile(join(this.directory, "ca.crt"))].join(""));
+    return path;
   }
 
   /** In `<name>.crt` and `<name>.key`. */

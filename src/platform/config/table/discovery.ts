@@ -1,6 +1,6 @@
 import { durationMs } from "../values/duration.ts";
 import { bool, choice, text, textList } from "../values/texts.ts";
-import { setting, unsupportedInDiscovery } from "./setting.ts";
+import { setting } from "./setting.ts";
 
 /** Finding the other members through a service: v2 URL, DNS, or (etcd 3.6) another etcd cluster. */
 export const discoverySettings = {
@@ -19,16 +19,13 @@ export const discoverySettings = {
     group: "discovery",
     help: "What to do when v2 discovery finds the cluster full: become a proxy, or exit",
   }),
-  discoveryProxy: unsupportedInDiscovery(
-    setting({
-      flag: "discovery-proxy",
-      kind: text,
-      default: "",
-      group: "discovery",
-      help: "HTTP proxy for requests to the discovery service",
-    }),
-    "discovery through a proxy",
-  ),
+  discoveryProxy: setting({
+    flag: "discovery-proxy",
+    kind: text,
+    default: "",
+    group: "discovery",
+    help: "HTTP proxy for requests to the discovery service",
+  }),
   discoverySrv: setting({
     flag: "discovery-srv",
     kind: text,

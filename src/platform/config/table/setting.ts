@@ -27,17 +27,6 @@ interface Alias {
   readonly yaml?: string;
 }
 
-/** A setting for an unsupported feature. Only values that do not need the feature are accepted. */
-interface UnsupportedFeature<T> {
-  /** What is missing, as the subject of "is not supported yet". */
-  readonly feature: string;
-  /** Ends the error line: "allowed: …". */
-  readonly accepted: string;
-  rejects(value: T): boolean;
-  /** Rejected only if a member without data needs it to find its cluster. */
-  readonly onlyFor?: "discovery";
-}
-
 /** A setting for tuning, or for an extra feature, that this version lacks: it is accepted with a warning. */
 interface NoEffect<T> {
   /** What is missing, as a whole sentence without its full stop. */
@@ -69,32 +58,12 @@ export interface Setting<T> {
   readonly feature?: Feature;
   /** Never shown in a log line or message. */
   readonly secret?: true;
-  readonly unsupported?: UnsupportedFeature<T>;
   readonly noEffect?: NoEffect<T>;
 }
 
 /** Infers `T` of a row from its kind. */
 export function setting<T>(row: Setting<T>): Setting<T> {
   return row;
-}
-
-/** Accepts only the default until the feature is supported. */
-function unsupportedSetting<T>(row: Setting<T>, feature: string): Setting<T> {
-  const defaultText = row.kind.format(row.kind.parse(row.default));
-  return {
-    ...row,
-    unsupported: {
-      feature,
-      accepted: `${defaultText === "" ? '""' : defaultText} (the default)`,
-      rejects: (value) => row.kind.format(value) !== defaultText,
-    },
-  };
-}
-
-/** Like `unsupportedSetting`, for settings that a member with data does not need. */
-export function unsupportedInDiscovery<T>(row: Setting<T>, feature: string): Setting<T> {
-  const restricted = unsupportedSetting(row, feature);
-  return { ...restricted, unsupported: { ...restricted.unsupported!, onlyFor: "discovery" } };
 }
 
 /** Accepts every value, with a warning that all but the default have no effect. */

@@ -116,13 +116,6 @@ test("a row is complete: its default is valid, its group exists, its sentence ha
   }
 });
 
-test("no default is rejected as unsupported", () => {
-  for (const name of settingNames) {
-    const { unsupported, kind, default: text } = rowOf(name);
-    assert.ok(unsupported === undefined || !unsupported.rejects(kind.parse(text)), name);
-  }
-});
-
 test("a variable is the flag in capitals", () => {
   assert.equal(toVariableName("listen-client-urls"), "ETCD_LISTEN_CLIENT_URLS");
 });

@@ -78,7 +78,6 @@ export async function openTlsPort(
     side: "client",
     requiresClientCert: false,
     allowed: { commonNames: [], hostnames: [] },
-    caBundle: "ca.pem (--trusted-ca-file)",
     protocols: ["h2", "http/1.1"],
     clock: new RealClock(),
     logger: log,

@@ -46,7 +46,7 @@ function get(url: string, more: Partial<HttpRequest> = {}): HttpRequest {
       remoteAddress: "127.0.0.1:1",
       localAddress: "127.0.0.1:2379",
       isEncrypted: false,
-      certificate: () => undefined,
+      commonNames: [],
     },
     body: Readable.from([]),
     onGone() {},

@@ -27,7 +27,7 @@ export function openCall(headers: Readonly<Record<string, string>> = {}) {
     remoteAddress: "127.0.0.1:1",
     localAddress: "127.0.0.1:2",
     isEncrypted: false,
-    certificate: () => undefined,
+    commonNames: [],
   };
   const caller = {
     who: anonymous,

@@ -1,5 +1,5 @@
 import {
-  Agent,
+  type Agent,
   type AgentOptions,
   type ClientRequest,
   type IncomingMessage,
@@ -8,6 +8,7 @@ import {
   request,
 } from "node:http";
 import type { Clock } from "../../../platform/base/index.ts";
+import { type Environment, PlainAgents } from "../../../platform/dial/index.ts";
 import { connectionsPerAddressMax, pooledIdleMaxMs, queryResponseBytesMax, queryTimeoutMs } from "../limits.ts";
 
 /**
@@ -20,22 +21,25 @@ export type PeerDialer = (
   options: { readonly method: "GET" | "POST"; readonly headers: OutgoingHttpHeaders; readonly pooled: boolean },
 ) => ClientRequest;
 
-/** Creates an agent for TLS, like those of node:https. */
-export type SecureAgentMaker = (options: AgentOptions) => Agent;
+export interface PeerRoutes {
+  /** Names the HTTP proxy, which upstream also uses between members. */
+  readonly env: Environment;
+  readonly tls: { createAgent(options: AgentOptions, env: Environment): Agent };
+}
 
 /**
- * Dials HTTP over TCP or, for `unix://name`, over the unix socket of that name; `https` and `unixs` if there are agents
- * for them. It has its own connection pools; `close` ends idle connections.
+ * Dials HTTP over TCP or, for `unix://name`, over the unix socket of that name; `https` and `unixs` if there are
+ * `routes`. It has its own connection pools; `close` ends idle connections.
  */
-export function peerDialer(makeSecureAgent?: SecureAgentMaker): { readonly dial: PeerDialer; close(): void } {
+export function peerDialer(routes?: PeerRoutes): { readonly dial: PeerDialer; close(): void } {
+  const { env = {}, tls } = routes ?? {};
   const pooling = { keepAlive: true, maxSockets: connectionsPerAddressMax, timeout: pooledIdleMaxMs };
-  const pool = new Agent(pooling);
-  const securePool = makeSecureAgent?.(pooling);
-  const secureSingle = makeSecureAgent?.({});
+  const [pool, single] = [new PlainAgents(pooling, env), new PlainAgents({}, env)];
+  const [securePool, secureSingle] = [tls?.createAgent(pooling, env), tls?.createAgent({}, env)];
   const dial: PeerDialer = (url, { pooled, ...options }) => {
     const isSecure = url.protocol === "https:" || url.protocol === "unixs:";
     const secureAgent = pooled ? securePool : secureSingle;
-    const agent = isSecure && secureAgent !== undefined ? secureAgent : pooled && pool;
+    const agent = isSecure && secureAgent !== undefined ? secureAgent : (pooled ? pool : single).select(url);
     const all: RequestOptions = { ...options, agent };
     const socketPath = socketPathOf(url);
     if (socketPath === undefined) return request(url, all);
@@ -43,7 +47,7 @@ export function peerDialer(makeSecureAgent?: SecureAgentMaker): { readonly dial:
     return request({ ...all, ...place, protocol: isSecure ? "https:" : "http:" });
   };
   const close = (): void => {
-    for (const agent of [pool, securePool, secureSingle]) agent?.destroy();
+    for (const agent of [pool, single, securePool, secureSingle]) agent?.destroy();
   };
   return { dial, close };
 }

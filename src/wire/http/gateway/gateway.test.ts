@@ -50,7 +50,7 @@ function peerNamed(name: string | undefined): HttpRequest["peer"] {
     remoteAddress: "127.0.0.1:1",
     localAddress: "127.0.0.1:2379",
     isEncrypted: name !== undefined,
-    certificate: () => (name === undefined ? undefined : ({ subject: { CN: name } } as never)),
+    commonNames: name === undefined ? [] : [name],
   };
 }
 

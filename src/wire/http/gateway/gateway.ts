@@ -62,7 +62,7 @@ function findStatus(error: unknown): Pick<StatusError, "code" | "message"> | und
  * CN.
  */
 function rejectCertificate({ isTls, peer }: HttpRequest, { isAuthEnabled }: GatewayOptions): HttpResponse | undefined {
-  if (!isTls || !isAuthEnabled() || !peer.certificate()?.subject?.CN) return undefined;
+  if (!isTls || !isAuthEnabled() || !peer.commonNames[0]) return undefined;
   return textResponse(
     400,
     "CommonName of client sending a request against gateway will be ignored and not used as expected\n",

@@ -44,7 +44,7 @@ export class V2Users {
    * while authentication is disabled.
    */
   async authorizeKey(request: HttpRequest, key: string, isRecursive: boolean): Promise<string | undefined> {
-    if (!this.#accounts.areEnabled) return [request.peer.certificate()?.subject?.CN].flat().at(-1) ?? "";
+    if (!this.#accounts.areEnabled) return request.peer.commonNames[0] ?? "";
     const isWrite = !isRead(request);
     const user = await this.#userOf(request);
     if (user === "refused") return undefined;
@@ -73,13 +73,9 @@ export class V2Users {
 
   /** The first certificate of the chain that names a user. */
   #namedBy({ peer }: HttpRequest): V2User | undefined {
-    let certificate = peer.certificate();
-    while (certificate !== undefined) {
-      const name = [certificate.subject?.CN].flat().at(-1);
+    for (const name of peer.commonNames) {
       const user = name === undefined ? undefined : orNone(() => this.#accounts.user(name));
       if (user !== undefined) return user;
-      const { issuerCertificate } = certificate as { issuerCertificate?: typeof certificate };
-      certificate = issuerCertificate === certificate ? undefined : issuerCertificate;
     }
     return undefined;
   }

@@ -1,20 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runIn } from "../testing/resolve-in-test.ts";
-import { unsupported } from "./unsupported.ts";
-
-test("the default of an unsupported setting is accepted", async () => {
-  const argv = ["--discovery-proxy="];
-  assert.deepEqual((await runIn({ argv })).warnings, []);
-});
-
-test("unsupported discovery is rejected only if a cluster must be found", async () => {
-  const asked: [string, RegExp][] = [["--discovery-proxy=http://proxy:3128", /discovery through a proxy/]];
-  for (const [argument, feature] of asked) {
-    const mistakes = unsupported(await runIn({ argv: [argument] }), "discovery");
-    assert.match(mistakes[0]?.message ?? "", feature);
-  }
-});
 
 const idle: [string, RegExp][] = [
   ["--experimental-enable-v2v3=/x", /v2 keys are stored separately/],

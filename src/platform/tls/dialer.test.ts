@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
+import type { Agent } from "node:http";
 import { request } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { createServer, type TlsOptions } from "node:tls";
 import { RealClock } from "../host/index.ts";
-import { SecureAgent } from "./secure-agent.ts";
+import { TlsDialer } from "./dialer.ts";
 import { aroundNow, type IssuedFiles, TestCa } from "./testing/test-ca.ts";
 import { revocationList } from "./testing/test-revocations.ts";
 import { openReloader } from "./testing/tls-port.ts";
@@ -27,7 +28,7 @@ async function memberWith(t: TestContext, own: IssuedFiles, options: TlsOptions 
 }
 
 /** `200`, or why the request failed. */
-function fetchStatus(agent: SecureAgent, port: number, host = "localhost"): Promise<string> {
+function fetchStatus(agent: Agent, port: number, host = "localhost"): Promise<string> {
   return new Promise((resolve) => {
     const lookup = (_: string, __: object, found: (...result: unknown[]) => void) =>
       found(null, [{ address: "127.0.0.1", family: 4 }]);
@@ -52,10 +53,9 @@ test("members with a good certificate are connected to, others fail with a reaso
     reloader,
     isUnverified: false,
     allowed: { commonNames: [], hostnames: [] },
-    caBundle: "ca.pem (--peer-trusted-ca-file)",
     clock: new RealClock(),
   };
-  const agent = new SecureAgent({}, options);
+  const agent = new TlsDialer(options).createAgent({}, {});
   t.after(() => agent.destroy());
   const outcome = async (own: IssuedFiles, host?: string) => fetchStatus(agent, await memberWith(t, own), host);
 
@@ -66,7 +66,7 @@ test("members with a good certificate are connected to, others fail with a reaso
   );
   assert.match(
     await outcome(await other.issue("stranger")),
-    /^tls: the remote certificate \(CN=stranger\) was signed by CN=other, which is not among the CAs in ca\.pem/,
+    /^tls: the remote certificate \(CN=stranger\) was signed by CN=other, which is not among the CAs in \S+test-CA\.pem \(--caBundle\)$/,
   );
   assert.match(
     await outcome(await ca.issue("client-only", { usages: ["clientAuth"] })),
@@ -77,7 +77,7 @@ test("members with a good certificate are connected to, others fail with a reaso
   assert.match(await outcome(await ca.issue("old", old)), /^tls: .*\(CN=old\) expired on /);
   assert.match(await outcome(revoked), /^tls: the certificate with serial number \w+ is revoked$/);
 
-  const trusting = new SecureAgent({}, { ...options, isUnverified: true });
+  const trusting = new TlsDialer({ ...options, isUnverified: true }).createAgent({}, {});
   t.after(() => trusting.destroy());
   assert.equal(await fetchStatus(trusting, await memberWith(t, await other.issue("own-made"))), "200");
 });

@@ -1,4 +1,4 @@
-// The part of DER (X.690) needed to read and write certificate revocation lists: a tag, a length, a value.
+// The part of DER (X.690) that certificates and CRLs need: a one-byte tag, a length, a value.
 
 export interface DerValue {
   readonly tag: number;
@@ -9,6 +9,7 @@ export interface DerValue {
 }
 
 export const derTag = {
+  boolean: 0x01,
   integer: 0x02,
   bitString: 0x03,
   octetString: 0x04,
@@ -16,6 +17,7 @@ export const derTag = {
   utcTime: 0x17,
   generalizedTime: 0x18,
   sequence: 0x30,
+  set: 0x31,
 } as const;
 
 /** Encodes a value of up to 4 GiB. The parts of a constructed value are concatenated. */
@@ -28,17 +30,19 @@ export function encodeDer(tag: number, ...parts: readonly Buffer[]): Buffer {
   return Buffer.concat([Buffer.from([tag, 0x80 | lengthBytes.length]), lengthBytes, content]);
 }
 
-/** @throws {SyntaxError} If there is no complete value at `at`. */
+/** @throws {SyntaxError} If there is no complete value at `at`, or its length is not in the shortest form. */
 export function derValueAt(bytes: Buffer, at: number): DerValue {
   const tag = bytes[at];
   const first = bytes[at + 1];
   if (tag === undefined || first === undefined) throw new SyntaxError("unexpected end of data");
   const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
   const start = at + 2 + lengthBytes;
-  if (first === 0x80 || lengthBytes > 4 || start > bytes.length) {
+  const isLongTag = (tag & 0x1f) === 0x1f;
+  if (isLongTag || first === 0x80 || lengthBytes > 4 || start > bytes.length) {
     throw new SyntaxError("invalid DER encoding");
   }
   const length = lengthBytes === 0 ? first : bytes.readUIntBE(at + 2, lengthBytes);
+  if (lengthBytes > 0 && (length < 0x80 || bytes[at + 2] === 0)) throw new SyntaxError("invalid DER encoding");
   const end = start + length;
   if (end > bytes.length) throw new SyntaxError("unexpected end of data");
   return { tag, content: bytes.subarray(start, end), end };
@@ -53,12 +57,22 @@ export function* derValuesIn(content: Buffer): Generator<DerValue> {
   }
 }
 
-/** UTCTime and GeneralizedTime as in certificates (RFC 5280, 4.1.2.5): `YYMMDDHHMMSSZ`, `YYYYMMDDHHMMSSZ`. */
+/** RFC 5280 allows only the forms with seconds and `Z`; Go also accepts an offset, and a UTCTime without seconds. */
+const timeShapes: Readonly<Record<number, RegExp>> = {
+  [derTag.utcTime]: /^(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)?(?:Z|(?!.0000)([+-]\d\d)(\d\d))$/,
+  [derTag.generalizedTime]: /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(?:Z|(?!.0000)([+-]\d\d)(\d\d))$/,
+};
+
+/** A UTCTime or GeneralizedTime (RFC 5280, 4.1.2.5). @throws {SyntaxError} */
 export function derTime({ tag, content }: DerValue): Date {
-  const digits = content.toString("latin1").replace(/Z$/, "");
-  const century = tag === derTag.generalizedTime ? "" : Number(digits.slice(0, 2)) < 50 ? "20" : "19";
-  const parts = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)$/.exec(century + digits);
-  if (parts === null) throw new SyntaxError("invalid time value");
-  const [year, month, day, hour, minute, second] = parts.slice(1).map(Number) as number[];
-  return new Date(Date.UTC(year!, month! - 1, day, hour, minute, second));
+  const parts = timeShapes[tag]?.exec(content.toString("latin1"));
+  if (!parts) throw new SyntaxError("invalid time value");
+  const [, year = "", month, day, hour, minute, second = "00", offsetHours, offsetMinutes] = parts;
+  const century = year.length === 4 ? "" : Number(year) < 50 ? "20" : "19";
+  const local = `${century}${year}-${month}-${day}T${hour}:${minute}:${second}`;
+  const time = new Date(local + (offsetHours === undefined ? "Z" : `${offsetHours}:${offsetMinutes}`));
+  // Date turns 30 February into a day in March.
+  const isReal = !Number.isNaN(time.getTime()) && new Date(`${local}Z`).toISOString().startsWith(local);
+  if (!isReal) throw new SyntaxError("invalid time value");
+  return time;
 }

@@ -1,15 +1,9 @@
 // The HTTP proxy that the environment names for a URL, by the rules of Go's HTTP client, which upstream etcd follows:
 // `http_proxy`, `https_proxy` and `no_proxy`, in either case. Loopback addresses are never proxied.
-import { request as requestPlain } from "node:http";
-import { request as requestSecure } from "node:https";
 import { BlockList, isIP } from "node:net";
-import type { Duplex } from "node:stream";
 import { redactCredentials } from "../base/index.ts";
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
-/** Timeout for opening a tunnel through an HTTP proxy. */
-const tunnelTimeoutMs = 10_000;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** @throws {Error} if the variable is not a valid proxy URL */
 export function findHttpProxy(url: URL, env: Environment): URL | undefined {
@@ -23,11 +17,25 @@ export function findHttpProxy(url: URL, env: Environment): URL | undefined {
   if (exceptions.some((rule) => matchesNoProxy(rule.trim().toLowerCase(), host, port))) {
     return undefined;
   }
-  const wanted = given.includes("://") ? given : `http://${given}`;
-  const proxy = URL.parse(wanted);
-  if (proxy !== null && /^https?:$/.test(proxy.protocol)) return proxy;
+  return parseHttpProxy(given, name);
+}
+
+/** @param setting for the error @throws {Error} if the text is not a valid proxy URL */
+export function parseHttpProxy(text: string, setting: string): URL {
+  const wanted = text.includes("://") ? text : `http://${text}`;
+  if (URL.canParse(wanted) && /^https?:\/\//i.test(wanted)) return new URL(wanted);
   const shown = redactCredentials(wanted);
-  throw new Error(`Cannot use the HTTP proxy ${shown} (${name}); expected http://host:port`);
+  throw new Error(`Cannot use the HTTP proxy ${shown} (${setting}); expected http://host:port`);
+}
+
+/**
+ * The proxy for a tunnel to `host:port`. As in gRPC for Go, `https_proxy` applies to gRPC with and without TLS.
+ * @throws {Error} if the variable is not a valid proxy URL
+ */
+export function findTunnelProxy(target: string, env: Environment): URL | undefined {
+  const url = `https://${target}`;
+  // An address with an IPv6 zone is not a URL, and is local to its link.
+  return URL.canParse(url) ? findHttpProxy(new URL(url), env) : undefined;
 }
 
 function isLoopback(host: string): boolean {
@@ -58,42 +66,4 @@ function isWithin(host: string, range: string, bits: number): boolean {
   const list = new BlockList();
   list.addSubnet(range, bits, family(range));
   return list.check(host, family(host));
-}
-
-/** A connection to a host through an HTTP proxy (RFC 9110 section 9.3.6). @throws {Error} that names the proxy */
-export function openTunnel(proxy: URL, target: string): Promise<Duplex> {
-  const { username, password, protocol, hostname, port } = proxy;
-  const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
-  const open = protocol === "https:" ? requestSecure : requestPlain;
-  return new Promise((resolve, reject) => {
-    const failed = (reason: string): void => {
-      reject(new Error(`the HTTP proxy ${hostname}:${port || 80} cannot connect to ${target}: ${reason}`));
-    };
-    const request = open({
-      method: "CONNECT",
-      path: target,
-      agent: false,
-      timeout: tunnelTimeoutMs,
-      host: hostname.replace(/^\[|\]$/g, ""),
-      port: port || (protocol === "https:" ? 443 : 80),
-      headers: {
-        host: target,
-        ...(username !== "" && { "proxy-authorization": `Basic ${Buffer.from(credentials).toString("base64")}` }),
-      },
-    });
-    request.once("connect", ({ statusCode }, socket, head) => {
-      if (statusCode !== 200) {
-        socket.destroy();
-        failed(`status ${statusCode}`);
-        return;
-      }
-      socket.setTimeout(0);
-      if (head.length > 0) socket.unshift(head);
-      resolve(socket);
-    });
-    request.once("response", ({ statusCode }) => failed(`status ${statusCode}`));
-    request.once("timeout", () => request.destroy(new Error("timed out")));
-    request.once("error", ({ message }) => failed(message));
-    request.end();
-  });
 }

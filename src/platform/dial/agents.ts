@@ -1,0 +1,71 @@
+// Agents for `http.request`, with the verifier and through HTTP proxies. Unlike those of node:https they never resume a
+// TLS session, as that is not verified again.
+import type { Agent, AgentOptions, ClientRequestArgs } from "node:http";
+import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import type { ConnectionOptions } from "node:tls";
+import { type Environment, findHttpProxy } from "./http-proxy.ts";
+import { connectToProxy, formatHostPort, openTunnel } from "./tunnel.ts";
+
+/** Loaded on first use: etcdctl starts without it. */
+const http = () => process.getBuiltinModule("node:http");
+
+interface TlsRoute {
+  /** Starts TLS: at the request's address, or on `socket` if that is a tunnel. */
+  connect(options: ConnectionOptions): Duplex;
+  /** The HTTP proxy for `host:port`; undefined to connect directly. */
+  findProxy(target: string): URL | undefined;
+}
+
+export function createTlsAgent(options: AgentOptions, route: TlsRoute): Agent {
+  const agent = Object.assign(new (http().Agent)(options), { protocol: "https:", defaultPort: 443 });
+  agent.createConnection = (request: ClientRequestArgs, onSocket) => {
+    const target = formatHostPort(request.host ?? "localhost", request.port ?? 443);
+    const start = (socket?: Socket) => route.connect({ ...(request as ConnectionOptions), ...(socket && { socket }) });
+    const proxy = request.socketPath === undefined ? route.findProxy(target) : undefined;
+    if (proxy === undefined) return start();
+    openTunnel(proxy, target)
+      .then(start)
+      .then(
+        (socket) => onSocket?.(null, socket),
+        (error: Error) => onSocket?.(error, undefined as never),
+      );
+    return undefined;
+  };
+  return agent;
+}
+
+/** For requests without TLS. Those to a proxy carry absolute URLs (RFC 9112 section 3.2.2). */
+export function createPlainAgent(options: AgentOptions, proxy: URL | undefined): Agent {
+  if (proxy === undefined) return new (http().Agent)(options);
+  const agent = new (http().Agent)({ ...options, proxyEnv: { HTTP_PROXY: proxy.href } });
+  agent.createConnection = () => connectToProxy(proxy);
+  return agent;
+}
+
+/** Agents for requests without TLS: a direct one, and one for the environment's HTTP proxy. */
+export class PlainAgents {
+  readonly direct: Agent;
+  readonly #options: AgentOptions;
+  readonly #env: Environment;
+  #proxied: Agent | undefined;
+
+  constructor(options: AgentOptions, env: Environment) {
+    this.direct = createPlainAgent(options, undefined);
+    this.#options = options;
+    this.#env = env;
+  }
+
+  /** @throws {Error} if the environment has an invalid proxy URL */
+  select(url: URL): Agent {
+    const proxy = findHttpProxy(url, this.#env);
+    if (proxy === undefined) return this.direct;
+    this.#proxied ??= createPlainAgent(this.#options, proxy);
+    return this.#proxied;
+  }
+
+  destroy(): void {
+    this.direct.destroy();
+    this.#proxied?.destroy();
+  }
+}

@@ -1,0 +1,70 @@
+import { connect, type Socket } from "node:net";
+import { createTlsContext } from "../pem/index.ts";
+import { TrustStore } from "../x509/index.ts";
+import { connectTls } from "./verified-tls.ts";
+
+/** Timeout for opening a tunnel through an HTTP proxy. */
+const tunnelTimeoutMs = 10_000;
+
+/** For proxies with an `https` URL. */
+const proxyTrust = TrustStore.public();
+
+export function formatHostPort(host: string, port: number | string): string {
+  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+export function parseUrlAddress({ hostname, port, protocol }: URL): { readonly host: string; readonly port: number } {
+  return { host: hostname.replace(/^\[|\]$/g, ""), port: Number(port || (protocol === "https:" ? 443 : 80)) };
+}
+
+/** @param socket - A TCP connection to the proxy. @default a new one */
+export function connectToProxy(proxy: URL, socket?: Socket): Socket {
+  const address = parseUrlAddress(proxy);
+  if (proxy.protocol !== "https:") return socket ?? connect({ ...address, noDelay: true });
+  const dial = { secureContext: createTlsContext(), trust: proxyTrust, host: address.host };
+  return connectTls(socket === undefined ? address : { socket }, dial);
+}
+
+interface TunnelOptions {
+  /** A TCP connection to the proxy. @default a new one */
+  readonly socket?: Socket;
+  readonly signal?: AbortSignal;
+}
+
+/** A connection to `host:port` through an HTTP proxy (RFC 9110 section 9.3.6). @throws {Error} that names the proxy */
+export function openTunnel(proxy: URL, target: string, { socket, signal }: TunnelOptions = {}): Promise<Socket> {
+  const { username, password } = proxy;
+  const { host, port } = parseUrlAddress(proxy);
+  return new Promise((resolve, reject) => {
+    const fail = (reason: string): void => {
+      clearTimeout(timer);
+      request.destroy();
+      reject(new Error(`the HTTP proxy ${formatHostPort(host, port)} cannot connect to ${target}: ${reason}`));
+    };
+    const credentials = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`);
+    // Loaded on first use: etcdctl starts without it.
+    const request = process.getBuiltinModule("node:http").request({
+      method: "CONNECT",
+      path: target,
+      createConnection: () => connectToProxy(proxy, socket),
+      headers: {
+        host: target,
+        ...(username !== "" && { "proxy-authorization": `Basic ${credentials.toString("base64")}` }),
+      },
+      ...(signal && { signal }),
+    });
+    const timer = setTimeout(() => fail("timed out"), tunnelTimeoutMs);
+    request.once("connect", ({ statusCode }, tunnel, head) => {
+      if (statusCode !== 200) {
+        tunnel.destroy();
+        fail(`status ${statusCode}`);
+        return;
+      }
+      clearTimeout(timer);
+      if (head.length > 0) tunnel.unshift(head);
+      resolve(tunnel);
+    });
+    request.on("error", ({ message }) => fail(message));
+    request.end();
+  });
+}

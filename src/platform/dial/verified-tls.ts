@@ -1,0 +1,48 @@
+import { isIP } from "node:net";
+import type { ConnectionOptions, SecureContext, TLSSocket } from "node:tls";
+import { type TrustStore, takePresented, type VerifiedPeer, verifyPeer } from "../x509/index.ts";
+
+/** How to verify a server. */
+export interface TlsDial {
+  /** From `createTlsContext`. It trusts no CA, so only the verifier can accept a server. */
+  readonly secureContext: SecureContext;
+  /** undefined: any certificate is accepted. */
+  readonly trust: TrustStore | undefined;
+  /** The name or address that the certificate must be valid for. */
+  readonly host: string;
+  readonly nowMs?: () => number;
+  /** Further rules for a verified server. @throws {Error} to reject it */
+  readonly admit?: (peer: VerifiedPeer) => void;
+}
+
+/** Node calls `verifyError` after the handshake, and closes the socket with its result before any data is sent. */
+interface ClientSide extends TLSSocket {
+  readonly ssl: { verifyError(): unknown };
+}
+
+/** `tls.connect` with the verifier. The socket emits `secureConnect`, or an error such as a `CertificateError`. */
+export function connectTls(options: ConnectionOptions, dial: TlsDial): TLSSocket {
+  const { secureContext, trust, host, nowMs = Date.now, admit } = dial;
+  // Loading TLS takes milliseconds, which plain connections save.
+  const socket = process.getBuiltinModule("node:tls").connect({
+    // SNI does not allow an IP address (RFC 6066 section 3).
+    ...(isIP(host) === 0 && { servername: host }),
+    ...options,
+    secureContext,
+    rejectUnauthorized: trust !== undefined,
+    checkServerIdentity: () => undefined,
+  }) as ClientSide;
+  if (trust === undefined) return socket;
+  socket.prependListener("secure", () => {
+    socket.ssl.verifyError = () => {
+      try {
+        const peer = verifyPeer(takePresented(socket), { trust, usage: "serverAuth", host, nowMs: nowMs() });
+        admit?.(peer);
+        return null;
+      } catch (error) {
+        return error;
+      }
+    };
+  });
+  return socket;
+}

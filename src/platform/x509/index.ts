@@ -1,0 +1,15 @@
+export { isSignedBy } from "./algorithms.ts";
+export {
+  allowsUsage,
+  type Certificate,
+  findParseError,
+  formatSubject,
+  isSelfIssued,
+  type Usage,
+} from "./certificate.ts";
+export { CertificateError } from "./certificate-error.ts";
+export { type DerValue, derTag, derTime, derValueAt, derValuesIn, encodeDer } from "./der.ts";
+export { matchesHostName, parseIp } from "./host-names.ts";
+export { findVerifiedCommonNames, markVerified, takePresented } from "./sockets.ts";
+export { TrustStore } from "./trust-store.ts";
+export { type VerifiedPeer, verifyPeer } from "./verify-peer.ts";

@@ -1,0 +1,88 @@
+import type { X509Certificate } from "node:crypto";
+import { type Certificate, parseCertificate, readSubjectId } from "./certificate.ts";
+
+/** The trusted certificates with one subject. */
+interface Trusted {
+  readonly usable: readonly Certificate[];
+  /** Why another one of them cannot be parsed. */
+  readonly malformed: string | undefined;
+}
+
+const none: Trusted = { usable: [], malformed: undefined };
+
+/** Trusted certificates. Each is parsed when a chain first needs it: a machine has about 150. */
+export class TrustStore {
+  /** For messages: `ca.pem (--trusted-ca-file)`. */
+  readonly source: string;
+  readonly #load: () => readonly Buffer[];
+  #encoded: Map<string, Buffer[]> | undefined;
+  readonly #parsed = new Map<string, Trusted>();
+
+  static of(certificates: readonly X509Certificate[], source: string): TrustStore {
+    return new TrustStore(() => certificates.map(({ raw }) => raw), source);
+  }
+
+  /** The CAs of this machine, or of SSL_CERT_FILE and SSL_CERT_DIR. */
+  static system(): TrustStore {
+    return new TrustStore(() => readNodeCas("system"), "this machine's trust store");
+  }
+
+  /** For public services: also the CAs that come with Node, as a container may have none. */
+  static public(): TrustStore {
+    return new TrustStore(() => [...readNodeCas("system"), ...readNodeCas("default")], "this machine's trust store");
+  }
+
+  private constructor(load: () => readonly Buffer[], source: string) {
+    this.#load = load;
+    this.source = source;
+  }
+
+  findBySubject(subjectId: string): Trusted {
+    this.#encoded ??= indexBySubject(this.#load());
+    const encoded = this.#encoded.get(subjectId);
+    if (encoded === undefined) return none;
+    const trusted = this.#parsed.get(subjectId) ?? parseAll(encoded);
+    this.#parsed.set(subjectId, trusted);
+    return trusted;
+  }
+
+  has({ subject, der }: Certificate): boolean {
+    return this.findBySubject(subject.id).usable.some((other) => other.der.equals(der));
+  }
+}
+
+function readNodeCas(kind: "system" | "default"): Buffer[] {
+  const tls = process.getBuiltinModule("node:tls");
+  // Node 20 cannot read the system's CAs.
+  const pems = tls.getCACertificates?.(kind) ?? tls.rootCertificates;
+  return pems.map((pem) => Buffer.from(pem.replace(/-----[A-Z ]+-----/g, ""), "base64"));
+}
+
+function indexBySubject(certificates: readonly Buffer[]): Map<string, Buffer[]> {
+  const index = new Map<string, Buffer[]>();
+  for (const der of certificates) {
+    try {
+      const id = readSubjectId(der);
+      const known = index.get(id) ?? [];
+      if (!known.some((other) => other.equals(der))) index.set(id, [...known, der]);
+    } catch (error) {
+      // OpenSSL also reads BER. No chain can lead to such a certificate.
+      if (!(error instanceof SyntaxError)) throw error;
+    }
+  }
+  return index;
+}
+
+function parseAll(encoded: readonly Buffer[]): Trusted {
+  const { X509Certificate } = process.getBuiltinModule("node:crypto");
+  const usable: Certificate[] = [];
+  let malformed: string | undefined;
+  for (const der of encoded) {
+    try {
+      usable.push(parseCertificate(new X509Certificate(der)));
+    } catch (error) {
+      malformed = (error as Error).message;
+    }
+  }
+  return { usable, malformed };
+}
