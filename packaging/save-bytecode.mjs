@@ -1,6 +1,6 @@
-// Loaded before a program (`NODE_OPTIONS=--import=<this file> etcd`), it saves V8's bytecode of all functions that the
-// program has run, for its next starts: see start-program.cjs. Further runs add what they need. Without arguments, etcd
-// starts a member without data until it serves. Nobody can connect to it, and nothing is left behind.
+// Loaded before a program (`APPLIANCE_NODE_OPTIONS=--import=<this file> etcd`), it saves V8's bytecode of all functions
+// that the program has run, for its next starts: see start-program.cjs. Further runs add what they need. Without
+// arguments, etcd starts a member without data until it serves. Nobody can connect to it, and nothing is left behind.
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
@@ -10,18 +10,20 @@ import vm from "node:vm";
 const { Script } = vm;
 const { setFlagsFromString } = v8;
 const isBrief = process.argv.length === 2;
-/** Saves only on the first call. */
-let save = () => undefined;
+/** File name to script, until it is saved. */
+const unsaved = new Map();
 
 vm.Script = class extends Script {
   constructor(code, options) {
     super(code, options);
-    save = () => {
-      save = () => undefined;
-      write(options.filename, this.createCachedData());
-    };
+    unsaved.set(options.filename, this);
   }
 };
+
+function save() {
+  for (const [filename, script] of unsaved) write(filename, script.createCachedData());
+  unsaved.clear();
+}
 
 /** Errors are ignored, such as a read-only directory: programs also start without the cache. */
 function write(filename, bytecode) {
@@ -35,7 +37,7 @@ function write(filename, bytecode) {
   } catch {}
 }
 
-process.on("exit", () => save());
+process.on("exit", save);
 
 // A member that serves and has loaded its code sets these flags. V8 would reject bytecode that is cached under them.
 v8.setFlagsFromString = (flag) => {

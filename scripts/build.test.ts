@@ -21,6 +21,7 @@ const program = `
 import { Level } from "level";
 async function main() {
   if (process.argv[2] === "--version") return console.log("etcd Version: test");
+  if (process.argv[2] === "é") return console.log(/^é$/.test(process.argv[2]));
   if (process.argv[2] === "pid") return console.log(process.pid);
   const level = new Level(process.argv[2], { keyEncoding: "buffer", valueEncoding: "buffer" });
   await level.put(Buffer.from("key"), Buffer.from("value"));
@@ -108,6 +109,13 @@ test("a built program starts through links, relative paths and PATH", () => {
 test("the program is the process that was started, so signals and systemd reach it", () => {
   const child = spawnSync(join(outDir, "bin", "etcd"), ["pid"], { encoding: "utf8" });
   assert.equal(Number(child.stdout), child.pid);
+});
+
+test("a built program reads characters beyond ASCII as its source does", () => {
+  assert.equal(run(join(outDir, "bin", "etcd"), ["é"]), "true");
+  for (const duration of ["500\u00b5s", "500\u03bcs"]) {
+    assert.match(run(join(outDir, "bin", "etcdctl"), ["--dial-timeout", duration, "version"]), /^etcdctl version/);
+  }
 });
 
 test("bytecode is cached at build time, and a read-only installation works", () => {

@@ -1,6 +1,6 @@
 // `npm run build [-- --out <dir>]`: programs that run from any directory without npm, as packages install them.
 //
-//   dist/bin/etcd                      launcher: finds its own directory, then execs the program (same process id)
+//   dist/bin/etcd                      execs the program (same process id): build/launcher.ts
 //   dist/lib/etcd/node                 the Node that this was built and tested with
 //   dist/lib/etcd/etcd.js              runs etcd.code, all code of the program in one file: build/bundle-programs.ts
 //   dist/lib/etcd/grpc-js.cjs          a library for the few commands that need it
@@ -18,35 +18,13 @@ import { parseArgs } from "node:util";
 import { build as bundle, type Metafile, type Plugin } from "esbuild";
 import { bundlePrograms } from "./build/bundle-programs.ts";
 import { bundleConsolePage } from "./build/console-page.mjs";
+import { launcher } from "./build/launcher.ts";
 import { threadCodeFiles } from "./build/threads.mjs";
-import { warmUp, warmUpMember } from "./build/warm-up.ts";
+import { throughLauncher, warmUp, warmUpMember } from "./build/warm-up.ts";
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 const packages = join(root, "node_modules");
 const programs = ["etcd", "etcdctl", "etcdutl"];
-
-/**
- * A script rather than a binary, because it costs only 1 ms and is readable. readlink is called only if the launcher
- * was started through a link. Threads: WAL I/O, the backend and DNS lookups share Node's pool, whose four threads
- * are too few when one waits for a slow disk. Memory: two malloc arenas instead of one per thread, and a young
- * generation that fits the CPU cache, save 60 to 80 MB of resident memory after a million puts, without costing
- * CPU time. V8 collects its whole heap when that exceeds a limit, which is low at first: starting at 64 MB, it
- * does so a fifth as often while many keys are written, which takes a tenth less CPU time. etcdctl does without:
- * the flag costs a tenth of a short command's time.
- */
-function launcher(program: string): string {
-  const heap = program === "etcdctl" ? "" : " --initial-heap-size=64";
-  return `#!/bin/sh
-self=$0
-[ -h "$self" ] && self=$(readlink -f -- "$self")
-case $self in */*) here=\${self%/*} ;; *) here=. ;; esac
-lib=$here/../lib/etcd
-export UV_THREADPOOL_SIZE="\${UV_THREADPOOL_SIZE:-8}"
-export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-2}"
-export NODE_COMPILE_CACHE="$lib/compile-cache" NODE_COMPILE_CACHE_PORTABLE=1
-exec "$lib/node" --disable-warning=ExperimentalWarning --max-semi-space-size=8${heap} "$lib/${program}.js" "$@"
-`;
-}
 
 /** classic-level looks for its binary next to the code. */
 const nativeModules: Plugin = {
@@ -211,7 +189,7 @@ export async function buildPrograms(options: BuildOptions): Promise<void> {
   await writeLicenses(lib, names);
   await writeFile(join(lib, "package.json"), '{ "type": "commonjs" }\n');
   for (const program of Object.keys(entryPoints)) {
-    await writeFile(join(bin, program), launcher(program));
+    await writeFile(join(bin, program), launcher(program, join(outDir, "lib", "etcd")));
     await chmod(join(bin, program), 0o755);
   }
   await mkdir(outDir, { recursive: true });
@@ -221,7 +199,7 @@ export async function buildPrograms(options: BuildOptions): Promise<void> {
   }
   await rm(staging, { recursive: true });
   for (const program of Object.keys(entryPoints)) {
-    await warmUp(program, join(outDir, "bin", program));
+    await warmUp(program, throughLauncher(join(outDir, "bin", program)));
   }
 }
 
@@ -231,7 +209,7 @@ export async function buildFromSource(outDir: string): Promise<string[]> {
   const entryPoints = Object.fromEntries(sources.filter(([, source]) => existsSync(source)));
   if (entryPoints.etcd === undefined) throw new Error("Cannot build: src/bin/etcd.ts is missing");
   await buildPrograms({ outDir, entryPoints });
-  await warmUpMember(join(resolve(outDir), "bin", "etcd"));
+  await warmUpMember(throughLauncher(join(resolve(outDir), "bin", "etcd")));
   return Object.keys(entryPoints);
 }
 

@@ -1,5 +1,5 @@
 // `npm run package [-- --arch amd64] [-- --format deb] [-- --out <dir>] [-- --compression none]`: creates
-// dist/packages/*.deb and *.rpm, which are identical to the byte for the same commit and tools.
+// dist/packages/*.deb, *.rpm and *.tar.gz, which are identical to the byte for the same commit and tools.
 import { mkdir, rm, stat } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -11,6 +11,7 @@ import { buildDeb, compressions } from "./package/deb.ts";
 import { architectures, root } from "./package/identity.ts";
 import { platformParts } from "./package/platform-parts.ts";
 import { buildRpm } from "./package/rpm.ts";
+import { buildTarball } from "./package/tarball.ts";
 
 const packers = { deb: buildDeb, rpm: buildRpm } as const;
 
@@ -25,7 +26,7 @@ async function main(): Promise<void> {
   });
   const names = architectures.map(({ deb }) => deb);
   const archs = selectValues("architecture", values.arch, names);
-  const formats = selectValues<Format>("format", values.format, ["deb", "rpm"]);
+  const formats = selectValues<Format | "tar">("format", values.format, ["deb", "rpm", "tar"]);
   const compression = selectValues("compression", values.compression, compressions)[0]!;
   const outDir = resolve(values.out ?? join(root, "dist", "packages"));
   const work = `${outDir}.work`;
@@ -37,9 +38,10 @@ async function main(): Promise<void> {
   for (const machine of architectures.filter(({ deb }) => archs.includes(deb))) {
     const parts = await platformParts(machine, join(work, machine.node));
     for (const format of formats) {
-      const entries = await packageContents({ format, machine, dist, parts, epoch });
-      const directory = join(work, `${format}-${machine.node}`);
-      const made = await packers[format]({ machine, entries, epoch, compression, outDir, work: directory });
+      const common = { machine, dist, parts, epoch, outDir, work: join(work, `${format}-${machine.node}`) };
+      const made = await (format === "tar"
+        ? buildTarball({ ...common, isCompressed: compression !== "none" })
+        : packers[format]({ ...common, compression, entries: await packageContents({ ...common, format }) }));
       const { size } = await stat(made);
       console.log(`${relative(root, made)}  ${(size / 1e6).toFixed(1)} MB`);
     }

@@ -58,6 +58,8 @@ export async function bundleFiles(
     format: "cjs",
     platform: "node",
     target: "node26",
+    // `import()` becomes `require`, which the single executable can serve from its own files.
+    supported: { "dynamic-import": false },
     // createRequire accepts a path as well as a URL.
     define: { "import.meta.url": "__filename", "import.meta.dirname": "__dirname" },
     // Less to parse, but names are kept for stack traces. For an uncaught error, Node prints the line where

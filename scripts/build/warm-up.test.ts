@@ -31,7 +31,7 @@ test("a member's first start uses the bytecode of a whole start, and loads no TL
   const file = join(directory, "observer.mjs");
   await writeFile(file, observer);
   const flags = loneMemberFlags(client, peer, { client, peer });
-  const env = { ...process.env, NODE_OPTIONS: `--import=${pathToFileURL(file)}` };
+  const env = { ...process.env, APPLIANCE_NODE_OPTIONS: `--import=${pathToFileURL(file)}` };
   const command = [...ownCommand("etcd"), ...flags, "--data-dir", join(directory, "data")];
   const member = new EtcdProcess(command, { env });
   t.after(() => member.kill());

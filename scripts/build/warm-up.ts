@@ -10,13 +10,27 @@ import { etcdserverpb, mvccpb } from "../../src/wire/protobuf/index.ts";
 
 const run = promisify(execFile);
 
-const memberServesWithinMs = 120_000;
+const finishesWithinMs = 120_000;
 
-/** Without variables for these programs that are set on the build machine. */
-function savingEnvironment(): NodeJS.ProcessEnv {
-  const saver = join(import.meta.dirname, "../../packaging/save-bytecode.mjs");
-  const entries = Object.entries(process.env).filter(([name]) => !/^ETCD(CTL)?_/.test(name));
-  return { ...Object.fromEntries(entries), NODE_OPTIONS: `--import=${pathToFileURL(saver)}` };
+export const bytecodeSaver = pathToFileURL(join(import.meta.dirname, "../../packaging/save-bytecode.mjs")).href;
+
+/** How to start a program with the saver. */
+interface SavingStart {
+  readonly command: readonly [string, ...string[]];
+  readonly env: NodeJS.ProcessEnv;
+  readonly cwd?: string;
+}
+
+export function throughLauncher(path: string): SavingStart {
+  return { command: [path], env: { APPLIANCE_NODE_OPTIONS: `--import=${bytecodeSaver}` } };
+}
+
+/** Without the variables of the build machine, which could change what the program does. */
+async function runSaving({ command, env, cwd }: SavingStart, args: readonly string[]): Promise<void> {
+  const [program, ...before] = command;
+  const { PATH, TMPDIR, LD_LIBRARY_PATH } = process.env;
+  const options = { cwd, env: { PATH, TMPDIR, LD_LIBRARY_PATH, ...env }, timeout: finishesWithinMs };
+  await run(program, [...before, ...args], options);
 }
 
 /** Command lines of each program. */
@@ -29,13 +43,13 @@ const warmUps: Readonly<Record<string, (endpoint: string) => readonly (readonly 
   etcdutl: () => [["version"]],
 };
 
-/** @param program path of the launcher @throws {Error} If it fails. */
-export async function warmUp(name: string, program: string): Promise<void> {
+/** @throws {Error} If it fails. */
+export async function warmUp(name: string, start: SavingStart): Promise<void> {
   const server = await startStubServer();
   try {
     const { port } = server.address() as AddressInfo;
     for (const args of warmUps[name]?.(`127.0.0.1:${port}`) ?? []) {
-      await run(program, args, { env: savingEnvironment() }).catch((error: Error) => {
+      await runSaving(start, args).catch((error: Error) => {
         throw new Error(`Cannot run the built ${name}: ${error.message}`, { cause: error });
       });
     }
@@ -45,8 +59,8 @@ export async function warmUp(name: string, program: string): Promise<void> {
 }
 
 /** Starts a member without data. @throws {Error} If it does not serve. */
-export async function warmUpMember(program: string): Promise<void> {
-  await run(program, [], { env: savingEnvironment(), timeout: memberServesWithinMs });
+export async function warmUpMember(start: SavingStart): Promise<void> {
+  await runSaving(start, []);
 }
 
 const { LeaseKeepAliveResponse, RangeResponse } = etcdserverpb;

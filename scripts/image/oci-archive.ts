@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import type { Architecture } from "../package/identity.ts";
-import { createTar, type TarEntry } from "./tar.ts";
+import { createTar, type TarEntry } from "../package/tar.ts";
 
 /** `none` is for tests, as compression takes most of the time. */
 export const imageCompressions = ["gzip", "none"] as const;

@@ -12,9 +12,10 @@ export function sourceEpoch(): number {
   return Number(text);
 }
 
-/** The requested value, or all known values by default. @throws {Error} listing the known values */
+/** The values in a comma-separated list, or all known values by default. @throws {Error} listing the known values */
 export function selectValues<T extends string>(what: string, given: string | undefined, known: readonly T[]): T[] {
-  const found = known.filter((name) => given === undefined || name === given);
-  if (found.length === 0) throw new Error(`Unknown ${what} "${given}": allowed are ${known.join(", ")}`);
-  return found;
+  const names = given?.split(",") ?? known;
+  const unknown = names.find((name) => !known.includes(name as T));
+  if (unknown !== undefined) throw new Error(`Unknown ${what} "${unknown}": allowed are ${known.join(", ")}`);
+  return known.filter((name) => names.includes(name));
 }

@@ -5,6 +5,7 @@ import { gzipSync } from "node:zlib";
 import { etcdctl } from "../../src/bin/etcdctl/commands.ts";
 import { etcdutl } from "../../src/bin/etcdutl/commands.ts";
 import { completionScript, type Shell } from "../../src/platform/cli/completion/completion-script.ts";
+import { launcher } from "../build/launcher.ts";
 import { directoryEntries, type Entry, fileEntry, textEntry } from "./entries.ts";
 import { type Architecture, identity, root } from "./identity.ts";
 import { backupPage } from "./man/backup-page.ts";
@@ -43,7 +44,7 @@ export async function packageContents(options: ContentsOptions): Promise<Entry[]
 
 async function programs({ dist, parts, machine }: ContentsOptions): Promise<Entry[]> {
   const bin = ["etcd", "etcdctl", "etcdutl"].map((name) =>
-    fileEntry(`usr/bin/${name}`, join(dist, "bin", name), 0o755),
+    textEntry(`usr/bin/${name}`, launcher(name, `/${libDir}`), 0o755),
   );
   const replaced = new Set(["node", "classic-level.node", notify, licenses]);
   const lib = await directoryEntries(
@@ -55,17 +56,22 @@ async function programs({ dist, parts, machine }: ContentsOptions): Promise<Entr
     fileEntry(`${libDir}/${name}`, join(root, "packaging", name), 0o755),
   );
   const saver = join(root, "packaging/save-bytecode.mjs");
-  const texts = await readFile(join(dist, "lib", "etcd", licenses), "utf8");
-  const own = texts.replace(/^node-linux-\w+ /m, `node-linux-${machine.node} `);
   return [
-    ...(await Promise.all([...bin, ...scripts, fileEntry(`${libDir}/save-bytecode.mjs`, saver)])),
+    ...bin,
+    ...(await Promise.all([...scripts, fileEntry(`${libDir}/save-bytecode.mjs`, saver)])),
     textEntry(`${libDir}/import-official-data`, importAlias, 0o755),
     ...lib,
     { path: `${libDir}/node`, mode: 0o755, content: { file: parts.node } },
     { path: `${libDir}/classic-level.node`, mode: 0o644, content: { file: parts.classicLevel } },
     { path: `${libDir}/${notify}`, mode: 0o644, content: { file: parts.sdNotify } },
-    textEntry(`${libDir}/${licenses}`, own),
+    textEntry(`${libDir}/${licenses}`, await thirdPartyLicenses({ dist, machine })),
   ];
+}
+
+/** Those of the build, with the runtime of the machine that it is packed for. */
+export async function thirdPartyLicenses(options: Pick<ContentsOptions, "dist" | "machine">): Promise<string> {
+  const texts = await readFile(join(options.dist, "lib", "etcd", licenses), "utf8");
+  return texts.replace(/^node-linux-\w+ /m, `node-linux-${options.machine.node} `);
 }
 
 /** The earlier name of the script. */

@@ -14,6 +14,8 @@ const packageOf: Readonly<Record<string, string>> = {
   tar: "tar",
   "aarch64-linux-gnu-strip": "binutils-aarch64-linux-gnu",
   "aarch64-linux-gnu-g++": "g++-aarch64-linux-gnu",
+  "qemu-aarch64-static": "qemu-user-static",
+  "qemu-x86_64-static": "qemu-user-static",
   "x86_64-linux-gnu-strip": "binutils-x86-64-linux-gnu",
   "x86_64-linux-gnu-g++": "g++-x86-64-linux-gnu",
 };

@@ -22,7 +22,11 @@ const outputBytesMax = 1024 * 1024;
 export async function checkConf(args: readonly string[], env: Environment): Promise<CheckResult> {
   const [program, ...before] = etcdProgram();
   const child = spawn(program, [...before, "--check-config=json", ...args], {
-    env: Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith("ETCD_"))),
+    env: {
+      ...Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith("ETCD_"))),
+      // The single executable is every program.
+      APPLIANCE_PROGRAM: "etcd",
+    },
     stdio: ["ignore", "pipe", "pipe"],
   });
   const [stdout, stderr] = [child.stdout, child.stderr].map((stream) => {
@@ -48,8 +52,9 @@ function checkFailure(reason: string): AdminError {
   return new AdminError(`cannot run etcd --check-config: ${reason}${advice}`);
 }
 
-/** Next to this program, built or as source; otherwise from the PATH. */
+/** This executable, or next to this program, built or as source; otherwise from the PATH. */
 function etcdProgram(): [string, ...string[]] {
+  if (process.getBuiltinModule("node:sea").isSea()) return [process.execPath];
   const directory = dirname(process.argv[1] ?? "");
   const file = ["etcd.js", "etcd.ts"].map((name) => join(directory, name)).find(existsSync);
   return file === undefined ? ["etcd"] : [process.execPath, file];

@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
+import { restoreNodeVariables } from "../platform/base/index.ts";
 
 /** The environment variables of a process. */
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -16,7 +17,7 @@ const signaledExitCode = 255;
 /** Runs a program with etcdctl's output and without input. */
 export function runChild([program, ...args]: readonly [string, ...string[]], env: Environment): Promise<ChildExit> {
   return new Promise((resolve) => {
-    const child = spawn(program, args, { env, stdio: ["ignore", "inherit", "inherit"] });
+    const child = spawn(program, args, { env: restoreNodeVariables(env), stdio: ["ignore", "inherit", "inherit"] });
     child.once("error", (error: NodeJS.ErrnoException) => {
       resolve({ kind: "not started", text: startFailure(program, error) });
     });

@@ -6,7 +6,6 @@ export {
   type Visitor,
   withSecurityHeaders,
 } from "./backend/console-handler.ts";
-export { pageDirectory } from "./backend/page-directory.ts";
 export { PageFiles, pageHeaders } from "./backend/page-files.ts";
 export {
   backupVariableName,

@@ -2,12 +2,12 @@
 //
 // Uses one watch on all keys. Every write produces one revision and at least one event, so consecutive revisions prove
 // that nothing is missing. A watch does not report users, roles or alarms: those come from the backup.
-import { rename, rm, writeFile } from "node:fs/promises";
+import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { Client } from "../../client/core/index.ts";
 import { ClientError, formatUpstreamError, Status } from "../../client/light/index.ts";
-import { becomeAccount, hostDisk, makeNamesDurable, tryLock } from "../../platform/host/index.ts";
+import { becomeAccount, hostDisk, makeNamesDurable, nameProcess, tryLock } from "../../platform/host/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../wire/protobuf/index.ts";
 import type { Reporter } from "../reporter.ts";
 import { type Backup, newestBackup, prepareBackupDirectory } from "./backup-directory.ts";
@@ -49,8 +49,7 @@ export function followChanges(options: FollowOptions): Promise<void> {
 async function follow(options: FollowOptions): Promise<void> {
   const { settings, reporter, signal } = options;
   const { directory } = settings;
-  // `ps` and `top` would show Node's name for the thread.
-  await writeFile("/proc/self/comm", "etcdctl").catch(() => undefined);
+  await nameProcess("etcdctl");
   const owner = await prepareBackupDirectory(directory);
   if (owner !== undefined) {
     // Permanently, as recording, copying and backups overlap. The account may be unable to read this program's files.

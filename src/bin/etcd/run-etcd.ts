@@ -1,5 +1,5 @@
 // argv -> settings -> start -> exit code. Code for more than the settings is loaded only when a member starts.
-import { readFile, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { redactSecrets } from "../../platform/cli/index.ts";
 import { ConfigError, resolveSettings } from "../../platform/config/index.ts";
 
@@ -29,8 +29,8 @@ export async function runEtcd(): Promise<number> {
       process.stdout.write(resolution.text);
       return 0;
     }
-    // `ps` and `top` would show Node's name for the thread.
-    await writeFile("/proc/self/comm", "etcd").catch(() => undefined);
+    const { nameProcess } = await import("../../platform/host/index.ts");
+    await nameProcess("etcd");
     const { isProxy } = await import("./choose-role.ts");
     if (!(await isProxy(resolution.settings))) {
       const { runMember } = await import("../../server/startup/run-member.ts");

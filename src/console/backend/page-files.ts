@@ -5,6 +5,7 @@ import { extname, join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { type HttpRequest, type HttpResponse, methodNotAllowed, notFound } from "../../wire/http/index.ts";
+import { pageDirectory } from "./page-directory.ts";
 
 interface PageFile {
   readonly bytes: Buffer;
@@ -41,11 +42,23 @@ export class PageFiles {
     this.#files = files;
   }
 
+  /** Reads the page that comes with this program. @throws {Error} */
+  static async readOwn(): Promise<PageFiles> {
+    const sea = process.getBuiltinModule("node:sea");
+    if (!sea.isSea()) return PageFiles.read(await pageDirectory());
+    const names = sea.getAssetKeys().flatMap((key) => /^console\/(.+)/.exec(key)?.[1] ?? []);
+    return PageFiles.#collect(names, async (name) => Buffer.from(sea.getAsset(`console/${name}`)));
+  }
+
   /** Reads all files of a directory. @throws the system's error */
   static async read(directory: string): Promise<PageFiles> {
-    const names = (await readdir(directory)).filter((name) => extname(name) in types);
+    return PageFiles.#collect(await readdir(directory), (name) => readFile(join(directory, name)));
+  }
+
+  static async #collect(all: readonly string[], read: (name: string) => Promise<Buffer>): Promise<PageFiles> {
+    const names = all.filter((name) => extname(name) in types);
     const files = names.map(async (name) => {
-      const bytes = await readFile(join(directory, name));
+      const bytes = await read(name);
       const tag = `"${createHash("sha256").update(bytes).digest("base64url").slice(0, 22)}"`;
       const isHashed = /-[0-9A-Z]{8}\.js$/.test(name);
       return [name, { bytes, tag, isHashed, type: types[extname(name)]! }] as const;

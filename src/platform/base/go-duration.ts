@@ -20,7 +20,7 @@ const durationCharsMax = 100;
 /** Go keeps durations in 64-bit nanoseconds, so about 292 years is the longest. */
 const durationNsMax = 2n ** 63n - 1n;
 
-const part = /(\d*)(?:\.(\d*))?(ns|us|µs|μs|ms|s|m|h)/y;
+const part = /(\d*)(?:\.(\d*))?(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/y;
 
 /** Parses a Go duration to milliseconds, or returns Go's error message. */
 export function parseGoDuration(text: string): { ms: number } | { reason: string } {

@@ -10,6 +10,7 @@ export * from "./grpc-status.ts";
 export * from "./human-bytes.ts";
 export * from "./identifier.ts";
 export * from "./key-hash.ts";
+export * from "./node-variables.ts";
 export * from "./page-aligned-blocks.ts";
 export * from "./ports.ts";
 export * from "./redact.ts";

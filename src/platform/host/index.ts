@@ -24,6 +24,7 @@ export * from "./moved-peers.ts";
 export { makeDurableDirectory, makeNamesDurable, pathExists } from "./names.ts";
 export * from "./owned-directory.ts";
 export * from "./privileges.ts";
+export * from "./process-name.ts";
 export * from "./process-stats.ts";
 export * from "./random.ts";
 export { runUntilStopped } from "./run-until-stopped.ts";

@@ -10,7 +10,6 @@ import {
   forbidden,
   isKnownHost,
   PageFiles,
-  pageDirectory,
   withSecurityHeaders,
 } from "../../index.ts";
 import type { ClusterGateway } from "./cluster-gateway.ts";
@@ -33,7 +32,7 @@ const consoleRedirect: HttpResponse = { status: 307, headers: { Location: "conso
 /** The server receives sockets through its "connection" event. @throws {Error} without the page */
 export async function serveCluster(options: ServeOptions): Promise<Server> {
   const { api, gateway, hostNames, password, port, clock, logger } = options;
-  const files = await PageFiles.read(await pageDirectory());
+  const files = await PageFiles.readOwn();
   const console = consoleHandler({ files, api });
   const sessions = password === undefined ? undefined : new Sessions({ password, port, clock });
   const cluster = gateway.handler();

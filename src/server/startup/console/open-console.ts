@@ -1,10 +1,10 @@
-import { consoleHandler, PageFiles, pageDirectory } from "../../../console/index.ts";
+import { consoleHandler, PageFiles } from "../../../console/index.ts";
 import type { HttpHandler } from "../../../wire/http/index.ts";
 import { MemberConsoleApi, type MemberConsoleDeps } from "./member-api.ts";
 
 /** The console at the member's client URLs. @throws {Error} without the page */
 export async function openConsole(deps: MemberConsoleDeps): Promise<(gateway: HttpHandler) => HttpHandler> {
-  const files = await PageFiles.read(await pageDirectory());
+  const files = await PageFiles.readOwn();
   const createApi = (gateway: HttpHandler) => new MemberConsoleApi({ ...deps, gateway, env: process.env });
   return (gateway) => consoleHandler({ files, api: createApi(gateway) });
 }

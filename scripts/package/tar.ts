@@ -15,10 +15,12 @@ export type TarEntry = Place &
     | { readonly kind: "file"; readonly mode: number; readonly content: Buffer }
     | { readonly kind: "directory"; readonly mode: number }
     | { readonly kind: "link"; readonly target: string }
+    /** `target` is the path of a file that is sorted before it. */
+    | { readonly kind: "hard link"; readonly mode: number; readonly target: string }
   );
 
 const blockBytes = 512;
-const typeFlags = { file: "0", link: "2", directory: "5" } as const;
+const typeFlags = { file: "0", "hard link": "1", link: "2", directory: "5" } as const;
 
 /** Directories that no entry names belong to root. @param epoch seconds since 1970 */
 export function createTar(entries: readonly TarEntry[], epoch: number): Buffer {
@@ -52,7 +54,7 @@ function header(entry: TarEntry, epoch: number): Buffer {
   block.write(octal(epoch, 11), 136);
   block.write(" ".repeat(8), 148);
   block.write(typeFlags[entry.kind], 156);
-  if (entry.kind === "link") block.write(checked(entry.target), 157);
+  if ("target" in entry) block.write(checked(entry.target), 157);
   block.write("ustar\0" + "00", 257);
   block.write(prefix, 345);
   const sum = block.reduce((total, byte) => total + byte, 0);

@@ -1,0 +1,31 @@
+// The main file of the single executable in the tarball, which is etcd, etcdctl or etcdutl depending on its name. See
+// docs/decisions/0009-build-layout.md.
+import { writeFileSync } from "node:fs";
+import { chooseProgram } from "./executable/choose-program.ts";
+import { EmbeddedModules } from "./executable/embedded-modules.ts";
+import { leaveNodeVariables, tuneRuntime } from "./executable/prepare-process.ts";
+
+function main(): void {
+  leaveNodeVariables();
+  const { execPath, argv0, env } = process;
+  const chosen = chooseProgram({ execPath, argv0, requested: env.APPLIANCE_PROGRAM });
+  delete env.APPLIANCE_PROGRAM;
+  if (chosen === undefined) {
+    const advice = "give it a name that contains etcd, etcdctl or etcdutl, or set APPLIANCE_PROGRAM to one of these";
+    process.stderr.write(`Cannot tell which program ${execPath} is: ${advice}\n`);
+    process.exitCode = 1;
+    return;
+  }
+  // Node has renamed its main thread. The file is absent without /proc, and not writable in some sandboxes.
+  try {
+    writeFileSync("/proc/self/comm", chosen.processName);
+  } catch {}
+  tuneRuntime();
+  // Not before V8's flags are reset.
+  const { getAssetKeys, getRawAsset } = process.getBuiltinModule("node:sea");
+  const names = new Set(getAssetKeys());
+  const read = (name: string): Buffer | undefined => (names.has(name) ? Buffer.from(getRawAsset(name)) : undefined);
+  new EmbeddedModules(read).load(`${chosen.program}.code`);
+}
+
+main();
