@@ -9,12 +9,12 @@ import { buildFromSource } from "./build.ts";
 import { debianPackages } from "./image/debian-packages.ts";
 import { imageCompressions, ociArchive } from "./image/oci-archive.ts";
 import { systemFiles, usedPackages } from "./image/system-files.ts";
-import type { TarEntry } from "./package/tar.ts";
 import { selectValues, sourceEpoch } from "./package/arguments.ts";
 import { packageContents } from "./package/contents.ts";
 import type { Entry } from "./package/entries.ts";
 import { type Architecture, architectures, identity, root } from "./package/identity.ts";
 import { platformParts } from "./package/platform-parts.ts";
+import type { TarEntry } from "./package/tar.ts";
 
 const repository = "etcd-appliance";
 

@@ -2,8 +2,8 @@
 import { lstat, readdir, readFile, readlink } from "node:fs/promises";
 import { join } from "node:path";
 import { ownUser } from "../../src/server/container/index.ts";
-import type { DebianPackage } from "./debian-packages.ts";
 import type { TarEntry } from "../package/tar.ts";
+import type { DebianPackage } from "./debian-packages.ts";
 
 /** Packages whose files are in the image. gcc-12-base has the licence of the three libraries before it. */
 export const usedPackages = [

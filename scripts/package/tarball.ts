@@ -3,10 +3,10 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { createTar, type TarEntry } from "./tar.ts";
 import { thirdPartyLicenses } from "./contents.ts";
 import { buildExecutable, type ExecutableOptions } from "./executable.ts";
 import { identity, root } from "./identity.ts";
+import { createTar, type TarEntry } from "./tar.ts";
 
 interface TarballOptions extends ExecutableOptions {
   /** Seconds since 1970; the date of all files. */
