@@ -1,6 +1,5 @@
 // The single executable: Node with the files of a build's lib/etcd inside. Its main file is src/bin/executable.ts.
-import { createHash } from "node:crypto";
-import { cp, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { bundleFiles } from "../build/bundle-programs.ts";
 import { initialHeapFlag, nodeFlags } from "../build/launcher.ts";
@@ -19,9 +18,6 @@ export interface ExecutableOptions {
 }
 
 const programNames = ["etcd", "etcdctl", "etcdutl"] as const;
-
-/** Bytecode is made until that many runs have given the same bytes. */
-const bytecodeRuns = { equal: 3, max: 12 };
 
 /** @returns the path of the executable @throws {Error} */
 export async function buildExecutable(options: ExecutableOptions): Promise<string> {
@@ -70,28 +66,21 @@ function nodeCommand({ machine, parts }: ExecutableOptions): readonly [string, .
 }
 
 /**
- * With these flags, one pool thread and no timers, the same functions run each time. But bytecode also records how the
- * strings in a comparison were stored, which differs in a few runs of a hundred. So the usual result is kept.
+ * Bytecode records how the strings in a comparison were stored, which a garbage collection changes: with this young
+ * generation there is none. V8 accepts the bytecode without these flags too.
  */
+const reproducibleFlags = [
+  "--random-seed=1",
+  "--predictable",
+  "--min-semi-space-size=256",
+  "--max-semi-space-size=256",
+];
+
+/** With one pool thread and no timers, the same functions run each time. */
 async function saveBytecode(options: ExecutableOptions, files: string): Promise<void> {
-  const flags = [...nodeFlags, "--random-seed=1", "--predictable", "--import", bytecodeSaver];
+  const flags = [...nodeFlags, ...reproducibleFlags, "--import", bytecodeSaver];
   const command = [...nodeCommand(options), ...flags, join(options.work, "run-for-bytecode.cjs")] as const;
   const start = (name: string) => ({ command, cwd: files, env: { APPLIANCE_PROGRAM: name, UV_THREADPOOL_SIZE: "1" } });
-  const cache = join(files, "compile-cache");
-  const digests: string[] = [];
-  while (digests.length < bytecodeRuns.max) {
-    await rm(cache, { recursive: true, force: true });
-    await warmUpMember(start("etcd"));
-    for (const name of programNames) await warmUp(name, start(name));
-    const digest = await hashDirectory(cache);
-    digests.push(digest);
-    if (digests.filter((other) => other === digest).length === bytecodeRuns.equal) return;
-  }
-  console.warn(`the tarball is not reproducible: V8's bytecode kept changing in ${bytecodeRuns.max} runs`);
-}
-
-async function hashDirectory(directory: string): Promise<string> {
-  const hash = createHash("sha256");
-  for (const name of (await readdir(directory)).sort()) hash.update(await readFile(join(directory, name)));
-  return hash.digest("hex");
+  await warmUpMember(start("etcd"));
+  for (const name of programNames) await warmUp(name, start(name));
 }

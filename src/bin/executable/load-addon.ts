@@ -1,6 +1,5 @@
 // The dynamic linker loads only files. One in memory needs no file system that is writable and allows execution.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 
 interface Addon {
@@ -38,7 +37,7 @@ function loadFromMemory(module: object, { name, bytes }: Addon): void {
 }
 
 function loadFromTemporaryFile(module: object, { name, bytes }: Addon): void {
-  const directory = mkdtempSync(join(tmpdir(), "etcd-"));
+  const directory = mkdtempSync(join(process.getBuiltinModule("node:os").tmpdir(), "etcd-"));
   try {
     const file = join(directory, basename(name));
     writeFileSync(file, bytes);
