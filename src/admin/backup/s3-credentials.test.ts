@@ -77,3 +77,12 @@ test("the environment selects the profile and the systemd credential", () => {
   assert.deepEqual([profile, credentialsFile], ["backup", "/run/c/backup-copy"]);
   assert.equal(read({ AWS_PROFILE: "" }).profile, undefined);
 });
+
+test("a file may be in UTF-16, and have the lines of a shell", async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), "credentials-"));
+  t.after(() => rm(directory, { recursive: true }));
+  const path = join(directory, "keys");
+  const text = "\ufeffexport AWS_ACCESS_KEY_ID=a\r\nexport AWS_SECRET_ACCESS_KEY=b\r\n";
+  await writeFile(path, text, { encoding: "utf16le", mode: 0o600 });
+  assert.deepEqual(await readS3Credentials(path), { accessKey: "a", secretKey: "b", sessionToken: undefined });
+});

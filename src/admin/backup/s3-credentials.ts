@@ -8,6 +8,7 @@
 // The section header is optional. Errors never quote the file: any line of it may be a secret.
 import { readFile, stat } from "node:fs/promises";
 import { parse as parseIni } from "ini";
+import { decodeFileText } from "../../platform/config/index.ts";
 import type { S3Credentials } from "./s3.ts";
 
 /** Every value of each key, in file order. `ini` converts "true", "false" and "null". */
@@ -15,7 +16,7 @@ type Profile = Readonly<Record<string, readonly unknown[] | undefined>>;
 
 /** @throws {Error} if the file is unreadable, accessible to all users, or lacks the profile or a key */
 export async function readS3Credentials(path: string, profile?: string): Promise<S3Credentials> {
-  const text = await readFile(path, "utf8");
+  const text = decodeFileText(await readFile(path)).text;
   if (((await stat(path)).mode & 0o007) !== 0) {
     throw new Error(`${path} is accessible to all users; run chmod o= ${path}`);
   }
@@ -80,7 +81,7 @@ function escapeLine(raw: string): string {
   // The prefix keeps section names apart from keys, which share one object with them.
   if (section !== undefined) return `[${JSON.stringify(`:${section.replaceAll(".", "\\.")}`)}]`;
   // A comment after a value must follow whitespace.
-  const [, key, value] = /^(\w+)\s*=\s*(.*?)(?:\s+[;#].*)?$/.exec(line) ?? [];
+  const [, key, value] = /^(?:export\s+)?(\w+)\s*=\s*(.*?)(?:\s+[;#].*)?$/.exec(line) ?? [];
   // With "[]" a repeated key keeps all its values, so that the first one applies.
   return key === undefined ? "" : `${key.toLowerCase()}[]=${JSON.stringify(value)}`;
 }

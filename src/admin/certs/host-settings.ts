@@ -4,8 +4,8 @@ import { readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import {
   checkSettings,
-  decodeFileText,
   type EtcdUrl,
+  readServiceFile,
   readServiceSettings,
   type Settings,
   type SettingsCheck,
@@ -110,12 +110,7 @@ async function resolveSettings(file: string): Promise<SettingsCheck> {
   if (file !== serviceFiles[0]) {
     return checkSettings({ argv: ["--config-file", file], env: {}, readFile });
   }
-  const texts = await Promise.all(
-    serviceFiles.map(async (path) => {
-      const bytes = await readFile(path).catch(() => new Uint8Array());
-      return { path, text: decodeFileText(bytes).text };
-    }),
-  );
+  const texts = await Promise.all(serviceFiles.map((path) => readServiceFile(path, readFile)));
   const { argv, environment } = readServiceSettings(texts);
   return checkSettings({ argv, env: {}, readFile }, environment);
 }

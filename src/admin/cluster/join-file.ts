@@ -2,6 +2,7 @@
 // addresses and the certificates of the member.
 
 import { readFile } from "node:fs/promises";
+import { decodeFileText } from "../../platform/config/index.ts";
 import { type MovedPeers, replaceFile } from "../../platform/host/index.ts";
 import { certificateDirectory, filesIn } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
@@ -45,13 +46,13 @@ export async function writeJoinFile(path: string, file: JoinFile): Promise<void>
 
 /** @throws {AdminError} */
 export async function readJoinFile(path: string): Promise<JoinFile> {
-  const text = await readFile(path, "utf8").catch((error: Error) => {
+  const bytes = await readFile(path).catch((error: Error) => {
     throw ioFailure(`cannot read ${path}: ${error.message}`);
   });
   const wrong = (reason: string) => invalidArgument(`${path} is not a join file written by etcdctl cluster: ${reason}`);
   let file: JoinFile;
   try {
-    file = JSON.parse(text) as JoinFile;
+    file = JSON.parse(decodeFileText(bytes).text) as JoinFile;
   } catch (error) {
     throw wrong((error as Error).message);
   }

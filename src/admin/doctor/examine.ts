@@ -1,9 +1,9 @@
 // Findings about a single server. Pure functions.
 
-import { X509Certificate } from "node:crypto";
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { examineCertificateExpiry, type Finding } from "../../platform/base/index.ts";
+import { readCertificates } from "../../platform/pem/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { backupDirectoryDefault } from "../backup/settings.ts";
 import { estimateQuantile, type Metrics } from "../server-metrics.ts";
@@ -95,7 +95,7 @@ export async function examineSettings(
   const about = "etcdctl";
   const findings = skipsVerification ? [finding("tls-verification-disabled", about)] : [];
   for (const file of certificateFiles) {
-    const { validTo } = new X509Certificate(await readFile(file));
+    const { validTo } = readCertificates({ path: file, setting: about }, await readFile(file))[0]!;
     findings.push(examineCertificateExpiry(about, { file, end: new Date(validTo), now }));
   }
   return findings;

@@ -1,7 +1,7 @@
 // Finds a restore point in this machine's backups. The backup service's settings file is next to the member's.
 import { readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { decodeFileText, scanAssignments, serviceFiles } from "../../platform/config/index.ts";
+import { ignoredLineWarnings, readServiceFile, scanAssignments, serviceFiles } from "../../platform/config/index.ts";
 import { prepareBackupDirectory } from "../backup/backup-directory.ts";
 import { type CopySettings, fetchForRestore, openCopyStore } from "../backup/copies.ts";
 import { type ChosenPoint, choosePoint, type RestoreTarget } from "../backup/recorded.ts";
@@ -23,6 +23,8 @@ export interface BackupLookup {
   readonly env: Environment;
   /** Called for each file that was downloaded from the remote copies. */
   onFetched(name: string, location: string): void;
+  /** Called for each line of the settings that the backup service ignores. */
+  onWarning(text: string): void;
 }
 
 interface BackupLocation {
@@ -31,14 +33,19 @@ interface BackupLocation {
 }
 
 /** @throws {AdminError} */
-async function locateBackups({ memberFile, directory, env }: BackupLookup): Promise<BackupLocation> {
-  const service = await serviceSettings(memberFile);
+async function locateBackups(lookup: BackupLookup): Promise<BackupLocation> {
+  const { memberFile, directory, env } = lookup;
+  const service = await serviceSettings(lookup);
   const variable = (name: string): string | undefined => env[name] || service.get(name);
   const defaults: Environment = copyDefaults;
   const setting = (name: string): string => variable(backupVariable(name)) || defaults[name] || "";
   return {
     directory: directory ?? (setting("directory") || defaultFor(memberFile)),
-    copies: parseCopySettings(setting, { ...env, AWS_PROFILE: variable("AWS_PROFILE") }),
+    copies: parseCopySettings(setting, {
+      ...Object.fromEntries(service),
+      ...env,
+      AWS_PROFILE: variable("AWS_PROFILE"),
+    }),
   };
 }
 
@@ -64,12 +71,13 @@ export async function findPoint(
 }
 
 /** `/etc/etcd/backup.conf`, or `/etc/etcd/NAME-backup.conf` for etcd@NAME. */
-async function serviceSettings(memberFile: string): Promise<ReadonlyMap<string, string>> {
+async function serviceSettings({ memberFile, onWarning }: BackupLookup): Promise<ReadonlyMap<string, string>> {
   const name = serviceFiles.includes(memberFile)
     ? join(dirname(serviceFiles[0]!), "backup.conf")
     : memberFile.replace(/\.conf$/, "-backup.conf");
-  const bytes = await readFile(name).catch(() => new Uint8Array());
-  const assignments = scanAssignments(decodeFileText(bytes).text);
+  const file = await readServiceFile(name, readFile);
+  for (const { message, fields } of ignoredLineWarnings([file])) onWarning(`${fields.file}: ${message}`);
+  const assignments = scanAssignments(file.systemdText ?? file.text);
   return new Map(assignments.map((assignment) => [assignment.name, assignment.value]));
 }
 

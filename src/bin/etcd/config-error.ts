@@ -1,6 +1,12 @@
-import { type ConfigError, locateInFiles, serviceFiles } from "../../platform/config/index.ts";
+import {
+  type ConfigError,
+  locateInFiles,
+  readUnitFiles,
+  serviceFiles,
+  type UnitEnvironment,
+} from "../../platform/config/index.ts";
 import { isJournal, priorities, RealClock } from "../../platform/host/index.ts";
-import { configErrorExitCode, type Environment, FailedStarts, readSettingsFiles } from "../../server/service/index.ts";
+import { configErrorExitCode, FailedStarts } from "../../server/service/index.ts";
 
 const hints = {
   service: "Run etcd --check-config to check all settings of the service.",
@@ -14,11 +20,11 @@ const hints = {
  */
 export async function reportConfigError(
   error: ConfigError,
-  environment: Environment,
+  environment: UnitEnvironment,
   isTransient: boolean,
 ): Promise<number> {
   process.stderr.write(await formatConfigError(error, environment));
-  const isUnit = (await readSettingsFiles(environment)).length > 0;
+  const isUnit = (await readUnitFiles(environment)).length > 0;
   if (isTransient || !isUnit) return error.exitCode;
   const { env } = environment;
   new FailedStarts({ clock: new RealClock(), env }).add(error.message);
@@ -29,8 +35,8 @@ export async function reportConfigError(
  * The report for settings that prevent a start. Under the appliance's units, it names the file with the error, and
  * its lines in the journal have a priority.
  */
-export async function formatConfigError(error: ConfigError, environment: Environment): Promise<string> {
-  const files = await readSettingsFiles(environment);
+export async function formatConfigError(error: ConfigError, environment: UnitEnvironment): Promise<string> {
+  const files = await readUnitFiles(environment);
   const isService = files.some(({ path }) => serviceFiles.includes(path));
   const lines = [locateInFiles(error, files).message, hints[isService ? "service" : "program"]];
   const priority = isJournal(2, environment.env.JOURNAL_STREAM) ? `<${priorities.error}>` : "";

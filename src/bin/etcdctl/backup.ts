@@ -1,3 +1,4 @@
+import { readFile } from "node:fs/promises";
 import { isAbsolute } from "node:path";
 import type { FollowReporter } from "../../admin/backup/follow.ts";
 import { type BackupResult, createBackup } from "../../admin/backup/make-backup.ts";
@@ -17,6 +18,7 @@ import {
   QuietExit,
   unsupported,
 } from "../../platform/cli/index.ts";
+import { ignoredLineWarnings, readUnitFiles } from "../../platform/config/index.ts";
 import { fromAdminError } from "./admin-adapter.ts";
 import { backupFlags } from "./backup-flags.ts";
 import { loadCommandConfig } from "./connection.ts";
@@ -37,6 +39,9 @@ export async function backup(invocation: CliInvocation): Promise<void> {
 async function runBackup(invocation: CliInvocation): Promise<void> {
   if (invocation.args.length > 0) throw badArguments("backup command accepts no arguments");
   const { flags, io } = invocation;
+  for (const { message, fields } of ignoredLineWarnings(await readUnitFiles({ env: io.env, readFile }))) {
+    writeServiceLine(io, "warn", `${fields.file}: ${message}`);
+  }
   const settings = readSettings(invocation);
   useAdvertisedEndpoints(invocation);
   const { output, ...connect } = await loadCommandConfig(invocation);

@@ -9,6 +9,7 @@ export function readBackupLookup({ flags, io }: CliInvocation): BackupLookup {
     memberFile: flags.text("file"),
     directory: flags.isGiven("directory") ? flags.text("directory") : undefined,
     env: io.env,
+    onWarning: (text) => io.stderr.write(`Warning: ${text}\n`),
     onFetched: (name, location) => io.stderr.write(`fetched ${name} from ${location}\n`),
   };
 }

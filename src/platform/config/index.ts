@@ -2,13 +2,21 @@ export * from "./config-error.ts";
 export * from "./effective-log.ts";
 export * from "./plain-listeners.ts";
 export type { ReadFile } from "./readers/config-file.ts";
-export { decodeFileText } from "./readers/file-text.ts";
+export { decodeFileText, decodePasswordFile, replacementCharacter } from "./readers/file-text.ts";
 export type { ConfigWarning } from "./readers/parsed-source.ts";
 export { scanAssignments } from "./readers/systemd-assignments.ts";
 export * from "./resolve.ts";
 export { bootstrapError, type LookupHost } from "./rules/bootstrap.ts";
 export type { Resolved } from "./rules/rule.ts";
 export { tlsPairs } from "./rules/tls.ts";
+export {
+  decodeServiceFile,
+  ignoredLineWarnings,
+  readServiceFile,
+  readUnitFiles,
+  type ServiceFile,
+  type UnitEnvironment,
+} from "./service-files.ts";
 export * from "./service-settings.ts";
 export type { Settings } from "./settings.ts";
 export * from "./source.ts";

@@ -2,19 +2,15 @@
 // may contain.
 import { ConfigError } from "./config-error.ts";
 import { type NamedDataDir, namedDataDirs } from "./named-data-dirs.ts";
-import { ignoredLineAdvice, readEnvironmentFile } from "./readers/env-file.ts";
-import type { ConfigWarning, Given, ParsedSource } from "./readers/parsed-source.ts";
+import { readEnvironmentFile } from "./readers/env-file.ts";
+import type { Given, ParsedSource } from "./readers/parsed-source.ts";
 import { scanAssignments } from "./readers/systemd-assignments.ts";
+import { ignoredFileWarnings, type ServiceFile } from "./service-files.ts";
 
 /** In the order in which the unit reads them: if a variable is in both, the later one wins. */
 export const serviceFiles: readonly string[] = ["/etc/etcd/etcd.conf", "/etc/default/etcd"];
 const serviceDataDir = "/var/lib/etcd/default";
 const argumentsVariable = "DAEMON_ARGS";
-
-export interface ServiceFile {
-  readonly path: string;
-  readonly text: string;
-}
 
 export interface ServiceSettings {
   readonly environment: ParsedSource;
@@ -24,29 +20,19 @@ export interface ServiceSettings {
 }
 
 export function readServiceSettings(files: readonly ServiceFile[]): ServiceSettings {
-  const sources = files.map(({ path, text }) => readEnvironmentFile(text, path, "systemd"));
+  const sources = files.map(({ path, text, systemdText = text }) => readEnvironmentFile(systemdText, path, "systemd"));
   const givens = sources.flatMap((parsed) => parsed.givens);
   const daemonArguments = files
-    .flatMap(({ text }) => scanAssignments(text))
+    .flatMap(({ text, systemdText = text }) => scanAssignments(systemdText))
     .findLast(({ name }) => name === argumentsVariable);
   return {
     environment: {
       givens: givens.some(({ setting }) => setting === "dataDir") ? givens : [unitDataDir, ...givens],
-      warnings: sources.flatMap((parsed) => parsed.warnings),
+      warnings: [...files.flatMap(ignoredFileWarnings), ...sources.flatMap((parsed) => parsed.warnings)],
     },
     argv: splitWords(daemonArguments?.value ?? ""),
     dataDirs: files.flatMap(({ path, text }) => namedDataDirs(readEnvironmentFile(text, path).givens)),
   };
-}
-
-/** Settings in these files that never reach the program, as systemd finds no variable in their lines. */
-export function ignoredLineWarnings(files: readonly ServiceFile[]): ConfigWarning[] {
-  return files.flatMap(({ path, text }) =>
-    scanAssignments(text).flatMap(({ name, line }) => {
-      const message = ignoredLineAdvice(name);
-      return message === undefined ? [] : [{ message, fields: { file: `${path}:${line}`, name } }];
-    }),
-  );
 }
 
 /**

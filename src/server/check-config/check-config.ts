@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { type Finding, formatFinding, sortBySeverity } from "../../platform/base/index.ts";
 import {
   checkSettings,
-  decodeFileText,
+  decodeServiceFile,
   type RunResolution,
   readServiceSettings,
   type ServiceFile,
@@ -84,7 +84,7 @@ async function readServiceFiles({ readFile }: SettingsInput): Promise<ServiceFil
   const unreadable: Finding[] = [];
   for (const path of serviceFiles) {
     try {
-      files.push({ path, text: decodeFileText(await readFile(path)).text });
+      files.push(decodeServiceFile(path, await readFile(path)));
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       if (code === "ENOENT") continue;

@@ -51,6 +51,7 @@ test("an error contains the line and what is allowed", () => {
     ],
     ["users: ann\n", 'limits.yml:1: "users"; expected names of users, each with limits'],
     ["users:\n  ann:\n    prefixes:\n      a/: { size: 1 }\n", 'limits.yml:4: "size"; expected one of keys, bytes'],
+    ["users:\n  j\ufffdrg:\n", "limits.yml:2: the name is not UTF-8; expected a file in UTF-8"],
     ["- a\n", "limits.yml:1: the file is not a map; expected default and users"],
     ["default:\n  watches: 1\n  watches: 2\n", "limits.yml:3: Map keys must be unique; expected YAML"],
   ];

@@ -12,6 +12,7 @@
 //
 // A user without a limit of its own has the default. `none` means no limit.
 import { isMap, isScalar, LineCounter, type Pair, parseDocument, type Scalar, type YAMLMap } from "yaml";
+import { replacementCharacter } from "../../platform/config/index.ts";
 import type { Limits, LimitsTable, PrefixLimits } from "../api/index.ts";
 
 /** Prefixes with limits, of all users together: the size of each is tracked. */
@@ -115,6 +116,8 @@ class Reader {
     const names = new Set<string>();
     for (const pair of pairs) {
       const name = this.name(pair);
+      // The limits would silently apply to no user or key.
+      if (name.includes(replacementCharacter)) throw this.errorFor(pair, "the name is not UTF-8", "a file in UTF-8");
       if (names.has(name)) throw this.errorFor(pair, "Map keys must be unique", "YAML");
       names.add(name);
     }

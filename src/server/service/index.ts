@@ -11,6 +11,5 @@ export {
   tlsAsClient,
 } from "./member-tls.ts";
 export { findOtherMember } from "./other-member.ts";
-export { type Environment, readSettingsFiles } from "./settings-files.ts";
 export { describeStart } from "./start-log.ts";
 export { storeDir } from "./store-dir.ts";

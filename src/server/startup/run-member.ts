@@ -1,7 +1,13 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import type { Clock, Logger } from "../../platform/base/index.ts";
-import { ignoredLineWarnings, type RunResolution, type Settings } from "../../platform/config/index.ts";
+import {
+  ignoredLineWarnings,
+  type RunResolution,
+  readUnitFiles,
+  type Settings,
+  type UnitEnvironment,
+} from "../../platform/config/index.ts";
 import {
   compileSooner,
   dataDirLockName,
@@ -27,11 +33,9 @@ import { type Member, type RunningMember, startMember } from "../core/index.ts";
 import { watchLimitsFile } from "../limits-file/index.ts";
 import {
   describeStart,
-  type Environment,
   findOtherMember,
   type MemberTls,
   openMemberTls,
-  readSettingsFiles,
   startServer,
   storeDir,
   tlsAsClient,
@@ -59,7 +63,10 @@ const stopGraceMs = 300;
  * Runs a member until it is told to stop. Resolves when it serves, or if --discovery finds the cluster full and the
  * fallback is proxy.
  */
-export function runMember(resolution: RunResolution, environment: Environment): Promise<undefined | "cluster is full"> {
+export function runMember(
+  resolution: RunResolution,
+  environment: UnitEnvironment,
+): Promise<undefined | "cluster is full"> {
   const { settings } = resolution;
   const start = { settings, env: environment.env, caller: "bin/run-member.ts" };
   return startServer(start, async ({ clock, log }) => {
@@ -80,7 +87,7 @@ export function runMember(resolution: RunResolution, environment: Environment): 
 
 async function serve(
   resolution: RunResolution,
-  { clock, log, environment }: { readonly clock: Clock; readonly log: Log; readonly environment: Environment },
+  { clock, log, environment }: { readonly clock: Clock; readonly log: Log; readonly environment: UnitEnvironment },
 ): Promise<void> {
   const { settings } = resolution;
   const logger = log.logger("bin/run-member.ts");
@@ -89,7 +96,7 @@ async function serve(
     const reason = { proxy: settings.proxy, "data-dir": settings.dataDir };
     logger.warn("--proxy has no effect: the data directory holds a member", reason);
   }
-  const unitFiles = await readSettingsFiles(environment);
+  const unitFiles = await readUnitFiles(environment);
   for (const { message, fields } of ignoredLineWarnings(unitFiles)) {
     logger.warn(message, fields);
   }

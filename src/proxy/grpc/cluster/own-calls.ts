@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { isStaleToken } from "../../../client/core/index.ts";
 import type { CallOptions, ClientOptions } from "../../../client/light/index.ts";
 import { etcdErrors } from "../../../platform/base/index.ts";
+import { decodePasswordFile } from "../../../platform/config/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster } from "./cluster.ts";
 
@@ -66,8 +67,8 @@ export async function loadCredentials(user: string, file: string): Promise<Crede
     throw new Error(`invalid ${missing} "": required when --${given} is set`);
   }
   if (user === "") return undefined;
-  const text = await readFile(file, "utf8").catch((cause: Error) => {
+  const bytes = await readFile(file).catch((cause: Error) => {
     throw new Error(`Cannot read ${file} (--password-file): ${cause.message}`, { cause });
   });
-  return { user, password: text.replace(/\r?\n$/, "") };
+  return { user, password: decodePasswordFile(bytes, file) };
 }

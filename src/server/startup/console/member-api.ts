@@ -1,6 +1,5 @@
 // Data for a member's console: API responses with the caller's permissions, and the member's certificates, backups and
 // audit log.
-import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { LightClient, type TlsOptions } from "../../../client/light/index.ts";
 import {
@@ -24,7 +23,7 @@ import {
 } from "../../../console/index.ts";
 import { applianceVersion, type Clock } from "../../../platform/base/index.ts";
 import type { Settings } from "../../../platform/config/index.ts";
-import { parseSans } from "../../../platform/tls/index.ts";
+import { parseSans, readCertificates } from "../../../platform/tls/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import type { HttpHandler } from "../../../wire/http/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
@@ -169,7 +168,7 @@ export class MemberConsoleApi implements ConsoleApi {
     const certificates: ConsoleCertificate[] = [];
     for (const [file, kind] of wanted) {
       try {
-        certificates.push(this.#certificate(await readFile(file), kind));
+        certificates.push(await this.#certificate(file, kind));
       } catch (error) {
         failures.push(`${kind}: ${(error as Error).message}`);
       }
@@ -177,9 +176,9 @@ export class MemberConsoleApi implements ConsoleApi {
     return { certificates, failures };
   }
 
-  #certificate(bytes: Buffer, kind: ConsoleCertificate["kind"]): ConsoleCertificate {
+  async #certificate(file: string, kind: ConsoleCertificate["kind"]): Promise<ConsoleCertificate> {
     const { clock, settings } = this.#deps;
-    const certificate = new X509Certificate(bytes);
+    const certificate = readCertificates({ path: file, setting: kind }, await readFile(file))[0]!;
     const { dns, ip } = parseSans(certificate);
     const subject = certificate.subject.replaceAll("\n", ", ");
     const holder = kind === "authority" ? subject : settings.name;

@@ -1,0 +1,56 @@
+// The files that a unit reads with EnvironmentFile=. systemd silently ignores what it cannot read in them.
+import type { ReadFile } from "./readers/config-file.ts";
+import { ignoredLineAdvice } from "./readers/env-file.ts";
+import { decodeFileText } from "./readers/file-text.ts";
+import type { ConfigWarning } from "./readers/parsed-source.ts";
+import { scanAssignments } from "./readers/systemd-assignments.ts";
+
+/** Set by the units of the appliance: the files with the variables, separated by colons. */
+const filesVariable = "SETTINGS_FILES";
+
+export interface ServiceFile {
+  readonly path: string;
+  /** What its author sees in an editor. */
+  readonly text: string;
+  /** What systemd reads, if that differs: it keeps a byte-order mark, and reads nothing of UTF-16. */
+  readonly systemdText?: string;
+}
+
+export function decodeServiceFile(path: string, bytes: Uint8Array): ServiceFile {
+  const { text } = decodeFileText(bytes);
+  if (bytes.includes(0)) return { path, text, systemdText: "" };
+  const hasByteOrderMark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
+  return { path, text, ...(hasByteOrderMark && { systemdText: `\ufeff${text}` }) };
+}
+
+/** A file that cannot be read counts as empty: the units require none, and some may be readable only by root. */
+export async function readServiceFile(path: string, readFile: ReadFile): Promise<ServiceFile> {
+  return decodeServiceFile(path, await readFile(path).catch(() => new Uint8Array()));
+}
+
+export interface UnitEnvironment {
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly readFile: ReadFile;
+}
+
+/** The files of the unit that started this process; none without a unit. */
+export function readUnitFiles({ env, readFile }: UnitEnvironment): Promise<ServiceFile[]> {
+  const paths = (env[filesVariable] ?? "").split(":").filter((path) => path !== "");
+  return Promise.all(paths.map((path) => readServiceFile(path, readFile)));
+}
+
+export function ignoredFileWarnings({ path, systemdText }: ServiceFile): ConfigWarning[] {
+  if (systemdText !== "") return [];
+  return [{ message: "systemd ignores a file that is not UTF-8: save it in that encoding", fields: { file: path } }];
+}
+
+/** Settings in these files that never reach the program, as systemd finds no variable in their lines. */
+export function ignoredLineWarnings(files: readonly ServiceFile[]): ConfigWarning[] {
+  return files.flatMap((file) => [
+    ...ignoredFileWarnings(file),
+    ...scanAssignments(file.systemdText ?? file.text).flatMap(({ name, line }) => {
+      const message = ignoredLineAdvice(name);
+      return message === undefined ? [] : [{ message, fields: { file: `${file.path}:${line}`, name } }];
+    }),
+  ]);
+}
