@@ -157,7 +157,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "server/limits-file",
     "server/service",
   ],
-  "server/container": ["platform/host", "platform/config", "wire/protobuf", "client/light"],
+  "server/container": ["platform/host", "platform/config", "wire/protobuf", "client/light", "server/tokens"],
   "server/startup": ["*"],
   bin: ["*"],
 };

@@ -3,16 +3,19 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { LightClient } from "../client/light/index.ts";
-import { ConfigError, type RunResolution, resolveSettings, type Settings, tlsPairs } from "../platform/config/index.ts";
+import { ConfigError, type RunResolution, resolveSettings, type Settings } from "../platform/config/index.ts";
 import { dataDirLockName, inspectDataDir, keepAliveDuring, Log, RealClock } from "../platform/host/index.ts";
 import {
   becomeOwnUser,
+  bitnamiDataDir,
   type Environment,
+  findDataDirOverride,
   isForBitnami,
   isYes,
   joinCluster,
+  listNeededPaths,
   requireRootPassword,
   translateBitnami,
   withFileContents,
@@ -37,9 +40,12 @@ const logger = log.logger("bin/enter-container.ts");
 
 async function main(): Promise<void> {
   const argv = process.argv.slice(2);
-  const given = withFileContents(withoutOverriddenDefaults(process.env, argv), (path) => readFileSync(path, "utf8"));
-  const { env, notes } = translateBitnami(given, configFiles.find(existsSync));
+  const given = withFileContents(withoutOverriddenDefaults(process.env, argv), (path) => readFileSync(path));
+  const { env: translated, notes } = translateBitnami(given, configFiles.find(existsSync));
   for (const note of notes) logger.warn(note);
+  const env = isForBitnami(given)
+    ? await withBitnamiDataDir(translated, await resolveRunSettings(argv, translated))
+    : translated;
   const resolution = await resolveRunSettings(argv, env);
   const changed = resolution === undefined ? env : { ...env, ...(await prepare(resolution, given)) };
   await log.close();
@@ -62,11 +68,11 @@ async function resolveRunSettings(argv: readonly string[], env: Environment): Pr
 async function prepare(resolution: RunResolution, given: Environment): Promise<Environment> {
   const { settings } = resolution;
   requireRootPassword(given);
-  const isNew = isForBitnami(given) && (await isEmpty(settings));
+  const isNew = isForBitnami(given) && (await isEmpty(settings.dataDir));
   const filled = isNew ? await initializeMember(settings, given) : {};
   // Drop privileges last: the snapshot may be readable only by root.
   if (process.getuid!() === 0) {
-    const reason = await becomeOwnUser(neededPaths(resolution));
+    const reason = await becomeOwnUser(listNeededPaths(settings));
     if (reason !== undefined) {
       logger.warn("running as root, since user etcd could not start", { error: reason });
     }
@@ -80,22 +86,18 @@ async function prepare(resolution: RunResolution, given: Environment): Promise<E
   };
 }
 
-function neededPaths({ settings }: RunResolution) {
-  const { dataDir, walDir, configFile } = settings;
-  const keys = tlsPairs.filter(({ key }) => settings[key] !== "");
-  const files = [
-    configFile,
-    settings.limitsFile,
-    settings.trustedCaFile,
-    settings.peerTrustedCaFile,
-    settings.clientCrlFile,
-    settings.peerCrlFile,
-    ...keys.flatMap(({ cert, key }) => [settings[cert], settings[key]]),
-  ];
-  return {
-    directories: [dataDir, walDir].filter((path) => path !== ""),
-    files: files.filter((path) => path !== ""),
-  };
+/** Returns the variables with the data directory that Bitnami's image would have used, if that matters. */
+async function withBitnamiDataDir(env: Environment, resolution: RunResolution | undefined): Promise<Environment> {
+  // A flag or a configuration file applies in that image too.
+  if (resolution?.provenance.dataDir.source.kind !== "environment") return env;
+  const { dataDir } = resolution.settings;
+  const reason = await findDataDirOverride(resolve(dataDir), {
+    mountInfo: await readFile("/proc/self/mountinfo", "utf8").catch(() => ""),
+    hasData: async (directory) => !(await isEmpty(directory)),
+  });
+  if (reason === undefined) return env;
+  logger.warn("ignored ETCD_DATA_DIR, as Bitnami's image does", { given: dataDir, reason });
+  return { ...env, ETCD_DATA_DIR: bitnamiDataDir };
 }
 
 /** Warns if all client listeners are on loopback, where a published port does not reach them. */
@@ -108,7 +110,7 @@ function warnUnreachable({ listenClientUrls }: Settings): void {
   });
 }
 
-async function isEmpty({ dataDir }: Settings): Promise<boolean> {
+async function isEmpty(dataDir: string): Promise<boolean> {
   const options = { lockName: dataDirLockName, applianceStore: storeDir };
   return (await inspectDataDir(dataDir, options)).holds === "empty";
 }

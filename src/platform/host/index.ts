@@ -10,7 +10,7 @@ export { priorities } from "./journal-entry.ts";
 export * from "./keep-alive.ts";
 export * from "./listen-address.ts";
 export * from "./listeners.ts";
-export { Log } from "./log.ts";
+export { isLogFile, Log } from "./log.ts";
 export { parseLogRotation } from "./log-file.ts";
 export { isJournal } from "./log-journal.ts";
 export * from "./log-rate-limiter.ts";

@@ -162,6 +162,10 @@ export class Log {
 
 type LineParts = Omit<LogEntry, "level">;
 
+export function isLogFile(output: string): boolean {
+  return standardDescriptors[output] === undefined && output !== "systemd/journal";
+}
+
 function checkOutputs(outputs: readonly string[], rotation: LogRotation | undefined): void {
   if (outputs.includes("default") && outputs.length > 1) {
     throw new Error('multi logoutput for "default" is not supported yet (--log-outputs)');
@@ -171,8 +175,7 @@ function checkOutputs(outputs: readonly string[], rotation: LogRotation | undefi
       "Cannot log to an empty output (--log-outputs); expected default, stderr, stdout, systemd/journal or a file path",
     );
   }
-  const isFile = (output: string): boolean => standardDescriptors[output] === undefined && output !== "systemd/journal";
-  if (rotation !== undefined && outputs.filter(isFile).length !== 1) {
+  if (rotation !== undefined && outputs.filter(isLogFile).length !== 1) {
     throw new Error("--log-outputs requires a single file path when --log-rotate-config-json is defined");
   }
 }

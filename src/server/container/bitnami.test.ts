@@ -40,9 +40,17 @@ test("unsupported variables are reported, and script-only variables are not pass
 
 test("values come from the files that _FILE variables name, except for settings with such names", () => {
   const given = { ETCD_ROOT_PASSWORD_FILE: "/run/secrets/p", ETCD_CERT_FILE: "/c" };
-  const read = withFileContents(given, (path) => `content of ${path}\n`);
+  const read = withFileContents(given, (path) => Buffer.from(`content of ${path}\n`));
   const expected = { ETCD_ROOT_PASSWORD: "content of /run/secrets/p", ETCD_CERT_FILE: "/c" };
   assert.deepEqual(read, expected);
+});
+
+test("a password file may come from any editor, and is rejected if characters would be lost", () => {
+  const read = (bytes: Buffer) => withFileContents({ ETCD_ROOT_PASSWORD_FILE: "/secret" }, () => bytes);
+  for (const encoding of ["utf8", "utf16le"] as const) {
+    assert.deepEqual(read(Buffer.from("\ufeffpäss \r\n\r\n", encoding)), { ETCD_ROOT_PASSWORD: "päss " });
+  }
+  assert.throws(() => read(Buffer.from("päss", "latin1")), /Cannot use \/secret: it is not UTF-8/);
 });
 
 test("a switch is on for yes, true and 1", () => {
@@ -57,7 +65,7 @@ test("a missing root password is rejected unless ALLOW_NONE_AUTHENTICATION allow
     { ALLOW_NONE_AUTHENTICATION: "" },
     { ETCD_ROOT_PASSWORD: "" },
     { ETCD_ON_K8S: "yes" },
-    withFileContents({ ETCD_ROOT_PASSWORD_FILE: "/run/secrets/empty" }, () => "\n"),
+    withFileContents({ ETCD_ROOT_PASSWORD_FILE: "/run/secrets/empty" }, () => Buffer.from("\n")),
   ]) {
     assert.throws(() => requireRootPassword(env), /ETCD_ROOT_PASSWORD is empty/, JSON.stringify(env));
   }

@@ -1,4 +1,6 @@
 // The variables of Bitnami's image, which many compose files and charts contain, as variables of etcd.
+import { decodePasswordFile } from "../../platform/config/index.ts";
+import { bitnamiDataDir } from "./bitnami-data-dir.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -17,6 +19,7 @@ const readFromFile = [
   "ETCD_LISTEN_CLIENT_URLS",
   "ETCD_ADVERTISE_CLIENT_URLS",
   "ETCD_INITIAL_CLUSTER",
+  "ETCD_INITIAL_CLUSTER_STATE",
   "ETCD_LISTEN_PEER_URLS",
   "ETCD_INITIAL_ADVERTISE_PEER_URLS",
 ] as const;
@@ -25,7 +28,7 @@ const readFromFile = [
 const signs = ["ALLOW_NONE_AUTHENTICATION", "ETCD_ROOT_PASSWORD", "ETCD_ON_K8S"] as const;
 
 const defaults = {
-  ETCD_DATA_DIR: "/bitnami/etcd/data",
+  ETCD_DATA_DIR: bitnamiDataDir,
   ETCD_LISTEN_CLIENT_URLS: "http://0.0.0.0:2379",
   ETCD_ADVERTISE_CLIENT_URLS: "http://127.0.0.1:2379",
 } as const;
@@ -49,13 +52,13 @@ export function isYes(text: string | undefined): boolean {
   return /^(1|yes|true)$/i.test(text ?? "");
 }
 
-/** @throws the system's error if a named file cannot be read */
-export function withFileContents(env: Environment, readFile: (path: string) => string) {
+/** @throws {Error} if a named file cannot be read or decoded */
+export function withFileContents(env: Environment, readFile: (path: string) => Uint8Array) {
   const read = { ...env };
   for (const name of readFromFile) {
     const path = env[`${name}_FILE`] ?? "";
     if (path === "") continue;
-    read[name] = readFile(path).replace(/\n+$/, "");
+    read[name] = decodePasswordFile(readFile(path), path);
     delete read[`${name}_FILE`];
   }
   return read;

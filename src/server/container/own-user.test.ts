@@ -10,10 +10,13 @@ import { ownUser } from "./own-user.ts";
  * In another process, since it cannot become root again.
  * @returns the user that the server would run as, or the error
  */
-function becomeIn(directory: string): string {
+function becomeIn(directory: string, argv: readonly string[] = []): string {
   const script = `
     import { becomeOwnUser } from ${JSON.stringify(new URL("own-user.ts", import.meta.url))};
-    const paths = { directories: [${JSON.stringify(directory)}], files: [] };
+    import { listNeededPaths } from ${JSON.stringify(new URL("needed-paths.ts", import.meta.url))};
+    import { runIn } from ${JSON.stringify(new URL("../../platform/config/testing/resolve-in-test.ts", import.meta.url))};
+    const { settings } = await runIn({ argv: ${JSON.stringify([`--data-dir=${directory}`, ...argv])} });
+    const paths = listNeededPaths(settings);
     console.log(await becomeOwnUser(paths).then(() => process.getuid(), (error) => error.message));
   `;
   const args = ["--input-type=module", "--eval", script];
@@ -49,4 +52,24 @@ describe("the container's user gains nothing from what it leaves in a volume", {
     chownSync(own, ownUser.uid, ownUser.gid);
     assert.deepEqual([becomeIn(own), becomeIn(roots)], [`${ownUser.uid}`, "0"]);
   });
+});
+
+test("the server stays root for everything that only root may use", { skip: needsRoot }, async (t) => {
+  const tree = await SharedTree.make(t);
+  const [roots, shared] = [tree.directory("roots", "root", 0o755), tree.directory("shared", "root", 0o777)];
+  const [key, log] = [join(roots, "jwt.key"), join(shared, "root.log")];
+  writeFileSync(key, "", { mode: 0o600 });
+  writeFileSync(log, "", { mode: 0o644 });
+  const data = join(tree.path, "data");
+  const settings = [
+    [`--auth-token=jwt,sign-method=RS256,priv-key=${key}`],
+    [`--log-outputs=stderr,${roots}/etcd.log`],
+    [`--audit-log=${log}`],
+    [`--listen-metrics-urls=unix://${roots}/metrics:0`],
+  ];
+  for (const argv of settings) assert.equal(becomeIn(data, argv), "0", argv.join());
+  assert.equal(becomeIn(data, [`--log-outputs=stdout,${shared}/etcd.log,${data}/etcd.log`]), `${ownUser.uid}`);
+  // The user could have replaced this file by a link.
+  chownSync(shared, ownUser.uid, ownUser.gid);
+  assert.equal(becomeIn(data, [`--audit-log=${log}`]), `${ownUser.uid}`);
 });

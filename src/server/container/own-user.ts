@@ -1,8 +1,8 @@
 // The image starts as root, as upstream's does, so that it can use volumes and certificates that belong to root. The
 // server itself runs as the user etcd of the image, unless that user could not read or write what the settings name.
-import type { Stats } from "node:fs";
-import { chmod, mkdir, mkdtemp, open, rmdir } from "node:fs/promises";
-import { join } from "node:path";
+import { constants, type Stats } from "node:fs";
+import { chmod, mkdir, mkdtemp, open, readFile, rmdir } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
 import {
   type Account,
   actAs,
@@ -13,23 +13,18 @@ import {
   rejectUntrustedLinks,
   resolveTrusted,
 } from "../../platform/host/index.ts";
+import type { NeededPaths } from "./needed-paths.ts";
 
 /** As in Bitnami's image. Files owned by group 0 support platforms that assign an arbitrary user. */
 export const ownUser = { uid: 1001, gid: 1001 } as const;
-
-interface NeededPaths {
-  /** Data directories, created if missing. The user becomes their owner unless they contain unrelated files. */
-  readonly directories: readonly string[];
-  /** Files that are only read. */
-  readonly files: readonly string[];
-}
 
 /**
  * Takes ownership of the directories and switches to the user.
  * @returns why this process stays root, if it does
  * @throws {UntrustedLinkError} if the user has left a link there that root must not follow
  */
-export async function becomeOwnUser({ directories, files }: NeededPaths): Promise<string | undefined> {
+export async function becomeOwnUser(needed: NeededPaths): Promise<string | undefined> {
+  const { directories, files, outputs, parents, ports } = needed;
   const { uid, gid } = ownUser;
   // Keep the supplementary groups that a platform adds for its volumes.
   const gids = [gid, ...process.getgroups!().filter((group) => group !== 0)];
@@ -39,7 +34,16 @@ export async function becomeOwnUser({ directories, files }: NeededPaths): Promis
     await actAs(account, async () => {
       for (const file of files) await (await open(file, "r")).close();
     });
+    await checkPorts(ports);
+    const probes = [
+      ...outputs.map((path) => ({ path, probe: probeOutput })),
+      ...parents.map((path) => ({ path, probe: probeDirectory })),
+    ];
+    const isInData = ({ path }: Probe) =>
+      directories.some((data) => `${resolve(path)}/`.startsWith(`${resolve(data)}/`));
+    for (const probe of probes.filter((one) => !isInData(one))) await checkWritable(probe, account);
     for (const directory of directories) await takeOwnership(directory, account);
+    for (const probe of probes.filter(isInData)) await checkWritable(probe, account);
     becomeAccount(account);
     return undefined;
   } catch (error) {
@@ -57,10 +61,45 @@ async function takeOwnership(directory: string, account: Account): Promise<void>
   const isLockedOut = entries.some(({ stats }) => stats.uid === account.uid && !isUsable(stats));
   await actAs(account, async () => {
     if (isOwned) await chmod(directory, dataDirMode);
-    await rmdir(await mkdtemp(join(directory, ".probe-")));
+    await probeDirectory(directory);
   }).catch((error: unknown) => {
     if (!isLockedOut) throw error;
   });
+}
+
+interface Probe {
+  readonly path: string;
+  probe(path: string): Promise<void>;
+}
+
+/** Root does not write where the user could redirect it: the server then reports the error. @throws {Error} */
+async function checkWritable({ path, probe }: Probe, account: Account): Promise<void> {
+  await actAs(account, () => probe(path)).catch(async (error: unknown) => {
+    const found = await resolveTrusted(path).catch(() => undefined);
+    if (found?.entries.every(({ stats }) => stats.uid !== account.uid)) throw error;
+  });
+}
+
+async function probeDirectory(directory: string): Promise<void> {
+  await rmdir(await mkdtemp(join(directory, ".probe-")));
+}
+
+/** Creates nothing, and does not wait for the reader of a pipe. */
+async function probeOutput(path: string): Promise<void> {
+  try {
+    await (await open(path, constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK)).close();
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "ENOENT") await probeDirectory(dirname(path));
+    else if (code !== "ENXIO") throw error;
+  }
+}
+
+/** @throws {Error} if only root may listen on one of them */
+async function checkPorts(ports: readonly number[]): Promise<void> {
+  const first = Number(await readFile("/proc/sys/net/ipv4/ip_unprivileged_port_start", "utf8").catch(() => 1024));
+  const privileged = ports.find((port) => port < first);
+  if (privileged !== undefined) throw new Error(`only root may listen on port ${privileged}`);
 }
 
 /** Whether its owner has all permissions. */

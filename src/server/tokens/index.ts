@@ -1,2 +1,2 @@
-export { JwtTokens } from "./jwt-tokens.ts";
+export { JwtTokens, listJwtKeyFiles } from "./jwt-tokens.ts";
 export { BcryptPasswords } from "./passwords.ts";

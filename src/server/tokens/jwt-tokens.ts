@@ -33,13 +33,24 @@ interface JwtOptions {
   readonly ttlMs: number;
 }
 
-/** @throws {Error} */
-function parseJwtOptions(text: string): JwtOptions {
+function splitOptions(text: string): Map<string, string> {
   const options = new Map<string, string>();
   for (const pair of text.split(",").slice(1)) {
     const [name, value = ""] = pair.split("=");
     options.set(name!, value);
   }
+  return options;
+}
+
+/** The files that `--auth-token` names. */
+export function listJwtKeyFiles(authToken: string): string[] {
+  const options = splitOptions(authToken);
+  return ["pub-key", "priv-key"].flatMap((name) => options.get(name) || []);
+}
+
+/** @throws {Error} */
+function parseJwtOptions(text: string): JwtOptions {
+  const options = splitOptions(text);
   const ttl = options.get("ttl");
   const parsed = ttl ? parseGoDuration(ttl) : { ms: ttlMsDefault };
   if ("reason" in parsed) throw new Error(`ttl: ${parsed.reason}`);

@@ -258,7 +258,8 @@ test("the variables of Bitnami's image set a password, before any unauthenticate
     composed.map(async ([name, { environment }]) => {
       const env = {
         ...environment,
-        ETCD_DATA_DIR: "",
+        // That image ignores it, and the volume is elsewhere.
+        ETCD_DATA_DIR: name === "etcd1" ? "/unused" : "",
         ETCD_ROOT_PASSWORD: "secret",
         ETCD_DISASTER_RECOVERY: "yes",
         ETCD_CFG_MAX_TXN_OPS: "7",
@@ -271,6 +272,7 @@ test("the variables of Bitnami's image set a password, before any unauthenticate
     const refused = await member.exec(["etcdctl", "get", "a"]);
     assert.match(refused.stderr, /user name is empty/);
     assert.equal(await etcdctl(member, "--user", "root:secret", "put", "a", "b"), "OK");
+    await isHealthy(member, ["/opt/bitnami/scripts/etcd/healthcheck.sh"]);
     assert.match(member.log.text, /ETCD_DISASTER_RECOVERY has no effect/);
     assert.match(member.log.text, /ETCD_MAX_TXN_OPS/);
     assert.doesNotMatch(member.log.text, /"secret"|unrecognized/);
