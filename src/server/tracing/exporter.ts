@@ -1,4 +1,4 @@
-import { LightClient } from "../../client/light/index.ts";
+import { ClientError, LightClient, Status } from "../../client/light/index.ts";
 import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
 import { LogRateLimiter } from "../../platform/host/index.ts";
 import { tracingLimits } from "./limits.ts";
@@ -8,6 +8,16 @@ import type { Span, SpanAttributes } from "./span.ts";
 const path = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
 const scope = "etcd-appliance/grpc";
 
+/** Codes after which OTLP allows another attempt. */
+const retryable: ReadonlySet<number> = new Set([
+  Status.cancelled,
+  Status.deadlineExceeded,
+  Status.aborted,
+  Status.outOfRange,
+  Status.unavailable,
+  Status.dataLoss,
+]);
+
 interface ExporterOptions {
   /** `host:port` */
   readonly address: string;
@@ -16,15 +26,21 @@ interface ExporterOptions {
   readonly logger: Logger;
 }
 
-/** Sends spans to a collector in batches. Spans that it does not accept are dropped: requests never wait for it. */
+/**
+ * Sends spans to a collector in batches. A batch stays in the queue while the collector is unavailable, and is retried
+ * with backoff. Spans beyond the queue's limit are dropped: requests never wait for the collector.
+ */
 export class Exporter {
   readonly #options: ExporterOptions;
   readonly #client: LightClient;
   readonly #logLimiter: LogRateLimiter;
-  #queue: Span[] = [];
+  readonly #queue: Span[] = [];
   #dropped = 0;
+  /** The pause after the last attempt; 0 if that one needs no retry. */
+  #retryMs = 0;
   #timer: Timer | undefined;
   #sending: Promise<void> | undefined;
+  #isStopped = false;
 
   /** Does not connect yet. @throws {TypeError} for an invalid address */
   constructor(options: ExporterOptions) {
@@ -34,55 +50,70 @@ export class Exporter {
   }
 
   add(span: Span): void {
-    const { batchMs, batchSpansMax, queuedSpansMax } = tracingLimits;
-    if (this.#queue.length >= queuedSpansMax) {
+    if (this.#queue.length >= tracingLimits.queuedSpansMax) {
       this.#dropped += 1;
       return;
     }
     this.#queue.push(span);
-    if (this.#queue.length >= batchSpansMax) this.#send();
-    else this.#timer ??= this.#options.clock.after(batchMs, () => this.#send());
+    this.#schedule();
   }
 
   /** Flushes the queued spans. */
   async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#timer?.cancel();
     await this.#sending;
     if (this.#queue.length > 0) await this.#export(tracingLimits.lastExportMaxMs);
-    this.#timer?.cancel();
     this.#client.close();
   }
 
   /** One message at a time: the next one follows when it has been accepted. */
+  #schedule(): void {
+    if (this.#isStopped || this.#sending !== undefined || this.#queue.length === 0) return;
+    if (this.#retryMs === 0 && this.#queue.length >= tracingLimits.batchSpansMax) this.#send();
+    else this.#timer ??= this.#options.clock.after(this.#retryMs || tracingLimits.batchMs, () => this.#send());
+  }
+
   #send(): void {
-    if (this.#sending !== undefined) return;
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#sending = this.#export(tracingLimits.exportMaxMs).then(() => {
       this.#sending = undefined;
-      if (this.#queue.length >= tracingLimits.batchSpansMax) this.#send();
-      else if (this.#queue.length > 0) {
-        this.#timer ??= this.#options.clock.after(tracingLimits.batchMs, () => this.#send());
-      }
+      this.#schedule();
     });
   }
 
   async #export(timeoutMs: number): Promise<void> {
-    const spans = this.#queue.splice(0, tracingLimits.batchSpansMax);
+    const spans = this.#queue.slice(0, tracingLimits.batchSpansMax);
+    const failure = await this.#call(spans, timeoutMs);
+    const { retryMs, retryMsMax } = tracingLimits;
+    if (failure instanceof ClientError && retryable.has(failure.code) && !this.#isStopped) {
+      this.#retryMs = Math.min(Math.max(2 * this.#retryMs, retryMs), retryMsMax);
+    } else {
+      this.#retryMs = 0;
+      this.#queue.splice(0, spans.length);
+      if (failure !== undefined) this.#dropped += spans.length;
+    }
+    if (failure !== undefined || this.#dropped > 0) this.#warn(failure?.message ?? "the queue was full");
+  }
+
+  /** @returns why the collector has not accepted the spans */
+  async #call(spans: readonly Span[], timeoutMs: number): Promise<Error | undefined> {
     const message = encodeSpans(spans, { resource: this.#options.resource, scope });
     try {
       await this.#client.call(path, { timeoutMs }, (connection, metadata, limit) =>
         connection.send({ path, message, metadata }, limit),
       );
+      return undefined;
     } catch (error) {
-      this.#dropped += spans.length;
-      const held = this.#logLimiter.admit("lost");
-      if (held === undefined) return;
-      this.#options.logger.warn("cannot export traces to the collector", {
-        address: this.#options.address,
-        "dropped-spans": this.#dropped,
-        error: (error as Error).message,
-      });
-      this.#dropped = 0;
+      return error as Error;
     }
+  }
+
+  #warn(error: string): void {
+    if (this.#logLimiter.admit("lost") === undefined) return;
+    const { logger, address } = this.#options;
+    logger.warn("cannot export traces to the collector", { address, "dropped-spans": this.#dropped, error });
+    this.#dropped = 0;
   }
 }

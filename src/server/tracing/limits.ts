@@ -6,6 +6,9 @@ export const tracingLimits = {
   batchSpansMax: 512,
   /** Longest time that a span waits for its batch to fill. */
   batchMs: 5_000,
+  /** Pause before a batch is sent again; it doubles with each failure. */
+  retryMs: 5_000,
+  retryMsMax: 30_000,
   /** Time for the collector to accept a message. */
   exportMaxMs: 10_000,
   /** The same when the member stops. */
