@@ -98,7 +98,7 @@ test("a stream whose first message is invalid gets an error", async () => {
   assert.deepEqual(await requestJson(server.endpoint, { path: "/v3/watch", body }), {
     status: 400,
     type: "application/json",
-    body: '{"code":3,"message":"proto: (line 1:26): invalid value for bytes field key: \\"Zm9v!\\""}',
+    body: '{"code":3,"message":"proto: (line 1:26): invalid value for bytes field key: \\"Zm9v!\\"","error":"proto: (line 1:26): invalid value for bytes field key: \\"Zm9v!\\""}',
   });
 });
 

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { routes } from "../../../src/wire/http/gateway/routes.ts";
 import { conversation } from "./conversation.ts";
 import type { JsonResponse } from "./json-client.ts";
-import { recordedResponses } from "./recorded-responses.ts";
+import { recordedResponses, withErrorField } from "./recorded-responses.ts";
 import { runConversation } from "./run-conversation.ts";
 
 /** Pairs each response with its request, so that a diff identifies the request. */
@@ -17,7 +17,7 @@ function shown(responses: readonly JsonResponse[]): readonly unknown[] {
 }
 
 test("every route and every invalid request gets the response of upstream etcd 3.7", async () => {
-  assert.deepEqual(shown(await runConversation("appliance")), shown(recordedResponses()));
+  assert.deepEqual(shown(await runConversation("appliance")), shown(recordedResponses().map(withErrorField)));
 });
 
 test("the conversation covers every route except endless streams", () => {

@@ -18,7 +18,7 @@ export async function sendOversizedRequest(endpoint: string): Promise<Socket> {
   assert.match(refused, /^HTTP\/1.1 429 /);
   assert.match(
     refused,
-    /\{"code":8,"message":"etcdserver: request is too large: its JSON has more than 16777216 bytes"\}$/,
+    /\{"code":8,"message":("etcdserver: request is too large: its JSON has more than 16777216 bytes"),"error":\1\}$/,
   );
   return socket;
 }

@@ -15,6 +15,7 @@ import { onBoth, startPair, stopPair } from "../../support/pair.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
 import { type JsonResponse, normalizeSpaces, requestJson } from "./json-client.ts";
 import { type RandomJson, randomJson } from "./random-json.ts";
+import { withErrorField } from "./recorded-responses.ts";
 
 const scale = Number(process.env.ETCD_DIFFERENTIAL_SCALE ?? 1);
 const path = process.env.ETCD_DIFFERENTIAL_PATH;
@@ -49,7 +50,8 @@ interface SentRequest {
 
 function comparable(response: JsonResponse, { rpc, body }: SentRequest): JsonResponse {
   const isOld = upstreamMinor() < 6;
-  const whole = normalizeSpaces(isOld ? toCurrentErrorFormat(response) : withoutLaterChanges(response, rpc, body));
+  const current = isOld ? toCurrentErrorFormat(response) : withErrorField(response);
+  const whole = normalizeSpaces(isOld ? current : withoutLaterChanges(current, rpc, body));
   const same = { ...whole, body: whole.body.replace(chosenId, '"ID":"<random>"') };
   if (!isOld && !rpc.endsWith("LeaseTimeToLive")) return same;
   const lines = same.body.trimEnd().split("\n");

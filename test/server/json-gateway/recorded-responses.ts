@@ -11,6 +11,14 @@ export async function recordGateway(): Promise<string> {
   return responses.map((response) => `${JSON.stringify(response)}\n`).join("");
 }
 
+/** A response of upstream etcd 3.7 with the field `error`, which the appliance adds for clients of 3.4 and 3.5. */
+export function withErrorField(response: JsonResponse): JsonResponse {
+  return {
+    ...response,
+    body: response.body.replace(/^(\{"code":\d+,"message":("(?:[^"\\]|\\.)*"))\}$/, '$1,"error":$2}'),
+  };
+}
+
 export function recordedResponses(): readonly JsonResponse[] {
   const lines = readFileSync(gatewayRecordingFile, "utf8").trimEnd().split("\n");
   return lines.map((line) => JSON.parse(line));

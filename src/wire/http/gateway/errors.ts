@@ -36,7 +36,8 @@ export function errorResponse(error: Pick<StatusError, "code" | "message">): Htt
       "Content-Type": "application/json",
       ...(code === StatusCode.unauthenticated && { "WWW-Authenticate": headerText(message) }),
     },
-    body: errorText(error),
+    // Clients written for etcd 3.4 and 3.5, such as Patroni 3.0, read the message from `error`.
+    body: JSON.stringify({ code, ...(message !== "" && { message, error: message }) }),
   };
 }
 

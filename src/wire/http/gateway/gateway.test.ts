@@ -87,14 +87,17 @@ test("JSON may be eight times as long as its encoded message", async () => {
   assert.equal((await ask(`{${blanks}"key":"YQ=="}`)).status, 200);
   assert.deepEqual(shown(await ask(`{${blanks}${blanks}}`)), [
     429,
-    '{"code":8,"message":"etcdserver: request is too large: its JSON has more than 8000 bytes"}',
+    '{"code":8,"message":"etcdserver: request is too large: its JSON has more than 8000 bytes","error":"etcdserver: request is too large: its JSON has more than 8000 bytes"}',
   ]);
 });
 
 test("a method that the server does not have is not implemented", async () => {
   const { ask } = setUp();
   const path = "/v3/kv/compaction";
-  assert.deepEqual(shown(await ask("{}", { path })), [501, '{"code":12,"message":"Not Implemented"}']);
+  assert.deepEqual(shown(await ask("{}", { path })), [
+    501,
+    '{"code":12,"message":"Not Implemented","error":"Not Implemented"}',
+  ]);
 });
 
 test("a large response counts against the budget until it is released, even if its body is never read", async () => {
