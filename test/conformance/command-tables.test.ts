@@ -39,10 +39,14 @@ const refused: Readonly<Record<string, string>> = {
   "etcdutl snapshot save": "it is the server that makes snapshots; rejected by upstream etcdutl too",
 };
 
-/** Additions of the appliance: commands with all of their subcommands, and flags. */
+/** Additions of 3.7, of Debian and of the appliance: commands with all of their subcommands, and flags. */
 const additional: readonly string[] = [
   "etcdctl get --text-json",
   "etcdctl get --stream",
+  "etcdctl endpoint status --wide",
+  "etcdctl options",
+  "etcdctl completion --no-descriptions",
+  "etcdutl completion --no-descriptions",
   "etcdctl ls",
   "etcdctl tree",
   "etcdctl du",
@@ -112,7 +116,11 @@ for (const program of ["etcdctl", "etcdutl"] as const) {
     for (const flag of globalFlags) assertSame(program, flag, root.sharedFlags ?? []);
     const names = globalFlags.map(({ name }) => name);
     const others = (root.sharedFlags ?? []).filter(({ name }) => !names.includes(name));
-    assert.deepEqual(others, []);
+    // Those of 3.7 are compared in `inventory`.
+    assert.deepEqual(
+      others.map(({ name }) => name),
+      program === "etcdctl" ? ["auth-jwt-token"] : ["timeout"],
+    );
   });
 
   for (const { name, flags = [], choices } of commands) {

@@ -7,6 +7,7 @@ import {
   completionCommand,
   exitCodes,
   helpCommand,
+  optionsCommand,
   runProgram,
   versionCommand,
 } from "../../platform/cli/index.ts";
@@ -81,6 +82,7 @@ export const etcdctl: Command = {
     cluster,
     certs,
     migrate,
+    optionsCommand,
     versionCommand("etcdctl"),
     completionCommand("etcdctl"),
     helpCommand("etcdctl"),

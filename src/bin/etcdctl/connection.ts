@@ -202,11 +202,10 @@ export async function clientOptions(
   endpoints: readonly string[],
 ): Promise<ClientOptions> {
   const tls = tlsOptions(flags, endpoints);
-  const credentials = await readCredentials(io, {
-    user: flags.text("user"),
-    password: flags.text("password"),
-    prompt: "Password: ",
-  });
+  const token = flags.text("auth-jwt-token");
+  const login = { user: flags.text("user"), password: flags.text("password"), prompt: "Password: " };
+  // As in upstream etcdctl, the token takes precedence.
+  const credentials = token === "" ? await readCredentials(io, login) : { token };
   return {
     endpoints,
     // 0 means no limit; but a wait without any timer would not keep the process alive.

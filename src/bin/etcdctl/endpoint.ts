@@ -1,6 +1,6 @@
 import { withEndpoint } from "../../admin/connection.ts";
 import { ClientError, formatUpstreamError, Status as StatusCode, type UnaryCaller } from "../../client/light/index.ts";
-import { formatGoDuration, goJsonString, humanBytes } from "../../platform/base/index.ts";
+import { formatGoDuration, goJsonString } from "../../platform/base/index.ts";
 import {
   asciiTable,
   CliError,
@@ -14,6 +14,7 @@ import {
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { asCliError, type CommandConfig, checkCredentials, clusterEndpoints, loadCommandConfig } from "./connection.ts";
 import { headerFields, messageJson, type Output, printReport } from "./print.ts";
+import { type EndpointStatus, statusColumns } from "./status-columns.ts";
 
 const {
   AlarmAction,
@@ -139,21 +140,6 @@ function healthJson({ endpoint, took, error }: Health): string {
   return `{${members.join(",")}}`;
 }
 
-type EndpointStatus = EndpointResponse<etcdserverpb.StatusResponse>;
-
-const statusColumns = [
-  "endpoint",
-  "ID",
-  "version",
-  "db size",
-  "is leader",
-  "is learner",
-  "raft term",
-  "raft index",
-  "raft applied index",
-  "errors",
-];
-
 export async function status(invocation: CliInvocation): Promise<void> {
   const { io, flags } = invocation;
   const setting = await loadCommandConfig(invocation);
@@ -164,6 +150,9 @@ export async function status(invocation: CliInvocation): Promise<void> {
     what: "status",
     query: (caller) => caller.unary(Status, StatusRequest.create(), setting.options),
   });
+  const columns = statusColumns.filter(({ isWide }) => !isWide || flags.bool("wide"));
+  const titles = columns.map(({ title }) => title);
+  const statusRow = (response: EndpointStatus): string[] => columns.map(({ format }) => format(response));
   printReport(setting.output, {
     simple(text) {
       for (const response of responses) text.line(statusRow(response).join(", "));
@@ -171,26 +160,10 @@ export async function status(invocation: CliInvocation): Promise<void> {
     fields(text) {
       for (const response of responses) statusLines(text, response);
     },
-    table: () => asciiTable(statusColumns, responses.map(statusRow)),
+    table: () => asciiTable(titles, responses.map(statusRow)),
     json: () => `[${responses.map(statusJson).join(",")}]`,
   });
   if (lastError !== undefined) throw new QuietExit(exitCodes.error);
-}
-
-function statusRow({ endpoint, response }: EndpointStatus): string[] {
-  const memberId = response.header?.memberId ?? 0n;
-  return [
-    endpoint,
-    memberId.toString(16),
-    response.version,
-    humanBytes(response.dbSize),
-    String(response.leader === memberId),
-    String(response.isLearner),
-    String(response.raftTerm),
-    String(response.raftIndex),
-    String(response.raftAppliedIndex),
-    response.errors.join(", "),
-  ];
 }
 
 function statusLines(text: TextOutput, { endpoint, response }: EndpointStatus): void {

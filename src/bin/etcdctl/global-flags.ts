@@ -52,6 +52,7 @@ export const globalFlags: readonly Flag[] = [
   { name: "cert", kind: "string", help: "identify secure client using this TLS certificate file" },
   { name: "key", kind: "string", help: "identify secure client using this TLS key file" },
   { name: "cacert", kind: "string", help: "verify certificates of TLS-enabled secure servers using this CA bundle" },
+  { name: "auth-jwt-token", kind: "string", help: "JWT to authenticate with, instead of --user and --password" },
   { name: "user", kind: "string", help: "username[:password] for authentication (prompt if password is not supplied)" },
   {
     name: "password",

@@ -45,6 +45,12 @@ const walDirFlag: Flag = {
   help: "Path to the member's WAL directory (default: inside its data directory)",
 };
 
+const timeoutFlag: Flag = {
+  name: "timeout",
+  kind: "duration",
+  help: "How long defrag waits for a data directory that is in use; 0 means no limit",
+};
+
 const moveFlags: readonly Flag[] = [
   { name: "data-dir", kind: "string", required: true, help: "Path to the output data directory" },
   walDirFlag,
@@ -289,7 +295,7 @@ such data, and "etcdutl import" does not import it. The directory is not modifie
 export const etcdutl: Command = {
   name: "etcdutl",
   short: "An administrative command line tool for etcd3.",
-  sharedFlags: [writeOutFlag],
+  sharedFlags: [writeOutFlag, timeoutFlag],
   commands: [
     snapshot,
     cluster,

@@ -1,7 +1,14 @@
 import { CliError, type CliInvocation, exitCodes } from "../../platform/cli/index.ts";
 import { actAs, memberPaths } from "../../platform/host/index.ts";
 import { openLevelBackend } from "../../store/backend/index.ts";
-import { exists, findDataOwner, type MemberTools, memberTools, waitForDataDir } from "../../store/datadir/index.ts";
+import {
+  type DataDirWait,
+  exists,
+  findDataOwner,
+  type MemberTools,
+  memberTools,
+  waitForDataDir,
+} from "../../store/datadir/index.ts";
 
 export async function run({ flags, io }: CliInvocation): Promise<void> {
   const dataDir = flags.text("data-dir");
@@ -10,8 +17,9 @@ export async function run({ flags, io }: CliInvocation): Promise<void> {
       `waiting for etcd to close and release its lock on ${JSON.stringify(dataDir)}. To defrag a running etcd instance, use etcdctl defrag.\n`,
     );
   };
+  const wait = { note, timeoutMs: flags.durationMs("timeout") };
   try {
-    await actAs(await findDataOwner(dataDir), () => defragment(dataDir, memberTools(io), note));
+    await actAs(await findDataOwner(dataDir), () => defragment(dataDir, memberTools(io), wait));
     io.stderr.write(`finished defragmenting directory ${JSON.stringify(dataDir)}\n`);
   } catch (error) {
     const text = `Failed to defragment etcd data[${dataDir}] (${(error as Error).message})`;
@@ -19,10 +27,10 @@ export async function run({ flags, io }: CliInvocation): Promise<void> {
   }
 }
 
-async function defragment(dataDir: string, tools: MemberTools, note: () => void): Promise<void> {
+async function defragment(dataDir: string, tools: MemberTools, wait: DataDirWait): Promise<void> {
   const { store: path } = memberPaths(dataDir);
   if (!(await exists(path))) throw new Error(`no member of this etcd found: ${path} does not exist`);
-  const lock = await waitForDataDir(dataDir, tools, note);
+  const lock = await waitForDataDir(dataDir, tools, wait);
   try {
     const backend = await openLevelBackend({ path, disk: tools.disk });
     try {

@@ -5,10 +5,8 @@ import { type Endpoint, parseEndpoint } from "./endpoint.ts";
 import { clientLimits } from "./limits.ts";
 import { readTlsFiles, TlsFiles, type TlsMaterial, type TlsOptions } from "./tls-files.ts";
 
-export interface Credentials {
-  readonly user: string;
-  readonly password: string;
-}
+/** A password is exchanged for a token. A given token is used as it is, and never renewed. */
+export type Credentials = { readonly user: string; readonly password: string } | { readonly token: string };
 
 /** A failed attempt of a call; another one may follow. */
 export interface FailedAttempt {
@@ -26,7 +24,7 @@ export interface ClientOptions {
   readonly endpoints: readonly string[];
   /** If given, even if empty, endpoints without a scheme use TLS. Those with https or unixs always do. */
   readonly tls?: TlsOptions | undefined;
-  /** Exchanged for a token before the first call. */
+  /** Sent with every call, as a token. */
   readonly credentials?: Credentials | undefined;
   /** Timeout for a connection to one server, and for a token, in milliseconds; 0 or less: none. @default 2000 */
   readonly dialTimeoutMs?: number;

@@ -44,6 +44,7 @@ export class TokenSource {
   }
 
   async #fetch(): Promise<string | undefined> {
+    if ("token" in this.#credentials) return this.#credentials.token;
     const { user, password } = this.#credentials;
     const request = etcdserverpb.AuthenticateRequest.create({ name: user, password });
     try {

@@ -72,7 +72,7 @@ export class ClusterConsoleApi implements ConsoleApi {
       servedBy: "etcdctl",
       version: applianceVersion,
       needsLogin: credentials === undefined && (await this.#isLoginRequired()),
-      ...(credentials !== undefined && { user: credentials.user }),
+      ...(credentials !== undefined && "user" in credentials && { user: credentials.user }),
       command,
       unanswered: auditLogs.length > 0 ? {} : { writers: auditLogCommand },
     };

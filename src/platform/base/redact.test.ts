@@ -32,6 +32,7 @@ test("a command line is shown without its secrets", () => {
     ["--user root get secret", "--user root get secret"],
     ["-discovery-password=secret --name=m1", "-discovery-password=*** --name=m1"],
     ["user add --no-password root", "user add --no-password root"],
+    ["--auth-jwt-token secret get a", "--auth-jwt-token *** get a"],
     ["user add root:secret", "user add root:***"],
     ["--discovery=http://u:secret@host/t", "--discovery=http://***@host/t"],
   ] as const;

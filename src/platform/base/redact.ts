@@ -18,10 +18,10 @@ export function redactCredentials(text: string): string {
 }
 
 /**
- * Flags that carry secrets in any of the programs: `--password`, `--discovery-password`, and `--user`, whose value may
- * be `name:password`.
+ * Flags that carry secrets in any of the programs: `--password`, `--discovery-password`, `--auth-jwt-token`, and
+ * `--user`, whose value may be `name:password`.
  */
-const secretFlag = /(?:^|-)(?:user|(?<!^no-)password)$/;
+const secretFlag = /(?:^|-)(?:user|jwt-token|(?<!^no-)password)$/;
 
 function mayBeSecret(flag: string): boolean {
   return secretFlag.test(flag);

@@ -13,7 +13,7 @@ export { ProgressLine } from "./progress-line.ts";
 export { redactSecrets } from "./redact-secrets.ts";
 export { parseCommandLine, runProgram } from "./run-program.ts";
 export { runToEnd } from "./run-to-end.ts";
-export { completionCommand, helpCommand, versionCommand } from "./standard-commands.ts";
+export { completionCommand, helpCommand, optionsCommand, versionCommand } from "./standard-commands.ts";
 export { asciiTable } from "./table.ts";
 export { TextOutput } from "./text-output.ts";
 export { type Format, parseOutputFormat, unsupported, writeOutFlag } from "./write-out.ts";

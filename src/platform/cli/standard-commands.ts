@@ -51,10 +51,20 @@ PowerShell:
 
   # To load completions for each session, put that line into your PowerShell profile.
 `,
+    flags: [{ name: "no-descriptions", kind: "bool", help: "disable completion descriptions" }],
     choices: ["bash", "zsh", "fish", "powershell"],
     load: async () => (await import("./run-completion.ts")).run,
   };
 }
+
+export const optionsCommand: Command = {
+  name: "options",
+  short: "Show the global command-line flags",
+  load: async () => {
+    const { globalOptionsText } = await import("./usage.ts");
+    return async ({ io, program }) => void io.stdout.write(globalOptionsText(program));
+  },
+};
 
 export function versionCommand(program: string): Command {
   return { name: "version", short: `Prints the version of ${program}`, load: async () => printVersion };

@@ -26,6 +26,11 @@ export function usageText(program: Program, path: readonly Command[]): string {
   return alignTabs(`${parts.filter((part) => part !== "").join("\n")}\n`);
 }
 
+/** The flags that every command of the program accepts. */
+export function globalOptionsText({ root }: Program): string {
+  return alignTabs(`The following options can be passed to any command:\n\n${flagLines(root.sharedFlags ?? [])}`);
+}
+
 function section(title: string, body: string): string {
   return `${title}:\n${body}`;
 }

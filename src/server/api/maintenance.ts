@@ -88,11 +88,9 @@ function statusErrors(member: Member): string[] {
   return member.raft.leader === 0n ? ["etcdserver: no leader", ...errors] : errors;
 }
 
-/**
- * Like protobuf's text format, in which upstream etcd prints an alarm: zero fields are omitted, and a space follows
- * each field.
- */
+/** Like protobuf's text format, in which upstream etcd prints an alarm: zero fields are omitted. */
 export function alarmText({ memberId, alarm }: etcdserverpb.AlarmMember): string {
-  const member = memberId === 0n ? "" : `memberID:${memberId} `;
-  return alarm === AlarmType.NONE ? member : `${member}alarm:${enumName(AlarmType, alarm)} `;
+  const member = memberId === 0n ? [] : [`memberID:${memberId}`];
+  const type = alarm === AlarmType.NONE ? [] : [`alarm:${enumName(AlarmType, alarm)}`];
+  return [...member, ...type].join(" ");
 }

@@ -4,18 +4,18 @@ import { hostDisk, lockDataDir, memberPaths } from "../../platform/host/index.ts
 
 /**
  * Converts the upstream member in the data directory, if the settings allow it. A directory that upstream's `snapshot
- * restore` has just created is always converted: no member has run in it, so none depends on it.
+ * restore` or its v2 `backup` has just created is always converted: no member has run in it, so none depends on it.
  * @throws {Error} that says what was found, and how to import it
  */
 export async function importUpstreamData(
-  { dataDir, walDir, importUpstreamData: isRequested }: Settings,
+  { dataDir, walDir, importUpstreamData: isAllowed }: Settings,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<void> {
-  const { describeUpstreamData, importInPlace, MemberHasRunError, looksJustRestored, importAdvice } = await import(
-    "../../store/datadir/index.ts"
-  );
+  const { describeUpstreamData, importInPlace, MemberHasRunError, looksJustRestored, importAdvice, isV2Backup } =
+    await import("../../store/datadir/index.ts");
   const found = await describeUpstreamData(dataDir);
   const rejection = `Cannot start: ${found}; ${importAdvice(dataDir)}`;
+  const isRequested = isAllowed || (await isV2Backup(dataDir));
   const isWanted = isRequested || (await looksJustRestored(memberPaths(dataDir, walDir)));
   if (!isWanted) throw new Error(rejection);
   logger.info(found);

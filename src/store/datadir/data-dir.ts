@@ -78,10 +78,10 @@ export async function rejectLinksIn(...paths: readonly string[]): Promise<void> 
 }
 
 /** Locks a data directory of the appliance. @throws {DataInUseError} if a member uses it */
-export async function acquireDataDir(dataDir: string, tools: MemberTools): Promise<DataDirLock> {
+export async function acquireDataDir(dataDir: string, tools: MemberTools, waitMs = lockWaitMs): Promise<DataDirLock> {
   // A timer of the clock would not keep the process alive.
   const abort = new AbortController();
-  const timer = setTimeout(() => abort.abort(new Error("waited long enough")), lockWaitMs);
+  const timer = setTimeout(() => abort.abort(new Error("waited long enough")), waitMs);
   try {
     return await lockQuietly(dataDir, tools, abort.signal);
   } catch (error) {
@@ -92,9 +92,24 @@ export async function acquireDataDir(dataDir: string, tools: MemberTools): Promi
   }
 }
 
-/** Like `acquireDataDir`, but waits as long as necessary; `note` is called once if it has to wait. */
-export async function waitForDataDir(dataDir: string, tools: MemberTools, note: () => void): Promise<DataDirLock> {
-  const locked = lockQuietly(dataDir, tools);
+export interface DataDirWait {
+  /** 0 or less: no limit. */
+  readonly timeoutMs: number;
+  /** Called once if the wait is long. */
+  note(): void;
+}
+
+/** The longest delay of Node's timers; a longer timeout counts as none. */
+const timerMsMax = 0x7fff_ffff;
+
+/** Like `acquireDataDir`, for a wait that may be long. */
+export async function waitForDataDir(
+  dataDir: string,
+  tools: MemberTools,
+  { timeoutMs, note }: DataDirWait,
+): Promise<DataDirLock> {
+  const isLimited = timeoutMs > 0 && timeoutMs <= timerMsMax;
+  const locked = isLimited ? acquireDataDir(dataDir, tools, timeoutMs) : lockQuietly(dataDir, tools);
   const first = setTimeout(note, lockNoteMs);
   return keepAliveDuring(locked).finally(() => clearTimeout(first));
 }

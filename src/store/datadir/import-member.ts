@@ -28,6 +28,7 @@ import { isFileLocked, type MemberTools } from "./data-dir.ts";
 import { exists, makeDirectory } from "./new-directory.ts";
 import { fillStore, firstTerm } from "./restore-member.ts";
 import { checkSameStore, openStoreFile, type StoreFile, type VerifiedStore } from "./store-file.ts";
+import { checkV2BackupOrigin, isV2BackupStore } from "./v2-backup.ts";
 
 export interface MemberImport {
   /** Data directory of a stopped upstream member. It is only read. */
@@ -84,13 +85,17 @@ export async function importMember(
     try {
       let same: VerifiedStore | undefined;
       let memberNames: readonly string[] = [];
+      const isV2Backup = await isV2BackupStore(file.bolt);
+      if (isV2Backup) checkV2BackupOrigin(from, log);
+      const missing = isV2Backup ? (["key"] as const) : [];
       // The v2 store is in the log and its snapshots.
-      const filled = { file: file.bolt, metadata: place, leftOut: ["v2store"] as const };
+      const filled = { file: file.bolt, metadata: place, leftOut: ["v2store", ...missing] as const };
       await fillStore(target.store, filled, {
         tools,
         async change(backend) {
-          same = await checkSameStore(file.bolt, backend, tools);
-          memberNames = await reconcileMembers(backend, { ...target, log, place }, tools);
+          same = await checkSameStore(file.bolt, backend, { ...tools, leftOut: missing });
+          const reconcile = isV2Backup ? forgetOldMembers : reconcileMembers;
+          memberNames = await reconcile(backend, { ...target, log, place }, tools);
           await importV2Keys(backend, { log, place }, tools);
         },
       });
@@ -158,6 +163,24 @@ async function reconcileMembers(
     tools.logger.warn(`member ${formatHexId(memberId)} was removed from its cluster: it will not start`);
   }
   return memberNamesOf(membership);
+}
+
+/**
+ * A v2 backup has a new member ID, which --force-new-cluster adds. That would fail while the backup's snapshot has the
+ * old members, one of them with the same peer URL.
+ */
+async function forgetOldMembers(
+  backend: Backend,
+  target: SettledStore & { readonly wal: string; readonly snap: string },
+  tools: MemberTools,
+): Promise<readonly string[]> {
+  tools.logger.warn("importing a v2 backup: it has only the v2 keys that upstream etcd has written");
+  const { snapshot, memberId } = target.log;
+  if (snapshot === undefined || snapshot.metadata.confState.voters.includes(memberId)) {
+    return reconcileMembers(backend, target, tools);
+  }
+  await startLogAtStoreIndex({ ...target, membership: await loadMembership({ backend }) }, tools);
+  return [];
 }
 
 async function membershipOf(
@@ -405,7 +428,7 @@ async function readFacts({ bolt }: StoreFile): Promise<UpstreamInfo> {
       for (const { key, value } of pairs) members.push(nameOf(value) ?? key.toString());
     }
   }
-  const last = await bolt.last("key");
+  const last = (await isV2BackupStore(bolt)) ? undefined : await bolt.last("key");
   return { version: version?.toString(), revision: last === undefined ? 0n : last.key.readBigUInt64BE(), members };
 }
 

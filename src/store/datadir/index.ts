@@ -1,6 +1,7 @@
 export { type CopiedLog, copyLog, isUsersV2Request } from "./copied-log.ts";
 export {
   acquireDataDir,
+  type DataDirWait,
   DataInUseError,
   findDataOwner,
   type MemberTools,
@@ -32,4 +33,5 @@ export {
 } from "./point-restore.ts";
 export { firstMembers, parseFirstMembers, restoreAsOwner } from "./restore-member.ts";
 export { checkHash, hashOfFile, type StoreStatus, statusOf } from "./store-file.ts";
+export { isV2Backup } from "./v2-backup.ts";
 export { isWrittenSinceRestore } from "./written-since-restore.ts";

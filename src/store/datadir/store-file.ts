@@ -204,6 +204,9 @@ export async function checkSameStore(
   const store = await openStore({ backend, clock, pageCacheBytesMax });
   try {
     const ofStore = await store.hashKv(0);
+    if (leftOut.includes("key")) {
+      return { hash: ofStore.hash, revision: ofStore.hashRevision, compactRevision: ofStore.compactRevision };
+    }
     const ofFile = await hashOfFile(file, 0);
     const formatHash = ({ hash, hashRevision, compactRevision }: typeof ofStore): string =>
       `hash ${hash} at revision ${hashRevision}, compacted at ${compactRevision}`;

@@ -53,7 +53,9 @@ export async function importStore(parts: StoreImport): Promise<void> {
 async function bucketsOf({ file, logger, leftOut = [] }: StoreImport): Promise<Bucket[]> {
   const found = await file.bucketNames();
   for (const needed of neededBuckets) {
-    if (!found.includes(needed)) throw new SnapshotRejectedError(`its store has no bucket ${needed}`);
+    if (!found.includes(needed) && !leftOut.includes(needed)) {
+      throw new SnapshotRejectedError(`its store has no bucket ${needed}`);
+    }
   }
   const known: ReadonlySet<string> = new Set(storedBuckets);
   const unknown = found.filter((name) => !known.has(name));

@@ -58,7 +58,8 @@ const rewritings: readonly Rewriting[] = [
     replacement: "$1",
   },
   {
-    why: "the protobuf library of 3.7 writes no space after an alarm, in etcdctl and in the errors of a member's status",
+    why: "the protobuf library of 3.7 writes no space after an alarm, in etcdctl",
+    command: "alarm",
     pattern: /(alarm:NOSPACE) /g,
     replacement: "$1",
   },

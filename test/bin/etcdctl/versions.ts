@@ -69,8 +69,8 @@ const rewritings: readonly Rewriting[] = [
     replacement: "",
   },
   {
-    why: "3.7 has --stream in addition, and the appliance --text-json",
-    pattern: /^ +--(stream|text-json)\b.*\n/gm,
+    why: "3.7 has --stream and --auth-jwt-token in addition, and the appliance --text-json and --wide",
+    pattern: /^ +--(stream|auth-jwt-token|text-json|wide)\b.*\n/gm,
     replacement: "",
   },
   {
@@ -123,12 +123,19 @@ export function asNewer(transcript: string): string {
   return rewriteSteps(steps.map(withoutOrder).join(""), rewritings);
 }
 
+const alarmInStatus: Rewriting = {
+  why: "up to 3.6, a space follows an alarm in the errors of a status",
+  command: "endpoint status",
+  pattern: /(alarm:NOSPACE) +/g,
+  replacement: "$1",
+};
+
 /** A transcript without what the appliance and upstream etcd of this minor version are known to return differently. */
 export function withoutServerChanges(transcript: string, minor = upstreamMinor()): string {
-  // 3.7 writes no space after an alarm in the errors of a status.
-  if (minor >= 7) return transcript.replaceAll(/(?<=alarm:NOSPACE) /g, "");
-  if (minor === 6) return transcript;
-  return stepsOf(transcript)
+  if (minor >= 7) return transcript;
+  const trimmed = rewriteSteps(transcript, [alarmInStatus]);
+  if (minor === 6) return trimmed;
+  return stepsOf(trimmed)
     .filter((step) => !commandLineOf(step).startsWith("role get root "))
     .join("");
 }

@@ -224,3 +224,15 @@ test("defrag waits for a data directory that is in use, and reports that", async
     "",
   ]);
 });
+
+test("defrag --timeout limits the wait for a data directory that is in use", async (t) => {
+  const path = await emptySnapshot(t);
+  const target = `${path}.etcd`;
+  await etcdutlOutput("snapshot", "restore", path, "--data-dir", target);
+  const lock = await acquireDataDir(target, memberTools(fakeIo()));
+  const { exit, stderr } = await etcdutl("--timeout", "1ms", "defrag", "--data-dir", target);
+  lock.release();
+  assert.equal(exit, 1);
+  assert.match(stderr, /in use/);
+  await etcdutlOutput("--timeout", "1ms", "defrag", "--data-dir", target);
+});

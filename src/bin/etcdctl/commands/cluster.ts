@@ -68,6 +68,7 @@ export const endpoint: Command = {
       long: `When --write-out is set to simple, this command prints out comma-separated status lists for each endpoint.
 The items in the lists are endpoint, ID, version, db size, is leader, is learner, raft term, raft index, raft applied index, errors.
 `,
+      flags: [{ name: "wide", kind: "bool", help: "add the columns of etcdctl 3.6, such as in use and quota" }],
       load: async () => (await import("../endpoint.ts")).status,
     },
     {

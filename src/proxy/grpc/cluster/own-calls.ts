@@ -47,6 +47,7 @@ export class OwnCalls {
   /** Empty as long as authentication is disabled. */
   async #login(options: CallOptions): Promise<string> {
     if (this.#credentials === undefined) return "";
+    if ("token" in this.#credentials) return this.#credentials.token;
     const { user: name, password } = this.#credentials;
     const request = etcdserverpb.AuthenticateRequest.create({ name, password });
     this.#token ??= this.#cluster.call(Authenticate, request, options).then(({ token }) => token);

@@ -1,0 +1,52 @@
+// The columns of `endpoint status`.
+import { humanBytes } from "../../platform/base/index.ts";
+import type { etcdserverpb } from "../../wire/protobuf/index.ts";
+
+export interface EndpointStatus {
+  readonly endpoint: string;
+  readonly response: etcdserverpb.StatusResponse;
+}
+
+interface StatusColumn {
+  readonly title: string;
+  /** Shown only with `--wide`. */
+  readonly isWide?: true;
+  format(status: EndpointStatus): string;
+}
+
+/** Those of etcdctl 3.6 and 3.7; without the wide ones, those of 3.4 and 3.5. */
+export const statusColumns: readonly StatusColumn[] = [
+  { title: "endpoint", format: ({ endpoint }) => endpoint },
+  { title: "ID", format: ({ response }) => (response.header?.memberId ?? 0n).toString(16) },
+  { title: "version", format: ({ response }) => response.version },
+  { title: "storage version", isWide: true, format: ({ response }) => response.storageVersion },
+  { title: "db size", format: ({ response }) => humanBytes(response.dbSize) },
+  { title: "in use", isWide: true, format: ({ response }) => humanBytes(response.dbSizeInUse) },
+  { title: "percentage not in use", isWide: true, format: ({ response }) => formatUnusedShare(response) },
+  { title: "quota", isWide: true, format: ({ response }) => formatQuota(response) },
+  { title: "is leader", format: ({ response }) => String(response.leader === (response.header?.memberId ?? 0n)) },
+  { title: "is learner", format: ({ response }) => String(response.isLearner) },
+  { title: "raft term", format: ({ response }) => String(response.raftTerm) },
+  { title: "raft index", format: ({ response }) => String(response.raftIndex) },
+  { title: "raft applied index", format: ({ response }) => String(response.raftAppliedIndex) },
+  { title: "errors", format: ({ response }) => response.errors.join(", ") },
+  {
+    title: "downgrade target version",
+    isWide: true,
+    format: ({ response }) => response.downgradeInfo?.targetVersion ?? "",
+  },
+  {
+    title: "downgrade enabled",
+    isWide: true,
+    format: ({ response }) => String(response.downgradeInfo?.enabled ?? false),
+  },
+];
+
+function formatUnusedShare({ dbSize, dbSizeInUse }: etcdserverpb.StatusResponse): string {
+  return `${dbSize > 0 ? 100 - Math.floor((Number(dbSizeInUse) * 100) / Number(dbSize)) : 0}%`;
+}
+
+/** Members before 3.6 report no quota, and a negative one is disabled. */
+function formatQuota({ dbSizeQuota }: etcdserverpb.StatusResponse): string {
+  return humanBytes(Math.max(0, Number(dbSizeQuota)));
+}
