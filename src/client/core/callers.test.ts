@@ -285,16 +285,21 @@ testEachCaller("a write that may have been executed is not retried", async (t, m
   assert.equal(server.calls.length + other.calls.length, 1);
 });
 
-testEachCaller("calls rejected by a learner are retried at other servers, including writes", async (t, make) => {
-  const message = "etcdserver: rpc not supported for learner";
-  const rejection = new Rejection(Status.unavailable, message);
-  const learner = await FakeServer.start(t, [refusing(Put, Array(9).fill(rejection), () => PutResponse.create())]);
-  const voter = await FakeServer.start(t, [answersPuts]);
-  const caller = make({ endpoints: [learner.endpoint, voter.endpoint] });
-  assert.equal((await caller.unary(Put, put, soon)).header?.revision, 4);
-  const alone = make({ endpoints: [learner.endpoint] });
-  await assert.rejects(alone.unary(Put, put, soon), isError(Status.unavailable, message));
-});
+for (const code of [Status.unavailable, Status.failedPrecondition]) {
+  testEachCaller(
+    `calls that a learner rejects with code ${code} are retried at other servers, also writes`,
+    async (t, make) => {
+      const message = "etcdserver: rpc not supported for learner";
+      const rejection = new Rejection(code, message);
+      const learner = await FakeServer.start(t, [refusing(Put, Array(9).fill(rejection), () => PutResponse.create())]);
+      const voter = await FakeServer.start(t, [answersPuts]);
+      const caller = make({ endpoints: [learner.endpoint, voter.endpoint] });
+      assert.equal((await caller.unary(Put, put, soon)).header?.revision, 4);
+      const alone = make({ endpoints: [learner.endpoint] });
+      await assert.rejects(alone.unary(Put, put, soon), isError(code, message));
+    },
+  );
+}
 
 function tokenOf(metadata: Metadata): string {
   return metadata.get("token").join(",");

@@ -78,5 +78,5 @@ export function isLeaderless(error: ClientError): boolean {
 /** Whether the error is not retryable: the server is reachable, and a new stream would fail the same way. */
 export function isHalting(error: ClientError): boolean {
   if (isLeaderless(error)) return true;
-  return error.code !== Status.unavailable && error.code !== Status.internal;
+  return !error.isFromLearner && error.code !== Status.unavailable && error.code !== Status.internal;
 }

@@ -2,10 +2,11 @@ import { type EtcdErrorKind, etcdErrors } from "../../platform/base/index.ts";
 import { ClientError, Status } from "../light/index.ts";
 import { EtcdError, type EtcdErrorCode, type Retry } from "./error.ts";
 
-/** Errors whose gRPC status is not specific enough. */
+/** Errors whose gRPC status is not specific enough, or depends on the cluster version. */
 const codesByKind: Partial<Record<EtcdErrorKind, EtcdErrorCode>> = {
   AuthFailed: "UNAUTHENTICATED",
   AuthOldRevision: "UNAUTHENTICATED",
+  ClusterVersionUnavailable: "UNAVAILABLE",
   Compacted: "COMPACTED",
   FutureRev: "FUTURE_REVISION",
   LeaseExist: "ALREADY_EXISTS",
@@ -13,6 +14,8 @@ const codesByKind: Partial<Record<EtcdErrorKind, EtcdErrorCode>> = {
   MemberExist: "ALREADY_EXISTS",
   NoLeader: "NO_LEADER",
   NoSpace: "NO_SPACE",
+  NotCapable: "UNAVAILABLE",
+  NotSupportedForLearner: "UNAVAILABLE",
   PeerURLExist: "ALREADY_EXISTS",
   RequestTooLarge: "TOO_LARGE",
   RequestTooManyRequests: "TOO_MANY_REQUESTS",

@@ -1,3 +1,4 @@
+import { etcdErrors } from "../../platform/base/index.ts";
 import { goStatusName, Status } from "./status.ts";
 
 export interface ClientErrorInit {
@@ -30,9 +31,14 @@ export class ClientError extends Error {
     this.compactRevision = init.compactRevision;
   }
 
-  /** The server was unreachable, too slow or stopping: the call may be retried. */
+  /** The server is a learner. Only the message shows this: the code depends on the cluster version. */
+  get isFromLearner(): boolean {
+    return this.message === etcdErrors.NotSupportedForLearner.message;
+  }
+
+  /** The server was unreachable, too slow, stopping or a learner: the call may be retried. */
   get isTransient(): boolean {
-    return this.code === Status.unavailable || this.code === Status.deadlineExceeded;
+    return this.code === Status.unavailable || this.code === Status.deadlineExceeded || this.isFromLearner;
   }
 }
 

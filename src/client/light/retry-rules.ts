@@ -38,9 +38,8 @@ export function isRepeatable(path: string): boolean {
 
 export function shouldRetry(error: ClientError, call: { path: string; endpoints: number }): boolean {
   if (error.isUnsent) return true;
-  const isLearner = error.message === etcdErrors.NotSupportedForLearner.message;
-  if (isLearner && call.endpoints > 1) return true;
-  return isRepeatable(call.path) && error.code === Status.unavailable;
+  if (error.isFromLearner && call.endpoints > 1) return true;
+  return isRepeatable(call.path) && (error.code === Status.unavailable || error.isFromLearner);
 }
 
 const staleTokens: ReadonlySet<string> = new Set([

@@ -4,7 +4,7 @@ import { callLimits } from "../limits.ts";
 import type { Upstream } from "../upstream/upstream.ts";
 import { type CallDeps, type CallStart, lostText } from "./call-deps.ts";
 import { copyBytes } from "./copy-bytes.ts";
-import { responseHeaders, withTimeout } from "./headers.ts";
+import { isFromLearner, responseHeaders, withTimeout } from "./headers.ts";
 import { MemberAttempt, Relay } from "./relay.ts";
 
 /**
@@ -125,7 +125,7 @@ class Attempt extends MemberAttempt<ForwardedCall> {
       this.relay.head(head);
       return;
     }
-    const isRejection = !this.#hasHead && head.get("grpc-status") === "14";
+    const isRejection = !this.#hasHead && (head.get("grpc-status") === "14" || isFromLearner(head));
     this.end();
     if (isRejection && this.relay.canRetryElsewhere(this.upstream)) this.relay.lost(false);
     else this.relay.ended(head);

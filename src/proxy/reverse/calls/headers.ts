@@ -1,4 +1,5 @@
 // Header forwarding. Headers pass unchanged, except for the marks that this proxy adds to detect loops.
+import { etcdErrors } from "../../../platform/base/index.ts";
 import {
   ConstantHeaders,
   type HeaderField,
@@ -124,4 +125,9 @@ export function withTimeout(headers: OutgoingHeaders, leftMs: number): OutgoingH
   return pairs.map(([name, value]) =>
     name === "grpc-timeout" ? [name, `${Math.max(1, Math.ceil(leftMs))}m`] : [name, value],
   );
+}
+
+/** Whether a learner has rejected the call, which then had no effect. Its code depends on the cluster version. */
+export function isFromLearner(trailers: ResponseHead): boolean {
+  return trailers.get("grpc-message") === etcdErrors.NotSupportedForLearner.message;
 }

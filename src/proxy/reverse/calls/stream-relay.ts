@@ -4,7 +4,7 @@ import { callLimits } from "../limits.ts";
 import type { Movable, Upstream } from "../upstream/upstream.ts";
 import { type CallDeps, type CallStart, lostText } from "./call-deps.ts";
 import { copyBytes } from "./copy-bytes.ts";
-import { responseHeaders } from "./headers.ts";
+import { isFromLearner, responseHeaders } from "./headers.ts";
 import { type MessageSink, MessageSplitter, prefixBytes } from "./message-splitter.ts";
 import { MemberAttempt, Relay } from "./relay.ts";
 
@@ -99,7 +99,7 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
   /** The member has ended the stream. */
   ended(trailers: ResponseHead, upstream: Upstream): void {
     const status = trailers.get("grpc-status");
-    const isPassing = status === "14" || status === "1";
+    const isPassing = status === "14" || status === "1" || isFromLearner(trailers);
     if (isPassing && this.deps.pool.hasBetterThan(upstream)) {
       this.lost();
       return;
