@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { EtcdError, etcdError, etcdErrors } from "./errors.ts";
+import { codesBefore36, EtcdError, type EtcdErrorKind, etcdError, etcdErrors } from "./errors.ts";
 
 interface ErrorRow {
   readonly kind: string;
@@ -13,12 +13,12 @@ const fixture: { readonly errors: readonly ErrorRow[] } = JSON.parse(
   readFileSync(new URL("./testdata/client-errors.json", import.meta.url), "utf8"),
 );
 
-test("the catalogue of client errors is etcd's, complete and word for word", () => {
+test("the catalogue of client errors is etcd 3.5's, complete and word for word", () => {
   const expected = fixture.errors.map(({ kind, codeNumber, message }) => ({ kind, code: codeNumber, message }));
   const unlisted = ["NotProposed", "PasswordTooLong", "ResponseTooLarge", "AppliedWithoutResponse"];
   const actual = Object.entries(etcdErrors)
     .filter(([kind]) => !unlisted.includes(kind))
-    .map(([kind, error]) => ({ kind, ...error }));
+    .map(([kind, { code, message }]) => ({ kind, code: codesBefore36[kind as EtcdErrorKind] ?? code, message }));
   assert.deepEqual(actual, expected);
 });
 

@@ -1,4 +1,4 @@
-// All errors that a client can get, with etcd 3.5's messages (api/v3rpc/rpctypes). Clients compare the messages, so
+// All errors that a client can get, with etcd 3.7's messages (api/v3rpc/rpctypes). Clients compare the messages, so
 // they are exact. The codes are those on the wire: MemberNotEnoughStarted and RequestTooManyRequests have a status of
 // their own in etcd's table, but its servers send them, like the second half of this list, as Unknown.
 
@@ -55,7 +55,7 @@ export const etcdErrors = {
   NoLeader: { code: code.unavailable, message: "etcdserver: no leader" },
   NotLeader: { code: code.failedPrecondition, message: "etcdserver: not leader" },
   LeaderChanged: { code: code.unavailable, message: "etcdserver: leader changed" },
-  NotCapable: { code: code.unavailable, message: "etcdserver: not capable" },
+  NotCapable: { code: code.failedPrecondition, message: "etcdserver: not capable" },
   Stopped: { code: code.unavailable, message: "etcdserver: server stopped" },
   /**
    * Go's text for an expired `context`: there was no leader for as long as a request may take, and the request had no
@@ -77,10 +77,10 @@ export const etcdErrors = {
   },
   Unhealthy: { code: code.unavailable, message: "etcdserver: unhealthy cluster" },
   Corrupt: { code: code.dataLoss, message: "etcdserver: corrupt cluster" },
-  NotSupportedForLearner: { code: code.unavailable, message: "etcdserver: rpc not supported for learner" },
+  NotSupportedForLearner: { code: code.failedPrecondition, message: "etcdserver: rpc not supported for learner" },
   BadLeaderTransferee: { code: code.failedPrecondition, message: "etcdserver: bad leader transferee" },
   ClusterVersionUnavailable: {
-    code: code.unavailable,
+    code: code.failedPrecondition,
     message: "etcdserver: cluster version not found during downgrade",
   },
   WrongDowngradeVersionFormat: {
@@ -135,11 +135,18 @@ export const etcdErrors = {
 /** Identifies the client error: etcd's name for it without `ErrGRPC`. */
 export type EtcdErrorKind = keyof typeof etcdErrors;
 
+/** Up to etcd 3.5 these errors have another code. Go clients recognize an error by code and message together. */
+export const codesBefore36: Readonly<Partial<Record<EtcdErrorKind, code>>> = {
+  NotCapable: code.unavailable,
+  NotSupportedForLearner: code.unavailable,
+  ClusterVersionUnavailable: code.unavailable,
+};
+
 interface EtcdErrorOptions extends ErrorOptions {
   readonly createdRevision?: number | undefined;
 }
 
-/** An error reported to the client; `code` and `message` are sent unchanged. */
+/** An error reported to the client, with its `message` and `code`; but see `codesBefore36`. */
 export class EtcdError extends Error {
   override readonly name = "EtcdError";
   readonly kind: EtcdErrorKind;

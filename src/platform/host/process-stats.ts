@@ -3,6 +3,7 @@
 //                      22 start (ticks since boot), 23 virtual bytes, 24 resident pages
 //   /proc/self/limits  "Max open files   1024   524288   files", soft limit first
 //   /proc/self/fd      one entry per descriptor
+//   /proc/self/net/netstat   pairs of lines, "IpExt: <names>" and "IpExt: <values>", for the network namespace
 import { readdir, readFile } from "node:fs/promises";
 
 /** USER_HZ: the tick of procfs is 10 ms on every Linux that Node supports. */
@@ -33,6 +34,26 @@ export function parseStat(stat: string): Pick<ProcessStats, "cpuSeconds" | "thre
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   const field = (number: number): number => Number(fields[number - 3]);
   return { cpuSeconds: (field(14) + field(15)) / ticksPerSecond, threads: field(20), virtualBytes: field(23) };
+}
+
+export interface NetworkBytes {
+  readonly received: number;
+  readonly sent: number;
+}
+
+/** 0 where the counters are missing. */
+export function parseNetstat(netstat: string): NetworkBytes {
+  const [names = [], values = []] = netstat
+    .split("\n")
+    .filter((line) => line.startsWith("IpExt:"))
+    .map((line) => line.split(" "));
+  const find = (name: string): number => Number(values[names.indexOf(name)] ?? 0);
+  return { received: find("InOctets"), sent: find("OutOctets") };
+}
+
+/** IP traffic of the whole network namespace, as Go's Prometheus client reports it for a process. */
+export async function readNetworkBytes(): Promise<NetworkBytes> {
+  return parseNetstat(await readFile("/proc/self/net/netstat", "utf8").catch(() => ""));
 }
 
 /** Reads procfs off the event loop. @throws {Error} Where there is no procfs. */

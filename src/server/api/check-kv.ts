@@ -15,13 +15,13 @@ export function checkRange(request: etcdserverpb.RangeRequest): void {
 }
 
 /**
- * @throws {StatusError} Unimplemented, if the whole range must be read before the first key-value can be sent; or as
- * `checkRange`
+ * @throws {StatusError} Unimplemented, for options that etcd does not stream; or as `checkRange`
  */
 export function checkRangeStream(request: etcdserverpb.RangeRequest): void {
   checkRange(request);
   const isDescending = request.sortOrder === SortOrder.DESCEND;
-  if (request.sortTarget !== SortTarget.KEY || isDescending) {
+  // As in etcd, another target is accepted if no order is set.
+  if (isDescending || (request.sortTarget !== SortTarget.KEY && request.sortOrder !== SortOrder.NONE)) {
     throw unimplemented("RangeStream does not support custom sort orders");
   }
   if (hasFilter(request)) throw unimplemented("RangeStream does not support revision filters");

@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import type { Clock, Logger } from "../../platform/base/index.ts";
+import type { Clock, EtcdError, Logger } from "../../platform/base/index.ts";
 import type { Metrics } from "../../platform/host/index.ts";
 import {
   type CallHooks,
@@ -7,6 +7,7 @@ import {
   createGrpcServer,
   type GrpcServer,
   LocalCalls,
+  type ServerCall,
 } from "../../wire/grpc/index.ts";
 import { type HttpEndpoints, type HttpHandler, http1Server, http2Handler, jsonGateway } from "../../wire/http/index.ts";
 import type { KeepaliveOptions, OnInternalError } from "../../wire/http2/index.ts";
@@ -16,6 +17,7 @@ import { AuditLog, type AuditOutput } from "./audit-log.ts";
 import { authService } from "./auth.ts";
 import { callMetrics } from "./call-metrics.ts";
 import { clusterService } from "./cluster.ts";
+import { findErrorCode } from "./error-code.ts";
 import { Gate } from "./gate.ts";
 import { grpcMethods } from "./grpc-methods.ts";
 import { healthService } from "./health.ts";
@@ -68,7 +70,14 @@ export function createClientServer(options: ClientServerOptions): ClientServer {
   const audit = options.audit && new AuditLog({ output: options.audit, clock, gate, revision });
   const methods = grpcMethods(allMethods(options, slow), gate, audit);
   const hooks = createHooks(options, { slow, audit });
-  const calls = { clock, logger, onInternalError, maxReceiveBytes: receiveBytesMax, hooks };
+  const calls = {
+    clock,
+    logger,
+    onInternalError,
+    maxReceiveBytes: receiveBytesMax,
+    hooks,
+    findErrorCode: (error: EtcdError) => findErrorCode(error, member.clusterVersion),
+  };
   const endpoints = options.http(
     jsonGateway({
       clock,
@@ -105,8 +114,8 @@ function createHooks(
   { slow, audit }: { readonly slow: SlowCallLog; readonly audit: AuditLog | undefined },
 ): CallHooks {
   const counted = callMetrics(metrics, methods);
-  const onCallEnd = (report: CallReport): void => {
-    counted.onCallEnd(report);
+  const onCallEnd = (report: CallReport, call: ServerCall): void => {
+    counted.onCallEnd(report, call);
     slow.onCallEnd(report);
   };
   if (audit === undefined && traces === undefined) return { ...counted, onCallEnd };
@@ -114,7 +123,7 @@ function createHooks(
     ...counted,
     onCallRejected: (call) => audit?.onCallRejected(call),
     onCallEnd(report, call) {
-      onCallEnd(report);
+      onCallEnd(report, call);
       audit?.onCallEnd(report, call);
       traces?.onCallEnd(report, call);
     },
@@ -122,13 +131,13 @@ function createHooks(
 }
 
 function allMethods(
-  { member, version, clock, logger, limits }: ClientServerOptions,
+  { member, version, clock, logger, metrics, limits }: ClientServerOptions,
   slow: SlowCallLog,
 ): readonly Method[] {
   const lists = new LongLists(clock);
   const methods: readonly Method[] = [
     ...kvService(member, { slow, clock }),
-    ...watchService(member, limits),
+    ...watchService(member, { clock, metrics: metrics.etcd, limits }),
     ...leaseService(member, lists),
     ...clusterService(member),
     ...maintenanceService(member, version),

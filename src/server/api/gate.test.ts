@@ -9,8 +9,9 @@ import { etcdserverpb, methods, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { checkRangeOnLearner, Gate } from "./gate.ts";
 import { grpcMethods } from "./grpc-methods.ts";
-import { type Method, streaming } from "./method.ts";
+import { type Method, serverStreaming, streaming, unary } from "./method.ts";
 import { openCall } from "./testing/caller.ts";
+import { callOnce, statusOf } from "./testing/raw-call.ts";
 
 const voter = { isLearner: false, raft: { leader: 7n }, users: { isAuthEnabled: false } } as unknown as Member;
 const learner = { ...voter, isLearner: true } as Member;
@@ -75,7 +76,7 @@ const put = services["etcdserverpb.KV"].Put;
 const watch = services["etcdserverpb.Watch"].Watch;
 
 test("a client that requires a leader is rejected while there is none, and others are served", () => {
-  const gate = gateOf({ ...voter, raft: { leader: 0n } } as Member);
+  const gate = gateOf({ ...voter, raft: { leader: 0n }, earlyElection: { isRunning: false } } as Member);
   for (const shape of [put, watch]) {
     const rejection = (hasleader: string) => gate.findRejection(shape, openCall({ hasleader }).metadata);
     assert.equal(rejection("true")?.message, "etcdserver: no leader");
@@ -87,6 +88,40 @@ test("a client that requires a leader is rejected while there is none, and other
 test("a client that requires a leader is served when there is one", () => {
   assert.equal(gateOf(voter).findRejection(put, openCall({ hasleader: "true" }).metadata), undefined);
 });
+
+for (const hasLeader of [true, false]) {
+  test(`calls of all kinds wait for an early election that ${hasLeader ? "succeeds" : "times out"}`, async () => {
+    const { Snapshot } = services["etcdserverpb.Maintenance"];
+    const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
+    let servedCount = 0;
+    const kinds = [
+      unary(put, () => {
+        servedCount++;
+        return etcdserverpb.PutResponse.create();
+      }),
+      serverStreaming(Snapshot, (_, responses) => {
+        servedCount++;
+        responses.end();
+      }),
+      streaming(LeaseKeepAlive, (exchange) => {
+        exchange.onMessage(() => servedCount++);
+        exchange.onEnd(() => exchange.end());
+      }),
+    ];
+    const outcome = Promise.withResolvers<boolean>();
+    const earlyElection = { isRunning: true, hold: () => outcome.promise };
+    const onLeaderLoss = () => () => undefined;
+    const gate = gateOf({ ...voter, raft: { leader: 0n }, earlyElection, onLeaderLoss } as unknown as Member);
+    const headers: HeaderPair[] = [["hasleader", "true"]];
+    const clients = kinds.map((method) => callOnce(() => method, Buffer.alloc(0), { gate, headers }).client);
+    for (const client of clients) await client.settled();
+    assert.equal(servedCount, 0);
+    outcome.resolve(hasLeader);
+    const status = hasLeader ? ["grpc-status: 0"] : ["grpc-status: 14", "grpc-message: etcdserver: no leader"];
+    for (const client of clients) assert.deepEqual(await statusOf(client), status);
+    assert.equal(servedCount, hasLeader ? kinds.length : 0);
+  });
+}
 
 /** Streams of such clients, and the listeners for a lost leader. */
 function stream(hasleader: string) {

@@ -7,6 +7,7 @@
 import { type EtcdError, etcdError } from "../../platform/base/index.ts";
 import type { Counter, EtcdMetrics } from "../../platform/host/index.ts";
 import { anonymous, type Identity } from "../../store/auth/index.ts";
+import type { ServerCall } from "../../wire/grpc/index.ts";
 import { type etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { requiredPermission } from "./access.ts";
@@ -25,7 +26,7 @@ const servedByLearners: ReadonlySet<string> = new Set([Range.path, Status.path, 
 const clientVersionsMax = 100;
 
 interface GateDeps {
-  readonly member: Pick<Member, "isLearner" | "raft" | "onLeaderLoss"> & {
+  readonly member: Pick<Member, "isLearner" | "raft" | "earlyElection" | "onLeaderLoss"> & {
     readonly users: Pick<Member["users"], "isAuthEnabled" | "identify" | "whenKnown" | "check">;
   };
   readonly metrics: Pick<EtcdMetrics, "etcd_server_client_requests_total">;
@@ -47,7 +48,11 @@ export class Gate {
     }
     const kind = method.requestStream || method.responseStream ? "stream" : "unary";
     this.#count(kind, metadata.get("client-api-version") ?? "unknown");
-    return requiresLeader(metadata) && member.raft.leader === 0n ? etcdError("NoLeader") : undefined;
+    return this.#lacksLeader(metadata) && !member.earlyElection.isRunning ? etcdError("NoLeader") : undefined;
+  }
+
+  #lacksLeader(metadata: Caller["metadata"]): boolean {
+    return this.#deps.member.raft.leader === 0n && requiresLeader(metadata);
   }
 
   /**
@@ -59,8 +64,19 @@ export class Gate {
     caller.onOver(this.#deps.member.onLeaderLoss(() => caller.abort(etcdError("NoLeader"))));
   }
 
-  /** See `MemberUsers.whenKnown`. */
-  whenKnown({ metadata }: Pick<Caller, "metadata">): Promise<unknown> | undefined {
+  /**
+   * Resolves when the call may be served; undefined if it need not wait. See `EarlyElection` and
+   * `MemberUsers.whenKnown`. @throws {EtcdError} NoLeader
+   */
+  whenReady(call: Pick<ServerCall, "metadata" | "receivedBytes">): Promise<unknown> | undefined {
+    if (!this.#lacksLeader(call.metadata)) return this.#whenKnown(call);
+    return this.#deps.member.earlyElection.hold(call.receivedBytes).then((hasLeader) => {
+      if (!hasLeader) throw etcdError("NoLeader");
+      return this.#whenKnown(call);
+    });
+  }
+
+  #whenKnown({ metadata }: Pick<Caller, "metadata">): Promise<unknown> | undefined {
     const { users } = this.#deps.member;
     return users.isAuthEnabled ? users.whenKnown(tokenIn(metadata)) : undefined;
   }

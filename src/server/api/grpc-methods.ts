@@ -34,8 +34,8 @@ function grpcMethod(method: Method, gate: Gate, audit: AuditLog | undefined): Se
       const serve = (request: unknown, call: ServerCall) => {
         const caller = new GrpcCaller(call, callerOptions);
         audit?.followWrites(call, caller);
-        const known = gate.whenKnown(call);
-        return known === undefined ? handle(request, caller) : known.then(() => handle(request, caller));
+        const ready = gate.whenReady(call);
+        return ready === undefined ? handle(request, caller) : ready.then(() => handle(request, caller));
       };
       return unary(shape, audit?.wrapUnary(path, serve) ?? serve);
     }
@@ -44,7 +44,7 @@ function grpcMethod(method: Method, gate: Gate, audit: AuditLog | undefined): Se
         const serve = async () => {
           gate.abortOnLeaderLoss(call);
           const caller = new GrpcCaller(call, { gate, isStreaming: false });
-          await gate.whenKnown(call);
+          await gate.whenReady(call);
           gate.admit(shape, caller);
           return method.handle(request, call, caller);
         };
@@ -55,10 +55,13 @@ function grpcMethod(method: Method, gate: Gate, audit: AuditLog | undefined): Se
         gate.abortOnLeaderLoss(call);
         const caller = new GrpcCaller(call, { gate, isStreaming: true });
         method.handle(audit?.exchange(path, call) ?? call, caller);
-        const known = gate.whenKnown(call);
-        if (known === undefined) return;
+        const ready = gate.whenReady(call);
+        if (ready === undefined) return;
         call.pause();
-        void known.then(() => call.resume());
+        ready.then(
+          () => call.resume(),
+          (error: unknown) => call.abort(error),
+        );
       });
   }
 }

@@ -72,7 +72,7 @@ export function kvService(
         ? result.then((late) => buildResponse(range, late, caller))
         : buildResponse(range, result, caller);
     }),
-    rangeStreamMethod({ member, clock, stamp }),
+    rangeStreamMethod({ member, pending, clock, stamp }),
     unary(put, async (request, caller) => {
       checkPut(request);
       try {

@@ -5,6 +5,7 @@ import { FrameType, frame, uint32Bytes } from "../../wire/http2/testing/raw-clie
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import type { RangeResult } from "../core/index.ts";
 import { partsAheadMax, rangeStallMs } from "./limits.ts";
+import { PendingResponses } from "./pending-responses.ts";
 import { rangeStreamMethod } from "./range-stream.ts";
 import { callOnce, messagesOf, openWindows, statusOf } from "./testing/raw-call.ts";
 
@@ -34,7 +35,10 @@ function ask(parts: number, fields: Partial<etcdserverpb.RangeRequest> = {}) {
   const identity = Buffer.alloc(0);
   const stamp = (revision: number) => ({ identity, revision, raftTerm: 3 });
   const request = RangeRequest.encode(RangeRequest.create({ key: Buffer.from("k"), ...fields }));
-  const call = callOnce((clock) => rangeStreamMethod({ member, clock, stamp }), request);
+  const call = callOnce(
+    (clock) => rangeStreamMethod({ member, pending: new PendingResponses(), clock, stamp }),
+    request,
+  );
   return { ...call, seen };
 }
 
@@ -80,7 +84,6 @@ test("options that need all key-values before the first can be sent are rejected
   for (const [fields, message] of [
     [{ sortOrder: SortOrder.DESCEND }, "custom%20sort%20orders"],
     [{ sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.MOD }, "custom%20sort%20orders"],
-    [{ sortTarget: SortTarget.VALUE }, "custom%20sort%20orders"],
     [{ maxModRevision: 4n }, "revision%20filters"],
   ] as const) {
     const { client } = ask(1, fields);

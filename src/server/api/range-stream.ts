@@ -1,27 +1,35 @@
 // KV.RangeStream: the response of Range in parts, for ranges of any size. Merged in order, the messages are that
 // response.
 import { type Clock, etcdError, freeMemory } from "../../platform/base/index.ts";
-import { services } from "../../wire/protobuf/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { checkRangeStream } from "./check-kv.ts";
 import { type HeaderStamp, rangeStreamResponse } from "./kv-encoding.ts";
 import { partsAheadMax, rangeStallMs, rangeStreamsMax } from "./limits.ts";
 import { type Caller, type Method, type Responses, serverStreaming } from "./method.ts";
+import type { PendingResponses } from "./pending-responses.ts";
+import { SplitRange } from "./split-range.ts";
 
 const shape = services["etcdserverpb.KV"].RangeStream;
-type Parts = Awaited<ReturnType<Member["rangeParts"]>>;
+type Parts = Pick<Awaited<ReturnType<Member["rangeParts"]>>, "next" | "release">;
 
 interface RangeStreamDeps {
-  readonly member: Pick<Member, "rangeParts">;
+  readonly member: Pick<Member, "range" | "rangeParts">;
+  /** Limits the key-values of sorted ranges in memory, together with those of unary responses. */
+  readonly pending: PendingResponses;
   readonly clock: Clock;
   stamp(revision: number): HeaderStamp;
 }
 
-export function rangeStreamMethod({ member, clock, stamp }: RangeStreamDeps): Method {
+export function rangeStreamMethod(deps: RangeStreamDeps): Method {
+  const { member, clock, stamp } = deps;
   let running = 0;
   return serverStreaming(shape, async (request, responses, caller) => {
     checkRangeStream(request);
-    const parts = await member.rangeParts(request, caller.who);
+    const parts: Parts =
+      request.sortTarget === etcdserverpb.SortTarget.KEY
+        ? await member.rangeParts(request, caller.who)
+        : await readSorted(request, { ...deps, caller });
     const pace = new FlowControl(caller, { clock, stalled: () => parts.release() });
     try {
       const isWhole = await sendNext(parts, { responses, pace, stamp });
@@ -37,6 +45,18 @@ export function rangeStreamMethod({ member, clock, stamp }: RangeStreamDeps): Me
       parts.release();
     }
   });
+}
+
+/** No key-value can be sent before all are read, so this is a Range, with its limits. */
+async function readSorted(
+  request: etcdserverpb.RangeRequest,
+  { member, pending, caller }: RangeStreamDeps & { readonly caller: Caller },
+): Promise<Parts> {
+  const whole = await member.range(request, caller.who, caller);
+  const { length } = whole.payloads;
+  if (!pending.add(length)) throw etcdError("RequestTooManyRequests");
+  caller.onOver(() => pending.remove(length));
+  return new SplitRange(whole);
 }
 
 interface Sending {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
+import { Metrics } from "../../platform/host/index.ts";
 import { LocalCalls, Metadata } from "../../wire/grpc/index.ts";
 import { services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
@@ -14,7 +15,10 @@ const logger = { debug() {}, info() {}, warn() {}, error() {} };
 test("a watch stream that fails on an invalid request releases its watchers", async () => {
   let closes = 0;
   const member = { openWatchStream: () => ({ close: () => closes++ }) } as unknown as Member;
-  const methods = grpcMethods(watchService(member), openGate());
+  const methods = grpcMethods(
+    watchService(member, { clock: new ManualClock(), metrics: new Metrics().etcd }),
+    openGate(),
+  );
   const call = new LocalCalls(methods, { clock: new ManualClock(), logger }).begin(
     services["etcdserverpb.Watch"].Watch.path,
     { metadata: new Metadata([]), timeoutMs: undefined, peer: openCall().peer },

@@ -1,15 +1,23 @@
-import { EtcdError, type EtcdErrorKind, statusNames } from "../../platform/base/index.ts";
+import { type Clock, EtcdError, type EtcdErrorKind, statusNames } from "../../platform/base/index.ts";
+import type { EtcdMetrics } from "../../platform/host/index.ts";
 import type { StatusError } from "../../wire/grpc/index.ts";
 import { type etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type Member, watchedRange } from "../core/index.ts";
 import { type Caller, type Method, streaming } from "./method.ts";
 import type { UserLimits } from "./user-limits/user-limits.ts";
 
+interface WatchDeps {
+  readonly clock: Clock;
+  readonly metrics: EtcdMetrics;
+  readonly limits?: Pick<UserLimits, "rejectionOfWatch"> | undefined;
+}
+
 /**
  * etcdserverpb.Watch. Many watchers share a stream. A slow client delays only its own stream: the hub stops pushing to
  * it, and no further requests are read until there is room again.
  */
-export function watchService(member: Member, limits?: Pick<UserLimits, "rejectionOfWatch">): readonly Method[] {
+export function watchService(member: Member, { clock, metrics, limits }: WatchDeps): readonly Method[] {
+  const controlSeconds = metrics.etcd_debugging_server_watch_send_loop_control_stream_duration_seconds;
   return [
     streaming(services["etcdserverpb.Watch"].Watch, (exchange, caller) => {
       const stream = member.openWatchStream({
@@ -21,6 +29,7 @@ export function watchService(member: Member, limits?: Pick<UserLimits, "rejectio
       });
       exchange.sendHead();
       exchange.onMessage(({ createRequest, cancelRequest, progressRequest }) => {
+        const startMs = clock.monotonicMs();
         if (createRequest !== undefined) {
           const rejection =
             checkWatchPermission(createRequest, { member, caller }) ??
@@ -29,6 +38,7 @@ export function watchService(member: Member, limits?: Pick<UserLimits, "rejectio
           else stream.rejectCreate(rejection);
         } else if (cancelRequest !== undefined) stream.cancel(cancelRequest.watchId);
         else if (progressRequest !== undefined) stream.requestProgress();
+        controlSeconds.observe((clock.monotonicMs() - startMs) / 1_000);
       });
       exchange.onDrain(() => {
         exchange.resume();

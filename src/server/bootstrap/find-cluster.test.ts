@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ConfigError } from "../../platform/config/index.ts";
 import { runIn } from "../../platform/config/testing/resolve-in-test.ts";
-import { initialMembers } from "../../store/membership/index.ts";
+import { computeClusterId, initialMembers } from "../../store/membership/index.ts";
 import { findCluster } from "./find-cluster.ts";
+import type { RunningCluster } from "./peer-queries.ts";
 import { type FakeDepsOptions, fakeDeps, memberOf } from "./testing/fake-deps.ts";
 import { FakeEtcd } from "./testing/fake-etcd.ts";
 
@@ -97,4 +98,49 @@ test("the registrations of others are validated", async (t) => {
   etcd.put("/_etcd/registry/tok/members/1", "no member");
   const flags = `${own} --discovery-endpoints=${await etcd.listen(t)} --discovery-token=tok`;
   await assert.rejects(find(flags), /Cannot use the discovered cluster no member,a=http:\/\/a:1: URL/);
+});
+
+/** The members `two`, started with this token, and running at b. */
+function runningWith(token: string) {
+  const { sha1 } = fakeDeps({});
+  const members = initialMembers(two, { token, sha1 }).map(({ id, peerUrls, name }) => memberOf(id, peerUrls, name));
+  const clusterId = computeClusterId(
+    members.map(({ id }) => id),
+    sha1,
+  );
+  return { clusterId, members };
+}
+
+async function findBeside(running: RunningCluster, flags: string, isTokenChanged?: boolean) {
+  const deps = fakeDeps({ clusters: { "http://b:1": running } });
+  await findCluster(await runIn({ argv: flags.split(" ") }), {
+    ...deps,
+    knownPeerUrls: ["http://b:1"],
+    isTokenChanged,
+  });
+  return deps.complaints;
+}
+
+test("a new token starts a new cluster, with a warning, while the old one runs at the same URLs", async () => {
+  for (const isTokenChanged of [undefined, true]) {
+    assert.match(
+      String(await findBeside(runningWith("old"), listed, isTokenChanged)),
+      /another --initial-cluster-token/,
+    );
+  }
+  await findBeside(runningWith("old"), `${own} --initial-cluster=a=http://a:1`, true);
+});
+
+test("a member that has lost its data is rejected whenever the running cluster may be its own", async () => {
+  const rejected = /has already been bootstrapped/;
+  const { clusterId, members } = runningWith("etcd-cluster");
+  const [readded, founder] = [memberOf(7n, "http://a:1", "a"), members.find(({ name }) => name === "b")!];
+  // All members were replaced, but the cluster has the ID that the settings yield.
+  await assert.rejects(findBeside({ clusterId, members: [readded] }, listed), rejected);
+  // It was added to a cluster that another member has founded with this token.
+  await assert.rejects(findBeside({ clusterId: 1n, members: [founder, readded] }, listed), rejected);
+  // The cluster was restored with another token: the peers file knows, or the member would serve alone.
+  await assert.rejects(findBeside(runningWith("restored"), listed, false), rejected);
+  await assert.rejects(findBeside(runningWith("restored"), `${own} --initial-cluster=a=http://a:1`), rejected);
+  await assert.rejects(findBeside({ clusterId: 1n, members: [memberOf(7n, "http://a:1")] }, listed, true), /waits for/);
 });

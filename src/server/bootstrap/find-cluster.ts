@@ -13,6 +13,8 @@ import { type DiscoveryService, discoverCluster } from "./discover-cluster.ts";
 import { type JoinDeps, type Joined, joinExisting, otherUrls } from "./join-existing.ts";
 import type { ListedMember } from "./match-members.ts";
 import { openDiscovery } from "./open-discovery.ts";
+import { hasOtherToken } from "./other-token.ts";
+import type { RunningCluster } from "./peer-queries.ts";
 import { rejectBootstrapped } from "./reject-bootstrapped.ts";
 import { type LookupSrv, srvCluster } from "./srv-cluster.ts";
 
@@ -21,6 +23,8 @@ export interface BootstrapDeps extends JoinDeps {
   readonly sha1: Sha1;
   /** Peer URLs of members that this one knew before it lost its data. */
   readonly knownPeerUrls?: readonly string[];
+  /** Whether --initial-cluster-token differs from what it was then; undefined if that is unknown. */
+  readonly isTokenChanged?: boolean | undefined;
 }
 
 export interface FoundCluster {
@@ -93,8 +97,13 @@ async function newCluster(
   const ownPeerUrls = listed.find(({ name }) => name === own)!.peerUrls;
   const newMember = { memberId, ownPeerUrls };
   const peerUrls = [...new Set([...otherUrls(listed, own), ...(deps.knownPeerUrls ?? [])])];
+  if (discovery === undefined) {
+    const isReplaced = (running: RunningCluster) =>
+      hasOtherToken(running, { members, token: initialClusterToken }, deps);
+    await rejectBootstrapped({ ...newMember, peerUrls, isReplaced }, deps);
+    return { initialCluster: listed, initialClusterToken };
+  }
   await rejectBootstrapped({ ...newMember, peerUrls }, deps);
-  if (discovery === undefined) return { initialCluster: listed, initialClusterToken };
   const text = await discoverCluster({ memberId, registration: clusterText(listed) }, { ...deps, service: discovery });
   const found = parseFound(text).map(asListed);
   await rejectBootstrapped({ ...newMember, peerUrls: otherUrls(found, own) }, deps);

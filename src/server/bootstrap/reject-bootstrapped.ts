@@ -1,7 +1,7 @@
 // --initial-cluster-state new with an empty directory: the cluster may already run, and this member's data may be lost.
 import { formatHexId, type Logger } from "../../platform/base/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
-import type { BootstrapQueries } from "./peer-queries.ts";
+import type { BootstrapQueries, RunningCluster } from "./peer-queries.ts";
 
 /**
  * Members of a new cluster are mostly not up yet; those without a response within this time are skipped (etcd:
@@ -14,6 +14,8 @@ interface NewMember {
   readonly ownPeerUrls: readonly string[];
   /** The peer URLs of all other members. */
   readonly peerUrls: readonly string[];
+  /** Whether the new cluster replaces this one at the same URLs. @default never */
+  isReplaced?(running: RunningCluster): boolean;
 }
 
 /**
@@ -22,15 +24,26 @@ interface NewMember {
  * waits for.
  */
 export async function rejectBootstrapped(
-  { memberId, ownPeerUrls, peerUrls }: NewMember,
+  { memberId, ownPeerUrls, peerUrls, isReplaced }: NewMember,
   { peers, logger }: { readonly peers: BootstrapQueries; readonly logger: Logger },
 ): Promise<void> {
   const responses = await Promise.allSettled(peerUrls.map((url) => peers.members(url, responseTimeoutMs)));
   const known = responses
-    .flatMap((response) => (response.status === "fulfilled" ? response.value.members : []))
-    .find((member) => {
-      return member.id === memberId || member.peerUrls.some((url) => ownPeerUrls.includes(url));
-    });
+    .flatMap((response) => (response.status === "fulfilled" ? [response.value] : []))
+    .flatMap((running) => {
+      const own = running.members.filter(
+        (member) => member.id === memberId || member.peerUrls.some((url) => ownPeerUrls.includes(url)),
+      );
+      // A member that was just added is meant to join, whatever its token.
+      const hasRunThere = own.length > 0 && own.every(({ id, clientUrls }) => id !== memberId && clientUrls.length > 0);
+      if (!hasRunThere || isReplaced?.(running) !== true) return own;
+      logger.warn(
+        "a cluster with another --initial-cluster-token has a member at this peer URL; starting a new cluster. To join the running one, add this member again and start it without data and with --initial-cluster-state existing",
+        { "running-cluster-id": formatHexId(running.clusterId) },
+      );
+      return [];
+    })
+    .at(0);
   logger.debug("queried the other members for this member", {
     asked: responses.length,
     answered: responses.filter(({ status }) => status === "fulfilled").length,

@@ -7,8 +7,10 @@ export {
   type RangeResult,
   type TxnResult,
 } from "../../store/apply/index.ts";
+export { isNewer, isVersionDecided } from "../../store/membership/index.ts";
 export type { Payload } from "../../store/mvcc/index.ts";
 export { watchedRange } from "../../store/watch/index.ts";
+export { partBytes, partRecordsMax } from "./kv/range-parts.ts";
 export { Member } from "./member/member.ts";
 export type { ClusterMember } from "./membership/cluster.ts";
 export type { Credentials } from "./options/credentials.ts";

@@ -32,7 +32,7 @@ export async function findClusterFor(
     return await findCluster(resolution, {
       clock,
       logger,
-      knownPeerUrls: await readPeersFile(resolution.settings.dataDir),
+      ...(await readPeersFile(resolution.settings)),
       peers: peerQueries({ clock, dial: dialer.dial }),
       lookupHost: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
       lookupSrv: (name) => lookupSrv(name, resolver),

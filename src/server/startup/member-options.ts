@@ -1,4 +1,4 @@
-import { etcdVersion, type Settings } from "../../platform/config/index.ts";
+import { etcdVersion, isFeatureEnabled, type Settings } from "../../platform/config/index.ts";
 import { memoryLimitBytes } from "../../platform/host/index.ts";
 import type { FoundCluster } from "../bootstrap/index.ts";
 import type { MemberOptions } from "../core/index.ts";
@@ -43,6 +43,7 @@ export function memberOptions(settings: Settings, found: FoundCluster | undefine
     pageCacheBytesMax: Math.min(cacheBytes, settings.quotaBackendBytes),
     leaseCheckpoint: settings.enableLeaseCheckpoint,
     leaseCheckpointPersist: settings.enableLeaseCheckpointPersist,
+    prioritizesRevocations: isFeatureEnabled(settings, "PriorityRequest"),
     strictReconfigCheck: settings.strictReconfigCheck,
     learnersMax: settings.maxLearners,
     initialCorruptCheck: settings.initialCorruptCheck,

@@ -27,6 +27,8 @@ test("traffic between members is counted under etcd's names", async () => {
     'etcd_network_peer_sent_failures_total{To="b"} 1',
     'etcd_network_peer_received_failures_total{From="c"} 1',
     'etcd_network_known_peers{Local="a",Remote="b"} 1',
+    'etcd_network_known_peers{Local="a",Remote="a"} 1',
+    'etcd_network_known_peers{Local="a",Remote="c"} 0',
     'etcd_network_active_peers{Local="a",Remote="b"} 0',
     'etcd_network_disconnected_peers_total{Local="a",Remote="b"} 1',
     'etcd_network_peer_round_trip_time_seconds_count{To="b"} 1',
@@ -37,5 +39,4 @@ test("traffic between members is counted under etcd's names", async () => {
   ];
   const lines = text.split("\n");
   for (const line of wanted) assert.ok(lines.includes(line), line);
-  assert.ok(!text.includes('Remote="c"'));
 });

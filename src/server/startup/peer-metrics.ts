@@ -3,6 +3,8 @@ import type { PeerMetrics } from "../peer/index.ts";
 
 /** Counts the transport's traffic in etcd's metrics. `local` is this member's ID as in the labels. */
 export function peerMetrics(etcd: EtcdMetrics, local: string): PeerMetrics {
+  // As in etcd, a member knows itself, and a removed one stays at 0.
+  etcd.etcd_network_known_peers.labels(local, local).set(1);
   return {
     sentBytes: (to, bytes) => etcd.etcd_network_peer_sent_bytes_total.labels(to).inc(bytes),
     receivedBytes(from, bytes) {
@@ -10,11 +12,7 @@ export function peerMetrics(etcd: EtcdMetrics, local: string): PeerMetrics {
     },
     sendFailed: (to) => etcd.etcd_network_peer_sent_failures_total.labels(to).inc(),
     receiveFailed: (from) => etcd.etcd_network_peer_received_failures_total.labels(from).inc(),
-    known(remote, isKnown) {
-      const family = etcd.etcd_network_known_peers;
-      if (isKnown) family.labels(local, remote).set(1);
-      else family.remove(local, remote);
-    },
+    known: (remote, isKnown) => etcd.etcd_network_known_peers.labels(local, remote).set(isKnown ? 1 : 0),
     active(remote, isActive) {
       etcd.etcd_network_active_peers.labels(local, remote).set(isActive ? 1 : 0);
       if (!isActive) etcd.etcd_network_disconnected_peers_total.labels(local, remote).inc();

@@ -1,12 +1,24 @@
 // The peer URLs of the other members, in a file beside the data directory. The first member of a grown cluster may
 // still list only itself in its settings. After losing its data it would otherwise bootstrap an empty cluster, and its
 // clients would see no keys.
+//
+//   # initial-cluster-token "etcd-cluster"    the member's setting, as JSON; absent in files of earlier releases
+//   http://10.0.0.2:2380                      one line for each URL
 import { readFile, rm } from "node:fs/promises";
 import type { Clock, Logger } from "../../platform/base/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
 import { replaceFile } from "../../platform/host/index.ts";
+import type { BootstrapDeps } from "../bootstrap/index.ts";
 import type { Member } from "../core/index.ts";
 
+type FileSettings = Pick<Settings, "dataDir" | "initialClusterToken">;
+
 const intervalMs = 10_000;
+const tokenPrefix = "# initial-cluster-token ";
+
+function formatTokenLine(token: string): string {
+  return tokenPrefix + JSON.stringify(token);
+}
 
 function pathOf(dataDir: string): string {
   return `${dataDir.replace(/\/+$/, "")}.peers`;
@@ -14,7 +26,7 @@ function pathOf(dataDir: string): string {
 
 /** Keeps the peers file current while the member runs. */
 export function maintainPeersFile(
-  dataDir: string,
+  { dataDir, initialClusterToken }: FileSettings,
   {
     member,
     clock,
@@ -30,7 +42,7 @@ export function maintainPeersFile(
     if (text === kept) return;
     kept = text;
     if (text === "") await rm(path, { force: true });
-    else await replaceFile(path, text, { mode: 0o600 });
+    else await replaceFile(path, `${formatTokenLine(initialClusterToken)}\n${text}`, { mode: 0o600 });
   };
   const again = (): void => {
     keep().catch((error: unknown) => {
@@ -41,8 +53,15 @@ export function maintainPeersFile(
   again();
 }
 
-/** The peer URLs that this member knew before it lost its data; empty without a peers file. */
-export async function readPeersFile(dataDir: string): Promise<string[]> {
-  const text = await readFile(pathOf(dataDir), "utf8").catch(() => "");
-  return text.split("\n").filter((line) => URL.canParse(line));
+/** What this member knew before it lost its data; nothing without a peers file. */
+export async function readPeersFile({
+  dataDir,
+  initialClusterToken,
+}: FileSettings): Promise<Pick<BootstrapDeps, "knownPeerUrls" | "isTokenChanged">> {
+  const lines = (await readFile(pathOf(dataDir), "utf8").catch(() => "")).split("\n");
+  const tokenLine = lines.find((line) => line.startsWith(tokenPrefix));
+  return {
+    knownPeerUrls: lines.filter((line) => URL.canParse(line)),
+    isTokenChanged: tokenLine === undefined ? undefined : tokenLine !== formatTokenLine(initialClusterToken),
+  };
 }

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import {
   ignoredLineWarnings,
+  listFeatures,
   type RunResolution,
   readUnitFiles,
   type Settings,
@@ -103,6 +104,9 @@ async function serve(
   const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
   const metrics = new Metrics({ extensive: settings.metrics === "extensive" });
   metrics.etcd.etcd_server_go_version.labels(process.version).set(1);
+  for (const { name, stage, isEnabled } of listFeatures(settings)) {
+    metrics.etcd.etcd_server_feature_enabled.labels(name, stage).set(isEnabled ? 1 : 0);
+  }
   const audit = openAuditLog(settings, { log, clock, metrics });
   const limits =
     settings.limitsFile === ""
@@ -205,7 +209,7 @@ async function serve(
   }
   notify.ready(statusLine(member));
   reportStatus(member, { clock, notify });
-  maintainPeersFile(settings.dataDir, { member, clock, logger });
+  maintainPeersFile(settings, { member, clock, logger });
   notify.startWatchdog(() => member.isAlive);
   compileSooner();
 }

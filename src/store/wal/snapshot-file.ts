@@ -13,7 +13,14 @@ import { readSliceBytes } from "./limits.ts";
 import { encodeSnapshot, readSnapshot } from "./messages.ts";
 import type { SnapshotMark } from "./snapshot-mark.ts";
 
+export interface SnapshotSave {
+  readonly encodeMs: number;
+  /** Includes the fsync. */
+  readonly writeMs: number;
+}
+
 interface SnapshotFilesOptions {
+  readonly onSave?: ((save: SnapshotSave) => void) | undefined;
   /** The member's `snap` directory. It must exist. */
   readonly dir: string;
   readonly clock: Clock;
@@ -51,13 +58,16 @@ export class SnapshotFiles {
    * the same snapshot already has a file.
    */
   async save(snapshot: Snapshot): Promise<void> {
-    const { dir } = this.#options;
+    const { dir, clock, onSave } = this.#options;
     assert(snapshot.metadata.index > 0, "a snapshot holds at least one entry");
     const path = `${dir}/${formatSnapshotName(snapshot.metadata)}`;
     if (await this.#disk.exists(path)) return;
+    const startMs = clock.monotonicMs();
     const message = encodeSnapshot(snapshot);
     const bytes = snappb.Snapshot.encode(snappb.Snapshot.create({ crc: await this.#checksum(message), data: message }));
+    const encodedMs = clock.monotonicMs();
     await writeFile(this.#disk, path, bytes);
+    onSave?.({ encodeMs: encodedMs - startMs, writeMs: clock.monotonicMs() - encodedMs });
   }
 
   /**

@@ -84,6 +84,15 @@ export class WatchHub {
     };
   }
 
+  get hasStreams(): boolean {
+    return this.#streams.size > 0;
+  }
+
+  /** As in `metrics`, without an allocation. */
+  get eventsSent(): number {
+    return this.#eventsSent;
+  }
+
   openStream(sink: WatchSink, { progressIntervalMs }: WatchStreamOptions): WatchStream {
     const stream = new WatchStream(this.#hostOfStreams(), { sink, progressIntervalMs });
     this.#streams.add(stream);
@@ -241,9 +250,14 @@ export class WatchHub {
     watcher.stream.sendPendingProgress();
   }
 
-  /** Sends progress notifications to idle watchers, and pending responses to progress requests. */
-  tick(nowMs: number): void {
-    for (const stream of this.#streams) stream.tick(nowMs);
+  /**
+   * Sends progress notifications to idle watchers, and pending responses to progress requests.
+   * @returns whether notifications were due
+   */
+  tick(nowMs: number): boolean {
+    let wasDue = false;
+    for (const stream of this.#streams) wasDue = stream.tick(nowMs) || wasDue;
+    return wasDue;
   }
 
   /** The key space was replaced by a leader's snapshot: all watchers continue in the new one, from where they are. */

@@ -155,15 +155,16 @@ export class WatchStream implements WatcherStream {
 
   /**
    * Sends progress notifications to idle watchers when due. The interval starts at the first call with such a watcher.
+   * @returns whether they were due
    */
-  tick(nowMs: number): void {
+  tick(nowMs: number): boolean {
     this.sendPendingProgress();
     if (this.#notified === 0) {
       this.#progressDueMs = undefined;
-      return;
+      return false;
     }
     this.#progressDueMs ??= nowMs + this.#progressIntervalMs;
-    if (nowMs < this.#progressDueMs) return;
+    if (nowMs < this.#progressDueMs) return false;
     this.#progressDueMs = nowMs + this.#progressIntervalMs;
     for (const watcher of this.#watchers.values()) {
       if (!watcher.progressNotify) continue;
@@ -171,6 +172,7 @@ export class WatchStream implements WatcherStream {
       if (isDue) this.#control({ watchId: watcher.id });
       watcher.isQuiet = true;
     }
+    return true;
   }
 
   sendEvents(response: WatchPieces): void {

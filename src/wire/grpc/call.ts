@@ -26,10 +26,18 @@ export interface RejectedCall extends Pick<ServerCall, "path" | "metadata" | "pe
   readonly code: StatusCode;
 }
 
+/** Counts the messages of a call as they pass, as a stream may last for days. Sizes are without prefixes. */
+export interface TrafficMeter {
+  received(bytes: number): void;
+  sent(bytes: number): void;
+}
+
 export interface CallHooks {
   /** Such a request gets neither `onCallStart` nor `onCallEnd`. Its path is any text that the client chose. */
   readonly onCallRejected?: (call: RejectedCall) => void;
   readonly onCallStart?: (path: string) => void;
+  /** Called once for each call. */
+  readonly findMeter?: (path: string) => TrafficMeter;
   readonly onCallEnd?: (report: CallReport, call: ServerCall) => void;
 }
 
@@ -41,6 +49,7 @@ export interface CallContext {
   readonly maxReceiveBytes: number;
   readonly maxSendBytes: number;
   readonly hooks: CallHooks;
+  findErrorCode(error: EtcdError): StatusCode;
 }
 
 /** The content of a request's headers. */
@@ -97,9 +106,10 @@ export abstract class Call implements ServerCall {
   protected readonly context: CallContext;
   protected readonly head: CallHead;
   receivedBytes = 0;
-  protected sentBytes = 0;
   protected receivedMessages = 0;
-  protected sentMessages = 0;
+  #sentBytes = 0;
+  #sentMessages = 0;
+  readonly #meter: TrafficMeter | undefined;
   readonly #startMs: MonotonicMs;
   #deadlineTimer: Timer | undefined;
   #cancelled: CancelReason | undefined;
@@ -118,6 +128,7 @@ export abstract class Call implements ServerCall {
     this.deadlineMs = head.timeoutMs === undefined ? undefined : this.#startMs + head.timeoutMs;
     if (head.isGzipped) this.addHeader(gzipHeader);
     context.hooks.onCallStart?.(head.path);
+    this.#meter = context.hooks.findMeter?.(head.path);
   }
 
   get path(): string {
@@ -197,6 +208,18 @@ export abstract class Call implements ServerCall {
     return okTrailersWith(this.#trailers ?? none);
   }
 
+  protected countReceived(bytes: number): void {
+    this.receivedBytes += bytes;
+    this.receivedMessages++;
+    this.#meter?.received(bytes);
+  }
+
+  protected countSent(bytes: number): void {
+    this.#sentBytes += bytes;
+    this.#sentMessages++;
+    this.#meter?.sent(bytes);
+  }
+
   /** Starts the deadline's timer: for calls that do not end in the tick in which they began. */
   protected armDeadline(): void {
     if (this.deadlineMs === undefined || this.#isOver || this.#deadlineTimer !== undefined) return;
@@ -243,9 +266,9 @@ export abstract class Call implements ServerCall {
         code,
         durationMs: clock.monotonicMs() - this.#startMs,
         receivedBytes: this.receivedBytes,
-        sentBytes: this.sentBytes,
+        sentBytes: this.#sentBytes,
         receivedMessages: this.receivedMessages,
-        sentMessages: this.sentMessages,
+        sentMessages: this.#sentMessages,
       },
       this,
     );
@@ -267,10 +290,7 @@ export abstract class Call implements ServerCall {
 
   #toStatusError(error: unknown): StatusError {
     if (error instanceof StatusError) return error;
-    if (error instanceof EtcdError) {
-      // The catalogue only has gRPC codes.
-      return new StatusError(error.code as StatusCode, error.message);
-    }
+    if (error instanceof EtcdError) return new StatusError(this.context.findErrorCode(error), error.message);
     this.context.onInternalError(error, this.path);
     return new StatusError(StatusCode.unknown, "internal error");
   }

@@ -4,6 +4,7 @@ export type {
   CancelReason,
   RejectedCall,
   ServerCall,
+  TrafficMeter,
 } from "./call.ts";
 export { LargeMessage } from "./large-message.ts";
 export type { LocalCall } from "./local-call.ts";

@@ -38,6 +38,8 @@ export interface CallOptions {
   /** @default logs the error */
   readonly onInternalError?: OnInternalError;
   readonly hooks?: CallHooks;
+  /** @default the error's own code */
+  readonly findErrorCode?: CallContext["findErrorCode"];
 }
 
 export interface GrpcServerOptions extends CallOptions {
@@ -225,6 +227,7 @@ export function callContext(options: CallOptions): CallContext {
     maxReceiveBytes: options.maxReceiveBytes ?? receiveBytesDefault,
     maxSendBytes: options.maxSendBytes ?? sendBytesMax,
     hooks: options.hooks ?? {},
+    findErrorCode: options.findErrorCode ?? (({ code }) => code as StatusCode),
   };
 }
 

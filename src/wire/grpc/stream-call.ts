@@ -309,8 +309,7 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
       );
     }
     this.sendHead();
-    this.sentBytes += size;
-    this.sentMessages++;
+    this.countSent(size);
   }
 
   #read(bytes: Buffer, start: number, end: number): void {
@@ -338,8 +337,7 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
       this.#heldMessages.push({ bytes, start, end });
       return true;
     }
-    this.receivedBytes += end - start;
-    this.receivedMessages++;
+    this.countReceived(end - start);
     const message = this.#decode(bytes, start, end);
     assert(this.#onMessage !== undefined, "a streaming handler listens before it returns");
     this.#onMessage(message);

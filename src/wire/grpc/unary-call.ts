@@ -156,8 +156,7 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
   }
 
   #serve(bytes: Buffer, start: number, end: number): void {
-    this.receivedBytes = end - start;
-    this.receivedMessages = 1;
+    this.countReceived(end - start);
     let request: Request;
     try {
       request = this.#method.request.decode(bytes, start, end);
@@ -202,8 +201,7 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     if (!this.#checkSize(size)) return;
     const { stream } = this;
     if (stream.connectionQueuedBytes > freeQueuedBytes) this.context.responses.check(size);
-    this.sentBytes = size;
-    this.sentMessages = 1;
+    this.countSent(size);
     if (this.head.isGzipped && size <= gzipBytesMax) {
       this.#respondCompressed(response, size);
     } else {
@@ -240,8 +238,7 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     this.stream.sendHeaders(this.responseHead);
     this.stream.sendPieces([prefix]);
     this.stream.sendSource(response.source);
-    this.sentBytes = size;
-    this.sentMessages = 1;
+    this.countSent(size);
     this.stream.finish(this.okTrailers);
     this.settle(StatusCode.ok);
   }

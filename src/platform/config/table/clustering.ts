@@ -120,7 +120,7 @@ export const clusteringSettings = {
     kind: featureGates,
     default: "",
     group: "clustering",
-    help: "Feature gates of etcd 3.6, as Name=true or Name=false",
+    help: "Feature gates of etcd 3.6 and 3.7, as Name=true or Name=false",
     noEffect: {
       part: "SetMemberLocalAddr",
       consequence: "SetMemberLocalAddr is not supported, so the system chooses the local address of peer connections",

@@ -3,11 +3,11 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { featureGateNames, featureGates, featureSwitch } from "./feature-gates.ts";
 
-test("every feature gate of etcd 3.6 is known", () => {
+test("every feature gate of etcd 3.6 and 3.7 is known", () => {
   const facts = JSON.parse(readFileSync(new URL("../testdata/flags.json", import.meta.url), "utf8")) as {
     featureGates: { name: string }[];
   };
-  const names = facts.featureGates.map((gate) => gate.name);
+  const names = [...facts.featureGates.map((gate) => gate.name), "FastLeaseKeepAlive", "PriorityRequest"];
   assert.deepEqual([...featureGateNames].sort(), names.sort());
 });
 

@@ -1,10 +1,9 @@
-// The feature gates of etcd 3.6: "Name=true,Name=false". Each but SetMemberLocalAddr is an older setting under another
-// name.
+// The feature gates of etcd 3.6 and 3.7: "Name=true,Name=false". Most are an older setting under another name.
 import { type Kind, ValueError } from "./kind.ts";
 import { bool } from "./texts.ts";
 
 /** Alpha features are off by default; beta features are on. */
-const featureStages = {
+export const featureStages = {
   StopGRPCServiceOnDefrag: "alpha",
   InitialCorruptCheck: "alpha",
   CompactHashCheck: "alpha",
@@ -12,6 +11,8 @@ const featureStages = {
   LeaseCheckpoint: "alpha",
   LeaseCheckpointPersist: "alpha",
   SetMemberLocalAddr: "alpha",
+  FastLeaseKeepAlive: "beta",
+  PriorityRequest: "alpha",
 } as const;
 
 export type Feature = keyof typeof featureStages;

@@ -68,6 +68,22 @@ export class Metrics {
     for (const code of ["200", "500", "503"] as const) scrapes.labels(code);
   }
 
+  /** Counts a method's messages, and their bytes, as they pass. */
+  trafficMeter({ received, sent }: ReturnType<GrpcMetrics["method"]>) {
+    const receivedBytes = this.etcd.etcd_network_client_grpc_received_bytes_total;
+    const sentBytes = this.etcd.etcd_network_client_grpc_sent_bytes_total;
+    return {
+      received(bytes: number): void {
+        received.inc();
+        receivedBytes.inc(bytes);
+      },
+      sent(bytes: number): void {
+        sent.inc();
+        sentBytes.inc(bytes);
+      },
+    };
+  }
+
   /**
    * Loads the code for scrapes. A running process can no longer load it once its files are replaced by another release.
    */

@@ -1,10 +1,12 @@
 // Metrics of the process, under the names that all Prometheus clients use. Read with each scrape.
-import { readProcessStats } from "../process-stats.ts";
+import { type NetworkBytes, readNetworkBytes, readProcessStats } from "../process-stats.ts";
 import { createInstruments, type InstrumentsOf, type MetricTable } from "./rows.ts";
 
 export const processMetrics = {
   process_cpu_seconds_total: { type: "counter", help: "User and system CPU time, in seconds." },
   process_max_fds: { type: "gauge", help: "Limit of open file descriptors." },
+  process_network_receive_bytes_total: { type: "counter", help: "IP bytes received in the network namespace." },
+  process_network_transmit_bytes_total: { type: "counter", help: "IP bytes sent in the network namespace." },
   process_open_fds: { type: "gauge", help: "Open file descriptors." },
   process_resident_memory_bytes: { type: "gauge", help: "Resident memory, in bytes." },
   process_start_time_seconds: { type: "gauge", help: "Process start time, in seconds since the Unix epoch." },
@@ -31,16 +33,20 @@ function finite(limit: number): number {
 export class ProcessMetrics {
   readonly instruments: InstrumentsOf<typeof processMetrics> = createInstruments(processMetrics);
   #cpuSeconds = 0;
+  #network: NetworkBytes = { received: 0, sent: 0 };
   #lastUtilization = performance.eventLoopUtilization();
 
   constructor() {
     this.instruments.process_cpu_seconds_total.readFrom(() => this.#cpuSeconds);
+    this.instruments.process_network_receive_bytes_total.readFrom(() => this.#network.received);
+    this.instruments.process_network_transmit_bytes_total.readFrom(() => this.#network.sent);
     this.instruments.process_start_time_seconds.set(performance.timeOrigin / 1_000);
   }
 
   async refresh(): Promise<void> {
     const all = this.instruments;
-    const stats = await readProcessStats();
+    const [stats, network] = await Promise.all([readProcessStats(), readNetworkBytes()]);
+    this.#network = network;
     this.#cpuSeconds = stats.cpuSeconds;
     all.process_max_fds.set(finite(stats.openDescriptorsMax));
     all.process_open_fds.set(stats.openDescriptors);

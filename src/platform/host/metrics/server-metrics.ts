@@ -78,6 +78,32 @@ export const serverMetrics = {
     labels: ["success"],
     buckets: exponential(0.0001, 2, 20),
   },
+  etcd_server_request_duration_seconds: {
+    type: "histogram",
+    help: "Time of a read, or from a proposal to its result, by type and success.",
+    labels: ["type", "success"],
+    buckets: exponential(0.001, 2, 14),
+  },
+  etcd_debugging_server_watch_send_loop_watch_stream_duration_seconds: {
+    type: "histogram",
+    help: "Time to send the events of a revision to its watchers, or a batch of history to one.",
+    buckets: exponential(0.001, 2, 14),
+  },
+  etcd_debugging_server_watch_send_loop_watch_stream_duration_per_event_seconds: {
+    type: "histogram",
+    help: "The same time, divided by the events sent.",
+    buckets: exponential(0.001, 2, 14),
+  },
+  etcd_debugging_server_watch_send_loop_control_stream_duration_seconds: {
+    type: "histogram",
+    help: "Time to handle a create, cancel or progress request.",
+    buckets: exponential(0.001, 2, 14),
+  },
+  etcd_debugging_server_watch_send_loop_progress_duration_seconds: {
+    type: "histogram",
+    help: "Time to send the progress notifications that are due.",
+    buckets: exponential(0.001, 2, 14),
+  },
   etcd_server_certificate_expiry_timestamp_seconds: {
     type: "gauge",
     help: "Expiry time of a certificate or CRL, in Unix seconds; label is the setting that names its file.",

@@ -13,17 +13,9 @@ export function callHooks(metrics: Metrics): CallHooks {
     known.set(path, found);
     return found;
   };
-  const received = metrics.etcd.etcd_network_client_grpc_received_bytes_total;
-  const sent = metrics.etcd.etcd_network_client_grpc_sent_bytes_total;
   return {
     onCallStart: (path) => find(path).started.inc(),
-    onCallEnd(report) {
-      const method = find(report.path);
-      method.handled[report.code]?.inc();
-      method.received.inc(report.receivedMessages);
-      method.sent.inc(report.sentMessages);
-      received.inc(report.receivedBytes);
-      sent.inc(report.sentBytes);
-    },
+    findMeter: (path) => metrics.trafficMeter(find(path)),
+    onCallEnd: ({ path, code }) => find(path).handled[code]?.inc(),
   };
 }

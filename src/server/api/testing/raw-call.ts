@@ -3,6 +3,7 @@
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { Metrics } from "../../../platform/host/index.ts";
 import { createGrpcServer } from "../../../wire/grpc/index.ts";
+import type { HeaderPair } from "../../../wire/http2/index.ts";
 import { Flag, FrameType, frame, RawClient, uint32Bytes } from "../../../wire/http2/testing/raw-client.ts";
 import type { Member } from "../../core/index.ts";
 import { Gate } from "../gate.ts";
@@ -18,12 +19,16 @@ export function openGate(): Gate {
 }
 
 /** Calls the method that `make` returns. */
-export function callOnce(make: (clock: ManualClock) => Method, request: Buffer = Buffer.alloc(0)) {
+export function callOnce(
+  make: (clock: ManualClock) => Method,
+  request: Buffer = Buffer.alloc(0),
+  { gate = openGate(), headers = [] as readonly HeaderPair[] } = {},
+) {
   const clock = new ManualClock();
   const client = new RawClient();
   const server = createGrpcServer({ clock, logger: silent, maxReceiveBytes: 1000 });
   const method = make(clock);
-  server.addService(grpcMethods([method], openGate()));
+  server.addService(grpcMethods([method], gate));
   server.accept(client.serverSide);
   client.begin();
   client.write(
@@ -33,6 +38,7 @@ export function callOnce(make: (clock: ManualClock) => Method, request: Buffer =
       [":path", method.shape.path],
       ["content-type", "application/grpc"],
       ["te", "trailers"],
+      ...headers,
     ]),
     frame(FrameType.data, Flag.endStream, 1, Buffer.concat([Buffer.from([0]), uint32Bytes(request.length), request])),
   );

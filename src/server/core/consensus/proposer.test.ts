@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdError } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { Metrics } from "../../../platform/host/index.ts";
 import type { ProposeResult, RaftNode, Role } from "../../../raft/index.ts";
 import { etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
-import { applyLagEntriesMax } from "../options/limits.ts";
+import { RequestTimers } from "../kv/request-timer.ts";
+import { applyLagEntriesMax, priorityApplyLagEntriesMax } from "../options/limits.ts";
 import { Proposals } from "./proposals.ts";
 import { Proposer } from "./proposer.ts";
 import type { RaftLoop } from "./raft-loop.ts";
@@ -14,7 +16,7 @@ const timeoutMs = 7_000;
 const put = { put: etcdserverpb.PutRequest.create({ key: Buffer.from("k") }) };
 const noLeader: ProposeResult = { kind: "dropped", reason: "noLeader" };
 
-function startProposer() {
+function startProposer({ prioritizesRevocations = false, metrics = new Metrics().etcd } = {}) {
   const clock = new ManualClock();
   const proposals = new Proposals({
     clock,
@@ -55,6 +57,8 @@ function startProposer() {
     clock,
     requestBytesMax: 1_000,
     timeoutMs,
+    timers: new RequestTimers(clock, metrics),
+    prioritizesRevocations,
     isKnownToAll: () => true,
     diskTrouble: () => deps.trouble,
     applied: () => 0,
@@ -213,4 +217,34 @@ test("a follower that is behind in applying still accepts requests, as the leade
   assert.equal(proposed.length, 1);
   proposer.stop();
   await assert.rejects(response, rejectedWith("server stopped"));
+});
+
+test("with PriorityRequest, revocations are accepted up to twice the apply lag of other requests", async () => {
+  const revoke = { leaseRevoke: etcdserverpb.LeaseRevokeRequest.create({ id: 1n }) };
+  const tooMany = rejectedWith("too many requests");
+  for (const prioritizesRevocations of [false, true]) {
+    const { deps, proposer, proposed } = startProposer({ prioritizesRevocations });
+    deps.role = "leader";
+    deps.committed = priorityApplyLagEntriesMax + 1;
+    await assert.rejects(proposer.request(revoke), tooMany);
+    deps.committed = priorityApplyLagEntriesMax;
+    await assert.rejects(proposer.request(put), tooMany);
+    proposer.request(revoke).catch(() => undefined);
+    assert.equal(proposed.length, prioritizesRevocations ? 1 : 0);
+  }
+});
+
+test("the time from a proposal to its result is recorded by type and success", async () => {
+  const metrics = new Metrics().etcd;
+  const { deps, clock, proposer, proposals } = startProposer({ metrics });
+  deps.next = { kind: "accepted", index: 5, term: 1 };
+  const response = proposer.request(put);
+  await clock.advance(500);
+  proposals.take({ index: 5, term: 1 })!.resolve("done");
+  await response;
+  const timedOut = assert.rejects(proposer.request(put));
+  await clock.advance(timeoutMs);
+  await timedOut;
+  const seconds = (success: string) => metrics.etcd_server_request_duration_seconds.labels("Put", success).sum;
+  assert.deepEqual([seconds("true"), seconds("false")], [0.5, timeoutMs / 1_000]);
 });

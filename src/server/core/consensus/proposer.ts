@@ -1,9 +1,10 @@
 import { type Clock, type EtcdError, etcdError } from "../../../platform/base/index.ts";
 import type { DropReason, RaftNode } from "../../../raft/index.ts";
-import type { RequestKind, ResultOf } from "../../../store/apply/index.ts";
+import { kindOf, type RequestKind, type ResultOf } from "../../../store/apply/index.ts";
 import { anonymous, type Identity } from "../../../store/auth/index.ts";
 import { encodeEntry, etcdserverpb, ProtobufError, raftpb } from "../../../wire/protobuf/index.ts";
-import { applyLagEntriesMax } from "../options/limits.ts";
+import type { RequestTimers } from "../kv/request-timer.ts";
+import { applyLagEntriesMax, priorityApplyLagEntriesMax } from "../options/limits.ts";
 import { guardRaft } from "./guard-raft.ts";
 import type { Proposal, Proposals } from "./proposals.ts";
 import type { RaftLoop } from "./raft-loop.ts";
@@ -21,6 +22,9 @@ interface ProposerDeps {
   readonly clock: Clock;
   readonly requestBytesMax: number;
   readonly timeoutMs: number;
+  readonly timers: Pick<RequestTimers, "find">;
+  /** The feature gate PriorityRequest. */
+  readonly prioritizesRevocations: boolean;
   /** Why writes cannot be persisted right now. While set, nothing is proposed. */
   diskTrouble(): string | undefined;
   /** Whether all members of the cluster can apply such a request. */
@@ -70,17 +74,19 @@ export class Proposer {
     if (!this.#deps.isKnownToAll(fields)) return Promise.reject(etcdError("NotCapable"));
     const id = ids.next();
     const header = RequestHeader.create({ id, username: who.user, authRevision: who.revision });
+    const request = InternalRaftRequest.create({ ...fields, header });
     let data: Buffer;
     try {
-      data = encodeEntry(InternalRaftRequest.create({ ...fields, header }));
+      data = encodeEntry(request);
     } catch (cause) {
       if (!(cause instanceof ProtobufError)) throw cause;
       return Promise.reject(etcdError("RequestTooLarge", { cause }));
     }
     if (data.length > requestBytesMax) return Promise.reject(etcdError("RequestTooLarge"));
     const propose = (raft: RaftNode) => raft.propose(data);
+    const started = this.#start({ id, data, asLeader, propose }, kindOf(request));
     // Resolves with the result of `applyRequest` for this request.
-    return this.#start({ id, data, asLeader, propose }) as Promise<ResultOf<keyof Requested & RequestKind>>;
+    return started as Promise<ResultOf<keyof Requested & RequestKind>>;
   }
 
   /** Proposes a request in the v2 encoding; its id is generated here. */
@@ -119,16 +125,29 @@ export class Proposer {
     this.#deps.proposals.failAll(() => etcdError("Stopped"));
   }
 
-  #start(fields: Pick<Proposal, "id" | "data" | "asLeader" | "propose">): Promise<unknown> {
-    const { clock, timeoutMs } = this.#deps;
+  #start(fields: Pick<Proposal, "id" | "data" | "asLeader" | "propose">, kind?: RequestKind): Promise<unknown> {
+    const { clock, timeoutMs, timers } = this.#deps;
     return new Promise((resolve, reject) => {
-      const rejection = this.#rejection(fields.data);
+      const rejection = this.#rejection(fields.data, kind);
       if (rejection !== undefined) {
         reject(rejection);
         return;
       }
       const startedMs = clock.monotonicMs();
-      this.#propose({ ...fields, startedMs, deadlineMs: startedMs + timeoutMs, resolve, reject });
+      const timer = kind && timers.find(kind);
+      this.#propose({
+        ...fields,
+        startedMs,
+        deadlineMs: startedMs + timeoutMs,
+        resolve(result) {
+          timer?.succeeded(startedMs);
+          resolve(result);
+        },
+        reject(error) {
+          timer?.failed(startedMs);
+          reject(error);
+        },
+      });
     });
   }
 
@@ -154,12 +173,13 @@ export class Proposer {
     }
   }
 
-  #rejection(data: Buffer): EtcdError | undefined {
+  #rejection(data: Buffer, kind: RequestKind | undefined): EtcdError | undefined {
     const { raft, proposals } = this.#deps;
     if (this.#stopped) return etcdError("Stopped");
     if (this.#deps.diskTrouble() !== undefined) return etcdError("NoSpace");
     const lag = raft.committedIndex - this.#deps.applied();
-    if (raft.role === "leader" && lag > applyLagEntriesMax) {
+    const hasPriority = kind === "leaseRevoke" && this.#deps.prioritizesRevocations;
+    if (raft.role === "leader" && lag > (hasPriority ? priorityApplyLagEntriesMax : applyLagEntriesMax)) {
       return etcdError("RequestTooManyRequests");
     }
     return proposals.hasRoomFor(data.length) ? undefined : etcdError("RequestTooManyRequests");

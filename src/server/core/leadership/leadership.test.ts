@@ -33,6 +33,7 @@ function start({ initialElectionTickAdvance = true } = {}) {
   };
   const members = [1n, 2n, 3n].map((id) => ({ id, isLearner: false }));
   const peers = { activeSinceMs: (id: bigint) => (id === 3n ? 0 : 50) };
+  const metrics = new Metrics().etcd;
   const options = { electionTimeoutMs: 1_000, heartbeatIntervalMs: 100 };
   const leadership = new Leadership({ ...options, initialElectionTickAdvance } as MemberOptions, {
     ownId: 1n,
@@ -41,7 +42,7 @@ function start({ initialElectionTickAdvance = true } = {}) {
     cluster: { members: () => members } as unknown as Cluster,
     clock,
     logger: silentLogger,
-    metrics: new Metrics().etcd,
+    metrics,
     peers: peers as unknown as Peers,
     poke: () => undefined,
     writingSinceMs: () => undefined,
@@ -52,7 +53,7 @@ function start({ initialElectionTickAdvance = true } = {}) {
     raft.leader = leader;
     leadership.changed({ role, leader });
   };
-  return { clock, lessor, raft, leadership, become };
+  return { clock, metrics, lessor, raft, leadership, become };
 }
 
 test("a leader keeps lease deadlines from its first applied entry until it is deposed", () => {
@@ -105,4 +106,16 @@ test("a stopped leadership leaves no timer", () => {
   leadership.start();
   leadership.stop();
   assert.equal(clock.pendingTimers, 0);
+});
+
+test("heartbeats more than two intervals apart are counted for each follower, on a leader only", async () => {
+  const { clock, metrics, leadership, become } = start();
+  const tickAfter = async (ms: number): Promise<number> => {
+    await clock.advance(ms);
+    leadership.tick();
+    return metrics.etcd_server_heartbeat_send_failures_total.value;
+  };
+  assert.deepEqual([await tickAfter(0), await tickAfter(201)], [0, 0]);
+  become("leader", 1n);
+  assert.deepEqual([await tickAfter(201), await tickAfter(200), await tickAfter(201)], [0, 0, 2]);
 });

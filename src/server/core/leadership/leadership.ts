@@ -9,6 +9,7 @@ import { longestConnected } from "../membership/longest-connected.ts";
 import type { MemberOptions } from "../options/member-options.ts";
 import type { Peers } from "../peers/peers.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
+import { EarlyElection } from "./early-election.ts";
 import { FirstElection } from "./first-election.ts";
 import { LeaderGone } from "./leader-gone.ts";
 import { LeaderLoss } from "./leader-loss.ts";
@@ -37,6 +38,7 @@ interface LeadershipDeps {
 export class Leadership {
   readonly watch: LeaderWatch;
   readonly loss: LeaderLoss;
+  readonly earlyElection: EarlyElection;
   readonly #deps: LeadershipDeps;
   readonly #options: MemberOptions;
   readonly #stallDetector: StallDetector;
@@ -44,6 +46,8 @@ export class Leadership {
   #firstElection: FirstElection | undefined;
   /** When a leader last became known. */
   #electedMs: MonotonicMs | undefined;
+  /** The last tick, if this member was the leader then. */
+  #heartbeatMs: MonotonicMs | undefined;
 
   constructor(options: MemberOptions, deps: LeadershipDeps) {
     const { raft, clock } = deps;
@@ -53,6 +57,7 @@ export class Leadership {
     this.#options = options;
     this.watch = new LeaderWatch(leader, clock);
     this.loss = new LeaderLoss({ clock, electionTimeoutMs, leader });
+    this.earlyElection = new EarlyElection({ clock, electionTimeoutMs });
     this.#stallDetector = this.#createStallDetector();
     this.#gone = new LeaderGone({ ...options, ...deps });
   }
@@ -84,6 +89,17 @@ export class Leadership {
   /** Called at every tick. */
   tick(): void {
     this.#stallDetector.check(this.#options.heartbeatIntervalMs);
+    this.#countLateHeartbeats();
+  }
+
+  /** As in etcd: once for each follower, if two heartbeats are more than two intervals apart. */
+  #countLateHeartbeats(): void {
+    const { raft, clock, cluster, metrics } = this.#deps;
+    const lastMs = this.#heartbeatMs;
+    this.#heartbeatMs = raft.role === "leader" ? clock.monotonicMs() : undefined;
+    if (lastMs === undefined || this.#heartbeatMs === undefined) return;
+    if (this.#heartbeatMs - lastMs <= 2 * this.#options.heartbeatIntervalMs) return;
+    metrics.etcd_server_heartbeat_send_failures_total.inc(cluster.members().length - 1);
   }
 
   /** Why this member should not lead at the moment; undefined for a healthy one. */
@@ -108,12 +124,16 @@ export class Leadership {
 
   /** The process of a member has exited. */
   gone(id: bigint): void {
+    const { raft } = this.#deps;
+    const wasLeader = raft.leader === id;
     this.#gone.gone(id);
+    if (wasLeader && raft.leader === 0n) this.earlyElection.begin();
   }
 
   stop(): void {
     this.#firstElection?.stop();
     this.#gone.stop();
+    this.earlyElection.end({ hasLeader: false });
     this.loss.stop();
     this.watch.stop();
   }
@@ -128,6 +148,8 @@ export class Leadership {
       logger.info("elected leader", { leader: leader.toString(16), term: raft.term });
     }
     this.watch.changed();
+    // `leader` may be from before the loss.
+    if (raft.leader !== 0n) this.earlyElection.end({ hasLeader: true });
   }
 
   /**

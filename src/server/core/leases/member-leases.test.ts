@@ -188,3 +188,13 @@ test("the proposer raises a TTL to its minimum, so that all members store the sa
   const [{ leaseGrant }] = proposed as [{ leaseGrant: { ttl: bigint } }];
   assert.equal(leaseGrant.ttl, 2n);
 });
+
+test("a leader applies what is committed before it reports that a lease does not exist", async () => {
+  const { clock, leases, renewals, appliedWait } = startLeases({ committedIndex: 3 });
+  renewals.push({ kind: "not-found" });
+  const ttl = leases.renew(5n);
+  await clock.yield();
+  renewals[0] = renewed;
+  appliedWait.applied(3);
+  assert.equal(await ttl, 60n);
+});

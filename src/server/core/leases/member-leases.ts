@@ -155,6 +155,8 @@ export class MemberLeases {
 
   async #renewHere(id: bigint): Promise<bigint | undefined> {
     const { state } = this.#deps;
+    // A follower may have applied the grant, and responded to the client, before the leader.
+    if (!state.lessor.has(id)) await this.#catchUp();
     for (;;) {
       const { lessor, metrics } = state;
       const renewal = lessor.renew(id);

@@ -10,6 +10,7 @@ import type { LiveState } from "../state-machine/live-state.ts";
 import { type AutoCompactor, startAutoCompactor } from "./auto-compaction.ts";
 import { BackendCommitter } from "./backend-committer.ts";
 import { CompactionRunner } from "./compaction-runner.ts";
+import { WatchMeter } from "./watch-meter.ts";
 import { WatchPump } from "./watch-pump.ts";
 
 const { AlarmType, CompactionRequest } = etcdserverpb;
@@ -43,7 +44,8 @@ export class Maintenance {
   #compactor: AutoCompactor | undefined;
 
   constructor(options: MemberOptions, deps: MaintenanceDeps) {
-    const { state, hub, clock, failed } = deps;
+    const { state, clock, failed } = deps;
+    const hub = new WatchMeter(deps.hub, deps);
     this.#options = options;
     this.#deps = deps;
     this.#committer = this.#createCommitter();

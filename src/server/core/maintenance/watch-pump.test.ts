@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
 import type { Store } from "../../../store/mvcc/index.ts";
-import type { CatchUpResult, WatchHub } from "../../../store/watch/index.ts";
+import type { CatchUpResult } from "../../../store/watch/index.ts";
 import { progressIntervalMs, WatchPump } from "./watch-pump.ts";
 
 function startPump(results: CatchUpResult[], catchUp?: () => CatchUpResult, progressNotifyMs = 600_000) {
@@ -13,7 +13,9 @@ function startPump(results: CatchUpResult[], catchUp?: () => CatchUpResult, prog
   const failures: unknown[] = [];
   const metrics = { streams: 1 };
   const hub = {
-    metrics,
+    get hasStreams() {
+      return metrics.streams > 0;
+    },
     catchUp: (): CatchUpResult => {
       looks++;
       return catchUp?.() ?? results.shift() ?? { kind: "idle" };
@@ -23,7 +25,7 @@ function startPump(results: CatchUpResult[], catchUp?: () => CatchUpResult, prog
     },
   };
   const pump = new WatchPump({
-    hub: hub as unknown as WatchHub,
+    hub,
     state: { store: {} as Store },
     clock,
     progressNotifyMs,

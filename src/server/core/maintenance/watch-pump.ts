@@ -1,10 +1,10 @@
 import type { Clock, Random, Timer } from "../../../platform/base/index.ts";
 import type { PageLease, Store } from "../../../store/mvcc/index.ts";
-import type { WatchHub } from "../../../store/watch/index.ts";
 import { applySliceMs } from "../options/limits.ts";
+import type { WatchMeter } from "./watch-meter.ts";
 
 interface WatchPumpDeps {
-  readonly hub: WatchHub;
+  readonly hub: Pick<WatchMeter, "hasStreams" | "catchUp" | "tick">;
   readonly state: { readonly store: Store };
   readonly clock: Clock;
   /** `--watch-progress-notify-interval` */
@@ -41,7 +41,7 @@ export class WatchPump {
 
   #scheduleTick(): void {
     const { hub, clock, progressNotifyMs } = this.#deps;
-    if (this.#timer !== undefined || this.#stopped || hub.metrics.streams === 0) return;
+    if (this.#timer !== undefined || this.#stopped || !hub.hasStreams) return;
     const tickMs = Math.min(tickMsMax, Math.max(tickMsMin, Math.floor(progressNotifyMs / 10)));
     this.#timer = clock.after(tickMs, () => {
       this.#timer = undefined;

@@ -39,7 +39,9 @@ import type { RequestIds } from "../consensus/request-id.ts";
 import { RangeParts } from "../kv/range-parts.ts";
 import { largeReadsMax, largeReadsWaitingMax, readRange } from "../kv/read.ts";
 import { readTxn } from "../kv/read-txn.ts";
+import { RequestTimer, RequestTimers } from "../kv/request-timer.ts";
 import { withRevisionChecks } from "../kv/revision-checks.ts";
+import type { EarlyElection } from "../leadership/early-election.ts";
 import { moveLeader } from "../leadership/leader-transfer.ts";
 import { MemberLeases } from "../leases/member-leases.ts";
 import type { Cluster } from "../membership/cluster.ts";
@@ -93,6 +95,7 @@ export interface MemberComponents {
   raftStatus(): RaftStatus;
   /** Asks the raft node to transfer leadership to another member. */
   transfer(target: bigint): void;
+  readonly earlyElection: Pick<EarlyElection, "isRunning" | "hold">;
   /** See `Member.onLeaderLoss`. */
   onLeaderLoss(listener: () => void): () => void;
   readonly appendStats: AppendStats;
@@ -122,10 +125,18 @@ export class Member {
   readonly v2: MemberV2;
   readonly #deps: MemberComponents;
   readonly #largeReads = new Semaphore(largeReadsMax, largeReadsWaitingMax);
+  readonly #timers: Readonly<Record<"range" | "readonlyTxn" | "storeRead", RequestTimer>>;
 
   constructor(deps: MemberComponents) {
     this.#deps = deps;
-    const { id: ownId, state } = deps;
+    const { id: ownId, state, clock } = deps;
+    const { metrics } = state;
+    const timers = new RequestTimers(clock, metrics);
+    this.#timers = {
+      range: timers.find("range"),
+      readonlyTxn: timers.find("readonlyTxn"),
+      storeRead: new RequestTimer(clock, (success) => metrics.etcd_server_range_duration_seconds.labels(success)),
+    };
     this.alarms = new MemberAlarms(deps);
     const passwords = new PasswordQueue(deps.credentials);
     this.users = new MemberUsers({ ...deps, passwords });
@@ -172,10 +183,16 @@ export class Member {
     who: Identity = anonymous,
     caller: Cancellable = neverCancelled,
   ): RangeResult | Promise<RangeResult> {
-    const ready = request.serializable ? undefined : this.#deps.barrier.wait();
-    return ready === undefined
-      ? this.#rangeNow(request, who, caller)
-      : ready.then(() => this.#rangeNow(request, who, caller));
+    const { barrier, clock } = this.#deps;
+    const startedMs = clock.monotonicMs();
+    const timer = this.#timers.range;
+    const read = () => timer.measure(startedMs, () => this.#rangeNow(request, who, caller));
+    const ready = request.serializable ? undefined : barrier.wait();
+    if (ready === undefined) return read();
+    return ready.then(read, (error: unknown) => {
+      timer.failed(startedMs);
+      throw error;
+    });
   }
 
   #rangeNow(
@@ -211,7 +228,8 @@ export class Member {
     const { state, clock } = this.#deps;
     state.metrics.etcd_mvcc_range_total.inc();
     try {
-      const result = readRange({ store: state.store, clock, largeReads: this.#largeReads, caller }, request);
+      const deps = { store: state.store, clock, largeReads: this.#largeReads, caller };
+      const result = this.#timers.storeRead.measure(clock.monotonicMs(), () => readRange(deps, request));
       return result instanceof Promise ? this.#timedRead(result).catch(rethrowForClient) : result;
     } catch (error) {
       throw clientError(error);
@@ -253,6 +271,11 @@ export class Member {
     caller: Cancellable = neverCancelled,
   ): Promise<TxnResult> {
     if (!isReadOnly(request)) return withRevisionChecks(request, (txn) => this.#write({ txn }, who));
+    const startedMs = this.#deps.clock.monotonicMs();
+    return this.#timers.readonlyTxn.measure(startedMs, () => this.#readonlyTxn(request, who, caller));
+  }
+
+  async #readonlyTxn(request: etcdserverpb.TxnRequest, who: Identity, caller: Cancellable): Promise<TxnResult> {
     if (!isSerializable(request)) await this.#deps.barrier.wait();
     const { auth, lessor } = this.#deps.state;
     if (!auth.isEnabled) return this.#readTxn(request, caller);
@@ -421,6 +444,10 @@ export class Member {
   async checkRead({ serializable }: { readonly serializable: boolean }): Promise<void> {
     if (!serializable) await this.#deps.barrier.wait();
     this.keyState("");
+  }
+
+  get earlyElection(): MemberComponents["earlyElection"] {
+    return this.#deps.earlyElection;
   }
 
   /** `listener` runs once, when there has been no leader for a while. Returns an unsubscribe function. */

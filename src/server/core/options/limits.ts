@@ -10,6 +10,8 @@ export const requestTimeoutBaseMs = 5_000;
  * rejected.
  */
 export const applyLagEntriesMax = 5_000;
+/** The same for lease revocations with the feature gate PriorityRequest, so that keys still expire under overload. */
+export const priorityApplyLagEntriesMax = 2 * applyLagEntriesMax;
 
 /** Proposals waiting for their result. etcd has no such limit; above it clients get "too many requests". */
 export const pendingProposalsMax = 200_000;
@@ -39,6 +41,15 @@ export const walWriteMaxMs = 60_000;
 /** Forwarded requests of other members held while there is no leader to accept them: bytes and time. */
 export const heldProposalBytesMax = 32 * 1024 * 1024;
 export const heldProposalMaxMs = 5_000;
+
+/**
+ * Election timeouts for which calls that require a leader are held after its process has exited. Upstream members take
+ * up to that long to notice the loss.
+ */
+export const electionHoldTimeouts = 2;
+/** Calls that are held meanwhile, and the bytes of their requests. Further ones get "no leader". */
+export const heldCallsMax = 100_000;
+export const heldCallBytesMax = 256 * 1024 * 1024;
 
 /** gRPC's overhead in addition to the request limit (etcd: grpcOverheadBytes). */
 export const grpcOverheadBytes = 512 * 1024;

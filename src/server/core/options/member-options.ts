@@ -40,6 +40,8 @@ export interface MemberOptions {
   readonly pageCacheBytesMax: number;
   readonly leaseCheckpoint: boolean;
   readonly leaseCheckpointPersist: boolean;
+  /** The feature gate PriorityRequest. @default false */
+  readonly prioritizesRevocations?: boolean;
   /** Rejects changes of membership that would cost the cluster its quorum. */
   readonly strictReconfigCheck: boolean;
   /** Must be the same on all members: each decides whether one more fits. */

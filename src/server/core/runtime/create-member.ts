@@ -52,6 +52,7 @@ export function createMember(options: MemberOptions, parts: MemberParts): Member
     raftStatus: () => raft.status(),
     transfer: (target) => guardRaft(() => leadership.handOver(target), parts.failed),
     leaderWatch,
+    earlyElection: leadership.earlyElection,
     onLeaderLoss: (listener) => loss.onLoss(listener),
     leaderClient: new LeaderClient({ ownId: id, leaderWatch, clock, logger, timeoutMs }),
     queries: peers.queries,

@@ -10,8 +10,10 @@ import { ReadBarrier } from "../consensus/read-barrier.ts";
 import { RequestIds } from "../consensus/request-id.ts";
 import { Ticker } from "../consensus/ticker.ts";
 import { DiskState } from "../health/disk-state.ts";
+import { RequestTimers } from "../kv/request-timer.ts";
 import { Leadership } from "../leadership/leadership.ts";
 import { Maintenance } from "../maintenance/maintenance.ts";
+import { WatchMeter } from "../maintenance/watch-meter.ts";
 import type { Member } from "../member/member.ts";
 import { peerServices } from "../member/peer-services.ts";
 import { findOldestVersion } from "../membership/member-versions.ts";
@@ -271,6 +273,8 @@ export class MemberRuntime {
       requestBytesMax: this.#options.requestBytesMax,
       timeoutMs: this.#timeoutMs,
       diskTrouble: () => this.#disk.trouble,
+      timers: new RequestTimers(this.#deps.clock, this.#deps.metrics.etcd),
+      prioritizesRevocations: this.#options.prioritizesRevocations ?? false,
       isKnownToAll: (fields) => mayPropose(fields, this.#deps.cluster.version),
       applied: () => this.#applier.applied,
       failed: this.#fail,
@@ -290,16 +294,17 @@ export class MemberRuntime {
   }
 
   #createHub(): WatchHub {
-    const { state, log } = this.#deps;
+    const { state, log, clock, metrics } = this.#deps;
     const hub = createWatchHub({
       store: state.store,
       identity: () => ({ ...log.identity, raftTerm: this.#raft.term }),
       requestBytesMax: this.#options.requestBytesMax,
       onLag: () => this.#dispatcher.watchersLag(),
     });
+    const meter = new WatchMeter(hub, { clock, metrics: metrics.etcd });
     state.onChanges((_revision, written) => {
       if (written === undefined) hub.replaceStore(state.store);
-      else hub.notify(written);
+      else meter.notify(written);
     });
     return hub;
   }

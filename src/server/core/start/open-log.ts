@@ -22,6 +22,7 @@ import {
   newestSnapshot,
   openWal,
   SnapshotFiles,
+  type SnapshotSave,
   WalMissingError,
   type WalWrite,
 } from "../../../store/wal/index.ts";
@@ -40,6 +41,7 @@ interface LogPlace {
   readonly walDir: string;
   readonly snapDir: string;
   onWrite(write: WalWrite): void;
+  readonly onSave?: (save: SnapshotSave) => void;
 }
 
 /**
@@ -61,6 +63,11 @@ export async function openMemberLog(
       metrics.etcd.etcd_disk_wal_write_duration_seconds.observe(durationMs / 1000);
       if (durable) metrics.etcd.etcd_disk_wal_fsync_duration_seconds.observe(durationMs / 1000);
       metrics.stages.took("fsync", durationMs, deps.clock.monotonicMs());
+    },
+    onSave: ({ encodeMs, writeMs }: SnapshotSave) => {
+      metrics.etcd.etcd_debugging_snap_save_marshalling_duration_seconds.observe(encodeMs / 1000);
+      metrics.etcd.etcd_snap_fsync_duration_seconds.observe(writeMs / 1000);
+      metrics.etcd.etcd_debugging_snap_save_total_duration_seconds.observe((encodeMs + writeMs) / 1000);
     },
   };
   await disk.makeDirectory(dirs.snap);
@@ -155,7 +162,7 @@ async function createLog(place: LogPlace, identity: MemberIdentity): Promise<Ope
   const { disk, walDir: dir, clock, logger, onWrite } = place;
   const metadata = Metadata.encode(Metadata.create({ nodeId: identity.memberId, clusterId: identity.clusterId }));
   const wal = await createWal(disk, { dir, metadata, clock, logger, onWrite });
-  const files = new SnapshotFiles(disk, { dir: place.snapDir, clock, logger });
+  const files = new SnapshotFiles(disk, { dir: place.snapDir, clock, logger, onSave: place.onSave });
   const persisted = {
     hardState: emptyHardState,
     confState: emptyConfState,
@@ -183,7 +190,7 @@ async function beginLog(log: OpenedLog, members: readonly ClusterMember[]): Prom
 /** Opens the WAL of an existing member, after its newest usable snapshot. */
 async function reopenLog(place: LogPlace): Promise<OpenedLog> {
   const { disk, walDir: dir, clock, logger, onWrite } = place;
-  const files = new SnapshotFiles(disk, { dir: place.snapDir, clock, logger });
+  const files = new SnapshotFiles(disk, { dir: place.snapDir, clock, logger, onSave: place.onSave });
   // A snapshot renamed but not synced by a killed process would be used now, and be lost in a power loss.
   await disk.syncDirectory(place.snapDir);
   const snapshot = await newestSnapshot(disk, files, { dir, clock });

@@ -1,0 +1,56 @@
+import type { Clock, Timer } from "../../../platform/base/index.ts";
+import { electionHoldTimeouts, heldCallBytesMax, heldCallsMax } from "../options/limits.ts";
+
+interface Election {
+  readonly outcome: PromiseWithResolvers<boolean>;
+  readonly timer: Timer;
+  calls: number;
+  bytes: number;
+}
+
+/**
+ * Holds calls that require a leader during an election that `LeaderGone` has started. An upstream member still believes
+ * in its dead leader at this time and accepts them. Rejecting them would end every watch that moves here from the
+ * leader, and Kubernetes would read all its objects again.
+ */
+export class EarlyElection {
+  readonly #clock: Clock;
+  readonly #holdMs: number;
+  #election: Election | undefined;
+
+  constructor({ clock, electionTimeoutMs }: { readonly clock: Clock; readonly electionTimeoutMs: number }) {
+    this.#clock = clock;
+    this.#holdMs = electionHoldTimeouts * electionTimeoutMs;
+  }
+
+  get isRunning(): boolean {
+    return this.#election !== undefined;
+  }
+
+  begin(): void {
+    this.#election ??= {
+      outcome: Promise.withResolvers(),
+      timer: this.#clock.after(this.#holdMs, () => this.end({ hasLeader: false })),
+      calls: 0,
+      bytes: 0,
+    };
+  }
+
+  end({ hasLeader }: { readonly hasLeader: boolean }): void {
+    const election = this.#election;
+    this.#election = undefined;
+    election?.timer.cancel();
+    election?.outcome.resolve(hasLeader);
+  }
+
+  /** Resolves to whether a leader was elected; to false at once without an election, or if too much is held. */
+  hold(requestBytes: number): Promise<boolean> {
+    const election = this.#election;
+    if (election === undefined || election.calls === heldCallsMax || election.bytes + requestBytes > heldCallBytesMax) {
+      return Promise.resolve(false);
+    }
+    election.calls++;
+    election.bytes += requestBytes;
+    return election.outcome.promise;
+  }
+}

@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { eventually } from "../../../test/support/cluster/eventually.ts";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
+import type { Member } from "../core/index.ts";
+import { maintainPeersFile, readPeersFile } from "./peers-file.ts";
+
+const knownPeerUrls = ["http://b:1"];
+
+test("the peers file has the URLs of the other members, and shows whether the token has changed", async (t) => {
+  const settings = { dataDir: join(await temporaryDirectory(t), "data"), initialClusterToken: "x\nhttp://c:1" };
+  const list = async () => [
+    { id: 1n, peerUrls: ["http://a:1"] },
+    { id: 2n, peerUrls: knownPeerUrls },
+  ];
+  const member = { id: 1n, members: { list } } as unknown as Member;
+  const logger = { debug() {}, info() {}, warn() {}, error() {} };
+  maintainPeersFile(settings, { member, clock: new ManualClock(), logger });
+  await eventually("the file is written", async () => existsSync(`${settings.dataDir}.peers`));
+  assert.deepEqual(await readPeersFile(settings), { knownPeerUrls, isTokenChanged: false });
+  assert.deepEqual(await readPeersFile({ ...settings, initialClusterToken: "x" }), {
+    knownPeerUrls,
+    isTokenChanged: true,
+  });
+});
+
+test("a peers file of an earlier release says nothing about the token", async (t) => {
+  const dataDir = join(await temporaryDirectory(t), "data");
+  await writeFile(`${dataDir}.peers`, "http://b:1\n");
+  assert.deepEqual(await readPeersFile({ dataDir, initialClusterToken: "x" }), {
+    knownPeerUrls,
+    isTokenChanged: undefined,
+  });
+});
