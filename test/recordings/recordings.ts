@@ -2,6 +2,8 @@
 import { join, relative } from "node:path";
 import { etcdctlRecordingFile, recordEtcdctl } from "../bin/etcdctl/transcripts.ts";
 import { grpcRecordingFile, grpcTranscript } from "../conformance/grpc-transcript.ts";
+import { inventoryFile, inventoryVersions } from "../conformance/inventory/lines.ts";
+import { recordInventory } from "../conformance/inventory/record-inventory.ts";
 import { recordGoVerdicts, x509RecordingFile } from "../conformance/x509/verdicts.ts";
 import { gatewayRecordingFile, recordGateway } from "../server/json-gateway/recorded-responses.ts";
 
@@ -25,4 +27,9 @@ export const recordings: readonly Recording[] = [
   { version: "3.7.4", path: inRepository(gatewayRecordingFile), record: recordGateway },
   // Does not run etcd, but the Go that builds this version.
   { version: "3.7.4", path: inRepository(x509RecordingFile), record: recordGoVerdicts },
+  ...inventoryVersions.map((version) => ({
+    version,
+    path: inRepository(inventoryFile(version)),
+    record: recordInventory,
+  })),
 ];
