@@ -2,6 +2,7 @@
 // session is ready when the server's SETTINGS have arrived: the kernel accepts connections even for a suspended
 // process.
 import type { Duplex } from "node:stream";
+import type { TLSSocket } from "node:tls";
 import { assert, type Timer } from "../../platform/base/index.ts";
 import { ErrorCode, Http2ClientConnection, type Http2Limits, http2Limits } from "../../wire/http2/index.ts";
 import { ClientError } from "./client-error.ts";
@@ -48,6 +49,7 @@ export class Http2Session {
   readonly #waiting = new Set<Call>();
   /** Calls with a stream, and the functions that cancel them. */
   readonly #running = new Map<Call, () => void>();
+  readonly #hasCertificate: boolean;
   #isReady = false;
   #isEnded = false;
   #receivedMs = 0;
@@ -57,6 +59,7 @@ export class Http2Session {
   constructor(socket: Duplex, options: SessionOptions) {
     const { deps, keepalive } = options;
     this.#options = options;
+    this.#hasCertificate = (socket as Partial<TLSSocket>).getX509Certificate?.() !== undefined;
     // Registered first, so that calls fail with the socket's error and not with a reset from the connection.
     socket.on("error", (error: Error) => this.#fail(this.#readError(formatTlsError(error))));
     socket.on("close", () => this.#fail(this.#readError("EOF")));
@@ -111,7 +114,11 @@ export class Http2Session {
   }
 
   #readError(reason: string): string {
-    return `error reading ${this.#isReady ? "from server" : "server preface"}: ${reason}`;
+    if (this.#isReady) return `error reading from server: ${reason}`;
+    // The appliance cannot send an alert for a certificate that it rejects.
+    const isRejection = this.#hasCertificate && /EOF|ECONNRESET|EPIPE/.test(reason);
+    const hint = isRejection ? "; if the server has rejected the client certificate, its log has the reason" : "";
+    return `error reading server preface: ${reason}${hint}`;
   }
 
   #startWaiting(): void {

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
 import { Conversation, runCommand } from "../../support/command.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { requireUpstream } from "../../support/upstream.ts";
@@ -52,5 +53,13 @@ test("members with the certificates of three recipes form a cluster with upstrea
       watch.kill("SIGKILL");
     }
     for (const { log } of cluster.of("appliance")) assert.doesNotMatch(log, /rejected connection|tls: /);
+
+    // Node cannot send an alert, so etcdctl points to the log.
+    const { cert, key } = await ca.issue("server-only", { extensions: ["extendedKeyUsage=serverAuth"] });
+    const [member] = cluster.members;
+    const files = [`--cacert=${ca.caFile}`, `--cert=${cert}`, `--key=${key}`];
+    const { stderr } = await runCommand(program, [...start, `--endpoints=${member!.clientUrl}`, ...files, "get", "k"]);
+    assert.match(stderr, /if the server has rejected the client certificate, its log has the reason/);
+    await eventually("the reason is logged", async () => /lacks clientAuth/.test(member!.log) || undefined);
   });
 });
