@@ -1,11 +1,15 @@
 // Every decoder of external bytes, with its samples and the only errors that it may throw.
 
+import { X509Certificate } from "node:crypto";
 import { ManualClock } from "../../src/platform/base/testing/manual-clock.ts";
 import { MemoryDisk } from "../../src/platform/base/testing/memory-disk.ts";
 import { ConfigError } from "../../src/platform/config/index.ts";
 import { readEnvironmentFile } from "../../src/platform/config/readers/env-file.ts";
 import { readCommandLine } from "../../src/platform/config/readers/flags.ts";
 import { readYamlFile } from "../../src/platform/config/readers/yaml-file.ts";
+import { CertificateError, encodeDer, TrustStore, verifyPeer } from "../../src/platform/x509/index.ts";
+import { createCa, createEntity } from "../../src/platform/x509/testing/test-entity.ts";
+import { extension, generalName, keyUsage, sans, sequence } from "../../src/platform/x509/testing/write-certificate.ts";
 import { boundedTxnCodec } from "../../src/server/api/txn-request.ts";
 import { BoltError, openBolt, planBolt } from "../../src/store/backend/bolt/index.ts";
 import { bucketOf, bytesOf, numberedPairs, pairsOf, sourceOf } from "../../src/store/backend/bolt/testing/fixture.ts";
@@ -205,6 +209,32 @@ function config(): readonly FuzzTarget[] {
   ];
 }
 
+/** The leaf is trusted itself, so that a changed one gets past its signature; as a CA, it constrains another leaf. */
+function certificates(): FuzzTarget {
+  const names = ["DNS:*.a.test", "IP:10.0.0.1", "EMAIL:u@a.test", "URI:https://u@a.test:1/x"];
+  const subtrees = ["DNS:a.test", "IP:10.0.0.0/255.0.0.0", "EMAIL:a.test"].map((name) => sequence(generalName(name)));
+  const constraints = extension("2.5.29.30", sequence(encodeDer(0xa0, ...subtrees)));
+  const ca = createCa("ca", { extensions: [sans(names), keyUsage(0x84), constraints] });
+  const below = createEntity("leaf", { issuer: ca, extensions: [sans(names)] });
+  return {
+    name: "certificates",
+    samples: [ca.x509.raw],
+    refusals: [CertificateError],
+    decode(bytes) {
+      let changed: X509Certificate;
+      try {
+        changed = new X509Certificate(bytes);
+      } catch {
+        // OpenSSL would have ended the handshake.
+        return;
+      }
+      const trust = TrustStore.of([changed], "ca.pem");
+      const options = { trust, usage: "serverAuth", host: "m1.a.test", nowMs: Date.UTC(2030, 0) } as const;
+      for (const leaf of [changed, below.x509]) verifyPeer([leaf], options);
+    },
+  };
+}
+
 export async function fuzzTargets(): Promise<readonly FuzzTarget[]> {
-  return [...wire(), ...(await disk()), ...(await bolt()), ...config(), ...everyMessage.map(protobuf)];
+  return [...wire(), ...(await disk()), ...(await bolt()), ...config(), certificates(), ...everyMessage.map(protobuf)];
 }
