@@ -7,7 +7,7 @@ import { DerReader } from "./der-reader.ts";
 import { rsaBitsMin } from "./limits.ts";
 
 export type KeyKind =
-  | { readonly type: "rsa"; readonly bits: number; readonly exponent: bigint }
+  | { readonly type: "rsa"; readonly bits: number; readonly isWellFormed: boolean }
   | { readonly type: "ec" | "ed25519" | "unsupported" };
 
 export type SignatureAlgorithm =
@@ -46,7 +46,8 @@ export function parseKeyKind(publicKeyInfo: Buffer): KeyKind {
       const numbers = new DerReader(bytes).enter();
       const [modulus, exponent] = [numbers.integer(), numbers.count()];
       check(parameters === derNull && modulus > 0 && exponent > 0, "invalid RSA key");
-      return { type: "rsa", bits: modulus.toString(2).length, exponent: BigInt(exponent) };
+      const isWellFormed = modulus % 2n === 1n && exponent % 2 === 1 && exponent > 1 && exponent < 2 ** 31;
+      return { type: "rsa", bits: modulus.toString(2).length, isWellFormed };
     }
     case "1.2.840.10045.2.1":
       check(curves.includes(parameters), "the key's curve is not named P-224, P-256, P-384 or P-521");
@@ -110,8 +111,7 @@ function findPssHashBits(parameters: Buffer): number | undefined {
 export function findSigningKeyProblem(key: KeyKind): string | undefined {
   if (key.type !== "rsa") return undefined;
   if (key.bits < rsaBitsMin) return `has an RSA key of ${key.bits} bits; expected at least ${rsaBitsMin}`;
-  const isUsable = key.exponent > 1n && key.exponent < 2n ** 31n && key.exponent % 2n === 1n;
-  return isUsable ? undefined : `has an RSA key with the unsupported exponent ${key.exponent}`;
+  return key.isWellFormed ? undefined : "has an RSA key with an invalid modulus or exponent";
 }
 
 interface Signed {

@@ -27,8 +27,8 @@ function newKey(type: string, options: object = {}): TestKey {
 export function createKeys() {
   const ec = (namedCurve: string, more = {}) => newKey("ec", { namedCurve, ...more });
   const rsa = (modulusLength: number, publicExponent = 65_537) => newKey("rsa", { modulusLength, publicExponent });
-  const ofModulus = (bytes: number) => {
-    const key = { kty: "RSA", e: "AQAB", n: Buffer.alloc(bytes, 0xff).toString("base64url") };
+  const ofModulus = (bytes: number, fill = 0xff) => {
+    const key = { kty: "RSA", e: "AQAB", n: Buffer.alloc(bytes, fill).toString("base64url") };
     return { ...ec("P-256"), publicKeyInfo: exportKey(createPublicKey({ format: "jwk", key })) };
   };
   return {
@@ -38,7 +38,7 @@ export function createKeys() {
       ec("P-256", { paramEncoding: "explicit" }),
       ...[rsa(1016), rsa(1024), rsa(1536, 3), rsa(2048)],
       newKey("ed448"),
-      ...[ofModulus(1024), ofModulus(1025)],
+      ...[ofModulus(1024), ofModulus(1025), ofModulus(256, 0xfe)],
     ],
   };
 }
