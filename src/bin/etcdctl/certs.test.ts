@@ -157,7 +157,7 @@ test("all certificates of a holder are revoked, and members get the CRL", async 
   for (const path of [at("pki/revoked.crl"), at("ca/members/m2/pki/revoked.crl")]) {
     const file = { setting: "", path };
     const { serials } = await readRevocationList(file, await readFile(path), async () => {});
-    assert.deepEqual(serials, new Set([second.serialNumber, first.serialNumber]));
+    assert.deepEqual(new Set(serials.keys()), new Set([second.serialNumber, first.serialNumber]));
   }
   assert.equal(await certs("revoke", "alice"), "alice has no valid certificate left\n");
   const { stderr, exitCode } = await run("revoke", "carol");

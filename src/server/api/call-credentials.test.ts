@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { PeerCertificate } from "node:tls";
 import { beginLife, type Life, Machine, passTimeUntil } from "../../../test/sim/member-life.ts";
 import { Metrics } from "../../platform/host/index.ts";
 import { anonymous } from "../../store/auth/index.ts";
@@ -14,9 +13,7 @@ const { AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest, PutRequ
 /** A call from a client whose certificate has this CN. */
 function callOf(commonName: string | undefined, headers: Readonly<Record<string, string>> = {}) {
   const call = openCall(headers);
-  const certificate = () =>
-    commonName === undefined ? undefined : ({ subject: { CN: commonName } } as unknown as PeerCertificate);
-  return { ...call, peer: { ...call.peer, certificate } };
+  return { ...call, peer: { ...call.peer, commonNames: commonName === undefined ? [] : [commonName] } };
 }
 
 test("a token is accepted as gRPC clients send it, and as clients of the JSON gateway do", () => {

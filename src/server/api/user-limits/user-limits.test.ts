@@ -140,8 +140,7 @@ test("without authentication, the gateway header does not bypass the limits of a
   const users = new Map([["ann", { ...none, requestsPerSecond: 1 }]]);
   const limits = new UserLimits({ member, clock: new ManualClock() }, { default: none, users });
   const marked = openCall({ "grpcgateway-accept": "" });
-  const certificate = () => ({ subject: { CN: "ann" } }) as never;
-  const caller = { ...marked, peer: { ...marked.peer, certificate } };
+  const caller = { ...marked, peer: { ...marked.peer, commonNames: ["ann"] } };
   assert.equal(limits.rejectionOfWatch(caller, { size: 0 }), undefined);
   assert.match(limits.rejectionOfWatch(caller, { size: 0 })!.message, /"ann" exceeded: requests/);
 });
