@@ -113,7 +113,7 @@ function withoutHelpLayout(step: string): string {
   const lines = step.trimEnd().split("\n");
   const flags = lines
     .flatMap((line) => /^ +(?:-\w, )?(--[\w-]+)/.exec(line)?.[1] ?? [])
-    .filter((flag) => !isGlobalFlag(flag) && flag !== "--text-json");
+    .filter((flag) => !isGlobalFlag(flag) && flag !== "--text-json" && flag !== "--wide");
   const errors = new Set(lines.filter((line) => line.startsWith("Error: ")));
   return [lines[0], flags.sort().join(" "), ...errors, `${lines.at(-1)}\n`].join("\n");
 }

@@ -19,6 +19,7 @@ const globalFlags = new Set(
     "keepalive-timeout",
     "discovery-srv",
     "discovery-srv-name",
+    "auth-jwt-token",
     "max-recv-bytes",
     "max-request-bytes",
     "insecure-discovery",

@@ -7,7 +7,7 @@ import { runCommand } from "../../support/command.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import type { Etcdctl } from "./session.ts";
 import { recordedScenarios, recordedTranscript, runScenario, upstreamTranscript } from "./transcripts.ts";
-import { asNewer, withoutServerChanges } from "./versions.ts";
+import { asNewer } from "./versions.ts";
 
 const etcdctl37: Etcdctl = (words, options) => runCommand(join(buildUpstream("3.7.4"), "etcdctl"), words, options);
 
@@ -22,6 +22,6 @@ for (const scenario of recordedScenarios) {
   test(`upstream etcdctl 3.7.4 on the appliance: ${scenario.name}`, async () => {
     const actual = await runScenario(scenario, { tool: etcdctl37, server: "appliance" });
     const expected = recordedTranscript("3.7.4", scenario);
-    assert.equal(withoutServerChanges(actual, 7), withoutServerChanges(expected, 7));
+    assert.equal(actual, expected);
   });
 }

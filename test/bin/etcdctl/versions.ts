@@ -70,7 +70,7 @@ const rewritings: readonly Rewriting[] = [
   },
   {
     why: "3.7 has --stream and --auth-jwt-token in addition, and the appliance --text-json and --wide",
-    pattern: /^ +--(stream|auth-jwt-token|text-json|wide)\b.*\n/gm,
+    pattern: /^ +--?(stream|auth-jwt-token|text-json|wide)\b.*\n/gm,
     replacement: "",
   },
   {
@@ -120,7 +120,7 @@ export function rewriteSteps(transcript: string, rules: readonly Rewriting[]): s
 /** A transcript of upstream etcdctl, of any version, as 3.5 would have written it. */
 export function asNewer(transcript: string): string {
   const steps = stepsOf(transcript).filter((text) => !newerSteps.some(({ step }) => step.test(commandLineOf(text))));
-  return rewriteSteps(steps.map(withoutOrder).join(""), rewritings);
+  return rewriteSteps(steps.map(withoutOrder).join(""), [...rewritings, alarmInStatus]);
 }
 
 const alarmInStatus: Rewriting = {
@@ -131,7 +131,8 @@ const alarmInStatus: Rewriting = {
 };
 
 /** A transcript without what the appliance and upstream etcd of this minor version are known to return differently. */
-export function withoutServerChanges(transcript: string, minor = upstreamMinor()): string {
+export function withoutServerChanges(transcript: string): string {
+  const minor = upstreamMinor();
   if (minor >= 7) return transcript;
   const trimmed = rewriteSteps(transcript, [alarmInStatus]);
   if (minor === 6) return trimmed;
