@@ -68,7 +68,12 @@ export class ForwardedCall extends Relay<Attempt> {
 
   /** Whether to retry a read: this member is unavailable and another one is available. */
   canRetryElsewhere(upstream: Upstream): boolean {
-    return this.#isRead && this.#isRepeatable && this.deps.pool.hasBetterThan(upstream);
+    return this.#isRead && this.canResend(upstream);
+  }
+
+  /** Whether a request that this member has not executed can go to another one. */
+  canResend(upstream: Upstream): boolean {
+    return this.#isRepeatable && this.deps.pool.hasBetterThan(upstream);
   }
 
   get #isRead(): boolean {
@@ -125,9 +130,12 @@ class Attempt extends MemberAttempt<ForwardedCall> {
       this.relay.head(head);
       return;
     }
-    const isRejection = !this.#hasHead && (head.get("grpc-status") === "14" || isFromLearner(head));
+    const isRejection = !this.#hasHead && head.get("grpc-status") === "14";
     this.end();
-    if (isRejection && this.relay.canRetryElsewhere(this.upstream)) this.relay.lost(false);
+    if (!this.#hasHead && isFromLearner(head) && this.relay.canResend(this.upstream)) {
+      this.upstream.markLearner();
+      this.relay.lost(true);
+    } else if (isRejection && this.relay.canRetryElsewhere(this.upstream)) this.relay.lost(false);
     else this.relay.ended(head);
   }
 

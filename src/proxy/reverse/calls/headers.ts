@@ -1,4 +1,5 @@
 // Header forwarding. Headers pass unchanged, except for the marks that this proxy adds to detect loops.
+import { unescape as percentDecode } from "node:querystring";
 import { etcdErrors } from "../../../platform/base/index.ts";
 import {
   ConstantHeaders,
@@ -129,5 +130,6 @@ export function withTimeout(headers: OutgoingHeaders, leftMs: number): OutgoingH
 
 /** Whether a learner has rejected the call, which then had no effect. Its code depends on the cluster version. */
 export function isFromLearner(trailers: ResponseHead): boolean {
-  return trailers.get("grpc-message") === etcdErrors.NotSupportedForLearner.message;
+  const message = trailers.get("grpc-message");
+  return message !== undefined && percentDecode(message) === etcdErrors.NotSupportedForLearner.message;
 }

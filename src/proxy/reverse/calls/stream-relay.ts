@@ -99,8 +99,10 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
   /** The member has ended the stream. */
   ended(trailers: ResponseHead, upstream: Upstream): void {
     const status = trailers.get("grpc-status");
-    const isPassing = status === "14" || status === "1" || isFromLearner(trailers);
+    const isLearner = isFromLearner(trailers);
+    const isPassing = status === "14" || status === "1" || isLearner;
     if (isPassing && this.deps.pool.hasBetterThan(upstream)) {
+      if (isLearner) upstream.markLearner();
       this.lost();
       return;
     }

@@ -273,6 +273,11 @@ export class Upstream {
     }
   }
 
+  /** For a learner that withholds its status, and has rejected a call. It is not used until the next probe. */
+  markLearner(): void {
+    if (this.#health !== "unfit") this.#setHealth("unfit");
+  }
+
   #checkLiveness(connection: Http2ClientConnection): void {
     const reason = this.#liveness.get(connection)?.check(this.#deps.clock.monotonicMs());
     if (reason === undefined) return;
