@@ -135,8 +135,12 @@ export class Proposer {
       }
       const startedMs = clock.monotonicMs();
       const timer = kind && timers.find(kind);
+      // Without a spread, which V8 makes slow in a literal with methods.
       this.#propose({
-        ...fields,
+        id: fields.id,
+        data: fields.data,
+        asLeader: fields.asLeader,
+        propose: fields.propose,
         startedMs,
         deadlineMs: startedMs + timeoutMs,
         resolve(result) {
