@@ -32,9 +32,10 @@ test("backups of a further member differ only in its name and its files", () => 
     "Environment=ETCD_BACKUP_METRICS_FILE=/var/cache/etcd-backup/etcd_backup_%i.prom",
     "EnvironmentFile=-/etc/etcd/%i.conf",
     "EnvironmentFile=-/etc/etcd/%i-backup.conf",
+    "Environment=SETTINGS_FILES=/etc/etcd/%i-backup.conf",
     "StateDirectory=etcd-backup etcd-backup/%i",
   ]);
-  assert.equal(differing("etcd-backup.service", "etcd-backup@.service").length, 9);
+  assert.equal(differing("etcd-backup.service", "etcd-backup@.service").length, 10);
   assert.deepEqual(differing("etcd-backup@.timer", "etcd-backup.timer"), [
     "Description=Daily backup of etcd (etcd-appliance), member %i",
     "Wants=etcd-backup-changes@%i.service",
@@ -47,6 +48,7 @@ test("backups of a further member differ only in its name and its files", () => 
     "Environment=ETCD_BACKUP_METRICS_FILE=/var/cache/etcd-backup/etcd_backup_%i.prom",
     "EnvironmentFile=-/etc/etcd/%i.conf",
     "EnvironmentFile=-/etc/etcd/%i-backup.conf",
+    "Environment=SETTINGS_FILES=/etc/etcd/%i-backup.conf",
     "StateDirectory=etcd-backup etcd-backup/%i",
   ]);
 });
