@@ -1,7 +1,5 @@
 // SRV lookups with the search list of resolv.conf(5), as in Go. Node's resolver queries only the name itself.
 import type { SrvRecord } from "node:dns";
-import { readFile } from "node:fs/promises";
-import { hostname } from "node:os";
 
 interface SrvResolver {
   resolveSrv(name: string): Promise<SrvRecord[]>;
@@ -9,6 +7,8 @@ interface SrvResolver {
 
 /** The records of the first name that has any. Rejects with the resolver's error for the name as it was given. */
 export async function lookupSrv(name: string, resolver: SrvResolver): Promise<SrvRecord[]> {
+  // Loaded on first use: etcdctl starts without them.
+  const [{ readFile }, { hostname }] = await Promise.all([import("node:fs/promises"), import("node:os")]);
   const resolvConf = await readFile("/etc/resolv.conf", "utf8").catch(() => "");
   let failure: unknown;
   for (const candidate of listSearchNames(name, { resolvConf, hostname: hostname() })) {
