@@ -126,6 +126,8 @@ export class LogContents {
         };
       }
       this.startMarked = true;
+      // A v2 backup has the entries after its snapshot, and only those, before the mark.
+      this.#startTerm ??= mark.term;
     }
     this.lastIndex = Math.max(this.lastIndex, mark.index);
     if (mark.index < this.start.index || this.#termAt(mark.index) === mark.term) return undefined;

@@ -42,7 +42,8 @@ function put({ endpoint }: TestServer, key: string): Promise<unknown> {
   return requestV2(endpoint, { method: "PUT", path: `/v2/keys${key}`, body: "value=v" });
 }
 
-for (const snapshotCount of [5, 100_000]) {
+// With 10, the log has a snapshot and some entries after it.
+for (const snapshotCount of [10, 100_000]) {
   test(`a v2 backup of upstream etcd restores all v2 keys: --snapshot-count=${snapshotCount}`, async (t) => {
     if (requireUpstream(t, "etcdctl") === undefined || upstreamMinor() !== 4) return;
     const { start, backUp } = await prepare(t);
@@ -60,7 +61,7 @@ for (const snapshotCount of [5, 100_000]) {
     const { start, backUp } = await prepare(t);
     await backUp("appliance", snapshotCount);
     // The command lowers the commit index for each entry that it drops, which may take it below the snapshot.
-    const rejection = snapshotCount === 5 ? /so it lacks v2 keys|commit-beyond-log/ : /so it lacks v2 keys/;
+    const rejection = snapshotCount === 10 ? /so it lacks v2 keys|commit-beyond-log/ : /so it lacks v2 keys/;
     await assert.rejects(start("appliance", "copy", "--force-new-cluster"), rejection);
   });
 }
