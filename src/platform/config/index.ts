@@ -2,7 +2,6 @@ export * from "./config-error.ts";
 export * from "./effective-log.ts";
 export * from "./features.ts";
 export * from "./plain-listeners.ts";
-export type { ReadFile } from "./readers/config-file.ts";
 export { decodeFileText, decodePasswordFile, replacementCharacter } from "./readers/file-text.ts";
 export type { ConfigWarning } from "./readers/parsed-source.ts";
 export { scanAssignments } from "./readers/systemd-assignments.ts";
