@@ -64,6 +64,9 @@ async function killLeaderUnderWrites({ etcd }: ControlPlane, workload: Workload)
   let isOver = false;
   const crash = async (): Promise<void> => {
     await moreWrites();
+    const metrics = await (await etcd.cluster.leader()).get("/metrics");
+    const watchers = Number(/^etcd_debugging_mvcc_watcher_total (\d+)$/m.exec(metrics?.body ?? "")?.[1]);
+    assert.ok(watchers > 0, "the leader has no watch that its death could disturb");
     await etcd.withoutLeader(moreWrites);
     await moreWrites();
   };

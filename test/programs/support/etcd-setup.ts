@@ -6,11 +6,12 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import type { MemberKind } from "../../support/cluster/member.ts";
 import type { ClientTls } from "../../support/etcd-client.ts";
 import { ownCommand } from "../../support/own-command.ts";
+import { upstreamSnapshotTool } from "../../support/upstream.ts";
 import { hangMs, runToSuccess } from "./run-to-success.ts";
 
 export const routes = ["directly", "through the proxy"] as const;
 
-/** The proxy and the tools are the appliance's with both kinds of members. */
+/** The proxy and etcdctl are the appliance's with both kinds of members. */
 export interface Topology {
   readonly kind: MemberKind;
   readonly route: (typeof routes)[number];
@@ -93,10 +94,10 @@ export class EtcdSetup {
     const { cluster, proxy } = this;
     await proxy?.stop();
     for (const member of cluster.members) await member.stop();
-    for (const { name, dataDir, peerUrl } of cluster.members) {
+    for (const { name, dataDir, peerUrl, isUpstream } of cluster.members) {
       await rm(dataDir, { recursive: true });
       await runToSuccess([
-        ...ownCommand("etcdutl"),
+        ...(isUpstream ? [upstreamSnapshotTool] : ownCommand("etcdutl")),
         ...["snapshot", "restore", snapshot, `--bump-revision=${bump}`, "--mark-compacted"],
         ...[`--name=${name}`, `--data-dir=${dataDir}`, `--initial-advertise-peer-urls=${peerUrl}`],
         `--initial-cluster=${cluster.members.map(({ initialEntry }) => initialEntry).join(",")}`,
