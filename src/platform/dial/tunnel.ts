@@ -28,11 +28,10 @@ export function connectToProxy(proxy: URL, socket?: Socket): Socket {
 interface TunnelOptions {
   /** A TCP connection to the proxy. @default a new one */
   readonly socket?: Socket;
-  readonly signal?: AbortSignal;
 }
 
 /** A connection to `host:port` through an HTTP proxy (RFC 9110 section 9.3.6). @throws {Error} that names the proxy */
-export function openTunnel(proxy: URL, target: string, { socket, signal }: TunnelOptions = {}): Promise<Socket> {
+export function openTunnel(proxy: URL, target: string, { socket }: TunnelOptions = {}): Promise<Socket> {
   const { username, password } = proxy;
   const { host, port } = parseUrlAddress(proxy);
   return new Promise((resolve, reject) => {
@@ -51,7 +50,6 @@ export function openTunnel(proxy: URL, target: string, { socket, signal }: Tunne
         host: target,
         ...(username !== "" && { "proxy-authorization": `Basic ${credentials.toString("base64")}` }),
       },
-      ...(signal && { signal }),
     });
     const timer = setTimeout(() => fail("timed out"), tunnelTimeoutMs);
     request.once("connect", ({ statusCode }, tunnel, head) => {
