@@ -50,7 +50,13 @@ export function findForbiddenName(
   ): boolean =>
     (permitted[kind].length === 0 || permitted[kind].some((constraint) => matches(constraint, false))) &&
     !excluded[kind].some((constraint) => matches(constraint, true));
-  const address = ipAddresses.find((bytes) => !isAllowed("ipAddresses", (network) => isInNetwork(bytes, network)));
+  const address = ipAddresses.find((bytes) => {
+    const nearest = findNearestNetwork(bytes, permitted.ipAddresses);
+    return !isAllowed(
+      "ipAddresses",
+      (network, isExclusion) => (isExclusion || network === nearest) && isInNetwork(bytes, network),
+    );
+  });
   if (address !== undefined) return formatIp(address);
   return (
     dnsNames.find((name) => !isDomain(name) || !isAllowed("dnsNames", matchDomain(name))) ??
@@ -69,6 +75,22 @@ export function findForbiddenName(
       });
     })
   );
+}
+
+/**
+ * Go compares an address with only one network: the last that begins at or before it, without those inside another.
+ * That matters if a network has host bits or the IPv6 form of IPv4. Exclusions are all compared here.
+ */
+function findNearestNetwork(address: Buffer, networks: readonly Buffer[]): Buffer | undefined {
+  const { length } = address;
+  const outer: Buffer[] = [];
+  for (const network of networks.filter((other) => other.length === 2 * length).sort(Buffer.compare)) {
+    const first = network.subarray(0, length);
+    const last = Buffer.from(first.map((byte, at) => byte | ~network[length + at]!));
+    const before = outer.at(-1);
+    if (before === undefined || !isInNetwork(first, before) || !isInNetwork(last, before)) outer.push(network);
+  }
+  return outer.findLast((network) => network.subarray(0, length).compare(address) <= 0) ?? outer[0];
 }
 
 /** An IPv4 address in its IPv6 form is in no IPv4 network, and only in IPv6 networks of that form. */

@@ -111,6 +111,14 @@ test("an expired CA beside its renewed certificate does no harm, in either order
   for (const trusted of [cas, cas.toReversed()]) assert.equal(findError([leafOf(cas[0]!)], trusted), undefined);
 });
 
+test("unlike in Go, one excluded network does not hide another", () => {
+  const networks = ["IP:::ffff:10.0.0.0/ffff:ffff:ffff:ffff:ffff:ffff:ff00:0", "IP:::/::"];
+  const excluded = encodeDer(0xa1, ...networks.map((network) => sequence(generalName(network))));
+  const ca = createCa("ca", { extensions: [extension("2.5.29.30", sequence(excluded))] });
+  const leaf = leafOf(ca, { extensions: [sans(["IP:fd00::1"])] });
+  assert.equal(findError([leaf], [ca], "fd00::1")?.problem, "name-constraint");
+});
+
 test("the search for issuers is limited", () => {
   const ca = createCa("ca");
   const namesakes = Array.from({ length: issuerChecksMax }, () => createCa("ca"));

@@ -152,7 +152,15 @@ export const usualConstraints = [
 
 export const unusualConstraints = [
   ...["DNS:a.test.", "DNS:.", "DNS:..a.test", "DNS:*.a.test", "EMAIL:@a.test", "EMAIL:", "URI:10.0.0.1", "DIR:ca"],
-  ...["IP:10.0.0.0/255.0.255.0", "IP:10.0.0.1", "IP:::ffff:10.0.0.0/ffff:ffff:ffff:ffff:ffff:ffff:ff00:0"],
+  ...["IP:10.0.0.0/255.0.255.0", "IP:10.0.0.1"],
+];
+
+/** Beside other networks, these can hide an exclusion from Go, which the verifier does not imitate. */
+export const irregularNetworks = [
+  "IP:::ffff:10.0.0.0/ffff:ffff:ffff:ffff:ffff:ffff:ff00:0",
+  "IP:10.0.0.9/255.0.0.0",
+  "IP:9.0.0.0/255.0.0.0",
+  "IP:::/::",
 ];
 
 /** serverAuth, clientAuth, any usage, codeSigning, and Netscape's server-gated cryptography. */

@@ -47,6 +47,8 @@ const topics = [
 ] as const;
 type Topic = (typeof topics)[number];
 
+const [permittedTag, excludedTag] = [0xa0, 0xa1];
+
 export function generateChains(seed: number, count: number): GeneratedChain[] {
   const keys = parts.createKeys();
   const random = new SeededRandom(seed);
@@ -182,9 +184,11 @@ class ChainMaker {
     const subtrees = (tag: number, count: number) => {
       const pick = () => this.#pick(this.#below(12) === 0 ? parts.unusualConstraints : parts.usualConstraints);
       const names = Array.from({ length: count }, () => sequence(generalName(pick())));
-      return count === 0 ? [] : [encodeDer(tag, ...names)];
+      const isIrregular = tag === permittedTag && this.#below(4) === 0;
+      if (isIrregular) names.push(...this.#some(parts.irregularNetworks).map((name) => sequence(generalName(name))));
+      return names.length === 0 ? [] : [encodeDer(tag, ...names)];
     };
-    const value = sequence(...subtrees(0xa0, this.#below(5)), ...subtrees(0xa1, this.#below(3)));
+    const value = sequence(...subtrees(permittedTag, this.#below(5)), ...subtrees(excludedTag, this.#below(3)));
     return extension("2.5.29.30", value, this.#below(2) === 0);
   }
 
