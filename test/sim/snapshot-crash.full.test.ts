@@ -261,3 +261,7 @@ for (const { format, fate } of cases) {
     }
   });
 }
+
+test("a power cut cannot keep the pointer to a received database and lose its directory", async () => {
+  await runCrash(await leadersSnapshot("bolt"), { failing: 74, fate: "power-cut", seed: 648_245_779_074 });
+});

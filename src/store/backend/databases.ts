@@ -110,6 +110,8 @@ export class Databases {
   async complete(path: string): Promise<void> {
     const disk = this.#disk;
     await disk.syncDirectory(path);
+    // The name of the database must be durable before the pointer to it can be.
+    await disk.syncDirectory(this.#dir);
     const number = path.slice(this.#dir.length + 1);
     await writeFile(disk, `${this.#dir}/${preparedName}`, Buffer.from(`${number}\n`));
   }
