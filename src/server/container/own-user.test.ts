@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { chownSync, lchownSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { chownSync, lchownSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { needsRoot, SharedTree } from "../../../test/support/other-user.ts";
@@ -69,6 +69,9 @@ test("the server stays root for everything that only root may use", { skip: need
   ];
   for (const argv of settings) assert.equal(becomeIn(data, argv), "0", argv.join());
   assert.equal(becomeIn(data, [`--log-outputs=stdout,${shared}/etcd.log,${data}/etcd.log`]), `${ownUser.uid}`);
+  // Nothing listens: only the number is compared with the kernel's setting.
+  const isPrivileged = Number(readFileSync("/proc/sys/net/ipv4/ip_unprivileged_port_start", "utf8")) > 443;
+  assert.equal(becomeIn(data, ["--listen-metrics-urls=http://127.0.0.1:443"]), `${isPrivileged ? 0 : ownUser.uid}`);
   // The user could have replaced this file by a link.
   chownSync(shared, ownUser.uid, ownUser.gid);
   assert.equal(becomeIn(data, [`--audit-log=${log}`]), `${ownUser.uid}`);
