@@ -53,7 +53,7 @@ interface TransportDeps {
   readonly onInternalError?: OnInternalError;
   /** @default over its own pools */
   readonly dial?: PeerDialer;
-  /** For members at https URLs, with the default dialer. */
+  /** TLS and the HTTP proxy of the default dialer. */
   readonly routes?: PeerRoutes;
   /** Where a member is, if its machine has moved since the cluster recorded its URLs. */
   readonly movedUrls?: ((id: bigint, recorded: readonly string[]) => readonly string[]) | undefined;

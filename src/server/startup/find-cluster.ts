@@ -12,7 +12,7 @@ import { readPeersFile } from "./peers-file.ts";
 interface Network {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** For members at https URLs. */
+  /** TLS and the HTTP proxy for peer URLs. */
   readonly routes?: PeerRoutes;
   /** Queries SRV records. @default the DNS servers of this machine */
   readonly resolver?: Resolver;
