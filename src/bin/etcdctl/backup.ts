@@ -8,6 +8,7 @@ import {
   backupVariablePrefix,
   parseCopySettings,
 } from "../../admin/backup/settings.ts";
+import { identityFile } from "../../admin/certs/identity-files.ts";
 import { humanBytes } from "../../platform/base/index.ts";
 import {
   badArguments,
@@ -19,6 +20,7 @@ import {
   unsupported,
 } from "../../platform/cli/index.ts";
 import { ignoredLineWarnings, readUnitFiles } from "../../platform/config/index.ts";
+import { pathExists } from "../../platform/host/index.ts";
 import { fromAdminError } from "./admin-adapter.ts";
 import { backupFlags } from "./backup-flags.ts";
 import { loadCommandConfig } from "./connection.ts";
@@ -43,7 +45,7 @@ async function runBackup(invocation: CliInvocation): Promise<void> {
     writeServiceLine(io, "warn", `${fields.file}: ${message}`);
   }
   const settings = readSettings(invocation);
-  useAdvertisedEndpoints(invocation);
+  await useAdvertisedEndpoints(invocation);
   const { output, ...connect } = await loadCommandConfig(invocation);
   const options = { settings, connect, clock: io, storeLog: io.stderr, reporter: createServiceReporter(io) };
   if (flags.bool("follow")) {
@@ -123,16 +125,16 @@ function atLeast(min: number, name: string, value: number): number {
 }
 
 /** The default on a machine that runs a member. */
-function useAdvertisedEndpoints({ flags, io: { env } }: CliInvocation): void {
+async function useAdvertisedEndpoints({ flags, io: { env } }: CliInvocation): Promise<void> {
   const advertised = env.ETCD_ADVERTISE_CLIENT_URLS ?? "";
   if (advertised === "" || flags.isGiven("endpoints")) return;
   if (env.ETCDCTL_ENDPOINTS !== undefined) return;
   flags.set("endpoints", advertised);
-  if (advertised.includes("https://")) useMemberCertificate({ flags, env });
+  if (advertised.includes("https://")) await useMachineCertificate({ flags, env });
 }
 
-/** Uses the member's certificate unless another one is configured. Member certificates are also valid for clients. */
-function useMemberCertificate({ flags, env }: Pick<CliInvocation, "flags"> & Pick<CliIo, "env">): void {
+/** Unless another certificate is configured: the backup identity, or else the member's, which is valid for clients. */
+async function useMachineCertificate({ flags, env }: Pick<CliInvocation, "flags"> & Pick<CliIo, "env">): Promise<void> {
   const named = ["cacert", "cert", "key"].some(
     (flag) => flags.isGiven(flag) || env[`ETCDCTL_${flag.toUpperCase()}`] !== undefined,
   );
@@ -142,7 +144,9 @@ function useMemberCertificate({ flags, env }: Pick<CliInvocation, "flags"> & Pic
     key: env.ETCD_KEY_FILE ?? "",
   };
   if (named || files.cacert === "" || files.cert === "") return;
-  for (const [flag, path] of Object.entries(files)) flags.set(flag, path);
+  const identity = identityFile("backup", { name: env.ETCD_NAME || "default", trustedCaFile: files.cacert });
+  const used = (await pathExists(identity)) ? { ...files, cert: identity, key: identity } : files;
+  for (const [flag, path] of Object.entries(used)) flags.set(flag, path);
 }
 
 function warnIfHeld({ backup, pruning }: BackupResult, path: string, io: CliIo): void {
