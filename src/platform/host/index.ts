@@ -23,6 +23,7 @@ export { type EtcdMetrics, Metrics } from "./metrics/metrics.ts";
 export * from "./moved-peers.ts";
 export { makeDurableDirectory, makeNamesDurable, pathExists } from "./names.ts";
 export * from "./owned-directory.ts";
+export * from "./peers-file.ts";
 export * from "./privileges.ts";
 export * from "./process-name.ts";
 export * from "./process-stats.ts";

@@ -1,27 +1,20 @@
-// The peer URLs of the other members, in a file beside the data directory. The first member of a grown cluster may
-// still list only itself in its settings. After losing its data it would otherwise bootstrap an empty cluster, and its
+// Writes the peers file, whose format is in platform/host/peers-file.ts. The first member of a grown cluster may still
+// list only itself in its settings. After losing its data it would otherwise bootstrap an empty cluster, and its
 // clients would see no keys.
-//
-//   # initial-cluster-token "etcd-cluster"    the member's setting, as JSON; absent in files of earlier releases
-//   http://10.0.0.2:2380                      one line for each URL
 import { readFile, rm } from "node:fs/promises";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import { replaceFile } from "../../platform/host/index.ts";
+import { formatMembersLine, peersFilePath, replaceFile } from "../../platform/host/index.ts";
 import type { BootstrapDeps } from "../bootstrap/index.ts";
 import type { Member } from "../core/index.ts";
 
 type FileSettings = Pick<Settings, "dataDir" | "initialClusterToken">;
 
-const intervalMs = 10_000;
+const intervalMs = 1_000;
 const tokenPrefix = "# initial-cluster-token ";
 
 function formatTokenLine(token: string): string {
   return tokenPrefix + JSON.stringify(token);
-}
-
-function pathOf(dataDir: string): string {
-  return `${dataDir.replace(/\/+$/, "")}.peers`;
 }
 
 /** Keeps the peers file current while the member runs. */
@@ -33,16 +26,17 @@ export function maintainPeersFile(
     logger,
   }: { readonly member: Pick<Member, "id" | "members">; readonly clock: Clock; readonly logger: Logger },
 ): void {
-  const path = pathOf(dataDir);
+  const path = peersFilePath(dataDir);
   let kept: string | undefined;
   const keep = async (): Promise<void> => {
     const members = await member.members.list({ linearizable: false });
     const urls = members.filter(({ id }) => id !== member.id).flatMap(({ peerUrls }) => peerUrls);
-    const text = urls.map((url) => `${url}\n`).join("");
+    const lines = [formatTokenLine(initialClusterToken), formatMembersLine(members), ...urls];
+    const text = urls.length === 0 ? "" : `${lines.join("\n")}\n`;
     if (text === kept) return;
-    kept = text;
     if (text === "") await rm(path, { force: true });
-    else await replaceFile(path, `${formatTokenLine(initialClusterToken)}\n${text}`, { mode: 0o600 });
+    else await replaceFile(path, text, { mode: 0o600 });
+    kept = text;
   };
   const again = (): void => {
     keep().catch((error: unknown) => {
@@ -58,7 +52,7 @@ export async function readPeersFile({
   dataDir,
   initialClusterToken,
 }: FileSettings): Promise<Pick<BootstrapDeps, "knownPeerUrls" | "isTokenChanged">> {
-  const lines = (await readFile(pathOf(dataDir), "utf8").catch(() => "")).split("\n");
+  const lines = (await readFile(peersFilePath(dataDir), "utf8").catch(() => "")).split("\n");
   const tokenLine = lines.find((line) => line.startsWith(tokenPrefix));
   return {
     knownPeerUrls: lines.filter((line) => URL.canParse(line)),

@@ -1,0 +1,137 @@
+// The members of this machine's cluster. ETCD_INITIAL_CLUSTER is outdated by the first membership change, so it is the
+// last resort. Needs neither a quorum nor a user.
+import { formatHexId } from "../platform/base/index.ts";
+import type { Settings } from "../platform/config/index.ts";
+import { readMovedPeers, readRecordedMembers } from "../platform/host/index.ts";
+import {
+  getPeerTls,
+  type ListedMember,
+  localPeerUrls,
+  type PeerState,
+  queryPeerMembers,
+  queryPeerState,
+} from "./peer-queries.ts";
+
+interface KnownMember extends Omit<ListedMember, "id"> {
+  /** Undefined if the list is from the settings, which have no client URLs either. */
+  readonly id: bigint | undefined;
+}
+
+type MembersSource =
+  /** A running member: this machine's, or another one of its cluster. */
+  | { readonly kind: "member"; readonly peerUrl: string; readonly isLocal: boolean }
+  /** What this machine's member knew when it stopped. */
+  | { readonly kind: "data-directory" | "peers-file" }
+  /** ETCD_INITIAL_CLUSTER, which may be outdated. */
+  | { readonly kind: "settings" };
+
+export interface KnownMembers {
+  /** Lacks this machine's member if the cluster has removed it. */
+  readonly members: readonly KnownMember[];
+  readonly source: MembersSource;
+}
+
+interface Report {
+  readonly peerUrl: string;
+  readonly members: readonly ListedMember[];
+  /** Undefined for upstream etcd. */
+  readonly state: PeerState | undefined;
+}
+
+/** Never fails: a source that cannot be read is skipped. */
+export async function findKnownMembers(settings: Settings): Promise<KnownMembers> {
+  const local = (await queryAll(settings, localPeerUrls(settings))).find((report) => isFromOwnMember(settings, report));
+  const fromReport = (report: Report): KnownMembers => ({
+    members: report.members,
+    source: { kind: "member", peerUrl: report.peerUrl, isLocal: report === local },
+  });
+  if (local !== undefined && local.state?.leader !== "0") return fromReport(local);
+  // A member without a leader may have missed changes.
+  const known = local === undefined ? await recall(settings) : fromReport(local);
+  const others = [...known.members, ...listConfigured(settings)].filter((member) => !isOwn(settings, member));
+  const reports = await queryAll(settings, [...new Set(others.flatMap(({ peerUrls }) => peerUrls))]);
+  const related = reports.filter((report) => isSameCluster(report, { settings, known }));
+  const [newest] = [...(local === undefined ? [] : [local]), ...related].sort(byNewestLog);
+  return newest === undefined ? known : fromReport(newest);
+}
+
+/** For messages: "the members according to ...". */
+export function describeMembersSource(source: MembersSource): string {
+  switch (source.kind) {
+    case "member":
+      return source.isLocal ? "the running member" : `the member at ${source.peerUrl}`;
+    case "data-directory":
+      return "the data directory";
+    case "peers-file":
+      return "the member's last run";
+    case "settings":
+      return "ETCD_INITIAL_CLUSTER";
+  }
+}
+
+async function queryAll(settings: Settings, peerUrls: readonly string[]): Promise<Report[]> {
+  const tls = getPeerTls(settings);
+  const reports = await Promise.all(
+    peerUrls.map(async (peerUrl) => {
+      const [members, state] = await Promise.all([
+        queryPeerMembers(tls, peerUrl).catch(() => []),
+        queryPeerState(tls, peerUrl),
+      ]);
+      return { peerUrl, members, state: typeof state === "string" ? undefined : state };
+    }),
+  );
+  // A member that has just joined knows no members yet.
+  return reports.filter(({ members }) => members.length > 0);
+}
+
+async function recall(settings: Settings): Promise<KnownMembers> {
+  const stored = await readStoredMembers(settings.dataDir).catch(() => []);
+  if (stored.length > 0) return { members: stored, source: { kind: "data-directory" } };
+  const recorded = await readRecordedMembers(settings.dataDir);
+  if (recorded !== undefined) return { members: recorded, source: { kind: "peers-file" } };
+  return { members: listConfigured(settings), source: { kind: "settings" } };
+}
+
+/** With the new peer URLs of members that moved while all were down. @throws {Error} */
+async function readStoredMembers(dataDir: string): Promise<KnownMember[]> {
+  const members = await (await import("../store/datadir/index.ts")).stoppedMembers(dataDir);
+  const moved = await readMovedPeers(dataDir);
+  return members.map((member) => ({ ...member, peerUrls: moved?.[formatHexId(member.id)]?.to ?? member.peerUrls }));
+}
+
+function listConfigured({ initialCluster }: Settings): KnownMember[] {
+  return initialCluster.map(({ name, peerUrls }) => {
+    return { id: undefined, name, peerUrls: peerUrls.map(({ href }) => href), clientUrls: [], isLearner: false };
+  });
+}
+
+function hasOwnPeerUrl({ initialAdvertisePeerUrls }: Settings, { peerUrls }: KnownMember): boolean {
+  return initialAdvertisePeerUrls.some(({ href }) => peerUrls.includes(href));
+}
+
+/** A member that has not started has no name, and one that is moving has other URLs. */
+function isOwn(settings: Settings, member: KnownMember): boolean {
+  return member.name === "" ? hasOwnPeerUrl(settings, member) : member.name === settings.name;
+}
+
+/** Another member may be using the port while this machine's is stopped. */
+function isFromOwnMember(settings: Settings, { members, state }: Report): boolean {
+  const own = members.find((member) => isOwn(settings, member));
+  return own !== undefined && (state === undefined || state.member === formatHexId(own.id));
+}
+
+/**
+ * An old address may now belong to another cluster, or to one restored from this one. Neither has a member ID in common
+ * with it. Where no ID is known, the cluster must list this machine's member, by name and peer URL.
+ */
+function isSameCluster(
+  { members }: Report,
+  { settings, known }: { readonly settings: Settings; readonly known: KnownMembers },
+): boolean {
+  if (known.source.kind !== "settings") return members.some(({ id }) => known.members.some((one) => one.id === id));
+  return members.some((member) => isOwn(settings, member) && hasOwnPeerUrl(settings, member));
+}
+
+function byNewestLog({ state: a }: Report, { state: b }: Report): number {
+  return (b?.lastTerm ?? 0) - (a?.lastTerm ?? 0) || (b?.lastIndex ?? 0) - (a?.lastIndex ?? 0);
+}
