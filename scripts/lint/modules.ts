@@ -149,6 +149,17 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
   "server/api": ["platform/host", "wire/protobuf", "wire/http2", "wire/grpc", "wire/http", "store/auth", "server/core"],
   "server/limits-file": ["platform/reload", "platform/config", "server/api"],
   "server/service": ["platform/host", "platform/config", "platform/tls", "store/wal", "client/light", "server/peer"],
+  "server/certs": [
+    "platform/config",
+    "platform/dial",
+    "platform/reload",
+    "platform/tls",
+    "wire/http",
+    "admin",
+    "server/peer",
+    "server/core",
+    "server/service",
+  ],
   "server/check-config": [
     "platform/host",
     "platform/config",

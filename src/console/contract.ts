@@ -126,7 +126,7 @@ export interface ConsoleCertificates {
 export interface ConsoleCertificate {
   /** The certificate's holder: an endpoint or a member's name, or a name from etcdctl's CA. */
   readonly holder: string;
-  readonly kind: "server" | "peer" | "client" | "authority" | "member";
+  readonly kind: "server" | "peer" | "client" | "authority" | "member" | "proxy";
   /** Names and addresses for which it is valid. */
   readonly hosts: readonly string[];
   readonly end: string;

@@ -2,85 +2,101 @@
 // are copied there.
 //
 //   <ca-dir>/members/m2/pki/   to be copied next to the settings file of m2
+//   <ca-dir>/proxies/p1/pki/   the same for a proxy
 //   <ca-dir>/clients/alice/    to be copied to alice
 
-import type { X509Certificate } from "node:crypto";
-import { lchown, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import type { Ca } from "./ca.ts";
+import type { HolderKind, KeyPair } from "./ca-state.ts";
+import { FileWriter } from "./file-writer.ts";
 import {
-  type Account,
-  asOwnerOfName,
-  isRoot,
-  makeDurableDirectory,
-  pathExists,
-  replaceFile,
-  resolveAccount,
-} from "../../platform/host/index.ts";
-import { isRevocationListOf, readCertificates } from "../../platform/tls/index.ts";
-import { AdminError, ioFailure } from "../error.ts";
-import type { Ca, Issued, KeyPair } from "./ca.ts";
-import { certificateDirectory, filesIn, type HostSettings, type MemberFiles } from "./host-settings.ts";
+  checkFiles,
+  filesIn,
+  type HolderFiles,
+  listIdentities,
+  type PairFiles,
+  proxyFilesIn,
+  writePairs,
+  writeTrust,
+} from "./holder-files.ts";
+import { certificateDirectory, type HostSettings } from "./host-settings.ts";
+import type { CertPaths } from "./paths.ts";
 
 type OwnMember = Pick<HostSettings, "name" | "files">;
-type Holder = Pick<Issued, "name" | "kind" | "hosts">;
+
+interface Named {
+  readonly name: string;
+  readonly kind: HolderKind;
+}
+
+export interface Recipient extends Named {
+  readonly hosts: readonly string[];
+}
+
+const directories = { member: "members", proxy: "proxies", client: "clients" } as const;
 
 export class Distributor {
   readonly #ca: Ca;
-  readonly #settingsFile: string;
+  readonly #paths: CertPaths;
   readonly #host: OwnMember | undefined;
-  readonly #owner: Account | undefined;
-  readonly #undelivered = new Map<string, Holder>();
+  readonly #serviceWriter: FileWriter;
+  readonly #undelivered = new Map<string, Recipient>();
 
   /** @param host - Undefined if this machine has no member. */
-  static async begin(ca: Ca, settingsFile: string, host: OwnMember | undefined): Promise<Distributor> {
-    const owner = isRoot() ? await resolveAccount({ isService: true }) : undefined;
-    return new Distributor(ca, { settingsFile, host, owner });
+  static async begin(ca: Ca, paths: CertPaths, host: OwnMember | undefined): Promise<Distributor> {
+    return new Distributor(ca, { paths, host, writer: await FileWriter.forService() });
   }
 
   private constructor(
     ca: Ca,
-    facts: { readonly settingsFile: string; readonly host: OwnMember | undefined; readonly owner: Account | undefined },
+    facts: { readonly paths: CertPaths; readonly host: OwnMember | undefined; readonly writer: FileWriter },
   ) {
     this.#ca = ca;
-    this.#settingsFile = facts.settingsFile;
+    this.#paths = facts.paths;
     this.#host = facts.host;
-    this.#owner = facts.owner;
+    this.#serviceWriter = facts.writer;
   }
 
-  isLocal({ name, kind }: Pick<Holder, "name" | "kind">): boolean {
+  isLocal({ name, kind }: Named): boolean {
     return kind === "member" && name === this.#host?.name;
   }
 
-  filesOf({ name, kind }: Pick<Holder, "name" | "kind">): MemberFiles {
-    if (this.isLocal({ name, kind })) return this.#host!.files;
-    if (kind === "client") return { ...filesIn(this.directoryOf({ name, kind }), name), revoked: [] };
-    const directory = join(this.directoryOf({ name, kind }), "pki");
-    return filesIn(directory, name);
+  filesOf(holder: Named): HolderFiles {
+    const { name, kind } = holder;
+    if (this.isLocal(holder)) return this.#host!.files;
+    if (kind === "client") return { ...filesIn(this.directoryOf(holder), name), revoked: [] };
+    return (kind === "proxy" ? proxyFilesIn : filesIn)(join(this.directoryOf(holder), "pki"), name);
+  }
+
+  /** Only members have identities. */
+  identitiesOf(holder: Named): ReturnType<typeof listIdentities> {
+    return holder.kind === "member" ? listIdentities(holder.name, this.filesOf(holder)) : [];
   }
 
   /** The directory to copy to the holder. */
-  directoryOf({ name, kind }: Pick<Holder, "name" | "kind">): string {
-    return join(this.#ca.directory, `${kind}s`, name);
+  directoryOf({ name, kind }: Named): string {
+    return join(this.#paths.caDirectory, directories[kind], name);
   }
 
   /** Call it before changing anything. @throws {AdminError} if a file of the holder may not be replaced */
-  async check(holder: Pick<Holder, "name" | "kind">): Promise<void> {
+  async check(holder: Named): Promise<void> {
     await checkFiles(this.filesOf(holder), this.#ca.known);
   }
 
-  /** @param made - Undefined: only the CA bundle and the CRL. @returns the paths of changed files */
-  async write(holder: Holder, made?: KeyPair): Promise<string[]> {
-    const owner = holder.kind === "member" ? this.#owner : undefined;
-    const options = { ca: this.#ca, owner };
-    const written = await writeFiles(this.filesOf(holder), made, options);
-    if (written.length > 0 && !this.isLocal(holder)) this.#undelivered.set(holder.name, holder);
-    return written;
+  /** Writes the CA bundle and the CRL. @returns the paths of changed files */
+  async writeTrust(holder: Recipient): Promise<string[]> {
+    return this.#note(holder, await writeTrust(this.#writerFor(holder), this.filesOf(holder), this.#ca));
+  }
+
+  /** @returns the paths of the files */
+  async writePairs(holder: Recipient, pairs: readonly PairFiles[], made: KeyPair): Promise<string[]> {
+    return this.#note(holder, await writePairs(this.#writerFor(holder), pairs, made));
   }
 
   /** Commands that the operator still has to run. */
   steps(): string[] {
     return [...this.#undelivered.values()].map((holder) => {
-      if (holder.kind === "member") return this.copyCommand(holder, ["pki"]);
+      if (holder.kind !== "client") return this.copyCommand(holder, ["pki"]);
       const { name } = holder;
       const flags = `--cacert ca.crt --cert ${name}.crt --key ${name}.key`;
       return `copy ${this.directoryOf(holder)} to ${name}    (etcdctl ${flags})`;
@@ -88,101 +104,18 @@ export class Distributor {
   }
 
   /** tar preserves owners and modes. */
-  copyCommand(holder: Holder, names: readonly string[]): string {
-    const target = dirname(certificateDirectory(this.#settingsFile));
-    return `tar -cC ${this.directoryOf(holder)} ${names.join(" ")} | ssh root@${holder.hosts[0]!} tar -xC ${target}`;
+  copyCommand(holder: Recipient, names: readonly string[]): string {
+    const target = dirname(certificateDirectory(this.#paths.settingsFile));
+    const host = holder.hosts[0] ?? holder.name;
+    return `tar -cC ${this.directoryOf(holder)} ${names.join(" ")} | ssh root@${host} tar -xC ${target}`;
   }
-}
 
-// Writes certificates, keys and CRLs. Never replaces files of another CA.
-
-interface WriteOptions {
-  readonly ca: Ca;
-  /** Owner of files written by root. @default the current user */
-  readonly owner: Account | undefined;
-}
-
-/** @throws {AdminError} if a file exists and is not from this CA */
-async function checkFiles({ pairs, caBundle, revoked }: MemberFiles, known: readonly X509Certificate[]): Promise<void> {
-  for (const path of caBundle) await checkReplaceable(path, (bytes) => areAmong(known, bytes));
-  for (const path of revoked) await checkReplaceable(path, (bytes) => isRevocationListOf(known, bytes));
-  for (const { cert, key } of pairs) {
-    await checkReplaceable(cert, (bytes) => isSignedBy(known, bytes));
-    if (!(await pathExists(cert))) await checkReplaceable(key, () => false);
+  #writerFor({ kind }: Named): FileWriter {
+    return kind === "client" ? FileWriter.forUser() : this.#serviceWriter;
   }
-}
 
-/**
- * Writes all files of a holder; without `made`, only the CA bundle and the CRL.
- * @returns the paths of changed files
- * @throws {AdminError}
- */
-async function writeFiles(
-  { pairs, caBundle, revoked }: MemberFiles,
-  made: KeyPair | undefined,
-  { ca, owner }: WriteOptions,
-): Promise<string[]> {
-  // The certificate is written before the key: after a crash in between, it proves that the key may be replaced.
-  const files = [
-    ...caBundle.map((path) => ({ path, content: ca.trusted, mode: 0o644 })),
-    ...revoked.map((path) => ({ path, content: ca.revocationList, mode: 0o644 })),
-    ...(made === undefined
-      ? []
-      : pairs.flatMap(({ cert, key }) => [
-          { path: cert, content: made.certificate, mode: 0o644 },
-          { path: key, content: made.key, mode: 0o600 },
-        ])),
-  ];
-  const written: string[] = [];
-  for (const { path, content, mode } of files) {
-    const old = await readFile(path).catch(() => undefined);
-    if (old?.equals(Buffer.from(content)) === true) continue;
-    try {
-      // Replacing a file follows no link in its directory, so only the path to that directory matters.
-      await asOwnerOfName(dirname(path), async () => {
-        await makeDirectory(dirname(path), owner);
-        await replaceFile(path, content, { mode, owner: owner && ownership(owner) });
-      });
-    } catch (error) {
-      throw ioFailure(`cannot write ${path}: ${(error as Error).message}`);
-    }
-    written.push(path);
+  #note(holder: Recipient, written: string[]): string[] {
+    if (written.length > 0 && !this.isLocal(holder)) this.#undelivered.set(holder.name, holder);
+    return written;
   }
-  return written;
-}
-
-function ownership({ uid, gids }: Account): { readonly uid: number; readonly gid: number } {
-  return { uid, gid: gids[0]! };
-}
-
-/** An existing directory keeps its owner and mode. */
-async function makeDirectory(path: string, owner: Account | undefined): Promise<void> {
-  if (await pathExists(path)) return;
-  await makeDurableDirectory(path, { mode: 0o700 });
-  if (owner !== undefined) await lchown(path, owner.uid, owner.gids[0]!);
-}
-
-async function checkReplaceable(path: string, isAppliance: (bytes: Buffer) => boolean): Promise<void> {
-  if (!(await pathExists(path)) || isAppliance(await readFile(path))) return;
-  const advice = "move it away, or configure another path";
-  throw new AdminError(`${path} was not issued by this CA and will not be replaced: ${advice}`);
-}
-
-function certificatesIn(bytes: Buffer): readonly X509Certificate[] {
-  try {
-    return readCertificates({ setting: "", path: "" }, bytes);
-  } catch {
-    return [];
-  }
-}
-
-function areAmong(known: readonly X509Certificate[], bytes: Buffer): boolean {
-  const found = certificatesIn(bytes);
-  const isKnown = (one: X509Certificate) => known.some(({ raw }) => raw.equals(one.raw));
-  return found.length > 0 && found.every(isKnown);
-}
-
-function isSignedBy(known: readonly X509Certificate[], bytes: Buffer): boolean {
-  const [first] = certificatesIn(bytes);
-  return first !== undefined && known.some(({ publicKey }) => first.verify(publicKey));
 }

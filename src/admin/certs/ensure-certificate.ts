@@ -1,9 +1,17 @@
 // Issues certificates where they are missing, outdated or about to expire.
 
 import { X509Certificate } from "node:crypto";
-import { readFile } from "node:fs/promises";
-import type { Ca, HolderRequest, Issued } from "./ca.ts";
-import type { Distributor } from "./distributor.ts";
+import { pathExists } from "../../platform/host/index.ts";
+import { invalidArgument } from "../error.ts";
+import type { Ca, HolderRecord } from "./ca.ts";
+import type { Distributor, Recipient } from "./distributor.ts";
+import { listPaths, loadCertificates } from "./holder-files.ts";
+import { createMachineId } from "./machine-id.ts";
+import { dayMs, findDueMs } from "./signing.ts";
+
+export interface HolderRequest extends Recipient {
+  readonly days: number;
+}
 
 export interface Outcome {
   /** One line. */
@@ -19,44 +27,60 @@ interface IssueOptions {
   readonly isForced?: boolean;
 }
 
-/** Keeps a certificate that is in place, has the right SANs and is not due for renewal. */
+/** Keeps a certificate that is in place, has the right SANs and is not due for renewal. @throws {AdminError} */
 export async function ensureCertificate(request: HolderRequest, options: IssueOptions): Promise<Outcome> {
   const { ca, distributor, now, isForced = false } = options;
   const holder = ca.holders.find(({ name }) => name === request.name);
+  if (holder !== undefined && holder.kind !== request.kind) {
+    throw invalidArgument(`${request.name} is already a ${holder.kind}: choose another name`);
+  }
   const isKept =
     !isForced &&
     holder !== undefined &&
     holder.isPending !== true &&
+    holder.issuer === ca.certificate.serialNumber &&
+    // Files that another machine already uses may be wanted for its successor, which must not share its key.
+    (holder.confirmedStep === undefined || distributor.isLocal(holder)) &&
     holder.hosts.join() === request.hosts.join() &&
     !isDue(holder, now) &&
     (await isInPlace(holder, distributor));
   await distributor.check(request);
-  const made = isKept ? undefined : await ca.issue(request);
-  const written = await distributor.write(request, made);
-  if (made !== undefined) await ca.markWritten(request.name);
-  const end = made === undefined ? holder!.to : new X509Certificate(made.certificate).validToDate;
+  const written = await distributor.writeTrust(request);
+  const made = isKept ? undefined : await issueAll(request, options);
+  const end = made?.end ?? new Date(holder!.to);
   const action = made === undefined ? "Kept the" : "Issued a";
   const names = request.hosts.length === 0 ? "" : ` (${request.hosts.join(", ")})`;
-  const day = new Date(end).toISOString().slice(0, 10);
-  const text = `${action} certificate for ${request.name}, valid until ${day}${names}`;
-  return { text, written };
+  const text = `${action} certificate for ${request.name}, valid until ${end.toISOString().slice(0, 10)}${names}`;
+  return { text, written: [...written, ...(made?.written ?? [])] };
 }
 
-/** A certificate is due for renewal after two thirds of its lifetime. */
-export function isDue({ from, to }: Issued, now: Date): boolean {
-  const [fromMs, toMs] = [new Date(from).getTime(), new Date(to).getTime()];
-  return now.getTime() - fromMs > ((toMs - fromMs) * 2) / 3;
-}
-
-async function isInPlace(holder: Issued, distributor: Distributor): Promise<boolean> {
-  for (const { cert, key } of distributor.filesOf(holder).pairs) {
-    try {
-      const certificate = new X509Certificate(await readFile(cert));
-      if (certificate.serialNumber !== holder.serialNumber) return false;
-      await readFile(key);
-    } catch {
-      return false;
-    }
+/** Issues and writes the holder's certificate, and the identities of a member's machine. */
+async function issueAll(
+  request: HolderRequest,
+  { ca, distributor }: IssueOptions,
+): Promise<{ readonly end: Date; readonly written: readonly string[] }> {
+  const { name, kind, hosts, days } = request;
+  const machine = ca.place.isShared && kind !== "client" ? { machineId: createMachineId(name) } : {};
+  const written: string[] = [];
+  for (const identity of distributor.identitiesOf(request)) {
+    const made = await ca.issue({ name, kind: identity.kind, hosts: [], ...machine }, days * dayMs);
+    written.push(...(await distributor.writePairs(request, [identity.files], made)));
   }
-  return true;
+  const made = await ca.issue({ name, kind, hosts, ...machine }, days * dayMs);
+  written.unshift(...(await distributor.writePairs(request, distributor.filesOf(request).pairs, made)));
+  await ca.markWritten(name);
+  return { end: new X509Certificate(made.certificate).validToDate, written };
+}
+
+export function isDue({ from, to }: HolderRecord, now: Date): boolean {
+  return now.getTime() > findDueMs(new Date(from), new Date(to));
+}
+
+async function isInPlace(holder: HolderRecord, distributor: Distributor): Promise<boolean> {
+  const { pairs } = distributor.filesOf(holder);
+  for (const { cert } of pairs) {
+    if ((await loadCertificates(cert))[0]?.serialNumber !== holder.serialNumber) return false;
+  }
+  const identities = distributor.identitiesOf(holder).map(({ files }) => files);
+  return (await Promise.all(listPaths([...pairs, ...identities]).map(pathExists))).every(Boolean);
 }

@@ -13,7 +13,8 @@ import {
 } from "../../platform/config/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { AdminError } from "../error.ts";
-import { memberSan } from "./ca.ts";
+import { filesIn, type HolderFiles } from "./holder-files.ts";
+import { memberSan } from "./signing.ts";
 
 interface MemberHosts {
   readonly name: string;
@@ -21,21 +22,15 @@ interface MemberHosts {
   readonly hosts: readonly string[];
 }
 
-/** Paths without duplicates: several settings may have the same one. */
-export interface MemberFiles {
-  readonly pairs: readonly { readonly cert: string; readonly key: string }[];
-  readonly caBundle: readonly string[];
-  readonly revoked: readonly string[];
-}
-
 export interface HostSettings extends MemberHosts {
-  readonly files: MemberFiles;
+  readonly files: HolderFiles;
   /** Whether a certificate is configured. */
   readonly isSecure: boolean;
-  /** All members in `--initial-cluster`, including this one. */
+  /** All members in `--initial-cluster`, which may be outdated, including this one. */
   readonly members: readonly MemberHosts[];
   /** Advertised client URLs. */
   readonly clientUrls: readonly string[];
+  readonly settings: Settings;
 }
 
 const loopbackHosts = ["localhost", "127.0.0.1", "::1"];
@@ -50,19 +45,10 @@ export function certificateDirectory(settingsFile: string): string {
   return join(dirname(resolve(settingsFile)), "pki");
 }
 
-/** Certificate and key are named after the member, since several members may share a machine. */
-export function filesIn(directory: string, name: string): MemberFiles {
-  return {
-    pairs: [{ cert: join(directory, `${name}.crt`), key: join(directory, `${name}.key`) }],
-    caBundle: [join(directory, "ca.crt")],
-    revoked: [join(directory, "revoked.crl")],
-  };
-}
-
 /** Settings to use these files, and to require certificates of clients and members. */
-export function tlsSettings({ pairs, caBundle, revoked }: MemberFiles): [string, string][] {
-  const [{ cert, key }] = pairs as [MemberFiles["pairs"][number]];
-  return ["", "PEER_"].flatMap((side): [string, string][] => [
+export function tlsSettings({ pairs, caBundle, revoked }: HolderFiles, renews: boolean): [string, string][] {
+  const [{ cert, key }] = pairs as [HolderFiles["pairs"][number]];
+  const sides = ["", "PEER_"].flatMap((side): [string, string][] => [
     [`ETCD_${side}CERT_FILE`, cert],
     [`ETCD_${side}KEY_FILE`, key],
     [`ETCD_${side}TRUSTED_CA_FILE`, caBundle[0]!],
@@ -70,12 +56,18 @@ export function tlsSettings({ pairs, caBundle, revoked }: MemberFiles): [string,
     side === "" ? ["ETCD_CLIENT_CRL_FILE", revoked[0]!] : ["ETCD_PEER_CRL_FILE", revoked[0]!],
     ...(side === "" ? [] : [["ETCD_PEER_CERT_ALLOWED_HOSTNAME", memberSan] as [string, string]]),
   ]);
+  return renews ? [...sides, ["ETCD_AUTO_RENEW_CERTS", "true"]] : sides;
 }
 
-/** Undefined if the file does not exist. @throws {AdminError} for invalid settings */
+/** Undefined if the file does not exist, or is for a proxy. @throws {AdminError} for invalid settings */
 export async function readHostSettings(file: string): Promise<HostSettings | undefined> {
   if (!(await pathExists(file))) return undefined;
   const settings = await readMemberSettings(file);
+  return settings.proxy === "off" ? describeHost(settings, certificateDirectory(file)) : undefined;
+}
+
+/** @param directory - For the files that the settings do not name. */
+export function describeHost(settings: Settings, directory: string): HostSettings {
   const { name, advertiseClientUrls, initialCluster } = settings;
   const urls = [
     ...advertiseClientUrls,
@@ -91,10 +83,11 @@ export async function readHostSettings(file: string): Promise<HostSettings | und
     .map((member) => ({ name: member.name, hosts: withLoopbackHosts(hostsOf(member.peerUrls)) }));
   return {
     ...own,
-    files: configuredFiles(settings, filesIn(certificateDirectory(file), name)),
+    files: configuredFiles(settings, filesIn(directory, name)),
     isSecure: settings.certFile !== "",
     members: [own, ...others],
     clientUrls: advertiseClientUrls.map(({ href }) => href),
+    settings,
   };
 }
 
@@ -123,17 +116,17 @@ function hostsOf(urls: readonly EtcdUrl[]): string[] {
 }
 
 /** Paths of systemd credentials are copies, which systemd makes from other files. */
-function isOwn(path: string): boolean {
+export function isReplaceable(path: string): boolean {
   return path !== "" && !path.startsWith("/run/credentials/");
 }
 
-function configuredFiles(settings: Settings, usual: MemberFiles): MemberFiles {
+function configuredFiles(settings: Settings, usual: HolderFiles): HolderFiles {
   const pairs = [
     { cert: settings.certFile, key: settings.keyFile },
     { cert: settings.peerCertFile, key: settings.peerKeyFile },
-  ].filter(({ cert, key }) => isOwn(cert) && isOwn(key));
+  ].filter(({ cert, key }) => isReplaceable(cert) && isReplaceable(key));
   const unique = new Map(pairs.map((pair) => [pair.cert, pair]));
-  const named = (paths: readonly string[]) => [...new Set(paths.filter(isOwn))];
+  const named = (paths: readonly string[]) => [...new Set(paths.filter(isReplaceable))];
   const caBundle = named([settings.trustedCaFile, settings.peerTrustedCaFile]);
   const revoked = named([settings.clientCrlFile, settings.peerCrlFile]);
   return {

@@ -1,12 +1,17 @@
 // Issues, renews and revokes certificates, rotates the CA, and writes the resulting files.
+import { join } from "node:path";
+import { pathExists } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
+import { findKnownMembers } from "../known-members.ts";
 import type { Reporter } from "../reporter.ts";
-import { Ca, type HolderRequest, type Issued } from "./ca.ts";
-import { Distributor } from "./distributor.ts";
-import { ensureCertificate, isDue } from "./ensure-certificate.ts";
-import { type HostSettings, readHostSettings } from "./host-settings.ts";
-import type { CertPaths } from "./paths.ts";
-import { checkMembersReady } from "./rotation-check.ts";
+import { Ca, type HolderRecord } from "./ca.ts";
+import type { HolderKind } from "./ca-state.ts";
+import { Distributor, type Recipient } from "./distributor.ts";
+import { ensureCertificate, type HolderRequest, isDue } from "./ensure-certificate.ts";
+import { normalizeHost } from "./host-names.ts";
+import { type HostSettings, readHostSettings, withLoopbackHosts } from "./host-settings.ts";
+import { type CertPaths, locateCa } from "./paths.ts";
+import { checkClusterTrustsCa, checkRotationReady } from "./probe-cluster.ts";
 
 interface ManagerOptions extends CertPaths {
   readonly now: Date;
@@ -33,7 +38,7 @@ interface RotateOptions {
 /** All methods throw `AdminError`. */
 export class CertManager {
   readonly ca: Ca;
-  /** Undefined if the settings file does not exist. */
+  /** Undefined if this machine has no member. */
   readonly host: HostSettings | undefined;
   readonly #distributor: Distributor;
   readonly #now: Date;
@@ -41,11 +46,11 @@ export class CertManager {
 
   /** Locks the CA until `close`. */
   static async open(options: ManagerOptions): Promise<CertManager> {
-    const { caDirectory, mayCreate, now, settingsFile } = options;
+    const { mayCreate, now, settingsFile } = options;
     const host = await readHostSettings(settingsFile);
-    const ca = await Ca.open(caDirectory, { now, mayCreate });
+    const ca = await Ca.open(await locateCa(options), { now, ifMissing: mayCreate ? "create" : undefined });
     try {
-      return new CertManager({ ca, host, distributor: await Distributor.begin(ca, settingsFile, host) }, options);
+      return new CertManager({ ca, host, distributor: await Distributor.begin(ca, options, host) }, options);
     } catch (error) {
       ca.close();
       throw error;
@@ -72,9 +77,34 @@ export class CertManager {
     return this.#distributor.steps();
   }
 
+  /** @param endpoints - Undefined: those of this machine's cluster, once its member has started. */
+  async checkTrusted(endpoints: readonly string[] | undefined): Promise<void> {
+    const urls = endpoints ?? (await this.#findMembers())?.flatMap(({ clientUrls }) => clientUrls);
+    if (urls !== undefined) await this.ca.whileUnlocked(() => checkClusterTrustsCa(this.ca, urls));
+  }
+
+  /** This machine's member, and the others that do not renew themselves. Undefined if this machine has no member. */
+  async listMembers(): Promise<readonly Omit<Recipient, "kind">[] | undefined> {
+    if (this.host === undefined) return undefined;
+    const known = (await this.#findMembers())?.map(({ name, peerUrls, clientUrls }) => {
+      const hosts = [...peerUrls, ...clientUrls].map((url) => new URL(url).hostname).filter((host) => host !== "");
+      return { name, hosts: withLoopbackHosts(hosts.map(normalizeHost)) };
+    });
+    const others = (known ?? this.host.members).filter(({ name }) => name !== "" && name !== this.host!.name);
+    return [this.host, ...others.filter(({ name }) => this.ca.findConfirmedStep(name) === undefined)];
+  }
+
+  /** Undefined before the first start of this machine's member. */
+  async #findMembers() {
+    const settings = this.host?.settings;
+    if (settings === undefined || !(await pathExists(join(settings.dataDir, "member")))) return undefined;
+    return (await findKnownMembers(settings)).members;
+  }
+
   /** Keeps an existing certificate that is in place, has the same SANs and is not due for renewal. */
   async issue(request: HolderRequest): Promise<void> {
-    await this.#issue({ ...request, name: checkedName(request.name) }, { isForced: false });
+    const hosts = [...new Set(request.hosts.map(normalizeHost))];
+    await this.#issue({ ...request, name: checkedName(request.name), hosts }, { isForced: false });
   }
 
   async renew({ names, all, days }: RenewOptions): Promise<void> {
@@ -82,10 +112,11 @@ export class CertManager {
     const chosen =
       names.length > 0
         ? names.map((name) => this.#findHolder(name))
-        : holders.filter((holder) => all || isDue(holder, this.#now));
+        : holders.filter((holder) => all || (isDue(holder, this.#now) && !this.#renewsItself(holder)));
     if (chosen.length === 0) {
+      const others = holders.some((holder) => this.#renewsItself(holder)) ? ", or renew themselves" : "";
       this.#reporter.info(
-        `No certificate needs renewal: all ${holders.length} have more than a third of their lifetime left`,
+        `No certificate needs renewal: all ${holders.length} have more than a third of their lifetime left${others}`,
       );
     }
     for (const holder of chosen) await this.#renew(holder, days);
@@ -95,10 +126,12 @@ export class CertManager {
     for (const name of names) {
       const isKnown = this.ca.issued.some((one) => one.name === name);
       if (!isKnown) this.#findHolder(name);
+      const hadCa = this.ca.findConfirmedStep(name) !== undefined && this.#findHolder(name).kind === "member";
       const isNew = await this.ca.revoke(name);
       this.#reporter.info(isNew ? `Revoked all certificates of ${name}` : `${name} has no valid certificate left`);
+      if (hadCa) this.#reporter.info(describeKeyRisk(name));
     }
-    await this.#distributeTrust(["member"]);
+    await this.#distributeTrust(["member", "proxy"]);
   }
 
   /** Runs the next of the three steps of a CA rotation. */
@@ -106,22 +139,22 @@ export class CertManager {
     const { ca } = this;
     switch (ca.rotation) {
       case "none":
-        for (const holder of ca.holders) await this.#distributor.check(holder);
+        for (const holder of this.#dependents) await this.#distributor.check(holder);
         await ca.introduceNext();
         this.#reporter.info("Step 1 of 3: created a new CA, trusted together with the old one");
-        await this.#distributeTrust(["member", "client"]);
+        await this.#distributeTrust(["member", "proxy", "client"]);
         return "unfinished";
       case "introduced":
-        for (const holder of ca.holders) await this.#distributor.check(holder);
+        for (const holder of this.#dependents) await this.#distributor.check(holder);
         await this.#checkMembers(options, { mustUseNewCa: false });
         await ca.useNext();
         this.#reporter.info("Step 2 of 3: the new CA issues new certificates");
-        for (const holder of ca.holders) await this.#renew(holder, options.days);
+        for (const holder of this.#dependents) await this.#renew(holder, options.days);
         return "unfinished";
       case "replaced": {
         // An interrupted step is completed first.
         const { serialNumber } = ca.certificate;
-        const left = ca.holders.filter(({ issuer, isPending }) => issuer !== serialNumber || isPending === true);
+        const left = this.#dependents.filter(({ issuer, isPending }) => issuer !== serialNumber || isPending === true);
         if (left.length > 0) {
           this.#reporter.info("Step 2 of 3, continued: some certificates were not replaced yet");
           for (const holder of left) await this.#renew(holder, options.days);
@@ -130,7 +163,7 @@ export class CertManager {
         await this.#checkMembers(options, { mustUseNewCa: true });
         await ca.dropFormer();
         this.#reporter.info("Step 3 of 3: the old CA is no longer trusted");
-        await this.#distributeTrust(["member", "client"]);
+        await this.#distributeTrust(["member", "proxy", "client"]);
         return "finished";
       }
     }
@@ -138,10 +171,6 @@ export class CertManager {
 
   async #issue(request: HolderRequest, { isForced }: { readonly isForced: boolean }): Promise<void> {
     const { ca } = this;
-    const other = ca.holders.find(({ name }) => name === request.name);
-    if (other !== undefined && other.kind !== request.kind) {
-      throw invalidArgument(`${request.name} is already a ${other.kind}: choose another name`);
-    }
     if (request.days < 1) throw invalidArgument(`--days must be at least 1: ${request.days}`);
     const { text, written } = await ensureCertificate(request, {
       ca,
@@ -154,27 +183,37 @@ export class CertManager {
   }
 
   /** Also adds the host names that were configured since the certificate was issued. */
-  async #renew(holder: Issued, days: number): Promise<void> {
+  async #renew(holder: HolderRecord, days: number): Promise<void> {
     const isLocal = this.#distributor.isLocal(holder);
     const hosts = isLocal ? [...new Set([...this.host!.hosts, ...holder.hosts])] : holder.hosts;
     await this.#issue({ name: holder.name, kind: holder.kind, hosts, days }, { isForced: true });
   }
 
-  #findHolder(name: string): Issued {
+  #findHolder(name: string): HolderRecord {
     const holder = this.ca.holders.find((one) => one.name === name);
     if (holder !== undefined) return holder;
     const names = this.ca.holders.map((one) => one.name).join(", ") || "none";
     throw invalidArgument(`${name} has no valid certificate. Valid certificates: ${names}`);
   }
 
-  /** Writes the CA bundle and the CRL for all holders of these kinds. */
-  async #distributeTrust(kinds: readonly Issued["kind"][]): Promise<void> {
+  /** With a shared CA, a proxy does so from its first start on. */
+  #renewsItself({ name, kind }: HolderRecord): boolean {
+    return (kind === "proxy" && this.ca.place.isShared) || this.ca.findConfirmedStep(name) !== undefined;
+  }
+
+  /** The holders whose files this command writes: this machine's member, and all that do not fetch their own. */
+  get #dependents(): readonly HolderRecord[] {
+    return this.ca.holders.filter((holder) => this.#distributor.isLocal(holder) || !this.#renewsItself(holder));
+  }
+
+  /** Writes the CA bundle and the CRL for the dependents of these kinds. */
+  async #distributeTrust(kinds: readonly HolderKind[]): Promise<void> {
     const distributor = this.#distributor;
-    const holders = this.ca.holders.filter(({ kind }) => kinds.includes(kind));
+    const holders = this.#dependents.filter(({ kind }) => kinds.includes(kind));
     // This machine's member needs the CRL even if its own certificate is revoked.
     const own = this.host !== undefined && this.ca.issued.find((one) => distributor.isLocal(one));
     const all = own && !holders.some((one) => distributor.isLocal(one)) ? [...holders, own] : holders;
-    for (const holder of all) this.#reportWritten(await distributor.write(holder));
+    for (const holder of all) this.#reportWritten(await distributor.writeTrust(holder));
   }
 
   #reportWritten(paths: readonly string[]): void {
@@ -187,8 +226,14 @@ export class CertManager {
     if (endpoints === undefined) {
       throw new AdminError("this machine has no member to query: use --endpoints, or --force to skip the check");
     }
-    await checkMembersReady(this.ca, { endpoints, mustUseNewCa });
+    const { step } = this.ca;
+    await this.ca.whileUnlocked(() => checkRotationReady(this.ca, { endpoints, mustUseNewCa }));
+    if (this.ca.step !== step) throw new AdminError("another etcdctl has continued the rotation meanwhile");
   }
+}
+
+export function describeKeyRisk(name: string): string {
+  return `The disk of ${name} has the CA's key. If it may be in the wrong hands, run etcdctl certs rotate-ca`;
 }
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9._@-]*$/;

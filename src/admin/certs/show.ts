@@ -1,23 +1,27 @@
 // Lists certificates, how long they are valid, and what would fail.
 
-import { X509Certificate } from "node:crypto";
-import { readFile } from "node:fs/promises";
 import { createFinding, examineCertificateExpiry, type Finding, sortBySeverity } from "../../platform/base/index.ts";
 import { serviceFiles } from "../../platform/config/index.ts";
+import { pathExists } from "../../platform/host/index.ts";
 import { parseSans } from "../../platform/tls/index.ts";
 import { checkConf } from "../check-conf.ts";
 import { AdminError } from "../error.ts";
 import type { Environment } from "../run-child.ts";
-import { Ca, type Issued, memberSan } from "./ca.ts";
-import { type HostSettings, readHostSettings } from "./host-settings.ts";
-import { type CertPaths, hasCaIn } from "./paths.ts";
+import { Ca, type HolderRecord } from "./ca.ts";
+import type { CaPlace } from "./ca-file.ts";
+import type { HolderKind } from "./ca-state.ts";
+import { loadCertificates } from "./holder-files.ts";
+import { type HostSettings, readHostSettings, readMemberSettings } from "./host-settings.ts";
+import { type CertPaths, hasCaIn, locateCa } from "./paths.ts";
+import { memberSan } from "./signing.ts";
 
 export interface CertificateInfo {
   readonly name: string;
-  readonly kind: Issued["kind"] | "authority";
+  readonly kind: HolderKind | "authority";
   readonly hosts: readonly string[];
   readonly end: Date;
   readonly isRevoked: boolean;
+  readonly renewsItself: boolean;
 }
 
 interface ListOptions extends CertPaths {
@@ -35,10 +39,10 @@ interface CertificateReport {
 export async function inspectCertificates(
   options: ListOptions & { readonly env: Environment },
 ): Promise<CertificateReport> {
-  const { caDirectory, now, settingsFile } = options;
+  const { now, settingsFile } = options;
   const host = await readHostSettings(settingsFile);
-  const hasCa = await hasCaIn(caDirectory);
-  const certificates = hasCa ? await listIssued(caDirectory, now) : await readLocalCertificate(host);
+  const hasCa = await hasCaIn((await locateCa(options)).directory);
+  const certificates = await listCertificates(options);
   const findings = sortBySeverity([
     ...certificates.flatMap((one) => examine(one, now)),
     ...(host === undefined ? [] : await examineHost(host, options)),
@@ -46,29 +50,30 @@ export async function inspectCertificates(
   return { hasCa, certificates, findings };
 }
 
-/** The certificates issued by this machine's CA or, without a CA, its member's certificate. @throws {AdminError} */
-export async function listCertificates({ caDirectory, now, settingsFile }: ListOptions): Promise<CertificateInfo[]> {
-  if (await hasCaIn(caDirectory)) return listIssued(caDirectory, now);
-  return readLocalCertificate(await readHostSettings(settingsFile));
+/** The certificates issued by this machine's CA or, without a CA, its own certificate. @throws {AdminError} */
+export async function listCertificates(options: ListOptions): Promise<CertificateInfo[]> {
+  const place = await locateCa(options);
+  return (await hasCaIn(place.directory)) ? listIssued(place, options.now) : readLocalCertificate(options.settingsFile);
 }
 
 /** The CA, the newest certificate of each holder, and holders whose certificates are all revoked. */
-async function listIssued(directory: string, now: Date): Promise<CertificateInfo[]> {
-  const ca = await Ca.open(directory, { now });
+async function listIssued(place: CaPlace, now: Date): Promise<CertificateInfo[]> {
+  const ca = await Ca.open(place, { now });
   try {
     const { certificate, holders, issued } = ca;
-    const isOut = ({ name }: Issued) => !holders.some((holder) => holder.name === name);
+    const isOut = ({ name }: HolderRecord) => !holders.some((holder) => holder.name === name);
     const out = new Map(issued.filter(isOut).map((one) => [one.name, one]));
     const end = certificate.validToDate;
     const name = certificate.subject.slice("CN=".length);
     return [
-      { name, kind: "authority", hosts: [], end, isRevoked: false },
+      { name, kind: "authority", hosts: [], end, isRevoked: false, renewsItself: false },
       ...[...holders, ...out.values()].map(({ to, revokedAt, ...one }) => ({
         name: one.name,
         kind: one.kind,
         hosts: one.hosts,
         end: new Date(to),
         isRevoked: revokedAt !== undefined,
+        renewsItself: ca.findConfirmedStep(one.name) !== undefined,
       })),
     ];
   } finally {
@@ -76,22 +81,25 @@ async function listIssued(directory: string, now: Date): Promise<CertificateInfo
   }
 }
 
-/** The certificate of this machine's member. `etcd --check-config` reports unusable files. */
-async function readLocalCertificate(host: HostSettings | undefined): Promise<CertificateInfo[]> {
-  const path = host?.files.pairs[0]?.cert;
-  const bytes = path === undefined ? undefined : await readFile(path).catch(() => undefined);
-  if (bytes === undefined) return [];
-  const certificate = new X509Certificate(bytes);
+/** The certificate of this machine's member or proxy. `etcd --check-config` reports unusable files. */
+async function readLocalCertificate(settingsFile: string): Promise<CertificateInfo[]> {
+  if (!(await pathExists(settingsFile))) return [];
+  const { name, proxy, clientCertFile, certFile, autoRenewCerts } = await readMemberSettings(settingsFile);
+  const path = (await readHostSettings(settingsFile))?.files.pairs[0]?.cert ?? (clientCertFile || certFile);
+  const [certificate] = await loadCertificates(path);
+  if (certificate === undefined) return [];
   const { dns, ip } = parseSans(certificate);
-  const hosts = [...ip, ...dns].filter((name) => name !== memberSan);
-  const end = certificate.validToDate;
-  return [{ name: host!.name, kind: "member", hosts, end, isRevoked: false }];
+  const hosts = [...ip, ...dns].filter((host) => host !== memberSan);
+  const kind = proxy === "off" ? "member" : "proxy";
+  return [{ name, kind, hosts, end: certificate.validToDate, isRevoked: false, renewsItself: autoRenewCerts }];
 }
 
-function examine({ name, kind, end, isRevoked }: CertificateInfo, now: Date): Finding[] {
+function examine({ name, kind, end, isRevoked, renewsItself }: CertificateInfo, now: Date): Finding[] {
   if (isRevoked) return [];
   const finding = examineCertificateExpiry(name, { end, now });
   if (finding.severity === "fine") return [];
+  const failed = `it should have renewed itself: see its log or, if it is gone, run etcdctl certs revoke ${name}`;
+  if (renewsItself) return [{ ...finding, remedy: failed }];
   return [{ ...finding, remedy: `etcdctl certs ${kind === "authority" ? "rotate-ca" : `renew ${name}`}` }];
 }
 

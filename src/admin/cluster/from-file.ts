@@ -1,9 +1,7 @@
 // etcdctl init --from: sets up this machine with the join file that `etcdctl cluster` wrote for it, and starts its
 // member.
 
-import { join } from "node:path";
-import { makeDurableDirectory, pathExists, replaceFile, resolveAccount } from "../../platform/host/index.ts";
-import { recordChange } from "../durable-changes.ts";
+import { pathExists } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
 import { type JoinPlan, url } from "../init/plan.ts";
@@ -20,6 +18,7 @@ import {
   writeJoinSettings,
   writeSettings,
 } from "./local-member.ts";
+import { installCertificates } from "./machine-certificates.ts";
 import { offlineMoveSteps } from "./move-offline.ts";
 import type { SetupOptions } from "./options.ts";
 import { pollUntil } from "./poll.ts";
@@ -30,18 +29,19 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
   const { settingsFile } = options;
   const plan = toJoinPlan(file, settingsFile);
   await rejectOtherMember(options, plan.name);
-  const files = Object.entries(file.certificates);
+  const files = { ...file.certificates, ...file.identities };
+  const hasFiles = Object.keys(files).length > 0;
   const tls = tlsOfMember(plan);
-  if (files.length === 0 && tls !== undefined && !(await pathExists(tls.certFile))) {
+  if (!hasFiles && tls !== undefined && !(await pathExists(tls.certFile))) {
     const command = `etcdctl certs issue member ${plan.name}=${plan.address}`;
     throw invalidArgument(`there is no ${tls.certFile} yet: run "${command}" on the machine with the CA`);
   }
   const directory = plan.certificates!;
   const certificates: Step = {
     text: `write the certificate of ${plan.name} to ${directory}`,
-    run: () => writeCertificates(directory, files),
+    run: () => installCertificates(directory, files),
   };
-  const written = files.length > 0 ? [certificates] : [];
+  const written = hasFiles ? [certificates] : [];
   if (file.moved !== undefined) {
     return {
       title: `Bring ${plan.name} back at ${plan.address}`,
@@ -72,7 +72,7 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
 
 function moveSteps(options: SetupOptions, plan: JoinPlan, initialCluster: string): Step[] {
   const file = options.settingsFile;
-  let before: string | undefined;
+  let before: Buffer | undefined;
   return [
     {
       text: `write the addresses to ${file}`,
@@ -89,20 +89,6 @@ function moveSteps(options: SetupOptions, plan: JoinPlan, initialCluster: string
     },
     { text: `restart ${plan.name}`, run: () => startLocalMember(options) },
   ];
-}
-
-async function writeCertificates(
-  directory: string,
-  files: readonly (readonly [name: string, base64: string])[],
-): Promise<undefined> {
-  const account = process.getuid!() === 0 ? await resolveAccount({ isService: true }) : undefined;
-  const owner = account && { uid: account.uid, gid: account.gids[0]! };
-  await makeDurableDirectory(directory);
-  for (const [name, base64] of files) {
-    const mode = name.endsWith(".key") ? 0o600 : 0o644;
-    await replaceFile(join(directory, name), Buffer.from(base64, "base64"), { mode, owner });
-  }
-  recordChange(`the files in ${directory} are written`);
 }
 
 /** Members are added one after the other, as a cluster has only one learner at a time. */

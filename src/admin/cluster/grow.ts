@@ -168,7 +168,7 @@ function ownSettingsStep(
   access: ClusterAccess,
   { grown, own: { member } }: OwnGrown,
 ): Step {
-  let before: string | undefined;
+  let before: Buffer | undefined;
   return {
     text: `write the new member list to ${file}, the settings of ${member.name}`,
     async run() {

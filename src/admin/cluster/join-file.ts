@@ -1,16 +1,20 @@
-// The file that `etcdctl cluster grow` writes for a machine, and `etcdctl init --from` reads there: the cluster's
-// addresses and the certificates of the member.
+// The file that `etcdctl cluster` writes for a machine, and `etcdctl init --from` reads there: the cluster's addresses
+// and the certificates of the member or proxy. It never contains the CA's key.
 
 import { readFile } from "node:fs/promises";
 import { decodeFileText } from "../../platform/config/index.ts";
 import { type MovedPeers, replaceFile } from "../../platform/host/index.ts";
-import { certificateDirectory, filesIn } from "../certs/host-settings.ts";
+import { filesIn } from "../certs/holder-files.ts";
+import { certificateDirectory } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { invalidArgument, ioFailure } from "../error.ts";
 import { type JoinPlan, type Ports, url } from "../init/plan.ts";
 import { parseHosts } from "../init/validate.ts";
 import type { MemberReport } from "./cluster-access.ts";
 import { parsePort } from "./local-member.ts";
+
+/** PEM and DER texts in base64, by the name of their file in the directory for certificates. */
+export type EmbeddedFiles = Readonly<Record<string, string>>;
 
 export interface JoinFile {
   readonly format: 1;
@@ -22,8 +26,10 @@ export interface JoinFile {
   readonly isSecure: boolean;
   /** Peer URLs of existing members, used to check whether this one was added. */
   readonly peerUrls: readonly string[];
-  /** PEM and DER texts in base64, by the name of the file beside the settings; empty if they must be there already. */
-  readonly certificates: Readonly<Record<string, string>>;
+  /** Empty if they must be there already. */
+  readonly certificates: EmbeddedFiles;
+  /** Apart from the certificates, where earlier releases reject further names. */
+  readonly identities?: EmbeddedFiles;
   /** Whether the machine may hold data of the abandoned cluster, which is then moved aside. */
   readonly replacesData: boolean;
   /** All members with their addresses. Set only for a member that keeps its data and changes its address. */
@@ -32,10 +38,25 @@ export interface JoinFile {
   readonly moved?: MovedPeers;
 }
 
+/** Has its own format, so that earlier releases do not take it for a member's. */
+export interface ProxyJoinFile {
+  readonly format: 2;
+  readonly name: string;
+  /** Where it serves other machines; absent if only its own host. */
+  readonly address?: string;
+  readonly dataDir: string;
+  readonly port: number;
+  /** Client URLs of the members. */
+  readonly endpoints: readonly string[];
+  readonly isReadonly: boolean;
+  /** Empty without TLS. */
+  readonly certificates: EmbeddedFiles;
+}
+
 /** The file may contain a private key. */
 const fileMode = 0o600;
 
-export async function writeJoinFile(path: string, file: JoinFile): Promise<void> {
+export async function writeJoinFile(path: string, file: JoinFile | ProxyJoinFile): Promise<void> {
   try {
     await replaceFile(path, `${JSON.stringify(file, undefined, 2)}\n`, { mode: fileMode });
     recordChange(`${path} is written`);
@@ -45,37 +66,46 @@ export async function writeJoinFile(path: string, file: JoinFile): Promise<void>
 }
 
 /** @throws {AdminError} */
-export async function readJoinFile(path: string): Promise<JoinFile> {
+export async function readJoinFile(path: string): Promise<JoinFile | ProxyJoinFile> {
   const bytes = await readFile(path).catch((error: Error) => {
     throw ioFailure(`cannot read ${path}: ${error.message}`);
   });
   const wrong = (reason: string) => invalidArgument(`${path} is not a join file written by etcdctl cluster: ${reason}`);
-  let file: JoinFile;
+  let file: JoinFile | ProxyJoinFile;
   try {
-    file = JSON.parse(decodeFileText(bytes).text) as JoinFile;
+    file = JSON.parse(decodeFileText(bytes).text) as JoinFile | ProxyJoinFile;
   } catch (error) {
     throw wrong((error as Error).message);
   }
-  if (file?.format !== 1) throw wrong("its format is unknown");
-  const { address, certificates, dataDir, name, peerUrls, ports } = file;
-  const areTexts = [name, address, dataDir, ...(peerUrls ?? [0])].every((x) => typeof x === "string");
-  if (!areTexts || !Number.isInteger(ports?.client) || !Number.isInteger(ports?.peer)) {
-    throw wrong("settings are missing");
-  }
-  if (typeof (file.movedCluster ?? "") !== "string") throw wrong("movedCluster is not a string");
-  const moved = Object.values(file.moved ?? {});
-  if (!moved.every(({ from, to }) => Array.isArray(from) && Array.isArray(to))) {
-    throw wrong("moved has no URLs");
-  }
-  parseHosts(`${name}=${address}`, path);
-  const known = certificateNames(name);
-  const other = Object.keys(certificates ?? {}).find((key) => !known.includes(key));
-  if (other !== undefined) throw wrong(`it contains the unexpected file ${JSON.stringify(other)}`);
+  if (file?.format !== 1 && file?.format !== 2) throw wrong("its format is unknown");
+  const reason = file.format === 1 ? validateMemberFile(file) : validateProxyFile(file);
+  if (reason !== undefined) throw wrong(reason);
+  parseHosts(`${file.name}=${file.address ?? "localhost"}`, path);
   return file;
 }
 
-function certificateNames(name: string): string[] {
-  return ["ca.crt", "revoked.crl", `${name}.crt`, `${name}.key`];
+function validateMemberFile(file: JoinFile): string | undefined {
+  const { address, certificates, dataDir, identities, name, peerUrls, ports } = file;
+  const areTexts = [name, address, dataDir, ...(peerUrls ?? [0])].every((x) => typeof x === "string");
+  if (!areTexts || !Number.isInteger(ports?.client) || !Number.isInteger(ports?.peer)) return "settings are missing";
+  if (typeof (file.movedCluster ?? "") !== "string") return "movedCluster is not a string";
+  const moved = Object.values(file.moved ?? {});
+  if (!moved.every(({ from, to }) => Array.isArray(from) && Array.isArray(to))) return "moved has no URLs";
+  const known = [".crt", ".key", "-admin.pem", "-backup.pem"].map((suffix) => name + suffix);
+  return validateEmbedded({ ...certificates, ...identities }, known);
+}
+
+function validateProxyFile({ certificates, dataDir, endpoints, name, port }: ProxyJoinFile): string | undefined {
+  const hasEndpoints = Array.isArray(endpoints) && endpoints.length > 0;
+  const areTexts = hasEndpoints && [name, dataDir, ...endpoints].every((x) => typeof x === "string");
+  if (!areTexts || !Number.isInteger(port) || !(certificates instanceof Object)) return "settings are missing";
+  return validateEmbedded(certificates, [`${name}-proxy.pem`]);
+}
+
+function validateEmbedded(files: EmbeddedFiles, ownNames: readonly string[]): string | undefined {
+  const known = ["ca.crt", "revoked.crl", ...ownNames];
+  const other = Object.keys(files).find((key) => !known.includes(key) || typeof files[key] !== "string");
+  return other && `it contains the unexpected file ${JSON.stringify(other)}`;
 }
 
 export function formatPeerUrl({ address, isSecure, ports }: JoinFile): string {

@@ -2,13 +2,15 @@
 
 import { access, readFile, rename } from "node:fs/promises";
 import { join } from "node:path";
+import { decodeFileText } from "../../platform/config/index.ts";
 import { actAs, asOwnerOfName, dataDirLockName, tryLock } from "../../platform/host/index.ts";
-import { type HostSettings, readHostSettings } from "../certs/host-settings.ts";
+import { type HostSettings, readHostSettings, readMemberSettings } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { checkStaged } from "../init/check-staged.ts";
 import { existingConf, fillConf, quotedValue, StagedConf } from "../init/conf-file.ts";
 import { type ConfValues, type JoinPlan, joinSettings } from "../init/plan.ts";
+import { withRenewal } from "../init/secure-cluster.ts";
 import type { Reporter } from "../reporter.ts";
 import { type Environment, runChild } from "../run-child.ts";
 import { findUnitName } from "../service.ts";
@@ -24,11 +26,20 @@ export async function writeJoinSettings(
   initialCluster: string,
   options: SetupOptions & { readonly reporter: Reporter },
 ): Promise<string> {
+  const settings = joinSettings(await withRenewal(plan, options), initialCluster);
+  return replaceSettings(settings, `a joining member, ${plan.name}`, options);
+}
+
+/** Checks and writes a whole settings file, and keeps an edited one. @throws {AdminError} */
+export async function replaceSettings(
+  settings: ConfValues,
+  what: string,
+  options: SetupOptions & { readonly reporter: Reporter },
+): Promise<string> {
   const { now, settingsFile: file } = options;
   const { kind } = await existingConf(file);
   const day = now().toISOString().slice(0, 10);
-  const title = `Written by etcdctl init on ${day}: a joining member, ${plan.name}.`;
-  const staged = await StagedConf.write(file, fillConf(joinSettings(plan, initialCluster), title));
+  const staged = await StagedConf.write(file, fillConf(settings, `Written by etcdctl init on ${day}: ${what}.`));
   try {
     if (!options.skipCheck) await checkStaged(staged, options);
   } catch (error) {
@@ -40,13 +51,18 @@ export async function writeJoinSettings(
   return kept === undefined ? `wrote ${file}` : `wrote ${file}; the old file is kept as ${kept}`;
 }
 
-/** @throws {AdminError} if the settings are those of another member, and --force is not given */
-export async function rejectOtherMember({ force, settingsFile: file }: SetupOptions, name: string): Promise<void> {
+/** @throws {AdminError} if the settings are those of another member or role, and --force is not given */
+export async function rejectOtherMember(
+  { force, settingsFile: file }: SetupOptions,
+  name: string,
+  role: "member" | "proxy" = "member",
+): Promise<void> {
   if (force || (await existingConf(file)).kind !== "changed") return;
-  const host = await readHostSettings(file);
-  if (host === undefined || host.name === name) return;
-  const text = `${file} has the settings of another member, ${host.name}: --force replaces it and keeps a copy`;
-  throw new AdminError(text);
+  const settings = await readMemberSettings(file);
+  const found = settings.proxy === "off" ? "member" : "proxy";
+  if (found === role && (settings.name === name || role === "proxy")) return;
+  const whose = `${found === role ? "another" : "a"} ${found}, ${settings.name}`;
+  throw new AdminError(`${file} has the settings of ${whose}: --force replaces it and keeps a copy`);
 }
 
 export async function hasData(dataDir: string): Promise<boolean> {
@@ -81,23 +97,25 @@ export function addressSettings(plan: JoinPlan, initialCluster: string): ConfVal
   return new Map([...joinSettings(plan, initialCluster)].filter(([name]) => isAddress.test(name)));
 }
 
-/** Changes these settings in the file, and leaves its other lines as they are. @returns the former text */
-export async function changeSettings(file: string, settings: ConfValues): Promise<string> {
-  const before = await readFile(file, "utf8");
-  let text = before;
+/** Changes these settings in the file, and leaves its other lines as they are. @returns the former content */
+export async function changeSettings(file: string, settings: ConfValues): Promise<Buffer> {
+  const before = await readFile(file);
+  // One character for each byte keeps comments in any encoding that systemd reads. It does not read UTF-16.
+  const isUtf16 = before.includes(0);
+  let text = isUtf16 ? Buffer.from(decodeFileText(before).text).toString("latin1") : before.toString("latin1");
   for (const [variable, value] of settings) {
-    const line = `${variable}=${quotedValue(value)}`;
+    const line = Buffer.from(`${variable}=${quotedValue(value)}`).toString("latin1");
     const active = new RegExp(`^${variable}=.*$`, "gm");
     const commented = new RegExp(`^#${variable}=.*$`, "m");
     if (active.test(text)) text = text.replace(active, () => line);
     else if (commented.test(text)) text = text.replace(commented, () => line);
     else text = `${text.replace(/\n*$/, "\n")}${line}\n`;
   }
-  await writeSettings(file, text);
+  await writeSettings(file, Buffer.from(text, "latin1"));
   return before;
 }
 
-export async function writeSettings(file: string, text: string): Promise<void> {
+export async function writeSettings(file: string, text: Buffer): Promise<void> {
   await (await StagedConf.write(file, text)).putInPlace(false, new Date());
   recordChange(`${file} is changed`);
 }

@@ -21,7 +21,8 @@ import {
 } from "../peer-queries.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import { addressSettings, changeSettings, startLocalMember } from "./local-member.ts";
-import { filesStep, issueForMachines, joinInstructions } from "./machine-files.ts";
+import { issueForMachines } from "./machine-certificates.ts";
+import { filesStep, joinInstructions } from "./machine-files.ts";
 import { buildMoves, findCycleBreakers } from "./move-order.ts";
 import type { JoinFileOptions, LocalOptions } from "./options.ts";
 import { pollUntil } from "./poll.ts";

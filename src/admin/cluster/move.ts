@@ -6,7 +6,8 @@ import { recordPeerUrls } from "./add-member.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
 import { toJoinPlan } from "./join-file.ts";
 import { addressSettings, changeSettings, findLocalMember, type Own, writeSettings } from "./local-member.ts";
-import { filesStep, issueForMachines, joinInstructions } from "./machine-files.ts";
+import { issueForMachines } from "./machine-certificates.ts";
+import { filesStep, joinInstructions } from "./machine-files.ts";
 import { buildMoves, type Move, orderMoves } from "./move-order.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { createRestarter, type Restarter, type RestarterOptions } from "./restarter.ts";
@@ -54,7 +55,7 @@ function moveStep(context: Context, { clientUrl, file, member, to }: Move<Member
   const { access, options, own, restarter } = context;
   const { settingsFile, waitMs: timeoutMs } = options;
   const isOwn = own?.member.id === member.id;
-  let before: string | undefined;
+  let before: Buffer | undefined;
   return {
     text: `move ${member.shown} to ${file.address}${isOwn ? `: write ${settingsFile} and restart` : ""}`,
     async run(reporter) {

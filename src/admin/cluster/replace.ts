@@ -7,10 +7,12 @@ import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
 import { type JoinPlan, url } from "../init/plan.ts";
+import { readMachineId } from "../init/secure-cluster.ts";
 import { addLearner, findByPeerUrl, hasStarted, promoteLearner, removeUnstarted } from "./add-member.ts";
 import { type ClusterAccess, findLeader, type MemberReport } from "./cluster-access.ts";
 import { clearData, hasData, rejectOtherMember, startLocalMember, writeJoinSettings } from "./local-member.ts";
 import type { SetupOptions } from "./options.ts";
+import { revokeStep } from "./revoke-machines.ts";
 import type { Step, Task } from "./steps.ts";
 
 const { MemberRemove } = services["etcdserverpb.Cluster"];
@@ -27,7 +29,7 @@ interface Context {
   readonly access: ClusterAccess;
   readonly plan: JoinPlan;
   readonly peerUrl: string;
-  /** A marker file that exists from the removal of the old member until the new one is promoted. */
+  /** A marker file that exists from the removal of the old member until the command ends. */
   readonly statePath: string;
 }
 
@@ -54,15 +56,19 @@ export async function planReplacement(access: ClusterAccess, options: ReplaceOpt
   const others = members.filter((member) => member !== dead && member !== successor);
   await checkMemberIsDead(access, others, dead);
   const isSetUp = successor !== undefined && hasStarted(successor);
+  const machineId = await readMachineId(plan);
+  const isRevokedByHand = plan.certificates !== undefined && machineId === undefined;
   return {
     title: `Replace ${dead?.shown ?? name} with this machine (${plan.address})`,
-    notes: [],
+    notes: isRevokedByHand ? ["the CA is not shared, so this does not revoke the dead machine's certificate"] : [],
     steps: [
       ...(dead === undefined ? [] : [removeStep(context, dead)]),
       ...(isSetUp ? [] : [addStep(context), settingsStep(context)]),
       ...(successor?.status === undefined ? [startStep(context)] : []),
       promoteStep(context),
+      ...(machineId === undefined ? [] : [revokeStep(options, { names: [name], machineId })]),
     ],
+    cleanUp: () => rm(statePath, { force: true }),
   };
 }
 
@@ -133,7 +139,7 @@ function startStep({ options, plan }: Context): Step {
   return { text: `start ${plan.name}`, run: () => startLocalMember(options) };
 }
 
-function promoteStep({ access, options, statePath, peerUrl, plan }: Context): Step {
+function promoteStep({ access, options, peerUrl, plan }: Context): Step {
   return {
     text: `promote ${plan.name} when it has caught up`,
     async run() {
@@ -142,7 +148,6 @@ function promoteStep({ access, options, statePath, peerUrl, plan }: Context): St
       if (member === undefined) throw new AdminError("it is no longer a member");
       await promoteLearner(access, member.id, timeoutMs);
       await access.waitUntilHealthy(timeoutMs);
-      await rm(statePath, { force: true });
       return `${plan.name} is a voting member`;
     },
   };

@@ -45,7 +45,7 @@ export class StagedConf {
   }
 
   /** @throws {AdminError} */
-  static async write(target: string, text: string): Promise<StagedConf> {
+  static async write(target: string, text: string | Buffer): Promise<StagedConf> {
     try {
       await makeDurableDirectory(dirname(target));
       const owner = await ownerFor(target);

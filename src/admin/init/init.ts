@@ -59,7 +59,7 @@ interface Installed {
 
 /** Issues the certificates of a new cluster, checks the settings, and installs them. @throws {AdminError} */
 export async function installConf(plan: Plan, options: InstallOptions): Promise<Installed> {
-  const { caDirectory, env, now, reporter, settingsFile, skipCheck } = options;
+  const { env, now, reporter, settingsFile, skipCheck } = options;
   const staged = await StagedConf.write(settingsFile, options.conf);
   let otherFiles: ReadonlyMap<string, string>;
   let secured: Secured | undefined;
@@ -67,7 +67,7 @@ export async function installConf(plan: Plan, options: InstallOptions): Promise<
   try {
     if (needsNewCertificates(plan)) {
       const otherConfs = options.otherHostsDirectory === "" ? renderOtherConfs(plan, now()) : none;
-      secured = await secureNewCluster(staged, { settingsFile, caDirectory, now: now(), otherConfs });
+      secured = await secureNewCluster(staged, { ...options, now: now(), otherConfs });
     }
     if (!skipCheck)
       reported = await checkStaged(staged, { settingsFile, hasCertificates: isSecure(plan), env, reporter });

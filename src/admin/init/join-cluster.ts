@@ -47,7 +47,7 @@ export function rejectUnreachable(
   );
 }
 
-function isLoopback(host: string): boolean {
+export function isLoopback(host: string): boolean {
   return host === "localhost" || host === "[::1]" || host === "::1" || host.startsWith("127.");
 }
 

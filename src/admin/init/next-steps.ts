@@ -20,7 +20,7 @@ interface Written {
 
 export function nextSteps(written: Written): string[] {
   const { plan, file, secured } = written;
-  const login = secured === undefined ? [] : [`export ${secured.credentials}`];
+  const login = secured === undefined ? [] : [`export ${secured.credentials}    # only for upstream's etcdctl`];
   const start = startCommand(file);
   const see = (host: string) => `etcdctl --endpoints ${url(plan, { host, port: plan.ports.client })} endpoint health`;
   switch (plan.kind) {

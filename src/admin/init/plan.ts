@@ -2,7 +2,8 @@
 
 import { isIP } from "node:net";
 import { serviceFiles } from "../../platform/config/index.ts";
-import { filesIn, tlsSettings } from "../certs/host-settings.ts";
+import { filesIn, proxyFilesIn } from "../certs/holder-files.ts";
+import { tlsSettings } from "../certs/host-settings.ts";
 
 export interface Host {
   readonly name: string;
@@ -16,6 +17,8 @@ export interface Place {
   readonly ports: Ports;
   /** Directory for certificates; undefined without TLS. */
   readonly certificates: string | undefined;
+  /** Whether the certificates are from a shared CA, and so renew themselves. */
+  readonly renews?: boolean;
 }
 
 export interface Ports {
@@ -51,7 +54,7 @@ export interface ProxyPlan extends Place {
   /** Client URLs of members. */
   readonly endpoints: readonly string[];
   readonly isReadonly: boolean;
-  /** Files for connections to members; empty without. */
+  /** Files for connections to members, instead of those in `certificates`; empty without. */
   readonly files: { readonly ca: string; readonly cert: string; readonly key: string };
 }
 
@@ -130,13 +133,13 @@ function peerSettings(place: Place, address: string): Pair[] {
   ];
 }
 
-function certificateSettings({ certificates }: Place, name: string): Pair[] {
-  return certificates === undefined ? [] : tlsSettings(filesIn(certificates, name));
+function certificateSettings({ certificates, renews = false }: Place, name: string): Pair[] {
+  return certificates === undefined ? [] : tlsSettings(filesIn(certificates, name), renews);
 }
 
 export function proxySettings(plan: ProxyPlan): ConfValues {
   const { dataDir, endpoints, files, isReadonly, address } = plan;
-  const settings: (readonly [string, string])[] = [
+  const settings: Pair[] = [
     ["ETCD_DATA_DIR", dataDir],
     ["ETCD_LISTEN_CLIENT_URLS", clientListeners(plan, address ?? "localhost")],
     ["ETCD_PROXY", isReadonly ? "readonly" : "on"],
@@ -144,8 +147,37 @@ export function proxySettings(plan: ProxyPlan): ConfValues {
     ["ETCD_TRUSTED_CA_FILE", files.ca],
     ["ETCD_CLIENT_CERT_FILE", files.cert],
     ["ETCD_CLIENT_KEY_FILE", files.key],
+    ...(plan.certificates === undefined ? [] : secureProxySettings(plan, plan.certificates)),
   ];
   return new Map(settings.filter(([, value]) => value !== ""));
+}
+
+/** Programs on the proxy's own host need no TLS; other machines need a certificate. */
+function secureProxySettings(plan: ProxyPlan, directory: string): Pair[] {
+  const { name, address, ports, renews } = plan;
+  const { pairs, caBundle, revoked } = proxyFilesIn(directory, name);
+  const { cert, key } = pairs[0]!;
+  const plain = (host: string) => url({ certificates: undefined }, { host, port: ports.client });
+  const common: Pair[] = [
+    ["ETCD_NAME", name],
+    ["ETCD_TRUSTED_CA_FILE", caBundle[0]!],
+    ["ETCD_CLIENT_CRL_FILE", revoked[0]!],
+    ["ETCD_CLIENT_CERT_FILE", cert],
+    ["ETCD_CLIENT_KEY_FILE", key],
+    ["ETCD_AUTO_RENEW_CERTS", renews === true ? "true" : ""],
+  ];
+  if (address === undefined) return [...common, ["ETCD_LISTEN_CLIENT_URLS", plain("localhost")]];
+  // A host name needs the wildcard address, which leaves no place for plain text on the same port.
+  const listeners = listenHosts(address).map((host, at) =>
+    at === 0 ? url(plan, { host, port: ports.client }) : plain(host),
+  );
+  return [
+    ...common,
+    ["ETCD_LISTEN_CLIENT_URLS", listeners.join(",")],
+    ["ETCD_CERT_FILE", cert],
+    ["ETCD_KEY_FILE", key],
+    ["ETCD_CLIENT_CERT_AUTH", "true"],
+  ];
 }
 
 function clientListeners(place: Place, address: string): string {

@@ -6,23 +6,28 @@ import { makeDurableDirectory, pathExists, replaceFile } from "../../platform/ho
 import { Ca } from "../certs/ca.ts";
 import { Distributor } from "../certs/distributor.ts";
 import { ensureCertificate } from "../certs/ensure-certificate.ts";
-import { filesIn, readHostSettings } from "../certs/host-settings.ts";
-import type { CertPaths } from "../certs/paths.ts";
+import { filesIn, type HolderFiles, loadCertificates } from "../certs/holder-files.ts";
+import { normalizeHost } from "../certs/host-names.ts";
+import { readHostSettings } from "../certs/host-settings.ts";
+import { identityFile } from "../certs/identity-files.ts";
+import { findMachineId } from "../certs/machine-id.ts";
+import { type CertPaths, describeCaPlace, locateCa } from "../certs/paths.ts";
+import { defaultDays } from "../certs/signing.ts";
 import { invalidArgument, ioFailure } from "../error.ts";
 import type { PeerTls } from "../peer-queries.ts";
 import type { StagedConf } from "./conf-file.ts";
-import type { JoinPlan, Plan } from "./plan.ts";
+import type { JoinPlan, Place, Plan } from "./plan.ts";
 
 /** With authentication, the CN is the user name. */
 const operator = { name: "root", kind: "client", hosts: [] } as const;
-const validDays = 365;
 
 export interface Secured {
-  /** Variables for etcdctl, separated by spaces: `ETCDCTL_CACERT=...`. */
+  /** Variables for upstream's etcdctl, separated by spaces: `ETCDCTL_CACERT=...`. */
   readonly credentials: string;
   /** Commands that copy files to the other machines, by name. */
   readonly copyCommands: ReadonlyMap<string, string>;
-  readonly caPath: string | undefined;
+  /** Where a new cluster's CA is. */
+  readonly caNote: string | undefined;
 }
 
 interface NewCluster extends CertPaths {
@@ -32,18 +37,16 @@ interface NewCluster extends CertPaths {
 }
 
 /** @throws {AdminError} */
-export async function secureNewCluster(
-  staged: StagedConf,
-  { settingsFile: file, caDirectory, now, otherConfs }: NewCluster,
-): Promise<Secured> {
+export async function secureNewCluster(staged: StagedConf, options: NewCluster): Promise<Secured> {
+  const { settingsFile: file, now, otherConfs } = options;
   const host = (await readHostSettings(staged.path))!;
-  const ca = await Ca.open(caDirectory, { now, mayCreate: true });
+  const ca = await Ca.open(await locateCa(options), { now, ifMissing: "create" });
   try {
-    const distributor = await Distributor.begin(ca, file, host);
+    const distributor = await Distributor.begin(ca, options, host);
     const copyCommands = new Map<string, string>();
     for (const { name, hosts } of host.members) {
-      const holder = { name, hosts, kind: "member" } as const;
-      await ensureCertificate({ ...holder, days: validDays }, { ca, distributor, now });
+      const holder = { name, hosts: hosts.map(normalizeHost), kind: "member" } as const;
+      await ensureCertificate({ ...holder, days: defaultDays }, { ca, distributor, now });
       if (distributor.isLocal(holder)) continue;
       const conf = otherConfs.get(name);
       if (conf !== undefined) {
@@ -52,8 +55,14 @@ export async function secureNewCluster(
       const names = conf === undefined ? ["pki"] : ["pki", basename(file)];
       copyCommands.set(name, distributor.copyCommand(holder, names));
     }
-    await ensureCertificate({ ...operator, days: validDays }, { ca, distributor, now });
-    return { credentials: formatCredentials(distributor.filesOf(operator)), copyCommands, caPath: ca.path };
+    await ensureCertificate({ ...operator, days: defaultDays }, { ca, distributor, now });
+    const { caBundle, pairs } = distributor.filesOf(operator);
+    const [admin] = distributor.identitiesOf({ name: host.name, kind: "member" });
+    // The operator's own certificate does not renew itself.
+    const credentials = ca.place.isShared
+      ? formatCredentials({ caBundle: host.files.caBundle, pairs: [admin!.files] })
+      : formatCredentials({ caBundle, pairs });
+    return { credentials, copyCommands, caNote: `The CA is in ${ca.path}: ${describeCaPlace(ca.place)}` };
   } finally {
     ca.close();
   }
@@ -69,7 +78,7 @@ async function writeConf(path: string, text: string): Promise<void> {
 }
 
 /**
- * Finds the certificate of a joining member, with which it can connect to the cluster.
+ * Finds the certificate of a joining member, and the identity with which it connects to the cluster.
  * @returns undefined without TLS
  * @throws {AdminError} if there is none yet
  */
@@ -77,21 +86,42 @@ export async function secureJoining({
   name,
   address,
   certificates,
-}: JoinPlan): Promise<(Secured & { readonly tls: PeerTls }) | undefined> {
+}: Pick<JoinPlan, "name" | "address" | "certificates">): Promise<(Secured & { readonly tls: PeerTls }) | undefined> {
   if (certificates === undefined) return undefined;
   const files = filesIn(certificates, name);
   const { cert, key } = files.pairs[0]!;
   if (!(await pathExists(cert))) {
     const command = `etcdctl certs issue member ${name}=${address}`;
     throw invalidArgument(
-      `there is no ${cert} yet: run "${command}" on the machine with the CA, then the command that it prints`,
+      `there is no ${cert} yet: run "${command}" on a machine with the CA, such as any member's, then the command that it prints`,
     );
   }
-  const tls = { caFile: files.caBundle[0]!, certFile: cert, keyFile: key };
-  return { credentials: formatCredentials(files), copyCommands: new Map(), caPath: undefined, tls };
+  const caFile = files.caBundle[0]!;
+  const admin = identityFile("admin", { name, trustedCaFile: caFile });
+  const own = (await pathExists(admin)) ? { cert: admin, key: admin } : { cert, key };
+  return {
+    credentials: formatCredentials({ ...files, pairs: [own] }),
+    copyCommands: new Map(),
+    caNote: undefined,
+    tls: { caFile, certFile: own.cert, keyFile: own.key },
+  };
 }
 
-function formatCredentials({ caBundle, pairs }: ReturnType<typeof filesIn>): string {
+/** Adds whether the certificates renew themselves: a joining member's if a shared CA has issued it. */
+export async function withRenewal<One extends Plan>(plan: One, paths: CertPaths): Promise<One> {
+  if (plan.certificates === undefined) return plan;
+  if (plan.kind !== "join") return { ...plan, renews: (await locateCa(paths)).isShared };
+  return { ...plan, renews: (await readMachineId(plan)) !== undefined };
+}
+
+/** Undefined unless the joining member has a certificate of a shared CA. */
+export async function readMachineId({ certificates, name }: Place): Promise<string | undefined> {
+  if (certificates === undefined) return undefined;
+  const [certificate] = await loadCertificates(filesIn(certificates, name).pairs[0]!.cert);
+  return certificate && findMachineId(certificate);
+}
+
+function formatCredentials({ caBundle, pairs }: Pick<HolderFiles, "caBundle" | "pairs">): string {
   const { cert, key } = pairs[0]!;
   return `ETCDCTL_CACERT=${caBundle[0]!} ETCDCTL_CERT=${cert} ETCDCTL_KEY=${key}`;
 }

@@ -18,6 +18,7 @@ export function checkMemberName(where: string, name: string): string {
 
 export function checkAddress(where: string, address: string): void {
   if (isIP(address) !== 0) {
+    if (address.includes("%")) throw invalidArgument(`${where} must have no zone: ${address}`);
     if (address !== "0.0.0.0" && address !== "::") return;
     throw invalidArgument(`${where} must be one machine's address, not a wildcard address: ${address}`);
   }
@@ -27,7 +28,7 @@ export function checkAddress(where: string, address: string): void {
 }
 
 /** `m1=10.0.0.1,m2=10.0.0.2` @throws {AdminError} */
-export function parseHosts(text: string, where = "--cluster"): Host[] {
+export function parseAddresses(text: string, where: string): Host[] {
   const hosts = text.split(",").map((pair): Host => {
     const [name = "", address = "", ...more] = pair.trim().split("=");
     if (name === "" || address === "" || more.length > 0) {
@@ -40,6 +41,12 @@ export function parseHosts(text: string, where = "--cluster"): Host[] {
     const twice = hosts.find((host, at) => hosts.findIndex((o) => o[key] === host[key]) !== at);
     if (twice !== undefined) throw invalidArgument(`${where} has ${twice[key]} twice`);
   }
+  return hosts;
+}
+
+/** Like `parseAddresses`, for the members of a cluster. @throws {AdminError} */
+export function parseHosts(text: string, where = "--cluster"): Host[] {
+  const hosts = parseAddresses(text, where);
   if (hosts.length > hostsMax) {
     throw invalidArgument(`${where} has ${hosts.length} members, at most ${hostsMax} are allowed`);
   }
@@ -48,11 +55,12 @@ export function parseHosts(text: string, where = "--cluster"): Host[] {
 
 /** @throws {AdminError} */
 export function checkPorts({ client, peer }: Ports): void {
-  for (const [where, port] of [
-    ["--client-port", client],
-    ["--peer-port", peer],
-  ] as const) {
-    if (port < 1 || port > portMax) throw invalidArgument(`${where} must be from 1 to ${portMax}: ${port}`);
-  }
+  checkPort("--client-port", client);
+  checkPort("--peer-port", peer);
   if (client === peer) throw invalidArgument(`--client-port and --peer-port must differ: ${client}`);
+}
+
+/** @throws {AdminError} */
+export function checkPort(where: string, port: number): void {
+  if (port < 1 || port > portMax) throw invalidArgument(`${where} must be from 1 to ${portMax}: ${port}`);
 }

@@ -80,6 +80,15 @@ async function serve(
   const listeners = await listen(settings, { proxy, tls, clock });
   for (const { url } of listeners) logger.info("serving client traffic", { address: url });
   proxy.start();
+  const renewer = settings.autoRenewCerts
+    ? (await import("../../server/certs/index.ts")).ProxyRenewer.start(settings, {
+        clock,
+        logger: log.logger("certs"),
+        proxy,
+        tls,
+        env: process.env,
+      })
+    : undefined;
   surviveUncaughtErrors(deps.onInternalError);
   compileSooner();
   let isReady = false;
@@ -101,6 +110,7 @@ async function serve(
       void (async () => {
         await Promise.all(listeners.map((listener) => listener.close()));
         await proxy.stop(stopGraceMs);
+        renewer?.stop();
         tls.stop();
         lock.release();
         logger.info("closed the proxy", { "data-dir": settings.dataDir });

@@ -1,8 +1,9 @@
 import { type CertPaths, resolveCaDirectory } from "../../admin/certs/paths.ts";
 import type { FlagValues } from "../../platform/cli/index.ts";
 
-/** From `--file` and `--ca-dir`. */
+/** From `--file`, `--ca-dir` and, where a CA may be created, `--offline-ca`. */
 export function readCertPaths(flags: FlagValues): CertPaths {
   const settingsFile = flags.text("file");
-  return { settingsFile, caDirectory: resolveCaDirectory(settingsFile, flags.text("ca-dir")) };
+  const isOffline = flags.find("offline-ca") !== undefined && flags.bool("offline-ca");
+  return { settingsFile, caDirectory: resolveCaDirectory(settingsFile, flags.text("ca-dir")), isOffline };
 }

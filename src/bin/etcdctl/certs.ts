@@ -1,8 +1,10 @@
 // etcdctl certs
 
-import type { HolderRequest } from "../../admin/certs/ca.ts";
+import type { HolderRequest } from "../../admin/certs/ensure-certificate.ts";
+import { normalizeHost } from "../../admin/certs/host-names.ts";
 import { tlsSettings, withLoopbackHosts } from "../../admin/certs/host-settings.ts";
 import { CertManager } from "../../admin/certs/manager.ts";
+import { describeCaPlace } from "../../admin/certs/paths.ts";
 import { type CertificateInfo, inspectCertificates } from "../../admin/certs/show.ts";
 import { formatFinding } from "../../platform/base/index.ts";
 import {
@@ -34,10 +36,23 @@ async function withManager(
     const steps = [...manager.pendingCopies(), ...last];
     if (steps.length > 0) text.line("Next:");
     for (const step of steps) text.line(`  ${step}`);
-    text.flush();
   } finally {
+    text.flush();
     manager.close();
   }
+}
+
+/** Like `withManager`, after checking that the running cluster accepts certificates of the CA. */
+function withTrustedCa(invocation: CliInvocation, work: (manager: CertManager) => Promise<readonly string[]>) {
+  const { flags } = invocation;
+  return withManager(invocation, async (manager) => {
+    if (!flags.bool("force")) await manager.checkTrusted(findGivenEndpoints(flags));
+    return work(manager);
+  });
+}
+
+function findGivenEndpoints(flags: FlagValues): readonly string[] | undefined {
+  return flags.isGiven("endpoints") ? flags.list("endpoints") : undefined;
 }
 
 /** The prefix of a suggested follow-up command that uses the same files. */
@@ -49,11 +64,11 @@ function commandPrefix(flags: FlagValues): string {
 export async function initCa(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   if (args.length > 0) throw badArguments("certs init command accepts no arguments");
-  const run = async ({ ca: { certificate, isNew, path } }: CertManager, text: TextOutput) => {
+  const run = async ({ ca: { certificate, isNew, path, place } }: CertManager, text: TextOutput) => {
     const name = certificate.subject.slice("CN=".length);
     const expiry = certificate.validToDate.toISOString().slice(0, 10);
     text.line(`${isNew ? "Created" : "Found"} the CA "${name}": ${path}, valid until ${expiry}`);
-    text.line("Anyone with this file can issue certificates: keep it secret, and back it up");
+    text.line(`Anyone with this file can issue certificates: ${describeCaPlace(place)}`);
     return [`${commandPrefix(flags)} issue member`, `${commandPrefix(flags)} issue client NAME`];
   };
   await withManager(invocation, run, { mayCreate: true });
@@ -61,19 +76,20 @@ export async function initCa(invocation: CliInvocation): Promise<void> {
 
 export async function issueMembers(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
-  await withManager(invocation, async (manager) => {
+  const given = args.map(parseMember);
+  await withTrustedCa(invocation, async (manager) => {
     const { host } = manager;
-    const members = args.length > 0 ? args.map(parseMember) : host?.members;
+    const members = given.length > 0 ? given : await manager.listMembers();
     if (members === undefined) {
       const advice = "create it with etcdctl init, or list the members: m1=10.0.0.1 m2=10.0.0.2";
-      throw badArguments(`${flags.text("file")} does not exist: ${advice}`);
+      throw badArguments(`${flags.text("file")} configures no member: ${advice}`);
     }
     for (const { name, hosts } of members) {
       await manager.issue({ name, kind: "member", hosts, days: flags.number("days") });
     }
     const isUsed = host === undefined || host.isSecure || !members.some((m) => m.name === host.name);
     if (isUsed) return [];
-    const lines = tlsSettings(host.files).map(([variable, value]) => `${variable}=${value}`);
+    const lines = tlsSettings(host.files, manager.ca.place.isShared).map(([variable, value]) => `${variable}=${value}`);
     const where = `set these in ${flags.text("file")}, and use https:// in its URLs (see tls.md for a running cluster). Do the same on the other machines, with their own names:`;
     return [[where, ...lines].join("\n      ")];
   });
@@ -84,7 +100,7 @@ function parseMember(text: string): Pick<HolderRequest, "name" | "hosts"> {
   const [name = "", list = "", ...more] = text.split("=");
   const hosts = list.split(",").filter((host) => host !== "");
   if (name !== "" && hosts.length > 0 && more.length === 0) {
-    return { name, hosts: withLoopbackHosts(hosts) };
+    return { name, hosts: withLoopbackHosts(hosts.map(normalizeHost)) };
   }
   throw badArguments(`members must be given as NAME=ADDRESS,...: ${JSON.stringify(text)}`);
 }
@@ -92,7 +108,7 @@ function parseMember(text: string): Pick<HolderRequest, "name" | "hosts"> {
 export async function issueClients(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   if (args.length === 0) throw badArguments("certs issue client command needs names");
-  await withManager(invocation, async (manager) => {
+  await withTrustedCa(invocation, async (manager) => {
     for (const name of args) await manager.issue({ name, kind: "client", hosts: [], days: flags.number("days") });
     return [];
   });
@@ -101,7 +117,7 @@ export async function issueClients(invocation: CliInvocation): Promise<void> {
 export async function issuePrometheus(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   if (args.length > 0) throw badArguments("certs issue prometheus command accepts no arguments");
-  await withManager(invocation, async (manager) => {
+  await withTrustedCa(invocation, async (manager) => {
     await manager.issue({ name: "prometheus", kind: "client", hosts: [], days: flags.number("days") });
     const lines = [
       "add to prometheus.yml, with the paths where Prometheus can read the files:",
@@ -141,10 +157,11 @@ export async function rotateCa(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   if (args.length > 0) throw badArguments("certs rotate-ca command accepts no arguments");
   await withManager(invocation, async (manager) => {
-    const endpoints = flags.isGiven("endpoints") ? flags.list("endpoints") : undefined;
+    const endpoints = findGivenEndpoints(flags);
     const state = await manager.rotateCa({ days: flags.number("days"), force: flags.bool("force"), endpoints });
     if (state === "finished") return [];
-    return [`${commandPrefix(flags)} rotate-ca    (when the files are in place everywhere)`];
+    const when = manager.pendingCopies().length === 0 ? "" : "    (when the files are in place everywhere)";
+    return [`${commandPrefix(flags)} rotate-ca${when}`];
   });
 }
 
@@ -162,7 +179,7 @@ export async function show(invocation: CliInvocation): Promise<void> {
   } else {
     if (!hasCa) {
       const rest = certificates.length === 0 ? "and no certificate" : "only the certificate";
-      text.line(`Found no CA in ${paths.caDirectory}, ${rest} of this machine's member`);
+      text.line(`Found no CA in ${paths.caDirectory}, ${rest} of this machine`);
     }
     const width = Math.max(0, ...certificates.map(({ name }) => name.length));
     for (const one of certificates) text.line(`${one.name.padEnd(width)}  ${formatCertificate(one, now)}`);
@@ -173,10 +190,10 @@ export async function show(invocation: CliInvocation): Promise<void> {
 }
 
 function formatCertificate(one: CertificateInfo, now: Date): string {
-  const { kind, hosts, end, isRevoked } = one;
+  const { kind, hosts, end, isRevoked, renewsItself } = one;
   const state = isRevoked ? "revoked" : `${daysLeft(one, now)} days left`;
   const names = hosts.length === 0 ? "" : `, for ${hosts.join(", ")}`;
-  return `${kind.padEnd("authority".length)}  until ${end.toISOString().slice(0, 10)}, ${state}${names}`;
+  return `${kind.padEnd("authority".length)}  until ${end.toISOString().slice(0, 10)}, ${state}${renewsItself ? ", renews itself" : ""}${names}`;
 }
 
 function daysLeft({ end }: CertificateInfo, now: Date): number {

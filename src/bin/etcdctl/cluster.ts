@@ -1,6 +1,7 @@
 // etcdctl cluster
 
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
+import { planAddProxies } from "../../admin/cluster/add-proxy.ts";
 import { ClusterAccess } from "../../admin/cluster/cluster-access.ts";
 import { planGrow } from "../../admin/cluster/grow.ts";
 import { planMove } from "../../admin/cluster/move.ts";
@@ -9,7 +10,7 @@ import type { JoinFileOptions } from "../../admin/cluster/options.ts";
 import { planRecovery } from "../../admin/cluster/recover.ts";
 import { planRestart } from "../../admin/cluster/restart.ts";
 import type { RestarterOptions } from "../../admin/cluster/restarter.ts";
-import { parseHosts } from "../../admin/init/validate.ts";
+import { parseAddresses, parseHosts } from "../../admin/init/validate.ts";
 import { badArguments, type CliInvocation } from "../../platform/cli/index.ts";
 import { readCertPaths } from "./cert-paths.ts";
 import { loadCommandConfig, prepare } from "./connection.ts";
@@ -42,6 +43,24 @@ export async function grow(invocation: CliInvocation): Promise<void> {
     ports: readPorts(flags),
     dataDir: flags.text("data-dir"),
     address: flags.text("address"),
+  });
+  await confirmAndRun(invocation, task);
+}
+
+export async function addProxy(invocation: CliInvocation): Promise<void> {
+  const { args, flags, io } = invocation;
+  if (args.length !== 1) throw badArguments("cluster add-proxy command needs the hosts: web1=10.0.1.1,web2=10.0.1.2");
+  const hosts = parseAddresses(args[0]!, "the list of hosts");
+  const access = new ClusterAccess(await loadCommandConfig(invocation));
+  const task = await planAddProxies(access, {
+    ...readCertPaths(flags),
+    now: () => io.date(),
+    outDirectory: flags.text("out"),
+    hosts,
+    port: flags.number("client-port"),
+    dataDir: flags.text("data-dir"),
+    isReadonly: flags.bool("readonly"),
+    isExposed: flags.bool("expose"),
   });
   await confirmAndRun(invocation, task);
 }

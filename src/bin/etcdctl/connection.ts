@@ -26,6 +26,7 @@ import {
   TextOutput,
 } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { settingsFileVariable, useAdminIdentity } from "./admin-identity.ts";
 import type { Output } from "./print.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
@@ -38,6 +39,7 @@ export interface CommandConfig extends ConnectOptions {
 /** @throws {CliError} */
 export async function loadCommandConfig(invocation: CliInvocation): Promise<CommandConfig> {
   const output = prepare(invocation);
+  await useAdminIdentity(invocation);
   const endpoints = await resolveEndpoints(invocation);
   if (endpoints.length === 0) {
     throw new CliError(exitCodes.badConnection, "etcdclient: no available endpoints");
@@ -173,7 +175,14 @@ export function prepare(invocation: CliInvocation): Output {
   const { io, flags, path } = invocation;
   const shared = path.slice(0, -1).flatMap(({ sharedFlags = [] }) => sharedFlags);
   const known = path.at(-1)!.name === "watch" ? watchVariables : [];
-  readEnvironment(io, flags, { prefix: "ETCDCTL", flags: shared, known: [...known, apiVariable] });
+  readEnvironment(io, flags, {
+    prefix: "ETCDCTL",
+    flags: shared,
+    known: [...known, apiVariable, settingsFileVariable],
+  });
+  const settingsFile = io.env[settingsFileVariable] ?? "";
+  if (settingsFile !== "" && flags.find("file") !== undefined && !flags.isGiven("file"))
+    flags.set("file", settingsFile);
   if (flags.bool("debug")) printSettings(invocation, shared);
   return { format: parseOutputFormat(flags), isHex: flags.bool("hex"), text: new TextOutput(io.stdout) };
 }

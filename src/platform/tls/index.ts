@@ -9,6 +9,7 @@ export { TlsDialer } from "./dialer.ts";
 export {
   type CertificateRequest,
   issueCertificate,
+  loadCertificateWriter,
   type SubjectParts,
 } from "./issue-certificate.ts";
 export { isRevocationListOf, issueRevocationList } from "./issue-revocation-list.ts";

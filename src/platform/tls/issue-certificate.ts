@@ -38,12 +38,16 @@ const rsaWithSha256 = "1.2.840.113549.1.1.11";
 const algorithmAt = 2;
 const publicKeyAt = 6;
 
+/** Loading takes a tenth of a second, and few members need it. Those call this early: an upgrade replaces files. */
+export async function loadCertificateWriter(): Promise<typeof import("node-forge")> {
+  return (await import("node-forge")).default;
+}
+
 export async function issueCertificate(
   request: CertificateRequest,
   issuer: CertificateIssuer,
 ): Promise<X509Certificate> {
-  // Loading takes a tenth of a second, and few members need it.
-  const { default: forge } = await import("node-forge");
+  const forge = await loadCertificateWriter();
   const { asn1, pki } = forge;
   const { Class, Type } = asn1;
   const algorithm = asn1.create(Class.UNIVERSAL, Type.SEQUENCE, true, [

@@ -1,6 +1,7 @@
-export { type PeerDialer, type PeerRoutes, peerDialer } from "./http/client.ts";
+export { exchange, type PeerDialer, type PeerRoutes, peerDialer } from "./http/client.ts";
 export type * from "./port.ts";
 export type { PeerMetrics } from "./port.ts";
 export { fetchMembers, fetchVersion } from "./queries/queries.ts";
+export { SharedCaRejection, sendSharedCa } from "./queries/shared-ca.ts";
 export { fetchPeerStore } from "./snapshots/store-recovery.ts";
 export { createTransport, type ServedTransport } from "./transport.ts";

@@ -116,3 +116,6 @@ export const probeIntervalMs = 4_000;
 /** Each cause of errors is logged once in this time, with the number of suppressed lines. */
 export const logIntervalMs = 10_000;
 export const logSubjectsMax = 256;
+
+/** A copy of the shared CA: enough for 30,000 valid certificates. */
+export const sharedCaBytesMax = 16 * 1024 * 1024;

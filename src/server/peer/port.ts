@@ -148,6 +148,8 @@ export interface PeerHandler {
   promote(learnerId: bigint, caller?: PeerCaller): Promise<string>;
   hashKv(revision: number): Promise<PeerHash>;
   state(): PeerState;
+  /** Absent: this member does not share a CA. */
+  readonly sharedCa?: SharedCaHandler | undefined;
   /** What the member's data were restored from, as JSON; undefined: they were not. Absent: unknown. */
   restoredFrom?(): Promise<string | undefined>;
   /**
@@ -197,4 +199,12 @@ export interface PeerCaller {
   readonly isMember: boolean;
   /** The auth token of the client on whose behalf it is sent. */
   readonly token: string | undefined;
+}
+
+/** A member's copy of the CA of `etcdctl certs`. */
+export interface SharedCaHandler {
+  /** Empty without a copy. */
+  digest(): string;
+  /** Merges another member's copy. @returns the response @throws {Error} with the reason to reject it */
+  merge(copy: string): Promise<string>;
 }

@@ -40,6 +40,7 @@ import {
   statePath,
 } from "./queries/endpoints.ts";
 import { createQueries, Prober } from "./queries/queries.ts";
+import { serveSharedCa, sharedCaPath } from "./queries/shared-ca.ts";
 import { SnapshotEndpoint, type SnapshotEndpointOptions } from "./snapshots/endpoint.ts";
 import { serveStore, storePath } from "./snapshots/store-recovery.ts";
 import { SnapshotUploader } from "./snapshots/uploader.ts";
@@ -344,6 +345,7 @@ function requestRouter(options: SnapshotEndpointOptions, onInternalError: OnInte
     ["/leases/internal", (request, response) => serveLeaseTimeToLive(options, request, response)],
     ["/downgrade/enabled", (request, response) => serveDowngradeEnabled(options, request, response)],
     [statePath, (request, response) => serveState(options, request, response)],
+    [sharedCaPath, (request, response) => serveSharedCa(options, request, response)],
     [storePath, (request, response) => serveStore(options, request, response)],
     ["/version", (request, response) => serveVersion(options, request, response)],
   ]);

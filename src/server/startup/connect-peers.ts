@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import type { Clock } from "../../platform/base/index.ts";
 import { etcdVersion, type Settings } from "../../platform/config/index.ts";
 import { internalErrorReporter, type Log, type Metrics, restoreNotePath } from "../../platform/host/index.ts";
+import type { MemberCerts } from "../certs/index.ts";
 import type { MemberDeps } from "../core/index.ts";
 import { createTransport } from "../peer/index.ts";
 import type { MemberTls } from "../service/index.ts";
@@ -15,13 +16,14 @@ interface ConnectPeersDeps {
   readonly metrics: Metrics;
   readonly listeners: Listeners;
   readonly tls: MemberTls;
+  readonly certs?: Pick<MemberCerts, "sharedCa"> | undefined;
   readonly moved?: MovedMembers | undefined;
 }
 
 /** Connects a member with the others: etcd's protocol, served at the peer listeners. */
 export function connectPeers(
   settings: Settings,
-  { clock, log, metrics, listeners, tls, moved }: ConnectPeersDeps,
+  { clock, log, metrics, listeners, tls, certs, moved }: ConnectPeersDeps,
 ): MemberDeps["connect"] {
   const peerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   const logger = log.logger("peer");
@@ -30,7 +32,7 @@ export function connectPeers(
     const restoredFrom = () => readFile(restoreNotePath(settings.dataDir), "utf8").catch(() => undefined);
     const transport = createTransport(
       identity,
-      { ...handler, restoredFrom },
+      { ...handler, restoredFrom, sharedCa: certs?.sharedCa },
       {
         clock,
         logger,

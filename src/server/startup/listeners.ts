@@ -26,6 +26,8 @@ interface ListenersDeps {
   readonly profiler: Profiler | undefined;
   /** undefined: no call is traced. */
   readonly traces: Tracing | undefined;
+  /** undefined: this member shares no CA. */
+  readonly proxyCertificates: HttpHandler | undefined;
   /** Creates the console, which sends its requests through the gateway; undefined if the console is disabled. */
   readonly console: ((gateway: HttpHandler) => HttpHandler) | undefined;
 }
@@ -121,6 +123,7 @@ export class Listeners {
             gateway: settings.enableGrpcGateway ? gateway : undefined,
             profiles: profiler && profileEndpoints(profiler),
             console: deps.console?.(gateway),
+            proxyCertificates: deps.proxyCertificates,
             v2: settings.enableV2
               ? v2Endpoints({ ...deps, name: settings.name, areCertificatesUsers, userLimits: limits })
               : undefined,

@@ -30,6 +30,7 @@ import {
 } from "../../platform/host/index.ts";
 import type { Profiler } from "../../wire/pprof/index.ts";
 import { type FoundCluster, FullClusterError } from "../bootstrap/index.ts";
+import type { MemberCerts } from "../certs/index.ts";
 import { type Member, type RunningMember, startMember } from "../core/index.ts";
 import { watchLimitsFile } from "../limits-file/index.ts";
 import {
@@ -125,6 +126,7 @@ async function serve(
   notify.status(isNew ? "looking for the cluster" : "loading");
   const profiler = await startProfiler(settings, clock);
   const traces = await openTraces(settings, { clock, logger: log.logger("tracing") });
+  const certs = await openCerts(settings, { clock, logger: log.logger("certs") });
   const tls = await openMemberTls(resolution, { clock, metrics: metrics.etcd, logger: log.logger("tls") });
   onReloadSignal(() => {
     logger.info("received signal; reloading the TLS files", { signal: "SIGHUP" });
@@ -137,7 +139,8 @@ async function serve(
   const listeners = await Listeners.bind(settings);
   const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
   const moved = isNew ? undefined : await MovedMembers.read(settings.dataDir);
-  const running = await openMember(settings, { clock, log, metrics, listeners, tls, moved, found, fatal });
+  const running = await openMember(settings, { clock, log, metrics, listeners, tls, certs, moved, found, fatal });
+  certs?.start({ member: running.member, tls });
   describeMember(log, running.member);
   let stopping: Promise<void> | undefined;
   const stop = (): Promise<void> => {
@@ -151,6 +154,7 @@ async function serve(
     await running.stop();
     await listeners.closePeers();
     await traces?.stop();
+    certs?.stop();
     tls.stop();
     lock.release();
     logger.info("closed etcd server", { name: settings.name, "data-dir": settings.dataDir });
@@ -195,6 +199,7 @@ async function serve(
     limits,
     profiler,
     traces,
+    proxyCertificates: certs?.proxyCertificates,
     console: settings.console ? await loadConsole({ member, settings, clock }) : undefined,
   });
   logger.info("ready to serve client requests");
@@ -212,6 +217,11 @@ async function serve(
   maintainPeersFile(settings, { member, clock, logger });
   notify.startWatchdog(() => member.isAlive);
   compileSooner();
+}
+
+/** Before the TLS files are read, as it replaces certificates that expired while the member was down. */
+async function openCerts(settings: Settings, deps: { readonly clock: Clock; readonly logger: Logger }) {
+  return settings.autoRenewCerts ? (await import("../certs/index.ts")).MemberCerts.open(settings, deps) : undefined;
 }
 
 /** Loads the console's code only if the console is enabled. @throws {Error} if the page is missing */
@@ -269,6 +279,7 @@ async function openMember(
     readonly metrics: Metrics;
     readonly listeners: Listeners;
     readonly tls: MemberTls;
+    readonly certs: MemberCerts | undefined;
     readonly moved: MovedMembers | undefined;
     readonly found: FoundCluster | undefined;
     fatal(error: unknown): never;

@@ -52,6 +52,18 @@ export function isAborted(body: Readable): boolean {
   return body.destroyed && !body.readableEnded;
 }
 
+/** undefined if the body exceeds `bytesMax`. */
+export async function readBody(body: Readable, bytesMax: number): Promise<Buffer | undefined> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of body as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > bytesMax) return undefined;
+    chunks.push(chunk);
+  }
+  return chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
+}
+
 export function textResponse(status: number, body: string): HttpResponse {
   return {
     status,

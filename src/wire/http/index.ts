@@ -16,6 +16,7 @@ export {
   jsonResponse,
   methodNotAllowed,
   notFound,
+  readBody,
   textResponse,
 } from "./http-handler.ts";
 export { Http2Body, Http2ResponseWriter } from "./http2-body.ts";

@@ -2,7 +2,7 @@ import type { Command, Flag } from "../../../platform/cli/index.ts";
 import { snapshotRestore } from "../../etcdutl/index.ts";
 import { backupFlags, followFlag } from "../backup-flags.ts";
 import { clusterFlag, consistencyFlag, globalFlags } from "../global-flags.ts";
-import { caFlag, stepFlags } from "./operations.ts";
+import { caFlag, offlineCaFlag, stepFlags } from "./operations.ts";
 
 export const member: Command = {
   name: "member",
@@ -277,6 +277,7 @@ Without --single, --cluster, --join or --proxy it prompts at the terminal. --for
   flags: [
     { name: "tls", kind: "bool", help: "with TLS: creates certificates for members and clients, see etcdctl certs" },
     caFlag,
+    offlineCaFlag,
     { name: "single", kind: "bool", help: "a single member" },
     {
       name: "cluster",
@@ -289,7 +290,7 @@ Without --single, --cluster, --join or --proxy it prompts at the terminal. --for
     {
       name: "from",
       kind: "string",
-      help: "sets up this machine from a join file written by etcdctl cluster, and starts its member",
+      help: "sets up this machine from a join file written by etcdctl cluster, and starts its member or proxy",
     },
     {
       name: "replace",

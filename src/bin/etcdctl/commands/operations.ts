@@ -14,7 +14,13 @@ const daysFlag: Flag = { name: "days", kind: "int", initial: "365", help: "valid
 export const caFlag: Flag = {
   name: "ca-dir",
   kind: "string",
-  help: "directory of the CA (default: ca, next to the settings file)",
+  help: "directory for the files of other machines and clients, and for an offline CA (default: ca, next to the settings file)",
+};
+
+export const offlineCaFlag: Flag = {
+  name: "offline-ca",
+  kind: "bool",
+  help: "keeps a new CA in --ca-dir only, as any other than the default directory does; no certificate renews itself",
 };
 
 const loadCerts = () => import("../certs.ts");
@@ -23,10 +29,11 @@ export const certs: Command = {
   name: "certs",
   operands: "<subcommand>",
   short: "Issues, renews and revokes the certificates of a cluster",
-  long: `The CA is on one machine. The files of this machine's member are written to the configured paths, and the
-member reloads them within a second. Files for other machines and for clients are written to directories in
---ca-dir, and the commands to copy them are printed. The commands are safe to repeat. Files from other CAs are
-never replaced.
+  long: `Members share the CA, unless it is offline, so these commands work on the machine of any member. Members and
+proxies then renew their certificates, and follow revocations and rotations, by themselves. The files of this
+machine's member are written to the configured paths. Files for other machines and for clients are written to
+directories in --ca-dir, and the commands to copy them are printed. The commands are safe to repeat. Files from
+other CAs are never replaced.
 `,
   sharedFlags: [
     { name: "file", kind: "string", initial: "/etc/etcd/etcd.conf", help: "settings file of this machine's member" },
@@ -36,18 +43,22 @@ never replaced.
     {
       name: "init",
       short: "Creates the cluster's CA",
+      flags: [offlineCaFlag],
       load: async () => (await loadCerts()).initCa,
     },
     {
       name: "issue",
       operands: "<subcommand>",
       short: "Issues certificates",
-      sharedFlags: [daysFlag],
+      sharedFlags: [
+        daysFlag,
+        { name: "force", kind: "bool", help: "does not check whether the running cluster trusts the CA" },
+      ],
       commands: [
         {
           name: "member",
           operands: "[NAME=ADDRESS,...]...",
-          short: "Issues certificates for members, by default for all in the settings file",
+          short: "Issues certificates for members, by default for all that do not renew themselves",
           long: "The SANs of a certificate are all addresses and host names of the member in the settings.\n",
           load: async () => (await loadCerts()).issueMembers,
         },
@@ -74,15 +85,15 @@ never replaced.
     {
       name: "revoke",
       operands: "<name>...",
-      short: "Revokes all certificates of a member or client",
+      short: "Revokes all certificates of a member, proxy or client",
       load: async () => (await loadCerts()).revoke,
     },
     {
       name: "rotate-ca",
       short: "Rotates the CA, in three steps",
       long: `The first run adds a new CA that is trusted together with the old one. The second reissues all certificates.
-The third removes the old CA. After each run, copy the files to all machines and clients. The next run checks
-that all members have them.
+The third removes the old CA. After each run, copy the files that it names. The next run checks that all
+members and proxies have followed.
 `,
       flags: [daysFlag, { name: "force", kind: "bool", help: "does not check whether the members are ready" }],
       load: async () => (await loadCerts()).rotateCa,
@@ -174,6 +185,27 @@ CA of "etcdctl certs" is on this machine, the join files contain the certificate
         { ...waitFlag, initial: "1h" },
       ],
       load: async () => (await import("../cluster.ts")).grow,
+    },
+    {
+      name: "add-proxy",
+      operands: "NAME=ADDRESS,... [options]",
+      short: "Writes join files for hosts that run a proxy to the cluster",
+      long: `Run it on the machine of a member. Copy each file to its host, and run "etcdctl init --from FILE" there. Programs
+on that host then reach the cluster at http://localhost:2379. With TLS, the file contains the proxy's certificate,
+which is no user's: with authentication, clients log in as they would at a member.
+`,
+      flags: [
+        settingsFlag,
+        caFlag,
+        ...machineFlags.filter(({ name }) => name !== "peer-port"),
+        { name: "readonly", kind: "bool", help: "the proxies reject writes" },
+        {
+          name: "expose",
+          kind: "bool",
+          help: "the proxies also serve other machines, at ADDRESS; with TLS, only clients with a certificate",
+        },
+      ],
+      load: async () => (await import("../cluster.ts")).addProxy,
     },
     {
       name: "recover",

@@ -47,7 +47,7 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
     now: () => io.date(),
     listLocalCertificates: async () =>
       (await listCertificates({ ...readCertPaths(invocation.flags), now: invocation.io.date() })).map(
-        ({ name, ...facts }) => ({ ...facts, holder: name }),
+        ({ name, renewsItself: _, ...facts }) => ({ ...facts, holder: name }),
       ),
   });
   const hostNames = flags.list("host-names").map((name) => name.toLowerCase());

@@ -1,10 +1,13 @@
 // etcdctl init
 
 import { randomBytes } from "node:crypto";
+import { filesIn } from "../../../admin/certs/holder-files.ts";
+import { certificateDirectory } from "../../../admin/certs/host-settings.ts";
 import { ClusterAccess, type MemberReport } from "../../../admin/cluster/cluster-access.ts";
 import { planFromFile } from "../../../admin/cluster/from-file.ts";
 import { readJoinFile } from "../../../admin/cluster/join-file.ts";
 import type { SetupOptions } from "../../../admin/cluster/options.ts";
+import { planProxyFromFile } from "../../../admin/cluster/proxy-from-file.ts";
 import { planReplacement } from "../../../admin/cluster/replace.ts";
 import { isThisMachine } from "../../../admin/cluster/restarter.ts";
 import type { ConnectOptions } from "../../../admin/connection.ts";
@@ -14,7 +17,7 @@ import { installConf, kindDescriptions, needsNewCertificates, renderConf } from 
 import { joinCluster } from "../../../admin/init/join-cluster.ts";
 import { nextSteps } from "../../../admin/init/next-steps.ts";
 import type { JoinPlan } from "../../../admin/init/plan.ts";
-import { type Secured, secureJoining } from "../../../admin/init/secure-cluster.ts";
+import { type Secured, secureJoining, withRenewal } from "../../../admin/init/secure-cluster.ts";
 import {
   badArguments,
   CliError,
@@ -24,6 +27,7 @@ import {
   QuietExit,
   unsupported,
 } from "../../../platform/cli/index.ts";
+import { pathExists } from "../../../platform/host/index.ts";
 import { createReporter } from "../admin-adapter.ts";
 import { readCertPaths } from "../cert-paths.ts";
 import { clientOptions, prepare, resolveEndpoints } from "../connection.ts";
@@ -60,7 +64,8 @@ async function initSettings(invocation: CliInvocation): Promise<void> {
     }
     await promptForPlan(io, flags);
   }
-  const plan = readPlan(flags, () => `etcd-${randomBytes(tokenBytes).toString("hex")}`);
+  const makeToken = () => `etcd-${randomBytes(tokenBytes).toString("hex")}`;
+  const plan = await withRenewal(readPlan(flags, makeToken), readCertPaths(flags));
   const file = flags.text("file");
   const keepsOld = file !== "-" && (await mayReplace(invocation, { file, isInteractive }));
   const joining = plan.kind === "join" ? await useMemberCertificate(flags, plan) : undefined;
@@ -91,7 +96,7 @@ async function initSettings(invocation: CliInvocation): Promise<void> {
   });
   text.line(`Wrote ${file}: ${kindDescriptions[plan.kind]}, ${plan.name}`);
   if (kept !== undefined) text.line(`The old file is kept as ${kept}`);
-  if (secured?.caPath !== undefined) text.line(`The CA is in ${secured.caPath}: keep it secret, and back it up`);
+  if (secured?.caNote !== undefined) text.line(secured.caNote);
   for (const line of serviceFindings) text.line(line);
   const endpoints = flags.list("endpoints").join(",");
   text.line("Next:");
@@ -127,7 +132,12 @@ async function initFromFile(invocation: CliInvocation): Promise<void> {
   const file = await readJoinFile(flags.text("from"));
   if (flags.text("file") === "-") throw badArguments("--from needs a settings file to write, not -");
   const dataDir = flags.isGiven("data-dir") ? flags.text("data-dir") : file.dataDir;
-  await confirmAndRun(invocation, await planFromFile({ ...file, dataDir }, readSetupOptions(invocation)));
+  const options = readSetupOptions(invocation);
+  const placed = { ...file, dataDir };
+  await confirmAndRun(
+    invocation,
+    await (placed.format === 2 ? planProxyFromFile(placed, options) : planFromFile(placed, options)),
+  );
 }
 
 async function initReplacement(invocation: CliInvocation): Promise<void> {
@@ -136,7 +146,14 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
   if (args.length > 0) throw badArguments("init command accepts no arguments");
   if (flags.text("file") === "-") throw badArguments("--replace needs a settings file to write, not -");
   const name = flags.text("replace");
-  if (flags.bool("tls")) await useMemberCertificate(flags, readReplacementPlan(flags, undefined));
+  if (!flags.isGiven("tls") && flags.list("endpoints").every((url) => url.startsWith("https:"))) {
+    if (await pathExists(filesIn(certificateDirectory(flags.text("file")), name).pairs[0]!.cert))
+      flags.set("tls", "true");
+  }
+  if (flags.bool("tls")) {
+    const certificates = certificateDirectory(flags.text("file"));
+    await useMemberCertificate(flags, { name, address: flags.text("address") || "ADDRESS", certificates });
+  }
   const access = new ClusterAccess(await readConnectOptions(invocation));
   const members = await access.members();
   const plan = readReplacementPlan(
@@ -160,8 +177,11 @@ function readReplacementPlan(flags: FlagValues, former: MemberReport | undefined
   return readPlan(flags, () => "") as JoinPlan;
 }
 
-/** Connects to the cluster with the member's own certificate, unless `--cert` is given. */
-async function useMemberCertificate(flags: FlagValues, plan: JoinPlan): Promise<Secured | undefined> {
+/** Connects to the cluster with this machine's identity, unless `--cert` is given. */
+async function useMemberCertificate(
+  flags: FlagValues,
+  plan: Parameters<typeof secureJoining>[0],
+): Promise<Secured | undefined> {
   const secured = await secureJoining(plan);
   if (secured === undefined || flags.isGiven("cert")) return secured;
   const { caFile, certFile, keyFile } = secured.tls;

@@ -86,6 +86,7 @@ function rejectUnused(flags: FlagValues, kind: (typeof kinds)[number]): void {
     token: ["cluster"],
     "other-hosts": ["cluster"],
     readonly: ["proxy"],
+    "offline-ca": ["single", "cluster"],
     yes: [],
     "dry-run": [],
     wait: [],
@@ -115,7 +116,7 @@ function readProxyPlan(flags: FlagValues, place: Place & Pick<ProxyPlan, "addres
     throw badArguments("--proxy needs --endpoints: client addresses of members of the cluster");
   }
   if (flags.bool("tls")) {
-    const advice = "set the certificate paths in the settings file; see docs/proxy.md";
+    const advice = "run etcdctl cluster add-proxy on the machine of a member, which writes a file for init --from";
     throw badArguments(`--tls cannot be used with --proxy: ${advice}`);
   }
   const files = { ca: flags.text("cacert"), cert: flags.text("cert"), key: flags.text("key") };

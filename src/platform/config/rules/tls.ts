@@ -104,6 +104,13 @@ const selfSignedValidity: Rule = (resolved) => {
   return [ruleViolation(resolved, ["selfSignedCertValidityYears"], { reason, allowed: "at least 1" })];
 };
 
+const renewalFiles: Rule = (resolved) => {
+  const { autoRenewCerts, trustedCaFile, certFile, clientCertFile } = resolved.settings;
+  if (!autoRenewCerts || (trustedCaFile !== "" && certFile + clientCertFile !== "")) return [];
+  const allowed = "auto-renew-certs together with trusted-ca-file, and cert-file or client-cert-file";
+  return [ruleViolation(resolved, ["autoRenewCerts"], { reason: "there is no certificate to renew", allowed })];
+};
+
 export const tlsRules: readonly Rule[] = [
   keyWithCertificate,
   clientCertificate,
@@ -111,4 +118,5 @@ export const tlsRules: readonly Rule[] = [
   allowedNames,
   versions,
   selfSignedValidity,
+  renewalFiles,
 ];

@@ -1,5 +1,5 @@
 import { uint } from "../values/numbers.ts";
-import { choice, textList, textSuchAs } from "../values/texts.ts";
+import { bool, choice, textList, textSuchAs } from "../values/texts.ts";
 import { tlsCipherSuites } from "../values/tls.ts";
 import { setting } from "./setting.ts";
 import { clientTlsSettings, peerTlsSettings } from "./tls.ts";
@@ -11,6 +11,13 @@ const tlsVersionUnknown = (given: string): string =>
 export const securitySettings = {
   ...clientTlsSettings,
   ...peerTlsSettings,
+  autoRenewCerts: setting({
+    flag: "auto-renew-certs",
+    kind: bool,
+    default: "false",
+    group: "security",
+    help: "Renews certificates of etcdctl certs, and follows revocations and CA rotations; members share the CA's key for it",
+  }),
   selfSignedCertValidityYears: setting({
     flag: "self-signed-cert-validity",
     kind: uint,

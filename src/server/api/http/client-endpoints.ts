@@ -29,6 +29,8 @@ export interface EndpointSource {
   readonly profiles: HttpHandler | undefined;
   /** Handles paths below `/v2/`; undefined if the v2 API is disabled. */
   readonly v2: HttpHandler | undefined;
+  /** Handles `/appliance/certificate`; absent if this member shares no CA. */
+  readonly proxyCertificates?: HttpHandler | undefined;
   /** Handles `/console` and the paths below it; undefined if the console is disabled. */
   readonly console: HttpHandler | undefined;
 }
@@ -43,6 +45,7 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
   const { console, gateway, profiles, v2 } = source;
   const others = route({
     ...monitoringRoutes(source),
+    "/appliance/certificate": source.proxyCertificates ?? (() => notFound),
     "/debug/vars": async (request) =>
       request.method === "GET" ? variables(await source.debugVars()) : methodNotAllowed("GET"),
     "/version": (request) =>

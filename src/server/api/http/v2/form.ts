@@ -1,7 +1,6 @@
 // Query and form, as Go's net/http reads them: with its errors, and with the body's values first.
-import type { Readable } from "node:stream";
 import { V2Error } from "../../../../store/v2store/index.ts";
-import type { HttpRequest } from "../../../../wire/http/index.ts";
+import { type HttpRequest, readBody } from "../../../../wire/http/index.ts";
 import { formFieldsMax } from "./limits.ts";
 
 const formType = "application/x-www-form-urlencoded";
@@ -22,18 +21,6 @@ export async function readForm(request: HttpRequest, bytesMax: number): Promise<
   if (failures.length === 0) parse(Buffer.from(request.rawQuery), form, failures);
   if (failures[0] !== undefined) throw new V2Error("invalidForm", failures[0]);
   return form;
-}
-
-/** undefined if the body exceeds `bytesMax`. */
-export async function readBody(body: Readable, bytesMax: number): Promise<Buffer | undefined> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of body as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > bytesMax) return undefined;
-    chunks.push(chunk);
-  }
-  return chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
 }
 
 const mediaType = /^\s*([^\s/;]+)(?:\/([^\s/;]*))?\s*(.*)$/;

@@ -1,6 +1,5 @@
 // The body of a request that adds or changes a member, {"peerURLs":["http://10.0.0.4:2380"]}, with Go's error messages.
-import type { HttpRequest } from "../../../../wire/http/index.ts";
-import { readBody } from "./form.ts";
+import { type HttpRequest, readBody } from "../../../../wire/http/index.ts";
 import { jsonBytesMax } from "./limits.ts";
 
 /** Why a body is not accepted. */

@@ -1,7 +1,7 @@
 // /v2/auth: users, roles, enabling authentication, and permission checks.
 import { EtcdError, formatHexId, goJsonString } from "../../../../platform/base/index.ts";
 import { V2Error } from "../../../../store/v2store/index.ts";
-import type { HttpRequest, HttpResponse } from "../../../../wire/http/index.ts";
+import { type HttpRequest, type HttpResponse, readBody } from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";
 import {
   guestRole,
@@ -16,7 +16,6 @@ import {
   type V2User,
 } from "./account-types.ts";
 import { AccountError, V2Accounts } from "./accounts.ts";
-import { readBody } from "./form.ts";
 import { jsonBytesMax } from "./limits.ts";
 import { type Headers, jsonLine, keyError, messageResponse, rejectMethod } from "./responses.ts";
 

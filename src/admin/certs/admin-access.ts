@@ -1,0 +1,44 @@
+// How the admin identity of this machine reaches its cluster.
+
+import { access, constants } from "node:fs/promises";
+import { type HostSettings, readHostSettings } from "./host-settings.ts";
+import { identityFile } from "./identity-files.ts";
+
+interface AdminAccess {
+  /** Of this machine's member. */
+  readonly endpoint: string;
+  readonly caFile: string;
+  readonly identityFile: string;
+}
+
+/**
+ * Undefined if this user cannot read the settings or the identity, or if an endpoint is not a member's with TLS: other
+ * servers have other CAs.
+ */
+export async function findAdminAccess(
+  settingsFile: string,
+  endpoints: readonly string[] | undefined,
+): Promise<AdminAccess | undefined> {
+  const host = await readHostSettings(settingsFile).catch(() => undefined);
+  const endpoint = host?.clientUrls.find((url) => url.startsWith("https:"));
+  if (host === undefined || endpoint === undefined) return undefined;
+  const caFile = host.files.caBundle[0]!;
+  const file = identityFile("admin", { name: host.name, trustedCaFile: caFile });
+  const isReadable = await access(file, constants.R_OK).then(
+    () => true,
+    () => false,
+  );
+  if (!isReadable || (endpoints !== undefined && !(await areMembers(host, endpoints)))) return undefined;
+  return { endpoint, caFile, identityFile: file };
+}
+
+async function areMembers(host: HostSettings, endpoints: readonly string[]): Promise<boolean> {
+  if (!endpoints.every((endpoint) => endpoint.startsWith("https://") && URL.canParse(endpoint))) return false;
+  const hostOf = (url: string) => new URL(url).hostname.replace(/^\[|\]$/g, "");
+  const configured = new Set(host.members.flatMap(({ hosts }) => hosts));
+  const others = endpoints.map(hostOf).filter((name) => !configured.has(name));
+  if (others.length === 0) return true;
+  const { members } = await (await import("../known-members.ts")).findKnownMembers(host.settings);
+  const known = members.flatMap(({ clientUrls }) => clientUrls.map(hostOf));
+  return others.every((name) => known.includes(name));
+}

@@ -1,0 +1,78 @@
+// The CA's file and its lock, which etcdctl and the members of this machine share.
+
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { type DataDirLock, openTrusted, tryLock } from "../../platform/host/index.ts";
+import { AdminError, ioFailure } from "../error.ts";
+import { type CaState, parseCaState } from "./ca-state.ts";
+import type { FileWriter } from "./file-writer.ts";
+
+export const caFileName = "authority.json";
+
+const lockTimeoutMs = 10_000;
+const lockRetryMs = 20;
+
+export interface CaPlace {
+  readonly directory: string;
+  /** Whether members copy it to each other and renew certificates with it. Otherwise it is offline. */
+  readonly isShared: boolean;
+  readonly writer: FileWriter;
+}
+
+/** All methods throw `AdminError`. */
+export class CaFile {
+  readonly place: CaPlace;
+  readonly path: string;
+  #lock: DataDirLock | undefined;
+
+  constructor(place: CaPlace) {
+    this.place = place;
+    this.path = join(place.directory, caFileName);
+  }
+
+  /** Needs no lock. Undefined if the file does not exist. */
+  async read(): Promise<CaState | undefined> {
+    let text: string;
+    try {
+      const file = await openTrusted(this.path);
+      text = await file.readFile("utf8").finally(() => file.close());
+    } catch (cause) {
+      if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+      throw ioFailure(`cannot read ${this.path}: ${(cause as Error).message}`, { cause });
+    }
+    try {
+      return parseCaState(text);
+    } catch (cause) {
+      const advice = this.place.isShared
+        ? "delete it, and another member sends its copy; without one, restore it from a backup"
+        : "restore it from a backup";
+      throw ioFailure(`cannot use ${this.path}: it is damaged; ${advice}`, { cause });
+    }
+  }
+
+  async write(state: CaState): Promise<void> {
+    await this.place.writer.write(this.path, `${JSON.stringify(state, undefined, 2)}\n`, 0o600);
+  }
+
+  async lock(): Promise<void> {
+    const { directory, isShared, writer } = this.place;
+    const deadlineMs = performance.now() + lockTimeoutMs;
+    try {
+      await writer.makeDirectory(directory, { isHandedOver: isShared });
+      for (;;) {
+        this.#lock = await writer.withLockFile(join(directory, ".lock"), tryLock);
+        if (this.#lock !== undefined) return;
+        if (performance.now() > deadlineMs) throw new Error("another etcdctl is using it");
+        await pause(lockRetryMs);
+      }
+    } catch (cause) {
+      if (cause instanceof AdminError) throw cause;
+      throw ioFailure(`cannot use ${directory}: ${(cause as Error).message}`, { cause });
+    }
+  }
+
+  unlock(): void {
+    this.#lock?.release();
+    this.#lock = undefined;
+  }
+}

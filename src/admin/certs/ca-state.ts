@@ -1,0 +1,130 @@
+// The content of authority.json, and how two copies of it are merged. Members share the CA by sending each other their
+// copies (decision 0034), so a merge is commutative, associative and idempotent, and never undoes a revocation.
+//
+// During a rotation there are two CAs. First the new one is `next`: trusted, but it does not sign yet.
+// Then it is `signing`, and the old one is `former`: trusted until none of its certificates is in use.
+
+import { createHash, createPrivateKey, X509Certificate } from "node:crypto";
+import type { IdentityKind } from "./identity-files.ts";
+
+/** Certificate and key, as PEM. */
+export interface KeyPair {
+  readonly certificate: string;
+  readonly key: string;
+}
+
+export type HolderKind = "member" | "proxy" | "client";
+
+export interface Issued {
+  /** Of the member, proxy or client. The identities of a member's machine have the member's name. */
+  readonly name: string;
+  readonly kind: HolderKind | IdentityKind;
+  readonly hosts: readonly string[];
+  readonly serialNumber: string;
+  /** Serial number of the CA's certificate. */
+  readonly issuer: string;
+  readonly from: string;
+  readonly to: string;
+  readonly revokedAt?: string;
+  /** Its files are not written yet. */
+  readonly isPending?: boolean;
+  /** Higher than that of all certificates that its issuer knew. Absent in files of earlier releases. */
+  readonly sequence?: number;
+  /** See machine-id.ts. Only a shared CA sets it. */
+  readonly machineId?: string;
+  /** The last rotation step that a holder which renews itself has followed with this certificate. */
+  readonly confirmedStep?: number;
+}
+
+export interface CaState {
+  readonly signing: KeyPair;
+  readonly next?: KeyPair;
+  readonly former?: string;
+  /** Certificates of earlier CAs: files that they signed may be replaced. */
+  readonly past: readonly string[];
+  /** The number of rotation steps so far. @default 0 */
+  readonly step?: number;
+  /** The newest first. */
+  readonly issued: readonly Issued[];
+  /** The time of revocation by machine ID. It also applies to certificates that become known later. */
+  readonly revokedMachines?: Readonly<Record<string, string>>;
+  /** Each copy has its own CRL. `der` is base64. */
+  readonly list: { readonly number: number; readonly der: string };
+}
+
+/** @throws {Error} unless the text is a CA whose signing key matches its certificate */
+export function parseCaState(text: string): CaState {
+  const state = JSON.parse(text) as CaState;
+  const { certificate, key } = state.signing;
+  if (!new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))) {
+    throw new Error("the key does not match the certificate");
+  }
+  if (!Array.isArray(state.issued) || !Array.isArray(state.past)) throw new Error("the certificates are missing");
+  return state;
+}
+
+/** The CAs that members and clients have to trust, as PEM; the signing one first. */
+export function formatTrusted({ signing, next, former = "" }: CaState): string {
+  return signing.certificate + (next?.certificate ?? "") + former;
+}
+
+/** The result has the CRL of `own`, which may be outdated. */
+export function mergeCaStates(own: CaState, other: CaState): CaState {
+  const records = new Map(own.issued.map((one) => [one.serialNumber, one]));
+  for (const one of other.issued) {
+    const known = records.get(one.serialNumber);
+    records.set(one.serialNumber, known === undefined ? one : mergeRecords(known, one));
+  }
+  const revokedMachines = { ...own.revokedMachines };
+  for (const [id, at] of Object.entries(other.revokedMachines ?? {}))
+    revokedMachines[id] = earlier(revokedMachines[id], at)!;
+  const issued = [...records.values()].sort((a, b) => (b.sequence ?? 0) - (a.sequence ?? 0));
+  return applyRevocations({ ...furtherRotated(own, other), issued, revokedMachines, list: own.list });
+}
+
+/** Of two rotations that began at the same time on different machines, all copies choose the same. */
+function furtherRotated(a: CaState, b: CaState): CaState {
+  const ahead = (a.step ?? 0) - (b.step ?? 0);
+  if (ahead !== 0) return ahead > 0 ? a : b;
+  return formatTrusted(a) >= formatTrusted(b) ? a : b;
+}
+
+function mergeRecords(a: Issued, b: Issued): Issued {
+  const { isPending: _, ...common } = { ...b, ...a };
+  const revokedAt = earlier(a.revokedAt, b.revokedAt);
+  const confirmedStep = Math.max(a.confirmedStep ?? -1, b.confirmedStep ?? -1);
+  return {
+    ...common,
+    sequence: Math.min(a.sequence ?? 0, b.sequence ?? 0),
+    ...(a.isPending === true && b.isPending === true && { isPending: true }),
+    ...(revokedAt !== undefined && { revokedAt }),
+    ...(confirmedStep >= 0 && { confirmedStep }),
+  };
+}
+
+function earlier(a: string | undefined, b: string | undefined): string | undefined {
+  return a === undefined || (b !== undefined && b < a) ? b : a;
+}
+
+/** Marks all certificates of revoked machines as revoked. */
+export function applyRevocations(state: CaState): CaState {
+  const issued = state.issued.map((one) => {
+    const revokedAt = earlier(one.revokedAt, state.revokedMachines?.[one.machineId ?? ""]);
+    return revokedAt === undefined ? one : { ...one, revokedAt };
+  });
+  return { ...state, issued };
+}
+
+/** Equal for copies that have nothing to learn from each other. */
+export function digestCaState(state: CaState): string {
+  const records = state.issued.map(({ serialNumber, revokedAt, isPending, confirmedStep }) =>
+    [serialNumber, revokedAt !== undefined, isPending === true, confirmedStep].join(),
+  );
+  const parts = [
+    state.step ?? 0,
+    formatTrusted(state),
+    records.sort(),
+    Object.keys(state.revokedMachines ?? {}).sort(),
+  ];
+  return createHash("sha256").update(JSON.stringify(parts)).digest("hex");
+}

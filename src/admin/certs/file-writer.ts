@@ -1,0 +1,85 @@
+// Writes certificates, keys and the CA durably, for the account that has to read them.
+
+import { lchown, readFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import {
+  type Account,
+  asOwnerOfName,
+  handOver,
+  isRoot,
+  makeDurableDirectory,
+  pathExists,
+  replaceFile,
+  resolveAccount,
+} from "../../platform/host/index.ts";
+import { ioFailure } from "../error.ts";
+
+export class FileWriter {
+  /** Undefined: the current user. */
+  readonly #owner: Account | undefined;
+  readonly #asOwner: typeof asOwnerOfName;
+
+  /** For etcdctl's files of the current user. */
+  static forUser(): FileWriter {
+    return new FileWriter(undefined, asOwnerOfName);
+  }
+
+  /** For etcdctl's files of the service. */
+  static async forService(): Promise<FileWriter> {
+    return new FileWriter(await findServiceAccount(), asOwnerOfName);
+  }
+
+  /** A server that root has started stays root: switching the user would affect all its threads. */
+  static async inServer(): Promise<FileWriter> {
+    return new FileWriter(await findServiceAccount(), (_, work) => work());
+  }
+
+  private constructor(owner: Account | undefined, asOwner: typeof asOwnerOfName) {
+    this.#owner = owner;
+    this.#asOwner = asOwner;
+  }
+
+  /** @returns false if the file already has this content @throws {AdminError} */
+  async write(path: string, content: string | Buffer, mode: number): Promise<boolean> {
+    const old = await readFile(path).catch(() => undefined);
+    if (old?.equals(Buffer.from(content)) === true) return false;
+    const owner = this.#owner && { uid: this.#owner.uid, gid: this.#owner.gids[0]! };
+    try {
+      await this.makeDirectory(dirname(path));
+      // Replacing a file follows no link in its directory, so only the path to that directory matters.
+      await this.#asOwner(dirname(path), () => replaceFile(path, content, { mode, owner }));
+      return true;
+    } catch (cause) {
+      throw ioFailure(`cannot write ${path}: ${(cause as Error).message}`, { cause });
+    }
+  }
+
+  /** An existing directory keeps its mode, and its owner unless the service must be able to replace files in it. */
+  async makeDirectory(path: string, { isHandedOver = false }: { readonly isHandedOver?: boolean } = {}): Promise<void> {
+    const account = this.#owner;
+    if (await pathExists(path)) {
+      if (isHandedOver && account !== undefined) await handOver(path, { account, names: /^$/, isDedicated: true });
+      return;
+    }
+    await this.#asOwner(path, async () => {
+      // Only the last directory is private: the service must be able to reach it.
+      if (isHandedOver) await makeDurableDirectory(dirname(path));
+      await makeDurableDirectory(path, { mode: 0o700 });
+      if (account !== undefined) await lchown(path, account.uid, account.gids[0]!);
+    });
+  }
+
+  /** Runs `lock`, which creates the file if it is missing. */
+  withLockFile<T>(path: string, lock: (path: string) => T): Promise<T> {
+    const account = this.#owner;
+    return this.#asOwner(path, async () => {
+      const result = lock(path);
+      if (account !== undefined && isRoot()) await lchown(path, account.uid, account.gids[0]!);
+      return result;
+    });
+  }
+}
+
+async function findServiceAccount(): Promise<Account | undefined> {
+  return isRoot() ? resolveAccount({ isService: true }) : undefined;
+}

@@ -1,0 +1,83 @@
+// Certificates that go to other machines in join files.
+
+import { readFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { Ca } from "../certs/ca.ts";
+import { Distributor, type Recipient } from "../certs/distributor.ts";
+import { ensureCertificate } from "../certs/ensure-certificate.ts";
+import { FileWriter } from "../certs/file-writer.ts";
+import { listPaths } from "../certs/holder-files.ts";
+import { normalizeHost } from "../certs/host-names.ts";
+import { readHostSettings, withLoopbackHosts } from "../certs/host-settings.ts";
+import { type CertPaths, hasCaIn, locateCa } from "../certs/paths.ts";
+import { defaultDays } from "../certs/signing.ts";
+import { recordChange } from "../durable-changes.ts";
+import type { EmbeddedFiles } from "./join-file.ts";
+import type { TaskOptions } from "./options.ts";
+
+export interface Machine extends Recipient {
+  /** A machine that moves has both addresses for a while, and may still connect from the old one. */
+  readonly keepsHosts: boolean;
+}
+
+interface MachineFiles {
+  readonly certificates: EmbeddedFiles;
+  readonly identities: EmbeddedFiles;
+}
+
+/**
+ * @param hasOwn - Also issues a certificate for this machine's member if it has new addresses.
+ * @returns the files by the name of the machine; undefined if the CA is not on this machine
+ * @throws {AdminError}
+ */
+export async function issueForMachines(
+  options: CertPaths & Pick<TaskOptions, "now">,
+  machines: readonly Machine[],
+  hasOwn: boolean,
+): Promise<ReadonlyMap<string, MachineFiles> | undefined> {
+  const place = await locateCa(options);
+  if (!(await hasCaIn(place.directory))) return undefined;
+  const now = options.now();
+  const host = hasOwn ? await readHostSettings(options.settingsFile) : undefined;
+  const ca = await Ca.open(place, { now });
+  try {
+    const distributor = await Distributor.begin(ca, options, host);
+    const ensure = (machine: Machine) =>
+      ensureCertificate({ ...machine, hosts: listHosts(machine, ca), days: defaultDays }, { ca, distributor, now });
+    if (host !== undefined) await ensure({ name: host.name, kind: "member", hosts: host.hosts, keepsHosts: true });
+    const issued = new Map<string, MachineFiles>();
+    for (const machine of machines) {
+      await ensure(machine);
+      recordChange(`${machine.name} has a certificate for ${machine.hosts.join(", ")}`);
+      const { caBundle, pairs, revoked } = distributor.filesOf(machine);
+      issued.set(machine.name, {
+        certificates: await embed([...caBundle, ...revoked, ...listPaths(pairs)]),
+        identities: await embed(listPaths(distributor.identitiesOf(machine).map(({ files }) => files))),
+      });
+    }
+    return issued;
+  } finally {
+    ca.close();
+  }
+}
+
+function listHosts({ name, kind, hosts, keepsHosts }: Machine, ca: Ca): readonly string[] {
+  const former = keepsHosts ? (ca.holders.find((holder) => holder.name === name)?.hosts ?? []) : [];
+  const all = [...hosts.map(normalizeHost), ...former];
+  return kind === "member" ? withLoopbackHosts(all) : all;
+}
+
+async function embed(paths: readonly string[]): Promise<EmbeddedFiles> {
+  const read = async (path: string) => [basename(path), (await readFile(path)).toString("base64")];
+  return Object.fromEntries(await Promise.all(paths.map(read)));
+}
+
+/** Writes the files of a join file for the service, which may replace them. @throws {AdminError} */
+export async function installCertificates(directory: string, files: EmbeddedFiles): Promise<undefined> {
+  const writer = await FileWriter.forService();
+  await writer.makeDirectory(directory, { isHandedOver: true });
+  for (const [name, base64] of Object.entries(files)) {
+    await writer.write(join(directory, name), Buffer.from(base64, "base64"), /\.(key|pem)$/.test(name) ? 0o600 : 0o644);
+  }
+  recordChange(`the files in ${directory} are written`);
+}

@@ -1,0 +1,50 @@
+// Revokes the certificates of machines that a cluster has lost.
+
+import { Ca } from "../certs/ca.ts";
+import { describeKeyRisk } from "../certs/manager.ts";
+import { hasCaIn, locateCa } from "../certs/paths.ts";
+import { recordChange } from "../durable-changes.ts";
+import type { LocalOptions } from "./options.ts";
+import { pollUntil } from "./poll.ts";
+import type { Step } from "./steps.ts";
+
+/** A running member gets the CA within seconds. */
+const caTimeoutMs = 30_000;
+
+interface Revocation {
+  readonly names: readonly string[];
+  /** The ID of this machine, which keeps its certificates even if it has one of the names. */
+  readonly machineId: string;
+}
+
+/** For a cluster with a shared CA, whose members pass the CRL on. This machine's member must be running. */
+export function revokeStep(options: LocalOptions, { names, machineId }: Revocation): Step {
+  return {
+    text: `revoke the former certificates of ${names.join(", ")}`,
+    async run(reporter) {
+      const place = await pollUntil({
+        what: "another member to send the CA",
+        timeoutMs: Math.min(options.waitMs, caTimeoutMs),
+        async poll() {
+          const found = await locateCa(options);
+          return found.isShared && (await hasCaIn(found.directory)) ? found : undefined;
+        },
+      }).catch(() => undefined);
+      if (place === undefined) {
+        reporter.warn("No member has sent the CA, so nothing is revoked: see tls.md for a CA that is lost or offline");
+        return undefined;
+      }
+      const ca = await Ca.open(place, { now: options.now() });
+      try {
+        for (const name of names) {
+          if (!(await ca.revoke(name, machineId))) continue;
+          recordChange(`${name} is revoked`);
+          reporter.info(describeKeyRisk(name));
+        }
+        return undefined;
+      } finally {
+        ca.close();
+      }
+    },
+  };
+}

@@ -1,0 +1,34 @@
+// On the machine of a member with TLS, whoever may read its admin identity needs no flags.
+import { readdirSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { CliInvocation } from "../../platform/cli/index.ts";
+
+/** Names the member's settings file, for commands with and without `--file`. */
+export const settingsFileVariable = "ETCDCTL_FILE";
+
+const settingsFileDefault = "/etc/etcd/etcd.conf";
+const tlsFlags = ["cacert", "cert", "key", "insecure-skip-tls-verify", "insecure-transport", "discovery-srv"];
+
+/** Sets the flags for TLS, and the endpoint, unless the command line or the variables have others. */
+export async function useAdminIdentity({ flags, io }: CliInvocation): Promise<void> {
+  if (tlsFlags.some((name) => flags.isGiven(name))) return;
+  const file = flags.find("file") ? flags.text("file") : io.env[settingsFileVariable] || settingsFileDefault;
+  if (!hasIdentityBeside(file)) return;
+  const { findAdminAccess } = await import("../../admin/certs/admin-access.ts");
+  const endpoints = flags.isGiven("endpoints") ? flags.list("endpoints") : undefined;
+  const access = await findAdminAccess(file, endpoints);
+  if (access === undefined) return;
+  if (endpoints === undefined) flags.set("endpoints", access.endpoint);
+  flags.set("cacert", access.caFile);
+  flags.set("cert", access.identityFile);
+  flags.set("key", access.identityFile);
+}
+
+/** Every command runs this, so it loads nothing and makes one system call where there is no identity. */
+function hasIdentityBeside(settingsFile: string): boolean {
+  try {
+    return readdirSync(join(dirname(settingsFile), "pki")).some((name) => name.endsWith("-admin.pem"));
+  } catch {
+    return false;
+  }
+}

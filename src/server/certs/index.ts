@@ -1,0 +1,2 @@
+export { MemberCerts } from "./member-certs.ts";
+export { ProxyRenewer } from "./proxy-renewer.ts";

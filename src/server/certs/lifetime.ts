@@ -1,0 +1,29 @@
+// When a certificate is renewed, and for how long.
+import type { X509Certificate } from "node:crypto";
+import { backdatedMs, dayMs, defaultDays, findDueMs } from "../../admin/certs/signing.ts";
+
+/** A renewal keeps the lifetime that the operator chose, unless the certificate is provisional or ends with its CA. */
+export function chooseLifetimeMs(certificate: X509Certificate, issuer: X509Certificate): number {
+  const isChosen = !isProvisional(certificate) && certificate.validToDate < issuer.validToDate;
+  return isChosen ? measureLifetimeMs(certificate) : defaultDays * dayMs;
+}
+
+/** The time from which on it should be renewed; infinite if a renewal would not extend it. */
+export function findRenewalMs(certificate: X509Certificate, signing: X509Certificate): number {
+  if (!certificate.verify(signing.publicKey)) return 0;
+  if (certificate.validToDate >= signing.validToDate) return Number.POSITIVE_INFINITY;
+  return isProvisional(certificate) ? 0 : findDueMs(certificate.validFromDate, certificate.validToDate);
+}
+
+export function isValidAt({ validFromDate, validToDate }: X509Certificate, nowMs: number): boolean {
+  return validFromDate.getTime() <= nowMs && nowMs < validToDate.getTime();
+}
+
+/** `--days` is at least 1. */
+function isProvisional(certificate: X509Certificate): boolean {
+  return measureLifetimeMs(certificate) < dayMs;
+}
+
+function measureLifetimeMs({ validFromDate, validToDate }: X509Certificate): number {
+  return validToDate.getTime() - validFromDate.getTime() - backdatedMs;
+}
