@@ -2,11 +2,11 @@
 
 import { readFile, rm } from "node:fs/promises";
 import type { Settings } from "../../platform/config/index.ts";
-import { replaceFile } from "../../platform/host/index.ts";
+import { actAs, type RecoveryMarker, recoveryMarkerPath, replaceFile } from "../../platform/host/index.ts";
 import type { ConnectOptions } from "../connection.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
-import { getPeerTls, localPeerUrls, queryPeerMembers } from "../peer-queries.ts";
+import { getPeerTls, localPeerUrls, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
 import { addMemberStep } from "./add-member.ts";
 import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
 import { formatPeerUrl, type JoinFile, movedFile } from "./join-file.ts";
@@ -19,7 +19,8 @@ import { createRestarter, type RestarterOptions } from "./restarter.ts";
 import type { Step, Task } from "./steps.ts";
 import { awaitVoteRequests, isAhead, type LogEnd, type Survey, type Survivor, surveyFrom } from "./survey.ts";
 
-const forcing = "ETCD_FORCE_NEW_CLUSTER";
+/** How long the marker outlasts the command's wait for the restart. */
+const markerMarginMs = 5 * 60_000;
 
 /** What an interrupted recovery still has to do. */
 interface RecoveryState {
@@ -41,6 +42,8 @@ interface Context {
   readonly options: RecoverOptions;
   readonly access: ClusterAccess;
   readonly own: Survivor;
+  /** Where this machine's member responds. */
+  readonly peerUrl: string;
   readonly statePath: string;
   readonly note: RecoveryState;
   /** `m1=http://10.0.0.1:2380`, for each appliance. */
@@ -72,7 +75,7 @@ export async function planRecovery(connect: ConnectOptions, options: RecoverOpti
     ...own.peerUrls.map((peerUrl) => `${own.name}=${peerUrl}`),
     ...note.others.map((other) => `${other.name}=${formatPeerUrl(other)}`),
   ];
-  const context = { options, access, own, statePath, note, appliances };
+  const context = { options, access, own, peerUrl: survey.peerUrl, statePath, note, appliances };
   const { others, upstream = [] } = note;
   return {
     title: `Recover the cluster from ${own.shown}, which has revision ${state.revision}`,
@@ -143,20 +146,23 @@ function buildJoinFile(member: Survivor, own: Survivor, dataDir: string): JoinFi
   return { ...file, address, dataDir, peerUrls: own.peerUrls, replacesData: true };
 }
 
-/**
- * Restarts as the only member. The setting is in the file for this start only: every start with it removes all other
- * members.
- */
+/** Restarts as the only member, by a marker that this start consumes. */
 async function forceNewClusterStep(context: Context): Promise<Step> {
   const { access, options, note, statePath, own } = context;
   const restarter = await createRestarter(options);
-  const file = options.settingsFile;
+  const { dataDir } = options.settings;
+  const path = recoveryMarkerPath(dataDir);
+  const { findDataOwner } = await import("../../store/datadir/index.ts");
+  const owner = await findDataOwner(dataDir);
   return {
     text: `restart ${own.shown} as the only member, with all its data`,
     async run(reporter) {
       await replaceFile(statePath, JSON.stringify(note), { mode: 0o600 });
       recordChange(`${statePath} is written`);
-      await changeSettings(file, new Map([[forcing, "true"]]));
+      await stopForcing(options);
+      const marker = await createMarker(context);
+      await actAs(owner, () => replaceFile(path, JSON.stringify(marker), { mode: 0o600 }));
+      recordChange(`${path} is written`);
       await restarter.restart(own, reporter);
       await pollUntil({
         what: `${own.shown} to come back`,
@@ -167,10 +173,30 @@ async function forceNewClusterStep(context: Context): Promise<Step> {
       return `it is the leader, at revision ${member!.status!.header!.revision}`;
     },
     async undo() {
-      await changeSettings(file, new Map([[forcing, "false"]]));
-      return `${file} no longer forces a new cluster`;
+      await actAs(owner, () => rm(path, { force: true }));
+      return `the next start of ${own.name} does not force a new cluster`;
     },
   };
+}
+
+/** The log ends for good only when the member has noticed that there is no leader. */
+function createMarker({ options, own, peerUrl }: Context): Promise<RecoveryMarker> {
+  return pollUntil({
+    what: `${own.shown} to report that it has no leader`,
+    timeoutMs: options.waitMs,
+    async poll() {
+      const state = await queryPeerState(getPeerTls(options.settings), peerUrl);
+      if (typeof state === "string") throw new Error("it does not respond");
+      if (state.leader !== "0") return undefined;
+      const expiresAtMs = options.now().getTime() + options.waitMs + markerMarginMs;
+      return { lastTerm: state.lastTerm, lastIndex: state.lastIndex, expiresAtMs };
+    },
+  });
+}
+
+/** Earlier releases used the setting, and an interrupted run left it. Every start with it removes all other members. */
+async function stopForcing({ settings, settingsFile }: RecoverOptions): Promise<void> {
+  if (settings.forceNewCluster) await changeSettings(settingsFile, new Map([["ETCD_FORCE_NEW_CLUSTER", "false"]]));
 }
 
 async function isAlone(settings: Settings): Promise<boolean> {
@@ -185,13 +211,13 @@ async function isAlone(settings: Settings): Promise<boolean> {
 function writeClusterStep({ access, appliances, options }: Context): Step {
   const file = options.settingsFile;
   const settings = new Map([
-    [forcing, "false"],
     ["ETCD_INITIAL_CLUSTER", appliances.join(",")],
     ["ETCD_INITIAL_CLUSTER_STATE", "existing"],
   ]);
   return {
     text: `write the recovered cluster to ${file}`,
     async run() {
+      await stopForcing(options);
       // An interrupted run may have added a survivor that has not started yet.
       const isAwaited = ({ clientUrls }: MemberReport) => clientUrls.length === 0;
       await access.waitUntilHealthy(options.waitMs, isAwaited);

@@ -28,6 +28,7 @@ export * from "./privileges.ts";
 export * from "./process-name.ts";
 export * from "./process-stats.ts";
 export * from "./random.ts";
+export * from "./recovery-marker.ts";
 export { runUntilStopped } from "./run-until-stopped.ts";
 export * from "./sd-notify.ts";
 export * from "./signals.ts";

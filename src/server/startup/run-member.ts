@@ -24,6 +24,7 @@ import {
   onStopSignals,
   prepareDataDir,
   RealRandom,
+  RequestedRecovery,
   rejectUntrustedLinks,
   SystemdNotify,
   withoutFsync,
@@ -303,8 +304,10 @@ async function openMember(
     },
   });
   logger.info("opened backend db", { path: store });
+  const request = new RequestedRecovery(dataDir, { clock: deps.clock, logger, disk });
+  const recovery = { request, peerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href) };
   return startMember(
-    memberOptions(settings, deps.found),
+    { ...memberOptions(settings, deps.found), recovery },
     {
       ...deps,
       random: new RealRandom(),

@@ -68,6 +68,7 @@ test("the most up-to-date survivor continues with all data, and the other one re
   await operator.killAtStep(1, ...recover);
   const recovering = operator.begin(...recover);
   await recovering.until(/restart it there/, 60_000);
+  assert.doesNotMatch(readFileSync(machines.fileOf("m2"), "utf8"), /^ETCD_FORCE_NEW_CLUSTER=true/m);
   await m2.stop();
   m2.start();
   await recovering.until(/^\[3\//m, 60_000);

@@ -1,3 +1,4 @@
+import type { RequestedRecovery } from "../../../platform/host/index.ts";
 import type { ClusterMember } from "../../../store/membership/index.ts";
 
 /** The options of a member; see the settings of the same names. Sizes are bytes, times milliseconds. */
@@ -12,6 +13,11 @@ export interface MemberOptions {
    * it.
    */
   readonly forceNewCluster?: { readonly peerUrls: readonly string[] };
+  /** Like `forceNewCluster`, for one start. */
+  readonly recovery?: {
+    readonly peerUrls: readonly string[];
+    readonly request: Pick<RequestedRecovery, "claim" | "finish">;
+  };
   readonly advertiseClientUrls: readonly string[];
   readonly heartbeatIntervalMs: number;
   readonly electionTimeoutMs: number;

@@ -1,4 +1,5 @@
 import { formatHexId } from "../../../platform/base/index.ts";
+import type { PersistedState } from "../../../raft/index.ts";
 import { SimpleTokens } from "../../../store/auth/index.ts";
 import { rebuildV2 } from "../../../store/snapshot/index.ts";
 import { Cluster } from "../membership/cluster.ts";
@@ -58,7 +59,9 @@ export async function startMember(options: MemberOptions, deps: MemberDeps, dirs
     metrics,
   });
   cluster.checkOwnVersion();
-  if (options.forceNewCluster === undefined) rejectRemoved(cluster, identity.memberId);
+  const recovery = await claimRecovery(options, found.persisted);
+  const forced = recovery ?? options.forceNewCluster;
+  if (forced === undefined) rejectRemoved(cluster, identity.memberId);
   const { consistentIndex } = backend;
   const reconciled = await reconcile(found, {
     consistentIndex,
@@ -68,15 +71,16 @@ export async function startMember(options: MemberOptions, deps: MemberDeps, dirs
     members: () => loaded.membership.members(),
   });
   const log =
-    options.forceNewCluster === undefined
+    forced === undefined
       ? reconciled
       : await forceNewCluster(reconciled, {
           storeIndex: consistentIndex.index,
-          peerUrls: options.forceNewCluster.peerUrls,
+          peerUrls: forced.peerUrls,
           isRemoved: (id) => cluster.isRemoved(id),
           wasMade: (change, learners) => cluster.wasMade(change, learners),
           logger,
         });
+  await recovery?.request.finish();
   // Earlier versions had no v2 store, but their logs and snapshots may contain requests to it.
   if (loaded.v2.index === 0 && consistentIndex.index > 0) {
     const { snapshot, entries } = reconciled.persisted;
@@ -98,6 +102,14 @@ export async function startMember(options: MemberOptions, deps: MemberDeps, dirs
   // A new member has no data to compare.
   if (options.initialCorruptCheck && state.store.currentRevision > 1) await runtime.checkData();
   return runtime.start();
+}
+
+async function claimRecovery(
+  { recovery }: MemberOptions,
+  { entries, snapshot }: PersistedState,
+): Promise<MemberOptions["recovery"]> {
+  const { term: lastTerm = 0, index: lastIndex = 0 } = entries.at(-1) ?? snapshot?.metadata ?? {};
+  return (await recovery?.request.claim({ lastTerm, lastIndex })) ? recovery : undefined;
 }
 
 function rejectRemoved(cluster: Cluster, id: bigint): void {

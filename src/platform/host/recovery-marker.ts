@@ -1,0 +1,83 @@
+// `member/RECOVER`: `etcdctl cluster recover` asks for one start as the only member.
+//
+//   {"lastTerm":4,"lastIndex":48230,"expiresAtMs":1700000000000}
+//
+// The start renames it to RECOVERING before it changes the WAL, and deletes that before it contacts other members.
+import { readFile, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+import type { Clock, Disk, Logger } from "../base/index.ts";
+
+export interface RecoveryMarker {
+  /** The end of the member's log without a quorum. Any later leader appends an entry, which voids the marker. */
+  readonly lastTerm: number;
+  readonly lastIndex: number;
+  /** For a member that stays down while the others return. */
+  readonly expiresAtMs: number;
+}
+
+type LastEntry = Pick<RecoveryMarker, "lastTerm" | "lastIndex">;
+
+export function recoveryMarkerPath(dataDir: string): string {
+  return join(dataDir, "member", "RECOVER");
+}
+
+interface MarkerDeps {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly disk: Pick<Disk, "syncDirectory">;
+}
+
+/** The marker as seen by a starting member, which holds the lock of the data directory. */
+export class RequestedRecovery {
+  readonly #deps: MarkerDeps;
+  readonly #directory: string;
+  readonly #requested: string;
+  readonly #claimed: string;
+
+  constructor(dataDir: string, deps: MarkerDeps) {
+    this.#deps = deps;
+    this.#directory = join(dataDir, "member");
+    this.#requested = recoveryMarkerPath(dataDir);
+    this.#claimed = `${this.#requested}ING`;
+  }
+
+  /** Whether this start has to force a new cluster. Deletes a marker that no longer applies. */
+  async claim(log: LastEntry): Promise<boolean> {
+    const { clock, logger, disk } = this.#deps;
+    const isAtEnd = (marker: Partial<RecoveryMarker>): boolean =>
+      marker.lastTerm === log.lastTerm && marker.lastIndex === log.lastIndex;
+    const claimed = await readMarker(this.#claimed);
+    // Only the interrupted start can have changed the log.
+    if (claimed !== undefined && !isAtEnd(claimed)) return true;
+    const requested = await readMarker(this.#requested);
+    const marker = requested ?? claimed;
+    if (marker === undefined) return false;
+    const isExpired = !(clock.wallMs() <= Number(marker.expiresAtMs));
+    if (isExpired || !isAtEnd(marker)) {
+      const reason = isExpired ? "it has expired" : "the cluster has had a leader since";
+      logger.warn("ignoring the request of etcdctl cluster recover", { path: this.#requested, reason });
+      await this.finish();
+      return false;
+    }
+    if (requested !== undefined) await rename(this.#requested, this.#claimed);
+    await disk.syncDirectory(this.#directory);
+    return true;
+  }
+
+  /** To be called when the changes are durable in the WAL. */
+  async finish(): Promise<void> {
+    for (const path of [this.#requested, this.#claimed]) await rm(path, { force: true });
+    await this.#deps.disk.syncDirectory(this.#directory);
+  }
+}
+
+/** undefined if there is none; empty if it is damaged. */
+async function readMarker(path: string): Promise<Partial<RecoveryMarker> | undefined> {
+  try {
+    return { ...JSON.parse(await readFile(path, "utf8")) };
+  } catch (error) {
+    if (error instanceof SyntaxError) return {};
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    throw error;
+  }
+}
