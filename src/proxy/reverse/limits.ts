@@ -5,7 +5,7 @@ const mib = 1024 * kib;
 
 /** Limits for connections to members. */
 export const upstreamLimits = {
-  /** Interval between Status probes. This also keeps firewalls from dropping the idle connection. */
+  /** Interval between probes. This also keeps firewalls from dropping the idle connection. */
   probeMs: 1_000,
   /** A member that sends nothing for this long after a probe is disconnected. */
   silenceMs: 5_000,
@@ -26,6 +26,18 @@ export const upstreamLimits = {
   behindEntriesMax: 5_000,
   /** Consecutive bad reports after which streams leave a member. */
   badReportsMax: 3,
+} as const;
+
+/** For following the cluster. */
+export const followLimits = {
+  /** For this long after a report, those of members that have applied less are ignored, and no list is requested. */
+  reportValidMs: 3_000,
+  /** How long a cluster that may regain its quorum is without a leader before a restored one takes its place. */
+  graceMs: 10_000,
+  /** Remembered copies of the cluster; the oldest is forgotten. */
+  copiesMax: 16,
+  /** Sets of members that are tried as a cluster's founders: all sets of 12 members, or up to three of 29. */
+  founderSetsMax: 4_096,
 } as const;
 
 /** For calls and streams. */

@@ -79,6 +79,8 @@ export class ClusterProxy {
     const pool = new MemberPool({
       ...shared,
       isOfCluster: (clusterId) => this.#follower.accepts(clusterId),
+      mayWithhold: (urls) => this.#follower.mayWithhold(urls),
+      reported: (report) => this.#follower.reported(report),
       changed: () => {
         this.#follower.refreshSoon();
         for (const listener of this.#listeners) listener();

@@ -4,7 +4,13 @@ import { type EtcdUrl, etcdVersion, type Settings } from "../../platform/config/
 import { internalErrorReporter, type Listener, type Metrics, openListener } from "../../platform/host/index.ts";
 import { type HttpHandler, http1Server, profileEndpoints } from "../../wire/http/index.ts";
 import type { Profiler } from "../../wire/pprof/index.ts";
-import { clientEndpoints, type EndpointSource, metricsEndpoints, v2Endpoints } from "../api/http/index.ts";
+import {
+  clientEndpoints,
+  type EndpointSource,
+  metricsEndpoints,
+  reportCluster,
+  v2Endpoints,
+} from "../api/http/index.ts";
 import { type AuditOutput, createClientServer, UserLimits } from "../api/index.ts";
 import { grpcOverheadBytes, type Member } from "../core/index.ts";
 import type { WatchedLimits } from "../limits-file/index.ts";
@@ -178,6 +184,7 @@ function endpointSource({
     clusterVersion: () => member.clusterVersion,
     storageVersion: () => member.storageVersion ?? "unknown",
     metrics: async () => (await metrics.scrape()).text,
+    clusterReport: () => reportCluster(member),
     debugVars: () => debugVars(member),
     health: {
       activeAlarms: () => member.alarms.active(),

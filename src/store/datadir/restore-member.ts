@@ -1,5 +1,6 @@
 import { mkdir, readdir, rm, rmdir } from "node:fs/promises";
 import { dirname, isAbsolute, join, relative, resolve } from "node:path";
+import { parseHexId } from "../../platform/base/index.ts";
 import { parseEtcdUrl, parseInitialCluster } from "../../platform/config/index.ts";
 import { fillAsOwner, memberPaths } from "../../platform/host/index.ts";
 import { EntryType, emptyConfState } from "../../raft/index.ts";
@@ -9,14 +10,19 @@ import { type Backend, openLevelBackend } from "../backend/index.ts";
 import {
   type ClusterMember,
   computeClusterId,
+  descendFrom,
   encodeConfChange,
+  encodeLineage,
   encodeV2State,
+  findLineage,
   initialMembers,
+  type Lineage,
+  lineageKey,
   loadMembership,
   type MembershipStore,
 } from "../membership/index.ts";
 import { bumpRevision } from "../mvcc/index.ts";
-import { importStore, type StoreImport } from "../snapshot/index.ts";
+import { importStore, readMeta, type StoreImport } from "../snapshot/index.ts";
 import { createWal, SnapshotFiles } from "../wal/index.ts";
 import { type MemberTools, sha1 } from "./data-dir.ts";
 import { makeDirectory } from "./new-directory.ts";
@@ -100,11 +106,23 @@ async function restoreStore(
       const chosen = (await change?.(backend)) ?? first;
       const membership = await loadMembership({ backend });
       for (const member of chosen.members) membership.applyConfiguration({ kind: "add", member });
+      const descent = { founders: chosen.members.map(({ id }) => id), nowMs: tools.clock.wallMs(), sha1 };
+      backend.put("meta", lineageKey, encodeLineage(descendFrom(await readLineage(file), descent)));
       if (bumpedRevision !== undefined) bumpRevision(backend, bumpedRevision);
       restored = { ...chosen, membership };
     },
   });
   return restored!;
+}
+
+/** The lineage of the cluster that wrote the file. */
+async function readLineage(file: BoltFile): Promise<Lineage> {
+  const names = await file.bucketNames();
+  const ids: bigint[] = [];
+  for (const bucket of ["members", "members_removed"].filter((name) => names.includes(name))) {
+    for await (const pairs of file.pairs(bucket)) ids.push(...pairs.flatMap(({ key }) => parseHexId(`${key}`) ?? []));
+  }
+  return findLineage((await readMeta(file)).get(`${lineageKey}`), ids);
 }
 
 // The WAL of a restored member: its first entries are the configuration changes that add the members, as in every log,

@@ -6,6 +6,7 @@ import { type Clock, crc32c, type Logger } from "../../platform/base/index.ts";
 import { openTrusted } from "../../platform/host/index.ts";
 import { type BoltFile, openBolt } from "../backend/bolt/index.ts";
 import { type Backend, type Bucket, buckets } from "../backend/index.ts";
+import { lineageKey } from "../membership/index.ts";
 import { hashRevisionEntries, openStore } from "../mvcc/index.ts";
 import { isFirstAuthRevision, ownMetaKeys, readMeta } from "../snapshot/index.ts";
 
@@ -235,7 +236,8 @@ async function bucketChecksum(
   for await (const pairs of chunks) {
     for (const pair of pairs) {
       const { key, value } = pair;
-      const isOwn = bucket === "meta" && ownMetaKeys.has(key.toString("latin1"));
+      // A restore replaces the lineage.
+      const isOwn = bucket === "meta" && (ownMetaKeys.has(key.toString("latin1")) || key.equals(lineageKey));
       const isImplied = bucket === "auth" && isFirstAuthRevision(pair);
       if (!isOwn && !isImplied) sum = crc32c(crc32c(sum, key), value);
     }

@@ -23,6 +23,7 @@ export {
 } from "./downgrade.ts";
 export { initialMembers } from "./initial-members.ts";
 export { isLearnerReady } from "./learner-readiness.ts";
+export { descendFrom, encodeLineage, findLineage, type Lineage, lineageKey } from "./lineage.ts";
 export type { ClusterMember } from "./member.ts";
 export { computeClusterId, computeMemberId, type Sha1 } from "./member-id.ts";
 export { decodeMembers, encodeMembers, MembershipFormatError } from "./member-json.ts";

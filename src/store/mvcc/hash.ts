@@ -146,8 +146,8 @@ function markSkipped(
   return keepsTombstone && seenMain === revision ? 1 : 0;
 }
 
-/** These differ between members and are omitted of Maintenance.Hash. */
-const memberLocalKeys: ReadonlySet<string> = new Set(["consistent_index", "term"]);
+/** These differ between members and are omitted of Maintenance.Hash. `lineage` has the time of a restore. */
+const memberLocalKeys: ReadonlySet<string> = new Set(["consistent_index", "term", "lineage"]);
 
 /** Maintenance.Hash: every bucket's name and key-values, in order. */
 export async function hashBuckets(target: HashTarget, backend: Backend): Promise<number> {

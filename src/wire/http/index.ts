@@ -22,6 +22,14 @@ export {
 export { Http2Body, Http2ResponseWriter } from "./http2-body.ts";
 export { serializePipelined } from "./pipelining.ts";
 export { profileEndpoints } from "./profile-endpoints.ts";
+export {
+  type ClusterReport,
+  clusterReportPath,
+  decodeClusterReport,
+  encodeClusterReport,
+  intermediaryField,
+  type ReportedMember,
+} from "./proxy-protocol.ts";
 export { parseTarget, type RequestTarget } from "./request-target.ts";
 export { http1Server, http2Handler, onClientGone } from "./serve.ts";
 export { streamText } from "./stream-text.ts";

@@ -8,6 +8,7 @@ import { type WebSocket, WebSocketServer } from "ws";
 import type { OnInternalError } from "../http2/index.ts";
 import type { HttpRequest, HttpResponse } from "./http-handler.ts";
 import { sendStallMs, websocketMessageBytesMax } from "./limits.ts";
+import { intermediaryField } from "./proxy-protocol.ts";
 
 interface Upgrade {
   readonly incoming: IncomingMessage;
@@ -75,6 +76,7 @@ function forwardedHeaders(headers: HttpRequest["headers"]): HttpRequest["headers
   const [, cookieToken] = /(?:^|;\s*)token=([^;]*)/.exec(headers.get("cookie") ?? "") ?? [];
   const token = cookieToken ?? protocolToken;
   if (token !== undefined) forwarded.set("authorization", `Bearer ${token}`);
+  if (headers.has(intermediaryField)) forwarded.set(intermediaryField, "*/*");
   return forwarded;
 }
 

@@ -1,6 +1,8 @@
 // Starts Patroni on etcd with TLS and users.
+
 import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { loopbackHost } from "../../support/addresses.ts";
+import { runsUpstream } from "../../support/cluster/member.ts";
 import { EtcdSetup, type Topology, withLogs } from "../support/etcd-setup.ts";
 import type { Packages } from "../support/install.ts";
 import { PatroniCluster } from "./patroni-cluster.ts";
@@ -52,11 +54,11 @@ export async function withPatroni<T>(options: PatroniOptions, work: (setup: Patr
   const hosts = ["localhost", loopbackHost];
   // The CN makes the test's own clients root.
   const tls = { caFile: ca.caFile, ...(await ca.issue("root", { hosts })) };
-  // With authentication enabled, the JSON gateway rejects a certificate with a CN: Patroni's, and also the proxy's.
+  // With authentication enabled, the JSON gateway rejects a certificate with a CN. Upstream's also rejects a proxy's.
   const nameless = { caFile: ca.caFile, ...(await ca.issue("client", { hosts, subject: [["O", "databases"]] })) };
   const args = modes.includes("etcd") ? ["--enable-v2"] : [];
 
-  return EtcdSetup.with({ kind, route, tls, proxyTls: nameless, args }, async (etcd) => {
+  return EtcdSetup.with({ kind, route, tls, proxyTls: runsUpstream(kind) ? nameless : tls, args }, async (etcd) => {
     await enableAuth(etcd);
     const connection = {
       hosts: etcd.urls.map((url) => new URL(url).host),

@@ -42,7 +42,9 @@ export class EtcdSetup {
     const member = { kind, tls, args };
     return Cluster.with({ members: [member, member, member] }, async (cluster) => {
       if (route === "directly") return work(new EtcdSetup(cluster, { proxy: undefined, tls }));
-      const endpoints = cluster.members.map(({ clientUrl }) => clientUrl).join(",");
+      // Upstream members do not show the others to a proxy without a user.
+      const seeds = cluster.members.filter(({ isUpstream }, n) => isUpstream || n === 0);
+      const endpoints = seeds.map(({ clientUrl }) => clientUrl).join(",");
       const proxy = await ProxyProcess.start({ tls: proxyTls, args: ["--proxy-endpoints", endpoints] });
       try {
         return await work(new EtcdSetup(cluster, { proxy, tls }));
@@ -92,7 +94,6 @@ export class EtcdSetup {
   /** Replaces the cluster by a new one with the snapshot's data, whose revisions continue `bump` later. */
   async restore(snapshot: string, bump: number): Promise<void> {
     const { cluster, proxy } = this;
-    await proxy?.stop();
     for (const member of cluster.members) await member.stop();
     for (const { name, dataDir, peerUrl, isUpstream } of cluster.members) {
       await rm(dataDir, { recursive: true });
@@ -106,9 +107,12 @@ export class EtcdSetup {
     for (const member of cluster.members) member.start();
     await cluster.ready();
     if (proxy === undefined) return;
-    // This file binds the proxy to the ID of the old cluster.
-    await rm(join(proxy.dataDir, "proxy", "cluster"));
-    proxy.run();
+    if (cluster.members.every(({ isUpstream }) => isUpstream)) {
+      // Upstream's restore does not record where the cluster comes from.
+      await proxy.stop();
+      await rm(join(proxy.dataDir, "proxy", "cluster"));
+      proxy.run();
+    }
     await proxy.ready();
   }
 }

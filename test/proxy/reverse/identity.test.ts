@@ -55,8 +55,11 @@ test("a proxy stays with its cluster, whatever its settings say later", async (t
   await proxy.stop();
   // The members are gone, and a host of another cluster has one of their addresses.
   await writeFile(file, saved.replace(server.endpoint, stranger.endpoint));
-  proxy.run();
+  proxy.run(["--proxy-endpoints", `http://${stranger.endpoint}`]);
   await logs(proxy, /a member of another cluster is not used/);
+  assert.equal((await proxy.get("/health"))?.status, 503);
+  await proxy.stop();
+  proxy.run();
   // What the settings name is a member of its own.
   await proxy.ready();
   const { header } = await proxy.client.ask(Range, range);

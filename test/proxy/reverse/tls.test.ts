@@ -61,3 +61,45 @@ test("a proxy uses certificates on both sides, and tokens are forwarded", async 
     await proxy.dispose();
   });
 });
+
+for (const kind of ["appliance", "upstream"] as const) {
+  test(`over HTTP, clients do not inherit the CN of a proxy's certificate at an ${kind} member`, async (t) => {
+    const ca = await TestCa.create(t);
+    const tls = { caFile: ca.caFile, ...(await ca.issue("root", { hosts })) };
+    await Cluster.with({ members: [{ kind, tls, args: ["--enable-v2"] }] }, async (cluster) => {
+      const [member] = cluster.members;
+      const files = ["--trusted-ca-file", tls.caFile, "--client-cert-file", tls.cert, "--client-key-file", tls.key];
+      const proxy = await ProxyProcess.start({ args: ["--proxy-endpoints", member!.clientUrl, ...files] });
+      cluster.beforeEnd(() => void proxy.dispose());
+      const send = (method: string, path: string, body?: object, headers = {}) =>
+        fetch(`${proxy.url}${path}`, {
+          method,
+          headers: { "content-type": "application/json", ...headers },
+          ...(body && { body: JSON.stringify(body) }),
+        });
+      assert.equal((await send("PUT", "/v2/auth/users/root", { user: "root", password: "pw" })).status, 201);
+      assert.equal((await send("PUT", "/v2/auth/enable")).status, 200);
+      assert.equal((await member!.get("/v2/auth/users"))?.status, 200);
+      for (const headers of [{}, { authorization: "" }]) {
+        assert.equal((await send("GET", "/v2/auth/users", undefined, headers)).status, 401);
+      }
+      const login = { authorization: `Basic ${btoa("root:pw")}` };
+      assert.equal((await send("GET", "/v2/auth/users", undefined, login)).status, 200);
+      // Upstream's gateway rejects every certificate with a CN.
+      if (member!.isUpstream) return;
+
+      const root = { name: "root", password: "pw" };
+      await send("POST", "/v3/auth/user/add", root);
+      await send("POST", "/v3/auth/user/grant", { user: "root", role: "root" });
+      await send("POST", "/v3/auth/enable", {});
+      const { token } = (await (await send("POST", "/v3/auth/authenticate", root)).json()) as { token: string };
+      assert.equal((await send("POST", "/v3/kv/range", { key: "aw==" }, { authorization: token })).status, 200);
+      assert.match(await (await send("POST", "/v3/kv/range", { key: "aw==" })).text(), /user name is empty/);
+      const websocket = new WebSocket(`ws://${proxy.endpoint}/v3/kv/range`);
+      const response = new Promise((resolve) => websocket.addEventListener("message", ({ data }) => resolve(data)));
+      websocket.addEventListener("open", () => websocket.send('{"key":"aw=="}'));
+      assert.match(String(await response), /user name is empty/);
+      websocket.close();
+    });
+  });
+}

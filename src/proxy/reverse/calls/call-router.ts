@@ -10,7 +10,7 @@ import type {
 } from "../../../wire/http2/index.ts";
 import type { ClientSession } from "../members/member-pool.ts";
 import { methodAt, type ProxiedMethod } from "../methods.ts";
-import { loopText } from "../upstream/upstream.ts";
+import { loopText } from "../upstream/probe.ts";
 import { type CallDeps, type CallRequest, type CallStart, endCall, readonlyText } from "./call-deps.ts";
 import { ForwardedCall } from "./forwarded-call.ts";
 import { type HeaderForwarder, viaField } from "./headers.ts";

@@ -1,6 +1,7 @@
 // Header forwarding. Headers pass unchanged, except for the marks that this proxy adds to detect loops.
 import { unescape as percentDecode } from "node:querystring";
 import { etcdErrors } from "../../../platform/base/index.ts";
+import { intermediaryField } from "../../../wire/http/index.ts";
 import {
   ConstantHeaders,
   type HeaderField,
@@ -46,9 +47,9 @@ export const viaField = "via";
 
 /**
  * With authentication enabled, members identify a client without a token by its certificate, which here is the proxy's.
- * This field prevents that. etcd's JSON gateway sets it for the same reason.
+ * This field prevents that.
  */
-const certificateIsNoUser: HeaderPair = ["grpcgateway-accept", "application/grpc"];
+const certificateIsNoUser: HeaderPair = [intermediaryField, "application/grpc"];
 
 export class HeaderForwarder {
   readonly #mark: string;

@@ -25,6 +25,10 @@ class Renewals implements StreamTracker {
     this.#isFollowed = false;
   }
 
+  rewind(): readonly Buffer[] {
+    return [];
+  }
+
   requestProgress(): undefined {}
 
   restore(): readonly Buffer[] | undefined {

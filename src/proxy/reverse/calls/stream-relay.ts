@@ -21,6 +21,8 @@ export interface StreamTracker {
   missed(): void;
   /** Messages, with prefixes, that bring another member to the same point; undefined if that is impossible. */
   restore(): readonly Buffer[] | undefined;
+  /** The cluster was restored or recovered. @returns messages for the client, with prefixes */
+  rewind(revision: number): readonly Buffer[];
   /** A progress request, with its prefix; undefined if none is needed. */
   requestProgress(): Buffer | undefined;
 }
@@ -29,6 +31,7 @@ export interface StreamTracker {
 export class StreamRelay extends Relay<UpstreamStream> implements Movable, MessageSink {
   readonly #follower: StreamTracker;
   readonly #fromClient = new MessageSplitter(this);
+  #history = this.deps.pool.history;
   #isWhole: boolean;
   #waitEndMs: MonotonicMs | undefined;
 
@@ -141,6 +144,11 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
       this.#waitEndMs ??= nowMs + callLimits.memberWaitMs;
       this.waitForMember(this.#waitEndMs - nowMs);
       return;
+    }
+    const { history } = this.deps.pool;
+    if (history !== this.#history) {
+      this.#history = history;
+      for (const message of this.#follower.rewind(history.revision)) copyBytes(this.client, message, 0, message.length);
     }
     const restored = this.#follower.restore();
     if (restored === undefined) {

@@ -1,7 +1,7 @@
 // What the proxy reads of a watch stream's messages:
 // https://github.com/etcd-io/etcd/blob/main/api/etcdserverpb/rpc.proto, WatchRequest and WatchResponse. Events are not
 // decoded, except for the revision of the last one.
-import { Reader, sizeVarint, writeVarint } from "../../../wire/protobuf/index.ts";
+import { etcdserverpb, Reader, sizeVarint, writeVarint } from "../../../wire/protobuf/index.ts";
 
 type ParsedWatchRequest =
   /** `body`: the WatchCreateRequest. */
@@ -140,3 +140,11 @@ export function encodeCancelRequest(watchId: number): Buffer {
 }
 
 export const encodedProgressRequest: Buffer = request(3, Buffer.alloc(0));
+
+/** What a member sends to a watcher whose revision is compacted, with its prefix. */
+export function encodeCompactedResponse(watchId: number, revision: number): Buffer {
+  const header = etcdserverpb.ResponseHeader.encode(etcdserverpb.ResponseHeader.create({ revision }));
+  const framed = Buffer.concat([request(1, header), field(2, watchId), field(4, 1), field(5, revision)]);
+  framed.writeUInt32BE(framed.length - 5, 1);
+  return framed;
+}

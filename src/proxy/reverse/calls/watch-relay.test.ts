@@ -136,3 +136,18 @@ test("progress moves a watcher forward, and a request for it is sent again", () 
   stream.respond({ watchId: -1n }, 60);
   assert.equal(stream.restored()!.length, 1);
 });
+
+test("after a restore watchers are cancelled as compacted, and only pending ones are created again", () => {
+  const stream = new Stream();
+  for (const key of ["a", "b", "pending"]) stream.create({ key: Buffer.from(key) });
+  for (const watchId of [0n, 1n]) stream.respond({ created: true, watchId });
+  const sent = stream.watchers.rewind(7).map((framed) => WatchResponse.decode(framed.subarray(prefixBytes)));
+  assert.deepEqual(
+    sent.map(({ watchId, canceled, compactRevision }) => `${watchId} ${canceled} ${compactRevision}`),
+    ["0 true 7", "1 true 7"],
+  );
+  assert.deepEqual(
+    stream.restored()!.map(({ createRequest }) => `${createRequest!.key}`),
+    ["pending"],
+  );
+});

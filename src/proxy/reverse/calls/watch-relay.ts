@@ -3,6 +3,7 @@ import type { CallDeps, CallStart } from "./call-deps.ts";
 import { StreamRelay, type StreamTracker } from "./stream-relay.ts";
 import {
   encodeCancelRequest,
+  encodeCompactedResponse,
   encodeCreateRequest,
   encodedProgressRequest,
   encodeResumeRequest,
@@ -79,6 +80,14 @@ export class Watchers implements StreamTracker {
     if (this.#watchers.size === 0 || !this.#isFollowed) return undefined;
     this.#isOwnProgressPending = true;
     return encodedProgressRequest;
+  }
+
+  /** The new history has other events at the watchers' revisions, so clients have to read the keys again. */
+  rewind(revision: number): readonly Buffer[] {
+    const watchers = [...this.#watchers];
+    if (!this.#isFollowed || watchers.some(([, { isMidResponse }]) => isMidResponse)) return [];
+    this.#watchers.clear();
+    return watchers.map(([watchId]) => encodeCompactedResponse(watchId, revision));
   }
 
   restore(): readonly Buffer[] | undefined {

@@ -1,4 +1,5 @@
 import type { OutgoingHttpHeaders } from "node:http";
+import { intermediaryField } from "../../../wire/http/index.ts";
 import { viaField } from "../calls/headers.ts";
 
 /** Hop-by-hop headers (RFC 9110 section 7.6.1), which a proxy does not pass on. */
@@ -47,6 +48,7 @@ export function requestFields(
     host,
     "x-forwarded-for": chain,
     [viaField]: via,
+    [intermediaryField]: "*/*",
   };
 }
 

@@ -97,7 +97,11 @@ export class HttpForwarder {
       path: target,
       agent,
       setHost: false,
-      headers: host === undefined ? headers : { ...headers, host },
+      headers: {
+        ...headers,
+        ...(host !== undefined && { host }),
+        ...(upstream.lendsIdentity && lacksV2Login(target, headers) && { authorization: noLogin }),
+      },
       protocol: isSecure ? "https:" : "http:",
     });
     // A member that hangs does not close connections.
@@ -149,6 +153,15 @@ export class HttpForwarder {
       else body.pipe(outgoing);
     });
   }
+}
+
+/** Credentials that name nobody. With any credentials, the v2 API ignores the certificate. */
+const noLogin = "Anonymous";
+
+/** The gateway reads the same field as a token, and never uses a certificate. */
+function lacksV2Login(target: string, { authorization = "" }: OutgoingHttpHeaders): boolean {
+  const first = Array.isArray(authorization) ? authorization[0] : authorization;
+  return first === "" && !/^\/v3(beta)?\/[\w/]*(\?|$)/.test(target);
 }
 
 /**

@@ -12,7 +12,7 @@ import {
 import type { HeaderForwarder } from "../calls/headers.ts";
 import { viaField } from "../calls/headers.ts";
 import type { ClientSession } from "../members/member-pool.ts";
-import { loopText } from "../upstream/upstream.ts";
+import { loopText } from "../upstream/probe.ts";
 import { pairsOf, passedFields, requestFields } from "./forwarded-headers.ts";
 import { type HttpForwarder, NoMemberError } from "./http-forwarder.ts";
 import { isOwnPath, type OwnSource, ownResponse } from "./own-endpoints.ts";
@@ -82,7 +82,12 @@ export class PlainProxy {
     // connection.
     const { "content-length": _, ...passed } = this.#headers(request);
     const headers = { ...passed, connection: "Upgrade", upgrade: "websocket" };
-    return forwarder.open(upstream, { method: "GET", target: request.target.originForm, headers });
+    const outgoing = forwarder.open(upstream, { method: "GET", target: request.target.originForm, headers });
+    return outgoing.once("upgrade", (_response, socket) => {
+      const lose = (): void => void socket.destroy();
+      upstream.onFailure.add(lose);
+      socket.once("close", () => upstream.onFailure.delete(lose));
+    });
   }
 
   async #route(request: PlainRequest): Promise<PlainResponse> {

@@ -1,7 +1,11 @@
-import { type Clock, formatHexId, type Logger, type Timer } from "../../../platform/base/index.ts";
+import type { Logger, Timer } from "../../../platform/base/index.ts";
+import type { ClusterReport } from "../../../wire/http/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
+import { upstreamLimits } from "../limits.ts";
 import { callMember } from "../upstream/own-call.ts";
-import { type KnownCluster, knownFrom, type ListedCluster } from "./known-cluster.ts";
+import { Upstream, type UpstreamDeps } from "../upstream/upstream.ts";
+import { type BindingDeps, ClusterBinding } from "./cluster-binding.ts";
+import type { KnownCluster, ListedCluster } from "./known-cluster.ts";
 import type { MemberPool } from "./member-pool.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
@@ -13,29 +17,30 @@ export interface Seeds {
   readonly clientUrls: readonly string[];
 }
 
-interface FollowerDeps {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly via: string;
+interface FollowerDeps extends BindingDeps, UpstreamDeps {
   /** @throws {Error} while DNS or the discovery service is unavailable */
   findSeeds(): Promise<Seeds>;
   /** Requests the member list from a peer URL. */
   queryPeer(url: string): Promise<ListedCluster>;
-  save(known: KnownCluster): Promise<void>;
   readonly refreshIntervalMs: number;
 }
 
 /** Pause after a failed search, and the shortest one between two (etcd's v2 proxy: 1 s). */
 const searchMs = 1_000;
 
+const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} };
+
 /**
- * Keeps the pool in sync with the cluster's membership. The first response binds the proxy to that cluster permanently:
- * members of other clusters are never used, whatever settings, DNS or members report later.
+ * Keeps the pool in sync with the cluster's membership: by the members' reports, or else by MemberList and the peer
+ * URLs.
  */
 export class ClusterFollower {
   readonly #deps: FollowerDeps;
   readonly #pool: MemberPool;
-  #known: KnownCluster;
+  readonly #binding: ClusterBinding;
+  #members: readonly (readonly string[])[] = [];
+  /** Client URLs of another cluster that responds at a known peer URL. */
+  #candidates: readonly string[] = [];
   #seeds: Seeds = { peerUrls: [], clientUrls: [] };
   #timer: Timer | undefined;
   #dueMs = 0;
@@ -46,23 +51,19 @@ export class ClusterFollower {
   constructor(deps: FollowerDeps, pool: MemberPool, known: KnownCluster | undefined) {
     this.#deps = deps;
     this.#pool = pool;
-    this.#known = known ?? { clusterId: undefined, peerUrls: [], clientUrls: [] };
-  }
-
-  /** undefined until a member has reported it. */
-  get clusterId(): bigint | undefined {
-    return this.#known.clusterId;
+    this.#binding = new ClusterBinding(deps, known);
   }
 
   start(): void {
-    this.#pool.use(this.#known.clientUrls.map((url) => [url]));
+    this.#pool.use(this.#binding.known.clientUrls.map((url) => [url]));
     this.#later(0);
   }
 
   /** A member failed or came back: the list may have changed. */
   refreshSoon(): void {
+    this.#binding.setHasLeader(this.#pool.upstreams.some(({ health }) => health === "fit" || health === "behind"));
     if (this.#isSearching) return;
-    const isFirst = this.#known.peerUrls.length === 0 && this.#pool.fit.length > 0;
+    const isFirst = this.#binding.known.clientUrls.length === 0 && this.#pool.fit.length > 0;
     this.#later(isFirst ? 0 : searchMs);
   }
 
@@ -73,11 +74,22 @@ export class ClusterFollower {
 
   /** False unless this is the cluster that the proxy is bound to. */
   accepts(clusterId: bigint): boolean {
-    const own = this.#known.clusterId;
-    if (own !== undefined || clusterId === 0n) return own === undefined || own === clusterId;
-    this.#known = { ...this.#known, clusterId };
-    this.#deps.logger.info("found the cluster", { "cluster-id": formatHexId(clusterId) });
-    return true;
+    return this.#binding.accepts(clusterId);
+  }
+
+  /** False for an address that only another cluster has named. */
+  mayWithhold(urls: readonly string[]): boolean {
+    return !urls.some((url) => this.#candidates.includes(url));
+  }
+
+  /** @returns why the member must not be used; undefined if it may */
+  reported(report: ClusterReport): string | undefined {
+    if (this.#isStopped) return undefined;
+    const verdict = this.#binding.judge(report);
+    if (verdict.kind === "rejected") return verdict.reason;
+    if (verdict.kind === "replaced") this.#pool.startHistory({ revision: report.revision });
+    if (verdict.kind !== "accepted") this.#useMembers(report);
+    return undefined;
   }
 
   #later(delayMs: number): void {
@@ -94,87 +106,104 @@ export class ClusterFollower {
 
   async #refresh(): Promise<void> {
     this.#isSearching = true;
-    const cluster = (await this.#fetchMembers()) ?? (await this.#search());
+    const isReported = this.#binding.isReported && this.#pool.fit.length > 0;
+    const isListed = isReported || (await this.#fetchMembers()) || (await this.#search());
     this.#isSearching = false;
     if (this.#isStopped) return;
-    if (cluster !== undefined) await this.#adopt(cluster);
-    const isFound = cluster !== undefined && this.#pool.fit.length > 0;
+    const isFound = isListed && this.#pool.fit.length > 0;
+    if (isFound) this.#visitOtherSeeds();
     this.#later(isFound ? Math.max(this.#deps.refreshIntervalMs, searchMs) : searchMs);
   }
 
   /** Fetches the member list from a member that has a leader. */
-  async #fetchMembers(): Promise<ListedCluster | undefined> {
+  async #fetchMembers(): Promise<boolean> {
     for (const upstream of this.#pool.fit) {
       const connection = upstream.connection();
       if (connection === undefined) continue;
       const callOptions = { ...this.#deps, authority: new URL(upstream.url).host };
       try {
-        const response = await callMember(connection, {
+        const { header, members } = await callMember(connection, {
           ...callOptions,
           method: MemberList,
           request: MemberListRequest.create(),
         });
-        const clusterId = response.header?.clusterId ?? 0n;
-        if (response.members.length > 0 && this.accepts(clusterId)) {
-          return { clusterId, members: response.members };
-        }
+        if (this.#adopt({ clusterId: header?.clusterId ?? 0n, members })) return true;
       } catch (error) {
         this.#logFailure(upstream.url, error);
       }
     }
-    return undefined;
+    return false;
   }
 
   /** Queries every peer URL seen so far. Used when no known member is available. */
-  async #search(): Promise<ListedCluster | undefined> {
+  async #search(): Promise<boolean> {
     try {
       this.#seeds = await this.#deps.findSeeds();
     } catch (error) {
       this.#logFailure("the settings", error);
     }
-    const urls = new Set([...this.#known.peerUrls, ...this.#seeds.peerUrls]);
+    // Peer ports may be behind a firewall, so the client URLs do not wait for them.
+    this.#useEverything();
+    const urls = new Set([...this.#binding.known.peerUrls, ...this.#seeds.peerUrls]);
     const responses = await Promise.allSettled([...urls].map((url) => this.#deps.queryPeer(url)));
     for (const response of responses) {
       if (response.status === "rejected") this.#logFailure("the peer URLs", response.reason);
-      else if (response.value.members.length > 0 && this.accepts(response.value.clusterId)) {
-        return response.value;
-      }
+      else if (this.#adopt(response.value)) return true;
+      else if (!this.accepts(response.value.clusterId)) this.#useCandidates(response.value);
     }
-    this.#useEverything([]);
-    return undefined;
+    return false;
   }
 
-  async #adopt(cluster: ListedCluster): Promise<void> {
-    const members = cluster.members
+  #adopt(cluster: ListedCluster): boolean {
+    if (this.#isStopped || !this.#binding.adoptList(cluster)) return false;
+    this.#useMembers(cluster);
+    return true;
+  }
+
+  #useMembers({ members }: ListedCluster): void {
+    this.#members = members
       .filter(({ clientUrls, isLearner }) => clientUrls.length > 0 && !isLearner)
       .map(({ clientUrls }) => clientUrls);
+    const listed = new Set(this.#members.map((urls) => urls.join()));
     // Members may advertise addresses that only they can reach.
-    if (this.#pool.upstreams.some(({ isConnected }) => isConnected)) this.#pool.use(members);
-    else this.#useEverything(members);
-    const known = knownFrom(cluster);
-    if (isSame(known, this.#known)) return;
-    this.#known = known;
-    this.#deps.logger.info("updated the member list", {
-      "cluster-id": formatHexId(cluster.clusterId),
-      "client-urls": known.clientUrls,
-      "peer-urls": known.peerUrls,
-    });
-    await this.#save(known);
+    if (this.#pool.fit.some(({ urls }) => listed.has(urls.join()))) {
+      this.#candidates = [];
+      this.#pool.use(this.#members);
+    } else this.#useEverything();
   }
 
-  async #save(known: KnownCluster): Promise<void> {
-    try {
-      await this.#deps.save(known);
-    } catch (error) {
-      this.#deps.logger.error("cannot save the list of members", { error: String(error) });
-    }
+  /** Another cluster at a peer URL may be the restored one. Its reports will show. */
+  #useCandidates({ members }: ListedCluster): void {
+    this.#candidates = members.flatMap(({ clientUrls }) => clientUrls);
+    this.#useEverything();
   }
 
-  #useEverything(members: readonly (readonly string[])[]): void {
-    const listed = new Set(members.flat());
-    const others = new Set([...this.#known.clientUrls, ...this.#seeds.clientUrls]);
+  #useEverything(): void {
+    if (this.#isStopped) return;
+    const listed = new Set(this.#members.flat());
+    const others = new Set([...this.#binding.known.clientUrls, ...this.#seeds.clientUrls, ...this.#candidates]);
     const singles = [...others].filter((url) => !listed.has(url)).map((url) => [url]);
-    this.#pool.use([...members, ...singles]);
+    this.#pool.use([...this.#members, ...singles]);
+  }
+
+  /** Looks for copies of the cluster at the addresses in the settings that are not those of members. */
+  #visitOtherSeeds(): void {
+    const used = new Set(this.#pool.upstreams.flatMap(({ urls }) => urls));
+    for (const url of this.#seeds.clientUrls.filter((seed) => !used.has(seed))) {
+      const visit: Upstream = new Upstream(
+        [url],
+        { ...this.#deps, logger: silent },
+        {
+          changed: () => visit.destroy(),
+          expectedIndex: () => 0,
+          reached() {},
+          isOfCluster: () => true,
+          mayWithhold: () => true,
+          reported: (report) => void this.#binding.noteNeighbor(report),
+        },
+      );
+      this.#deps.clock.after(upstreamLimits.responseMs, () => visit.destroy());
+    }
   }
 
   /** Logs a repeated failure only once. */
@@ -184,12 +213,4 @@ export class ClusterFollower {
     this.#failure = text;
     this.#deps.logger.warn("cannot fetch the member list", { from: where, error: text });
   }
-}
-
-function isSame(one: KnownCluster, other: KnownCluster): boolean {
-  return (
-    one.clusterId === other.clusterId &&
-    one.peerUrls.join() === other.peerUrls.join() &&
-    one.clientUrls.join() === other.clientUrls.join()
-  );
 }

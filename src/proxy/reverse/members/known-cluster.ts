@@ -1,20 +1,16 @@
 // The proxy's file <data-dir>/proxy/cluster:
 //
-//   {"PeerURLs":["http://10.0.0.1:2380"],"ClientURLs":["http://10.0.0.1:2379"],"ClusterID":"cdf818194e3a8c32"}
+//   {"PeerURLs":["http://10.0.0.1:2380"],"ClientURLs":["http://10.0.0.1:2379"],"ClusterID":"cdf818194e3a8c32",
+//    "Voters":["8e9e05c52164694d"],"Removed":[],"Origin":["8e9e05c52164694d"],"RestoredAtMs":0,"Copies":[]}
 //
-// Upstream etcd 3.4 writes and reads the first field only.
+// Upstream etcd 3.4 writes and reads the first field only, and earlier releases the first three.
 import { formatHexId, parseHexId } from "../../../platform/base/index.ts";
-
-interface ListedMember {
-  readonly peerUrls: readonly string[];
-  readonly clientUrls: readonly string[];
-  readonly isLearner: boolean;
-}
+import type { ClusterReport, ReportedMember } from "../../../wire/http/index.ts";
 
 /** A cluster as one of its members described it. */
 export interface ListedCluster {
   readonly clusterId: bigint;
-  readonly members: readonly ListedMember[];
+  readonly members: readonly ReportedMember[];
 }
 
 /** The state that a proxy persists across restarts. */
@@ -23,19 +19,57 @@ export interface KnownCluster {
   readonly clusterId: bigint | undefined;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
+  /** Member IDs. */
+  readonly voters: readonly bigint[];
+  readonly removed: readonly bigint[];
+  /** As in a `ClusterReport`; empty until a member has sent one. */
+  readonly origin: readonly bigint[];
+  /** The latest that a member has reported. */
+  readonly restoredAtMs: number;
+  /** IDs of restored clusters that have run beside this one, at other addresses. */
+  readonly copies: readonly bigint[];
 }
 
-export function knownFrom({ clusterId, members }: ListedCluster): KnownCluster {
+export const unknownCluster: KnownCluster = {
+  clusterId: undefined,
+  peerUrls: [],
+  clientUrls: [],
+  voters: [],
+  removed: [],
+  origin: [],
+  restoredAtMs: 0,
+  copies: [],
+};
+
+export function knownFrom(cluster: ListedCluster | ClusterReport, before = unknownCluster): KnownCluster {
+  const { clusterId, members } = cluster;
+  const peerUrls = members.flatMap((member) => member.peerUrls).sort();
   return {
+    ...before,
     clusterId,
-    peerUrls: members.flatMap(({ peerUrls }) => peerUrls).sort(),
+    peerUrls: peerUrls.length > 0 ? peerUrls : before.peerUrls,
     clientUrls: members.flatMap(({ clientUrls }) => clientUrls).sort(),
+    voters: members.filter(({ isLearner }) => !isLearner).map(({ id }) => id),
+    ...("origin" in cluster && {
+      removed: cluster.removed.toSorted((a, b) => (a < b ? -1 : 1)),
+      // A member that upstream's tool has restored next to others does not know their origin.
+      origin: cluster.restoredAtMs === 0 && before.restoredAtMs > 0 ? before.origin : cluster.origin,
+      restoredAtMs: Math.max(before.restoredAtMs, cluster.restoredAtMs),
+    }),
   };
 }
 
-export function encodeKnownCluster({ clusterId, peerUrls, clientUrls }: KnownCluster): string {
-  const id = clusterId === undefined ? {} : { ClusterID: formatHexId(clusterId) };
-  return JSON.stringify({ PeerURLs: peerUrls, ClientURLs: clientUrls, ...id });
+export function encodeKnownCluster(known: KnownCluster): string {
+  return JSON.stringify({
+    PeerURLs: known.peerUrls,
+    ClientURLs: known.clientUrls,
+    ...(known.clusterId !== undefined && { ClusterID: formatHexId(known.clusterId) }),
+    Voters: known.voters.map(formatHexId),
+    Removed: known.removed.map(formatHexId),
+    Origin: known.origin.map(formatHexId),
+    RestoredAtMs: known.restoredAtMs,
+    Copies: known.copies.map(formatHexId),
+  });
 }
 
 /** @throws {Error} if it is not such a file */
@@ -45,7 +79,18 @@ export function decodeKnownCluster(text: string): KnownCluster {
   const id: unknown = Reflect.get(parsed, "ClusterID");
   const clusterId = typeof id === "string" ? parseHexId(id) : undefined;
   if (id !== undefined && clusterId === undefined) throw new Error("ClusterID is not a hexadecimal number");
-  return { clusterId, peerUrls: urls(parsed, "PeerURLs"), clientUrls: urls(parsed, "ClientURLs") };
+  const restoredAtMs: unknown = Reflect.get(parsed, "RestoredAtMs") ?? 0;
+  if (typeof restoredAtMs !== "number") throw new Error("RestoredAtMs is not a number");
+  return {
+    clusterId,
+    peerUrls: urls(parsed, "PeerURLs"),
+    clientUrls: urls(parsed, "ClientURLs"),
+    voters: ids(parsed, "Voters"),
+    removed: ids(parsed, "Removed"),
+    origin: ids(parsed, "Origin"),
+    restoredAtMs,
+    copies: ids(parsed, "Copies"),
+  };
 }
 
 function urls(object: object, name: string): readonly string[] {
@@ -54,4 +99,11 @@ function urls(object: object, name: string): readonly string[] {
     throw new Error(`${name} is not a list of URLs`);
   }
   return value;
+}
+
+function ids(object: object, name: string): readonly bigint[] {
+  const value: unknown = Reflect.get(object, name) ?? [];
+  const parsed = Array.isArray(value) ? value.map((text) => parseHexId(String(text))) : [undefined];
+  if (!parsed.every((id) => id !== undefined)) throw new Error(`${name} is not a list of IDs`);
+  return parsed;
 }

@@ -1,3 +1,4 @@
+import type { ClusterReport } from "../../../wire/http/index.ts";
 import { choose } from "../upstream/classify-health.ts";
 import { Upstream, type UpstreamDeps } from "../upstream/upstream.ts";
 
@@ -9,9 +10,19 @@ export interface ClientSession {
   upstream: Upstream | undefined;
 }
 
+/** The revisions between two restores or recoveries, compared by identity. */
+export interface History {
+  /** The cluster's revision when the proxy found it. */
+  readonly revision: number;
+}
+
 interface PoolOptions extends UpstreamDeps {
   /** False if the ID is that of another cluster. */
   isOfCluster(clusterId: bigint): boolean;
+  /** @returns why the member must not be used; undefined if it may */
+  reported(report: ClusterReport): string | undefined;
+  /** Whether a member at these URLs may be used although it does not name its cluster. */
+  mayWithhold(urls: readonly string[]): boolean;
   /** Called when a member becomes available or unavailable. */
   changed(): void;
 }
@@ -28,6 +39,7 @@ export class MemberPool {
   #roundIndex = 0;
   #nextRoundIndex = 0;
   #states = "";
+  #history: History = { revision: 0 };
 
   constructor(options: PoolOptions) {
     this.#options = options;
@@ -40,6 +52,20 @@ export class MemberPool {
   /** Members that serve everything. */
   get fit(): readonly Upstream[] {
     return this.#upstreams.filter(({ health }) => health === "fit");
+  }
+
+  get history(): History {
+    return this.#history;
+  }
+
+  /** Drops all members with their requests, for a cluster whose log and revisions do not continue theirs. */
+  startHistory(history: History): void {
+    const gone = this.#upstreams;
+    this.#history = history;
+    this.#upstreams = [];
+    this.#reachedIndex = this.#roundIndex = this.#nextRoundIndex = 0;
+    for (const upstream of gone) upstream.destroy("the cluster was restored or recovered");
+    this.#changed();
   }
 
   /** Requests that wait for a member. */
@@ -90,7 +116,9 @@ export class MemberPool {
       reached: (index) => {
         this.#reachedIndex = Math.max(this.#reachedIndex, index);
       },
+      reported: (report) => this.#options.reported(report),
       isOfCluster: (clusterId) => this.#options.isOfCluster(clusterId),
+      mayWithhold: () => this.#options.mayWithhold(urls),
     });
   }
 

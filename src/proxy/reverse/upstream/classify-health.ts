@@ -1,8 +1,8 @@
 // Which members can serve, from what they report about themselves.
 import { upstreamLimits } from "../limits.ts";
 
-/** A member's response to a Status request. */
-interface MemberReport {
+/** A member's response to a probe. */
+export interface MemberReport {
   /** 0 if the member knows no leader. */
   readonly leader: bigint;
   readonly memberId: bigint;

@@ -30,7 +30,14 @@ function setUp(dialled?: Duplex) {
         throw new Error(`${url} is not there`);
       },
     },
-    { changed() {}, expectedIndex: () => 0, reached() {}, isOfCluster: () => true },
+    {
+      changed() {},
+      expectedIndex: () => 0,
+      reached() {},
+      isOfCluster: () => true,
+      mayWithhold: () => true,
+      reported: () => undefined,
+    },
   );
   return { clock, dials, upstream };
 }

@@ -1,17 +1,12 @@
 import type { Duplex } from "node:stream";
-import { type Clock, type Logger, type MonotonicMs, StatusCode, type Timer } from "../../../platform/base/index.ts";
+import type { TLSSocket } from "node:tls";
+import type { Clock, Logger, MonotonicMs, Timer } from "../../../platform/base/index.ts";
+import type { ClusterReport } from "../../../wire/http/index.ts";
 import { Http2ClientConnection, type OnInternalError } from "../../../wire/http2/index.ts";
-import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { memberHttp2Limits, upstreamLimits } from "../limits.ts";
 import { classifyHealth, type Health } from "./classify-health.ts";
 import { LivenessCheck } from "./liveness-check.ts";
-import { callMember, RejectionError } from "./own-call.ts";
-
-const { Status } = services["etcdserverpb.Maintenance"];
-const { StatusRequest } = etcdserverpb;
-
-/** The error for a forwarding loop. The Status probe matches this text. */
-export const loopText = "etcdproxy: the request has come back to this proxy";
+import { probeMember } from "./probe.ts";
 
 /** A stream that can continue at another member. */
 export interface Movable {
@@ -46,6 +41,10 @@ interface UpstreamEvents {
   reached(index: number): void;
   /** False: the member belongs to another cluster, and must not be used. */
   isOfCluster(clusterId: bigint): boolean;
+  /** Whether the member may be used although it does not name its cluster. */
+  mayWithhold(): boolean;
+  /** @returns why the member must not be used; undefined if it may */
+  reported(report: ClusterReport): string | undefined;
 }
 
 interface DialAttempt {
@@ -67,6 +66,8 @@ export class Upstream {
   readonly #connections: Http2ClientConnection[] = [];
   #health: Health = "unfit";
   #memberId = 0n;
+  #hasCommonName = false;
+  #isReporting = false;
   #urlIndex = 0;
   #isDialling = false;
   #isStopped = false;
@@ -94,6 +95,11 @@ export class Upstream {
   /** 0 as long as it is unknown. */
   get memberId(): bigint {
     return this.#memberId;
+  }
+
+  /** Whether the member would take a v2 client without a password for the user in the proxy's certificate. */
+  get lendsIdentity(): boolean {
+    return this.#hasCommonName && !this.#isReporting;
   }
 
   get isConnected(): boolean {
@@ -154,11 +160,11 @@ export class Upstream {
   }
 
   /** Closes all connections immediately. */
-  destroy(): void {
+  destroy(reason = "the proxy is shutting down"): void {
     this.#isStopped = true;
     this.#dialTimer?.cancel();
     this.#probeTimer?.cancel();
-    for (const connection of [...this.#connections]) connection.destroy("the proxy is shutting down");
+    this.failed(reason);
   }
 
   #dial(): void {
@@ -191,6 +197,7 @@ export class Upstream {
         attempt.isOver = true;
         attempt.timer?.cancel();
         this.#isDialling = false;
+        this.#hasCommonName = Boolean((socket as Partial<TLSSocket>).getX509Certificate?.()?.subject?.match(/^CN=/m));
         this.#connections.push(connection);
         this.#liveness.set(connection, new LivenessCheck(connection, this.#deps));
         if (this.#connections.length === 1) void this.#probe();
@@ -250,27 +257,27 @@ export class Upstream {
     this.#probeTimer = clock.after(upstreamLimits.probeMs, () => void this.#probe());
     this.#refreshPositions();
     const expected = this.#events.expectedIndex();
-    const authority = new URL(this.url).host;
-    const probeRequest = { ...this.#deps, authority, method: Status, request: StatusRequest.create() };
+    const request = { ...this.#deps, authority: new URL(this.url).host };
     // The other connections only need a liveness check.
-    for (const other of others) callMember(other, probeRequest).catch(() => undefined);
-    try {
-      const response = await callMember(connection, probeRequest);
-      if (!this.#events.isOfCluster(response.header?.clusterId ?? 0n)) {
-        this.#rejectForeignMember();
-        return;
-      }
-      this.#memberId = response.header?.memberId ?? 0n;
-      this.#events.reached(response.raftIndex);
-      const report = { ...response, memberId: this.#memberId };
-      const facts = { committed: response.raftIndex, applied: response.raftAppliedIndex };
-      this.#setHealth(classifyHealth({ ...report, ...facts }, expected));
-    } catch (error) {
-      // An error response shows that the member is alive, although it withholds its status.
-      if (!(error instanceof RejectionError)) return;
-      if (error.message === loopText) this.failed("it leads back to this proxy");
-      else this.#setHealth(error.code === StatusCode.unavailable ? "leaderless" : "fit");
+    for (const other of others) void probeMember(other, request);
+    const result = await probeMember(connection, request);
+    if (result.kind === "silent" || this.#isStopped || !this.#connections.includes(connection)) return;
+    this.#isReporting = result.kind === "report";
+    if (result.kind === "loop") return this.failed("it leads back to this proxy");
+    if (result.kind === "withheld") {
+      if (!this.#events.mayWithhold()) return this.#reject("it belongs to another cluster");
+      return this.#setHealth(result.hasLeader ? "fit" : "leaderless");
     }
+    const { state } = result;
+    if (result.kind === "report") {
+      const objection = this.#events.reported(result.state);
+      if (objection !== undefined) return this.#reject(objection);
+    } else if (!this.#events.isOfCluster(state.clusterId)) return this.#reject("it belongs to another cluster");
+    // The report may have replaced the members.
+    if (this.#isStopped) return;
+    this.#memberId = state.memberId;
+    this.#events.reached(state.committed);
+    this.#setHealth(classifyHealth(state, expected));
   }
 
   /** For a learner that withholds its status, and has rejected a call. It is not used until the next probe. */
@@ -312,9 +319,11 @@ export class Upstream {
     for (const movable of [...this.movables]) movable.move();
   }
 
-  #rejectForeignMember(): void {
-    this.#deps.logger.error("a member of another cluster is not used", { address: this.url });
+  #reject(reason: string): void {
+    if (reason !== this.#failure) {
+      this.#deps.logger.error("a member of another cluster is not used", { address: this.url, reason });
+    }
     this.#health = "unfit";
-    this.failed("it belongs to another cluster");
+    this.failed(reason);
   }
 }

@@ -13,6 +13,7 @@ function source(health: Partial<HealthSource> = {}): EndpointSource {
     clusterVersion: () => "3.5.0",
     storageVersion: () => "3.5.0",
     metrics: async () => "# HELP\n",
+    clusterReport: () => Promise.reject(new Error("not requested")),
     debugVars: async () => ({ cmdline: ["etcd"], file_descriptor_limit: 7 }),
     gateway: undefined,
     profiles: undefined,

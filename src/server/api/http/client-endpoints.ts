@@ -1,11 +1,15 @@
 import { posix } from "node:path";
 import {
   type AccessRules,
+  type ClusterReport,
+  clusterReportPath,
+  encodeClusterReport,
   type HttpEndpoints,
   type HttpHandler,
   type HttpRequest,
   type HttpResponse,
   hostRejection,
+  intermediaryField,
   jsonResponse,
   methodNotAllowed,
   notFound,
@@ -23,6 +27,7 @@ export interface EndpointSource {
   /** Prometheus text. */
   metrics(): Promise<string>;
   debugVars(): Promise<Record<string, unknown>>;
+  clusterReport(): Promise<ClusterReport>;
   /** Handles paths below `/v3/`; undefined if the gateway is disabled. */
   readonly gateway: HttpHandler | undefined;
   /** Handles paths below `/debug/pprof/`; undefined if profiles are disabled. */
@@ -36,16 +41,21 @@ export interface EndpointSource {
 }
 
 const metricsContentType = "text/plain; version=0.0.4; charset=utf-8";
+const reportHeaders = { "Content-Type": "application/json", "Cache-Control": "no-store" };
 
 /**
  * The plain HTTP endpoints of the client port: `/version`, `/health`, `/livez`, `/readyz`, `/metrics`, `/debug/vars`,
- * the JSON gateway below `/v3/`, 404 for the rest.
+ * `/cluster`, the JSON gateway below `/v3/`, 404 for the rest.
  */
 export function clientEndpoints(source: EndpointSource, rules: AccessRules): HttpEndpoints {
   const { console, gateway, profiles, v2 } = source;
   const others = route({
     ...monitoringRoutes(source),
     "/appliance/certificate": source.proxyCertificates ?? (() => notFound),
+    [clusterReportPath]: async ({ method }) =>
+      method === "GET"
+        ? { status: 200, headers: reportHeaders, body: encodeClusterReport(await source.clusterReport()) }
+        : methodNotAllowed("GET"),
     "/debug/vars": async (request) =>
       request.method === "GET" ? variables(await source.debugVars()) : methodNotAllowed("GET"),
     "/version": (request) =>
@@ -68,7 +78,8 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
   };
   const open = withAccessRules(rules, (request) => routed(rewriteLegacyPath(request)));
   return {
-    handle(request) {
+    handle(received) {
+      const request = dropProxyIdentity(received);
       // The console serves only its own page, so --cors does not apply.
       if (console === undefined || !/^\/console(\/|$)/.test(request.path)) return open(request);
       return hostRejection(rules, request) ?? console(request);
@@ -76,6 +87,12 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
     acceptsWebsocket: (request) =>
       hostRejection(rules, request) === undefined && isForGateway(rewriteLegacyPath(request)),
   };
+}
+
+/** Clients never inherit the identity in a proxy's certificate. */
+function dropProxyIdentity(request: HttpRequest): HttpRequest {
+  if (request.headers.get(intermediaryField) === undefined) return request;
+  return { ...request, peer: { ...request.peer, commonNames: [] } };
 }
 
 /** One variable a line, as Go's expvar prints them. */

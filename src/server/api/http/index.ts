@@ -1,2 +1,3 @@
 export { clientEndpoints, type EndpointSource, metricsEndpoints } from "./client-endpoints.ts";
+export { reportCluster } from "./cluster-report.ts";
 export { v2Endpoints } from "./v2/routes.ts";

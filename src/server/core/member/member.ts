@@ -25,7 +25,15 @@ import {
   type TxnResult,
 } from "../../../store/apply/index.ts";
 import { anonymous, type Identity, type Need } from "../../../store/auth/index.ts";
-import { type Downgrade, hasReachedTarget, type Sha1, storageVersionOf } from "../../../store/membership/index.ts";
+import {
+  type Downgrade,
+  findLineage,
+  hasReachedTarget,
+  type Lineage,
+  lineageKey,
+  type Sha1,
+  storageVersionOf,
+} from "../../../store/membership/index.ts";
 import type { KeyState, KeyValueHash } from "../../../store/mvcc/index.ts";
 import type { WatchHub, WatchSink, WatchStream } from "../../../store/watch/index.ts";
 import { etcdserverpb, PlainPuts } from "../../../wire/protobuf/index.ts";
@@ -367,6 +375,12 @@ export class Member {
 
   get isLearner(): boolean {
     return this.#deps.cluster.isLearner(this.id);
+  }
+
+  async lineage(): Promise<Lineage> {
+    const { cluster, state } = this.#deps;
+    const stored = await state.backend.get("meta", lineageKey);
+    return findLineage(stored, [...cluster.members().map(({ id }) => id), ...cluster.removedIds()]);
   }
 
   /** `not_decided` until the members have set one. */

@@ -81,6 +81,10 @@ export class Cluster {
     return this.#deps.membership.isRemoved(id);
   }
 
+  removedIds(): readonly bigint[] {
+    return this.#deps.membership.removedIds();
+  }
+
   /** `3.5.0`, or undefined until the members have set one. */
   get version(): string | undefined {
     return this.#deps.membership.clusterVersion;

@@ -72,6 +72,10 @@ export class MemberChanges {
     return this.#deps.cluster.isRemoved(id);
   }
 
+  removedIds(): readonly bigint[] {
+    return this.#deps.cluster.removedIds();
+  }
+
   async add(request: {
     readonly peerUrls: readonly string[];
     readonly isLearner: boolean;

@@ -1,0 +1,150 @@
+import { type Clock, formatHexId, type Logger, type MonotonicMs } from "../../../platform/base/index.ts";
+import type { ClusterReport } from "../../../wire/http/index.ts";
+import { followLimits } from "../limits.ts";
+import {
+  encodeKnownCluster,
+  type KnownCluster,
+  knownFrom,
+  type ListedCluster,
+  unknownCluster,
+} from "./known-cluster.ts";
+import { countTakenUrls, findObjection, isRewound } from "./succession.ts";
+
+export interface BindingDeps {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  save(known: KnownCluster): Promise<void>;
+}
+
+/** What a member's report means for the proxy. */
+type Verdict =
+  | { readonly kind: "rejected"; readonly reason: string }
+  /** The member may be used, but its member list may be outdated. */
+  | { readonly kind: "accepted" }
+  | { readonly kind: "adopted" }
+  /** Restored or recovered: nothing that earlier members have sent continues there. */
+  | { readonly kind: "replaced" };
+
+/** Which cluster the proxy belongs to. The first response decides, and only a restore of that cluster changes it. */
+export class ClusterBinding {
+  readonly #deps: BindingDeps;
+  #known: KnownCluster;
+  /** Present members that have sent a report. */
+  #seen: readonly bigint[] = [];
+  #adopted: { readonly applied: number; readonly atMs: MonotonicMs } | undefined;
+  #leaderlessSinceMs: MonotonicMs | undefined;
+  #saved: string;
+  #isSaving = false;
+
+  constructor(deps: BindingDeps, known: KnownCluster | undefined) {
+    this.#deps = deps;
+    this.#known = known ?? unknownCluster;
+    this.#saved = encodeKnownCluster(this.#known);
+    this.#leaderlessSinceMs = deps.clock.monotonicMs();
+  }
+
+  get known(): KnownCluster {
+    return this.#known;
+  }
+
+  /** Whether reports keep the member list current. */
+  get isReported(): boolean {
+    const adopted = this.#adopted;
+    return adopted !== undefined && this.#deps.clock.monotonicMs() - adopted.atMs < followLimits.reportValidMs;
+  }
+
+  /** Whether any member in use has a leader. */
+  setHasLeader(hasLeader: boolean): void {
+    this.#leaderlessSinceMs = hasLeader ? undefined : (this.#leaderlessSinceMs ?? this.#deps.clock.monotonicMs());
+  }
+
+  /** False unless this is the cluster that the proxy is bound to. */
+  accepts(clusterId: bigint): boolean {
+    const own = this.#known.clusterId;
+    if (own !== undefined || clusterId === 0n) return own === undefined || own === clusterId;
+    this.#known = { ...this.#known, clusterId };
+    this.#deps.logger.info("found the cluster", { "cluster-id": formatHexId(clusterId) });
+    return true;
+  }
+
+  /** Adopts a list without a report, unless it is empty, foreign or from before a removal. */
+  adoptList(cluster: ListedCluster): boolean {
+    const { members, clusterId } = cluster;
+    if (members.length === 0 || !this.accepts(clusterId)) return false;
+    if (members.some(({ id }) => this.#known.removed.includes(id))) return false;
+    this.#update(knownFrom(cluster, this.#known));
+    return true;
+  }
+
+  judge(report: ClusterReport): Verdict {
+    const isFirst = this.#known.clusterId === undefined;
+    if (!this.accepts(report.clusterId)) {
+      const sinceMs = this.#leaderlessSinceMs;
+      const leaderlessMs = sinceMs === undefined ? undefined : this.#deps.clock.monotonicMs() - sinceMs;
+      const reason = findObjection(this.#known, report, leaderlessMs);
+      return reason === undefined ? this.#replace(report) : { kind: "rejected", reason };
+    }
+    const { memberId, leader, applied, restoredAtMs } = report;
+    const isSeen = this.#seen.includes(memberId);
+    if (!isFirst && isRewound(this.#known, report, isSeen)) return this.#replace(report);
+    // Members that a recovery has removed do not know it, and may have a quorum among themselves.
+    if (this.#known.removed.includes(memberId)) return { kind: "rejected", reason: "it was removed from the cluster" };
+    if (!isSeen) this.#seen = [...this.#seen.filter((id) => !report.removed.includes(id)), memberId];
+    if (leader === 0n || (this.isReported && applied < this.#adopted!.applied)) {
+      if (restoredAtMs > this.#known.restoredAtMs) this.#update({ ...this.#known, restoredAtMs });
+      return { kind: "accepted" };
+    }
+    this.#adopt(report, this.#known);
+    return { kind: "adopted" };
+  }
+
+  /** For a report from an address that is not a member's. A copy that runs beside the cluster never replaces it. */
+  noteNeighbor(report: ClusterReport): void {
+    const known = this.#known;
+    const { clusterId, restoredAtMs } = report;
+    if (this.#leaderlessSinceMs !== undefined || restoredAtMs === 0 || countTakenUrls(known, report) > 0) return;
+    if (clusterId === known.clusterId || known.copies.includes(clusterId)) return;
+    this.#deps.logger.warn("a restored cluster runs beside this one, and will not be followed", {
+      "cluster-id": formatHexId(clusterId),
+    });
+    this.#update({ ...known, copies: [...known.copies, clusterId].slice(-followLimits.copiesMax) });
+  }
+
+  #replace(report: ClusterReport): Verdict {
+    this.#deps.logger.warn("following the restored or recovered cluster", {
+      "previous-cluster-id": formatHexId(this.#known.clusterId!),
+      "cluster-id": formatHexId(report.clusterId),
+    });
+    this.#seen = [report.memberId];
+    this.#adopt(report, { ...this.#known, peerUrls: [] });
+    return { kind: "replaced" };
+  }
+
+  #adopt(report: ClusterReport, before: KnownCluster): void {
+    this.#adopted = { applied: report.applied, atMs: this.#deps.clock.monotonicMs() };
+    this.#update(knownFrom(report, before));
+  }
+
+  #update(known: KnownCluster): void {
+    const { clientUrls, peerUrls, clusterId = 0n } = known;
+    if (`${clientUrls} ${peerUrls}` !== `${this.#known.clientUrls} ${this.#known.peerUrls}`) {
+      const fields = { "cluster-id": formatHexId(clusterId), "client-urls": clientUrls, "peer-urls": peerUrls };
+      this.#deps.logger.info("updated the member list", fields);
+    }
+    this.#known = known;
+    void this.#save();
+  }
+
+  /** One write at a time, so that an older state never replaces a newer one. */
+  async #save(): Promise<void> {
+    if (this.#isSaving) return;
+    this.#isSaving = true;
+    while (this.#saved !== encodeKnownCluster(this.#known)) {
+      this.#saved = encodeKnownCluster(this.#known);
+      await this.#deps.save(this.#known).catch((error: unknown) => {
+        this.#deps.logger.error("cannot save the list of members", { error: String(error) });
+      });
+    }
+    this.#isSaving = false;
+  }
+}

@@ -1,0 +1,28 @@
+import type { ClusterReport } from "../../../wire/http/index.ts";
+import type { Member } from "../../core/index.ts";
+
+/** What proxies poll. It is read locally, so a member without a quorum responds too. */
+export async function reportCluster(member: Member): Promise<ClusterReport> {
+  const { restoredAtMs, origin, ancestors } = await member.lineage();
+  const members = await member.members.list({ linearizable: false });
+  const { raft, users } = member;
+  return {
+    clusterId: member.clusterId,
+    memberId: member.id,
+    leader: raft.leader,
+    isLearner: member.isLearner,
+    committed: raft.committedIndex,
+    applied: raft.appliedIndex,
+    revision: member.header().revision,
+    members: members.map(({ id, clientUrls, peerUrls, isLearner }) => ({
+      id,
+      clientUrls,
+      peerUrls: users.isAuthEnabled ? [] : peerUrls,
+      isLearner,
+    })),
+    removed: member.members.removedIds(),
+    restoredAtMs,
+    origin,
+    ancestors,
+  };
+}

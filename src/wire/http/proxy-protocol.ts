@@ -1,0 +1,87 @@
+// What members and proxies tell each other beyond etcd's API. `GET /cluster` on the client port needs no user, so it
+// has only what a proxy routes by. IDs are hexadecimal:
+//
+//   {"clusterId":"cdf818194e3a8c32","memberId":"8e9e05c52164694d","leader":"8e9e05c52164694d","isLearner":false,
+//    "committed":7,"applied":7,"revision":3,"removed":[],"restoredAtMs":0,"origin":["8e9e05c52164694d"],"ancestors":[],
+//    "members":[{"id":"8e9e05c52164694d","clientUrls":["http://10.0.0.1:2379"],"peerUrls":[],"isLearner":false}]}
+import { formatHexId, parseHexId } from "../../platform/base/index.ts";
+
+export const clusterReportPath = "/cluster";
+
+/**
+ * A request with this field comes from an intermediary, so the connection's certificate does not identify its client.
+ * etcd's JSON gateway sets it on gRPC calls for the same reason. Whoever sends it can only lose permissions.
+ */
+export const intermediaryField = "grpcgateway-accept";
+
+export interface ReportedMember {
+  readonly id: bigint;
+  readonly clientUrls: readonly string[];
+  /** Empty while authentication is enabled. */
+  readonly peerUrls: readonly string[];
+  readonly isLearner: boolean;
+}
+
+/** A member's view of itself and its cluster. */
+export interface ClusterReport {
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  /** 0 if the member knows no leader. */
+  readonly leader: bigint;
+  readonly isLearner: boolean;
+  /** Log indexes. */
+  readonly committed: number;
+  readonly applied: number;
+  readonly revision: number;
+  readonly members: readonly ReportedMember[];
+  readonly removed: readonly bigint[];
+  /** For these three, see store/membership/lineage.ts. */
+  readonly restoredAtMs: number;
+  readonly origin: readonly bigint[];
+  readonly ancestors: readonly bigint[];
+}
+
+export function encodeClusterReport(report: ClusterReport): string {
+  return JSON.stringify(report, (_, value) => (typeof value === "bigint" ? formatHexId(value) : value));
+}
+
+/** Ignores unknown fields. @throws {Error} if it is not a report */
+export function decodeClusterReport(text: string): ClusterReport {
+  const report = JSON.parse(text);
+  return {
+    clusterId: parseId(report.clusterId),
+    memberId: parseId(report.memberId),
+    leader: parseId(report.leader),
+    isLearner: report.isLearner === true,
+    committed: parseCount(report.committed),
+    applied: parseCount(report.applied),
+    revision: parseCount(report.revision),
+    members: report.members.map((member: Record<string, unknown>) => ({
+      id: parseId(member.id),
+      clientUrls: parseUrls(member.clientUrls),
+      peerUrls: parseUrls(member.peerUrls),
+      isLearner: member.isLearner === true,
+    })),
+    removed: report.removed.map(parseId),
+    restoredAtMs: parseCount(report.restoredAtMs),
+    origin: report.origin.map(parseId),
+    ancestors: report.ancestors.map(parseId),
+  };
+}
+
+function parseId(value: unknown): bigint {
+  const id = typeof value === "string" ? parseHexId(value) : undefined;
+  if (id === undefined) throw new Error(`${JSON.stringify(value)} is not an ID`);
+  return id;
+}
+
+function parseCount(value: unknown): number {
+  if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
+  throw new Error(`${JSON.stringify(value)} is not a count`);
+}
+
+/** Skips what cannot be dialled: one member's wrong URL must not hide the others. */
+function parseUrls(value: unknown): string[] {
+  if (!Array.isArray(value)) throw new Error(`${JSON.stringify(value)} is not a list of URLs`);
+  return value.filter((url) => typeof url === "string" && URL.canParse(url));
+}
