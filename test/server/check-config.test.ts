@@ -63,3 +63,12 @@ test("a running member's own address and data directory are not reported as in u
   assert.equal(other.exitCode, 1);
   assert.match(other.text, /problem .*address already in use/);
 });
+
+test("a proxy is checked as a proxy: without peer listeners, quota or a new member", async (t) => {
+  const path = await temporaryDirectory(t);
+  const proxy = ["--proxy=on", "--proxy-endpoints=http://127.0.0.1:1", "--data-dir", path];
+  const { exitCode, text } = check(["--check-config", ...anyPort, ...proxy]);
+  assert.equal(exitCode, 0, text);
+  assert.match(text, /\nA proxy can start with these settings\.\n$/);
+  assert.doesNotMatch(text, /--listen-peer-urls|--quota-backend-bytes|a new member/);
+});

@@ -1,6 +1,5 @@
 // Adds a member as a learner, and promotes it once it has caught up. Each step is idempotent.
 
-import { setTimeout as pause } from "node:timers/promises";
 import { ClientError, formatUpstreamError } from "../../client/light/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { recordChange } from "../durable-changes.ts";
@@ -11,7 +10,6 @@ import type { Step } from "./steps.ts";
 
 const { MemberAdd, MemberPromote, MemberRemove, MemberUpdate } = services["etcdserverpb.Cluster"];
 
-const retryIntervalMs = 300;
 /** The learner has not started, or not caught up; or the cluster is changing. */
 const retryableError =
   /in sync with leader|unhealthy cluster|not enough started|timed out|no leader|leader changed|stopped|connect|deadline|transport|EOF/i;
@@ -61,29 +59,27 @@ export async function promoteLearner(access: ClusterAccess, id: bigint, timeoutM
     timeoutMs,
     async poll() {
       const member = (await access.members()).find((listed) => listed.id === id);
-      return member === undefined || member.clientUrls.length > 0 ? true : undefined;
+      if (member === undefined || member.clientUrls.length > 0) return true;
+      throw new Error(`it has not joined at ${member.peerUrls.join(", ")}; see systemctl status etcd on its machine`);
     },
   });
   const request = etcdserverpb.MemberPromoteRequest.create({ id });
-  for (;;) {
-    try {
-      await access.call(MemberPromote, request);
-      recordChange(`member ${id.toString(16)} votes`);
-      return;
-    } catch (error) {
-      if (!(error instanceof ClientError)) throw error;
-      const text = formatUpstreamError(error);
-      if (!retryableError.test(text)) {
-        if (/can only promote a learner/.test(text)) return;
-        throw new AdminError(text, { cause: error });
+  await pollUntil({
+    what: "the new member to catch up",
+    timeoutMs: Math.max(0, deadlineMs - performance.now()),
+    async poll() {
+      try {
+        await access.call(MemberPromote, request);
+        recordChange(`member ${id.toString(16)} votes`);
+      } catch (error) {
+        if (!(error instanceof ClientError)) throw error;
+        const text = formatUpstreamError(error);
+        if (retryableError.test(text)) throw error;
+        if (!/can only promote a learner/.test(text)) throw new AdminError(text, { cause: error });
       }
-      if (performance.now() > deadlineMs) {
-        const seconds = Math.round(timeoutMs / 1_000);
-        throw new AdminError(`it did not catch up within ${seconds} s: ${text}`);
-      }
-    }
-    await pause(retryIntervalMs);
-  }
+      return true;
+    },
+  });
 }
 
 export interface NewMember {

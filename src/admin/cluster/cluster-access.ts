@@ -17,6 +17,7 @@ const transientError =
   /unhealthy cluster|not enough started members|leader changed|timed out|no leader|stopped|leadership/;
 /** A member within this many entries of the leader counts as caught up. Under load the lag is never zero. */
 const entriesBehindMax = 500;
+const releaseMetric = /^etcd_server_appliance_version\{appliance_version="([^"]+)"/;
 
 export interface MemberReport {
   readonly id: bigint;
@@ -39,6 +40,8 @@ export interface ProcessInfo {
   /** Differs after each restart. */
   readonly startedAtSeconds: number;
   readonly isAppliance: boolean;
+  /** The appliance's release; undefined for upstream etcd and for releases that do not report it. */
+  readonly release: string | undefined;
 }
 
 export class ClusterAccess {
@@ -169,7 +172,8 @@ export class ClusterAccess {
     const metrics = await readMetrics(...this.#http(endpoint));
     const startedAtSeconds = metrics.get("process_start_time_seconds");
     if (startedAtSeconds === undefined) throw new Error(`${shown} has no start time at /metrics`);
-    return { startedAtSeconds, isAppliance: metrics.has("nodejs_eventloop_utilization") };
+    const release = [...metrics.keys()].map((key) => releaseMetric.exec(key)?.[1]).find((found) => found !== undefined);
+    return { startedAtSeconds, isAppliance: metrics.has("nodejs_eventloop_utilization"), release };
   }
 
   /** The version that all members have in common, `3.7.0`. @throws {Error} */
@@ -236,7 +240,8 @@ export class ClusterAccess {
       timeoutMs,
       poll: async () => {
         const facts = await this.getProcessInfo(member);
-        return facts.startedAtSeconds === startedAtSeconds ? undefined : facts;
+        if (facts.startedAtSeconds === startedAtSeconds) throw new Error("it has not been restarted yet");
+        return facts;
       },
     });
   }

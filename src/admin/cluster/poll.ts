@@ -1,6 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { ClientError, formatUpstreamError, Status as StatusCode } from "../../client/light/index.ts";
 import { AdminError } from "../error.ts";
+import { WaitNotes } from "../waiting.ts";
 
 const pollIntervalMs = 200;
 
@@ -15,22 +16,28 @@ interface PollOptions<T> {
   poll(): Promise<T | undefined>;
 }
 
-/** Polls until `poll` returns a value. @throws {AdminError} on timeout, with the last error */
+/** Polls until `poll` returns a value. A long wait is reported with the last error. @throws {AdminError} on timeout */
 export async function pollUntil<T>({ what, timeoutMs, poll }: PollOptions<T>): Promise<T> {
   const deadlineMs = performance.now() + timeoutMs;
-  for (let reason = ""; ; ) {
-    try {
-      const found = await poll();
-      if (found !== undefined) return found;
-    } catch (error) {
-      if (error instanceof AdminError && error.kind !== "unreachable" && error.kind !== "authentication") throw error;
-      if (error instanceof ClientError && error.code === StatusCode.permissionDenied) throw error;
-      reason = `: ${error instanceof ClientError ? formatUpstreamError(error) : (error as Error).message}`;
+  const notes = new WaitNotes(what);
+  try {
+    for (;;) {
+      try {
+        const found = await poll();
+        if (found !== undefined) return found;
+        notes.reason = "";
+      } catch (error) {
+        if (error instanceof AdminError && error.kind !== "unreachable" && error.kind !== "authentication") throw error;
+        if (error instanceof ClientError && error.code === StatusCode.permissionDenied) throw error;
+        notes.reason = error instanceof ClientError ? formatUpstreamError(error) : (error as Error).message;
+      }
+      if (performance.now() > deadlineMs) {
+        const seconds = Math.round(timeoutMs / 1_000);
+        throw new AdminError(`waited ${seconds} s for ${what}${notes.reason && `: ${notes.reason}`}`);
+      }
+      await pause(pollIntervalMs);
     }
-    if (performance.now() > deadlineMs) {
-      const seconds = Math.round(timeoutMs / 1_000);
-      throw new AdminError(`waited ${seconds} s for ${what}${reason}`);
-    }
-    await pause(pollIntervalMs);
+  } finally {
+    notes.end();
   }
 }

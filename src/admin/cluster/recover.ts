@@ -167,7 +167,10 @@ async function forceNewClusterStep(context: Context): Promise<Step> {
       await pollUntil({
         what: `${own.shown} to come back`,
         timeoutMs: options.waitMs,
-        poll: async () => (await isAlone(options.settings)) || undefined,
+        async poll() {
+          if (await isAlone(options.settings)) return true;
+          throw new Error("it has not started as the only member yet");
+        },
       });
       const [member] = await access.waitUntilHealthy(options.waitMs);
       return `it is the leader, at revision ${member!.status!.header!.revision}`;

@@ -128,5 +128,6 @@ async function restartOne(member: Running, context: Context & { readonly reporte
   const other = after.find(({ id }) => id !== member.id);
   const same = other && `same data as ${other.name} at revision ${await access.compareHashes(returned, other)}`;
   const took = `back after ${formatGoDuration(Math.round(tookMs))}`;
-  return [took, `version ${version}`, ...(same === undefined ? [] : [same])].join(", ");
+  const release = process.release === undefined ? version : `${process.release} (etcd ${version})`;
+  return [took, `version ${release}`, ...(same === undefined ? [] : [same])].join(", ");
 }

@@ -14,6 +14,7 @@ import {
   queryPeerState,
   queryUpstreamVersion,
 } from "../peer-queries.ts";
+import { WaitNotes } from "../waiting.ts";
 import { describeMember } from "./cluster-access.ts";
 import { pollUntil } from "./poll.ts";
 
@@ -119,7 +120,10 @@ export async function awaitVoteRequests(
   const startedMs = performance.now();
   let members = surveyed;
   const endMs = startedMs + Math.min(timeoutMs, candidacyMs);
+  const notes = new WaitNotes("the log positions of upstream members");
   while (members.some(isMissing) && performance.now() < endMs) {
+    const names = members.filter(isMissing).map(({ shown }) => shown);
+    notes.reason = `no vote request from ${names.join(", ")} yet`;
     await pause(pollIntervalMs);
     const askedMs = performance.now();
     const state = await queryPeerState(tls, survey.peerUrl);
@@ -132,6 +136,7 @@ export async function awaitVoteRequests(
       return isSeen ? { ...member, has: toLogEnd(candidate) } : member;
     });
   }
+  notes.end();
   return { ...survey, members };
 }
 

@@ -126,11 +126,11 @@ export const doctorCatalog = {
     severity: "fine",
     text: "the cluster has a quorum, and all queried members follow the same leader",
   }),
-  "quorum-lost": (p: { reason: string }) => ({
+  "quorum-lost": (p: { reason: string; silent: readonly string[] }) => ({
     severity: "problem",
-    text: `no quorum: ${p.reason}`,
+    text: `no quorum: ${p.reason}${p.silent.length > 0 ? `; no response from ${p.silent.join(", ")}` : ""}`,
     remedy:
-      "start members until a majority is running; if they are permanently lost, restore a snapshot (etcdutl snapshot restore)",
+      "start members until a majority is running; if they are permanently lost, run etcdctl cluster recover on a survivor, or without one etcdctl restore",
   }),
   "leader-mismatch": () => ({
     severity: "warning",

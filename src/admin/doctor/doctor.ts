@@ -46,8 +46,17 @@ export async function diagnose(options: DoctorOptions): Promise<Finding[]> {
 /** Queries every endpoint, and the cluster through any of them. */
 async function gatherFacts({ connect, endpoints, now }: DoctorOptions): Promise<ClusterFacts> {
   const servers = await Promise.all(endpoints.map((endpoint) => gatherServer(now, connect, endpoint)));
-  const cluster = await withCaller(quiet(connect), endpoints, (caller) => gatherCluster(caller, connect));
+  const cluster = await withCaller(quiet(connect), endpoints, (caller) => gatherCluster(caller, connect)).catch(
+    (error: unknown) => ({ members: undefined, alarms: undefined, quorumFailure: describeLoginFailure(error) }),
+  );
   return { now: now(), servers, ...cluster };
+}
+
+/** A login needs the server and a quorum, so its timeout is a finding. @throws any other error */
+function describeLoginFailure(error: unknown): string {
+  const { cause, message } = error as Error;
+  if (cause instanceof ClientError && cause.isTransient) return message;
+  throw error;
 }
 
 /** Failed attempts are findings here, and need no log lines. */
@@ -60,9 +69,11 @@ async function gatherCluster(caller: UnaryCaller, { options }: ConnectOptions) {
   const alarmRequest = etcdserverpb.AlarmRequest.create();
   // The key need not exist. A permission error also proves that there is a quorum.
   const rangeRequest = etcdserverpb.RangeRequest.create({ key: Buffer.from("health") });
-  const list = await settle(caller.unary(MemberList, listRequest, options));
-  const alarm = await settle(caller.unary(Alarm, alarmRequest, options));
-  const quorum = await settle(caller.unary(Range, rangeRequest, options));
+  const [list, alarm, quorum] = await Promise.all([
+    settle(caller.unary(MemberList, listRequest, options)),
+    settle(caller.unary(Alarm, alarmRequest, options)),
+    settle(caller.unary(Range, rangeRequest, options)),
+  ]);
   const hasQuorum = quorum.failure === undefined || quorum.failure.includes("permission denied");
   return {
     members: list.response?.members,
@@ -89,7 +100,7 @@ async function gatherServer(now: () => Date, connect: ConnectOptions, endpoint: 
   const request = etcdserverpb.StatusRequest.create();
   const status = await withCaller(quiet(connect), [endpoint], (caller) =>
     settle(caller.unary(Status, request, options)),
-  );
+  ).catch((error: unknown) => ({ response: undefined, failure: describeLoginFailure(error) }));
   const page = await metricsPage(now, connect, endpoint);
   const { tls } = parseEndpoint(endpoint);
   return {

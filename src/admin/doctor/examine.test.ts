@@ -124,3 +124,10 @@ test("endpoints of several clusters are the first finding", () => {
   const findings = issues(examineCluster(cluster({ servers: [of(10n), of(11n), of(10n)] })));
   assert.match(findings[0]!, /^problem: these endpoints belong to 2 different clusters: a at /);
 });
+
+test("a lost quorum names the members that do not respond", () => {
+  const listed = ["a", "b"].map((name) => Member.create({ name, clientUrls: [`http://${name}:2379`] }));
+  const servers = [server({ endpoint: "http://a:2379" }), server({ endpoint: "http://b:2379", status: undefined })];
+  const found = issues(examineCluster(cluster({ members: listed, servers, quorumFailure: "no leader" })));
+  assert.equal(found[0], "problem: no quorum: no leader; no response from b");
+});

@@ -14,6 +14,8 @@ const { AlarmType } = etcdserverpb;
 export function examineServer(server: ServerFacts, now: Date): Finding[] {
   const { endpoint, failure, metrics, status, certificateEnd } = server;
   if (status === undefined) {
+    // Its user cannot log in without a quorum, but the server is running.
+    if (metrics?.get("etcd_server_has_leader") === 0) return [finding("server-no-leader", endpoint)];
     return [finding("server-unreachable", endpoint, { reason: failure ?? null })];
   }
   return [
@@ -182,10 +184,14 @@ export function examineCluster(facts: ClusterFacts): Finding[] {
   ];
 }
 
-function examineQuorum({ quorumFailure, servers }: ClusterFacts): Finding[] {
+function examineQuorum({ members = [], quorumFailure, servers }: ClusterFacts): Finding[] {
   const leaders = new Set(servers.flatMap(({ status }) => status?.leader ?? []));
   if (quorumFailure !== undefined) {
-    return [finding("quorum-lost", aboutCluster, { reason: quorumFailure })];
+    const failed = servers.filter(({ status }) => status === undefined).map(({ endpoint }) => endpoint);
+    const silent = members.filter(
+      ({ clientUrls }) => clientUrls.length > 0 && clientUrls.every((url) => failed.includes(url)),
+    );
+    return [finding("quorum-lost", aboutCluster, { reason: quorumFailure, silent: silent.map(({ name }) => name) })];
   }
   if (leaders.size > 1) {
     return [finding("leader-mismatch", aboutCluster)];

@@ -1,5 +1,6 @@
 // The command table of etcdctl. Each entry names the module that does the work; only the one that runs is loaded.
 
+import { withWaitNotes } from "../../admin/waiting.ts";
 import { apiVersion, etcdVersion } from "../../platform/base/index.ts";
 import {
   type CliIo,
@@ -100,5 +101,9 @@ export async function runEtcdctl(argv: readonly string[], io: CliIo): Promise<nu
     io.stderr.write(`${text}\n`);
     return exitCodes.error;
   }
-  return runProgram({ root: etcdctl, version: etcdVersion, apiVersion, convertError: fromAdminError }, argv, io);
+  const program = { root: etcdctl, version: etcdVersion, apiVersion, convertError: fromAdminError };
+  return withWaitNotes(
+    (line) => io.stderr.write(`      ${line}\n`),
+    () => runProgram(program, argv, io),
+  );
 }

@@ -1,5 +1,6 @@
 import { diagnose } from "../../admin/doctor/doctor.ts";
 import type { BackupCheck, ClientTls } from "../../admin/doctor/examine.ts";
+import { findEndpoints } from "../../admin/doctor/find-endpoints.ts";
 import { formatFinding } from "../../platform/base/index.ts";
 import {
   badArguments,
@@ -9,7 +10,7 @@ import {
   QuietExit,
   unsupported,
 } from "../../platform/cli/index.ts";
-import { clusterEndpoints, loadCommandConfig } from "./connection.ts";
+import { loadCommandConfig } from "./connection.ts";
 
 export async function doctor(invocation: CliInvocation): Promise<void> {
   const { args, flags, io } = invocation;
@@ -17,7 +18,7 @@ export async function doctor(invocation: CliInvocation): Promise<void> {
   const connect = await loadCommandConfig(invocation);
   const { format, text } = connect.output;
   if (format !== "simple" && format !== "json") throw unsupported(format);
-  const endpoints = await clusterEndpoints(flags, connect);
+  const endpoints = flags.bool("cluster") ? await findEndpoints(connect) : connect.clientOptions.endpoints;
   const findings = await diagnose({ connect, endpoints, now: () => io.date(), ...readLocalChecks(flags) });
   if (format === "json") text.line(JSON.stringify(findings));
   else for (const finding of findings) text.line(formatFinding(finding));

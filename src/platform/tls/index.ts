@@ -17,4 +17,4 @@ export { protocolOptions } from "./protocol.ts";
 export { readRevocationList } from "./revocation-list.ts";
 export { provideSelfSigned, renewSelfSigned } from "./self-signed.ts";
 export { warnAboutSharedKeys } from "./shared-keys.ts";
-export { watchValidity } from "./validity.ts";
+export { listInvalidCertificates, watchValidity } from "./validity.ts";

@@ -58,6 +58,22 @@ export function watchValidity(
   return { cancel: () => timer.cancel() };
 }
 
+/** One phrase for each certificate in use that is outside its validity period. */
+export function listInvalidCertificates({ current }: CertReloader, nowMs: number): string[] {
+  const used = [
+    soonest(current.identity?.chain),
+    soonest(current.clientIdentity?.chain),
+    byEnd(current.caBundle).at(-1),
+  ];
+  return used.flatMap((certificate) => {
+    if (certificate === undefined) return [];
+    const { validFromDate: from, validToDate: end } = certificate;
+    const what = `the certificate (${formatSubject(certificate.subject)})`;
+    if (end.getTime() < nowMs) return [`EXPIRED: ${what} ended at ${end.toISOString()}`];
+    return from.getTime() > nowMs ? [`NOT VALID YET: ${what} starts at ${from.toISOString()}`] : [];
+  });
+}
+
 function listValidityPeriods(
   { cert, clientCert, caBundle, revoked }: TlsFiles,
   { current }: CertReloader,

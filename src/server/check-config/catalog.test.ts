@@ -7,7 +7,8 @@ const codes = `
   advertise-loopback advertise-wildcard bootstrap-discovery bootstrap-even bootstrap-host-unresolved bootstrap-ignored
   bootstrap-join bootstrap-new bootstrap-proxy bootstrap-single certificate-expired certificate-expiring
   certificate-host-mismatch certificate-not-yet-valid certificate-valid clock-behind-data clock-implausible clock-ok
-  data-dir-conflict data-dir-empty data-dir-foreign-files data-dir-import-pending data-dir-import-unfinished
+  data-dir-conflict data-dir-empty data-dir-for-proxy
+  data-dir-foreign-files data-dir-import-pending data-dir-import-unfinished
   data-dir-member data-dir-missing data-dir-permissive data-dir-proxy data-dir-unreadable data-dir-upstream
   directory-inaccessible directory-not-creatable disk-space-low disk-space-ok key-mismatch key-world-readable
   limits-file-invalid listen-failed listen-in-use-by-member listen-ok listen-privileged-port listen-unencrypted

@@ -140,6 +140,10 @@ export const checkConfigCatalog = {
     severity: "fine",
     text: `${p.path} holds a member of the appliance${p.isRunning ? ", which is running" : ""}`,
   }),
+  "data-dir-for-proxy": (p: { path: string }) => ({
+    severity: "fine",
+    text: `${p.path} is for the proxy's member list`,
+  }),
   "data-dir-proxy": (p: { path: string }) => ({
     severity: "note",
     text: `${p.path} holds a proxy, which takes precedence over --proxy`,

@@ -40,11 +40,13 @@ export async function checkConfig(form: "text" | "json", input: SettingsInput): 
     service === undefined
       ? await checkSettings(input)
       : await checkSettings({ ...input, argv: service.argv }, service.environment);
+  const machine = check.resolution && (await examineMachine(check.resolution, { files }));
+  const role = machine?.isProxy ? "proxy" : "member";
   const findings = sortBySeverity([
     ...unreadable,
     ...check.errors.map(errorToFinding),
     ...check.warnings.map(warningToFinding),
-    ...(check.resolution === undefined ? [] : await examineMachine(check.resolution, { files })),
+    ...(machine?.findings ?? []),
   ]);
   const problems = findings.filter(({ severity }) => severity === "problem").length;
   const checked = isService
@@ -53,14 +55,14 @@ export async function checkConfig(form: "text" | "json", input: SettingsInput): 
   const lines =
     form === "json"
       ? [JSON.stringify({ checked, startable: problems === 0, findings })]
-      : [`Checking ${checked}:`, ...findings.map(formatFinding), conclusion(problems)];
+      : [`Checking ${checked}:`, ...findings.map(formatFinding), conclusion(role, problems)];
   process.stdout.write(`${lines.join("\n")}\n`);
   return problems === 0 ? 0 : startExitCode(check);
 }
 
-function conclusion(problems: number): string {
-  if (problems === 0) return "A member can start with these settings.";
-  return `No member can start with these settings: ${problems} ${problems === 1 ? "problem" : "problems"}.`;
+function conclusion(role: "member" | "proxy", problems: number): string {
+  if (problems === 0) return `A ${role} can start with these settings.`;
+  return `No ${role} can start with these settings: ${problems} ${problems === 1 ? "problem" : "problems"}.`;
 }
 
 /** The exit code of a start, which reports the first error. */
@@ -97,23 +99,25 @@ async function readServiceFiles({ readFile }: SettingsInput): Promise<ServiceFil
 async function examineMachine(
   resolution: RunResolution,
   { files }: { readonly files: readonly ServiceFile[] },
-): Promise<Finding[]> {
+): Promise<{ readonly isProxy: boolean; readonly findings: readonly Finding[] }> {
   const { settings } = resolution;
   const account = await resolveAccount({ isService: files.length > 0 });
   const now = new Date();
   const data = await examineDataDir(settings, account);
   const written = await stat(join(settings.dataDir, "member")).catch(() => undefined);
-  const other = data.holds === "empty" ? await findOtherMember(resolution, files) : undefined;
-  return [
+  const { isProxy, isRunning } = data;
+  const other = data.holds === "empty" && !isProxy ? await findOtherMember(resolution, files) : undefined;
+  const findings = [
     ...(other === undefined ? [] : [finding("data-dir-conflict", "--data-dir", { message: other.text })]),
-    ...(await examineListeners(settings, { account, isRunning: data.isRunning })),
+    ...(await examineListeners(settings, { account, isRunning, isProxy })),
     ...(await examineTlsFiles(resolution, { account, now })),
-    ...(await examineLimits(settings.limitsFile)),
+    ...(isProxy ? [] : await examineLimits(settings.limitsFile)),
     ...data.findings,
     ...(files.length > 0 ? await examineSandbox(settings) : []),
     ...(await examineBootstrap(resolution, data.holds, lookupHost)),
     examineClock(now, written?.mtime),
   ];
+  return { isProxy, findings };
 }
 
 async function examineLimits(path: string): Promise<Finding[]> {

@@ -14,7 +14,7 @@ export async function examineBootstrap(
 ): Promise<Finding[]> {
   const { settings } = resolution;
   if (holds === "proxy" || (holds === "empty" && settings.proxy !== "off")) {
-    return [finding("bootstrap-proxy", about)];
+    return [finding("bootstrap-proxy", settings.proxyEndpoints.length > 0 ? "--proxy-endpoints" : about)];
   }
   if (holds !== "empty") {
     return [finding("bootstrap-ignored", about)];

@@ -23,11 +23,14 @@ interface DataDirFacts {
   readonly holds: DataDirReport["holds"] | undefined;
   /** Whether a running process uses it. */
   readonly isRunning: boolean;
+  /** As at a start, existing data takes precedence over --proxy. */
+  readonly isProxy: boolean;
   readonly findings: readonly Finding[];
 }
 
 export async function examineDataDir(settings: Settings, account: Account): Promise<DataDirFacts> {
   const { dataDir, walDir } = settings;
+  const wantsProxy = settings.proxy !== "off";
   const findings: Finding[] = await examineRights(dataDir, { about, account });
   if (walDir !== "") {
     findings.push(...(await examineRights(walDir, { about: "--wal-dir", account })));
@@ -37,16 +40,22 @@ export async function examineDataDir(settings: Settings, account: Account): Prom
     report = await inspectDataDir(dataDir, { lockName: dataDirLockName, applianceStore: storeDir });
   } catch (error) {
     const reason = (error as Error).message;
-    return { holds: undefined, isRunning: false, findings: [finding("data-dir-unreadable", about, { reason })] };
+    return {
+      holds: undefined,
+      isRunning: false,
+      isProxy: wantsProxy,
+      findings: [finding("data-dir-unreadable", about, { reason })],
+    };
   }
   const isRunning = await isLocked(join(dataDir, dataDirLockName));
   const importOn = settings.importUpstreamData || (report.holds === "upstream" && (await isRestored(settings)));
-  findings.push(...examineContent(dataDir, report, { isRunning, importOn }));
+  findings.push(...examineContent(dataDir, report, { isRunning, importOn, wantsProxy }));
   if (await isImportUnfinished(dataDir)) {
     findings.push(finding("data-dir-import-unfinished", about, { path: dataDir }));
   }
-  findings.push(await examineSpace(settings));
-  return { holds: report.holds, isRunning, findings };
+  const isProxy = report.holds === "proxy" || (report.holds === "empty" && wantsProxy);
+  if (!isProxy) findings.push(await examineSpace(settings));
+  return { holds: report.holds, isRunning, isProxy, findings };
 }
 
 async function isRestored({ dataDir, walDir }: Settings): Promise<boolean> {
@@ -58,14 +67,12 @@ interface ContentContext {
   readonly isRunning: boolean;
   /** Whether a start imports upstream etcd's data. */
   readonly importOn: boolean;
+  /** --proxy is set. */
+  readonly wantsProxy?: boolean;
 }
 
 /** Pure. */
-export function examineContent(
-  dataDir: string,
-  report: DataDirReport,
-  { isRunning, importOn }: ContentContext,
-): Finding[] {
+export function examineContent(dataDir: string, report: DataDirReport, context: ContentContext): Finding[] {
   const findings: Finding[] = [];
   if (report.looseMode !== undefined) {
     findings.push(finding("data-dir-permissive", about, { path: dataDir, mode: report.looseMode }));
@@ -73,15 +80,18 @@ export function examineContent(
   if (report.foreignNames.length > 0) {
     findings.push(finding("data-dir-foreign-files", about, { path: dataDir, names: report.foreignNames }));
   }
-  findings.push(contentFinding(dataDir, report, { isRunning, importOn }));
+  findings.push(contentFinding(dataDir, report, context));
   return findings;
 }
 
 function contentFinding(
   dataDir: string,
   { existed, holds }: DataDirReport,
-  { isRunning, importOn }: ContentContext,
+  { isRunning, importOn, wantsProxy = false }: ContentContext,
 ): Finding {
+  if (wantsProxy && (holds === "proxy" || (holds === "empty" && existed))) {
+    return finding("data-dir-for-proxy", about, { path: dataDir });
+  }
   switch (holds) {
     case "member":
       return finding("data-dir-member", about, { path: dataDir, isRunning });

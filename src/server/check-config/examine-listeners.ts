@@ -11,6 +11,8 @@ interface Environment {
   readonly account: Account;
   /** Whether a running member uses the data directory: it holds these addresses itself. */
   readonly isRunning: boolean;
+  /** A proxy has no peer listeners, and advertises nothing. */
+  readonly isProxy?: boolean;
 }
 
 /** Longest path of a unix socket, in bytes (unix(7): sun_path has 108, the last is 0). */
@@ -21,7 +23,7 @@ const privilegedPortsEnd = 1024;
 export async function examineListeners(settings: Settings, environment: Environment): Promise<Finding[]> {
   const wanted = (
     [
-      ["--listen-peer-urls", settings.listenPeerUrls],
+      ["--listen-peer-urls", environment.isProxy ? [] : settings.listenPeerUrls],
       ["--listen-client-urls", settings.listenClientUrls],
       ["--listen-client-http-urls", settings.listenClientHttpUrls],
       ["--listen-metrics-urls", settings.listenMetricsUrls],
@@ -34,7 +36,8 @@ export async function examineListeners(settings: Settings, environment: Environm
       if (url.kind === "unix") findings.push(await examineSocketPath(about, url, environment));
       else findings.push(...(await examineAddress({ about, url, bound }, environment)));
     }
-    return [...findings, ...examineReach(settings)];
+    const reach = examineReach(settings).filter(({ about }) => !environment.isProxy || !/peer|advertise/.test(about));
+    return [...findings, ...reach];
   } finally {
     await Promise.all(bound.map((listener) => listener.close()));
   }

@@ -13,6 +13,8 @@ export interface PeerTransport {
   removeMember(id: bigint): void;
   /** Since when the member has been reachable without interruption; undefined while it is not. */
   activeSinceMs(id: bigint): MonotonicMs | undefined;
+  /** Why the member cannot be reached, if that is known. */
+  findFailure?(id: bigint): string | undefined;
   /** Whether the member, when last heard from, accepted a store as "files". */
   takesFiles(id: bigint): boolean;
   readonly queries: PeerQueries;

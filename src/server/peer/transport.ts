@@ -157,7 +157,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     this.#links.set(id, link);
     this.#prober.add(id);
     this.#deps.metrics.known(formatHexId(id), true);
-    this.#deps.logger.info("added remote peer", this.#fields(id, peerUrls));
+    this.#deps.logger.debug("added remote peer", this.#fields(id, peerUrls));
   }
 
   removeMember(id: bigint): void {
@@ -174,6 +174,10 @@ class HttpTransport implements ServedTransport, PeerDirectory {
 
   activeSinceMs(id: bigint): MonotonicMs | undefined {
     return this.#links.get(id)?.activeSinceMs;
+  }
+
+  findFailure(id: bigint): string | undefined {
+    return this.#links.get(id)?.failure;
   }
 
   takesFiles(id: bigint): boolean {

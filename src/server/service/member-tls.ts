@@ -9,6 +9,7 @@ import type { EtcdMetrics } from "../../platform/host/index.ts";
 import {
   type AllowedNames,
   CertReloader,
+  listInvalidCertificates,
   type NameService,
   protocolOptions,
   provideSelfSigned,
@@ -26,6 +27,8 @@ export interface MemberTls {
   readonly clients: TlsAcceptor | undefined;
   readonly peers: TlsAcceptor | undefined;
   readonly peerRoutes: PeerRoutes;
+  /** For the status line. */
+  listInvalidCertificates(): readonly string[];
   /** Reads all files now, changed or not. */
   reload(): Promise<void>;
   stop(): void;
@@ -72,6 +75,9 @@ export async function openMemberTls(resolved: Resolved, deps: TlsDeps): Promise<
       ? new TlsAcceptor({ ...peers, ...names, protocols: ["http/1.1"], clock, logger })
       : undefined,
     peerRoutes: { tls: peerDialer, env: process.env },
+    listInvalidCertificates: () => [
+      ...new Set(sides.flatMap(({ reloader }) => listInvalidCertificates(reloader, clock.wallMs()))),
+    ],
     async reload() {
       await Promise.all(sides.map(({ reloader }) => reloader.reload()));
     },

@@ -25,7 +25,7 @@ export function openLog(settings: Settings, clock: Clock): Log {
 
 export function describeStart(resolution: RunResolution, logger: Logger): void {
   for (const { name, value } of usedVariables(resolution.provenance)) {
-    logger.info("recognized and used environment variable", { "variable-name": name, "variable-value": value });
+    logger.debug("recognized and used environment variable", { "variable-name": name, "variable-value": value });
   }
   for (const warning of resolution.warnings) logger.warn(warning.message, warning.fields);
   const plain = plainListeners(resolution.settings);

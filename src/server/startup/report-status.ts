@@ -1,24 +1,29 @@
-import { applianceVersion, type Clock } from "../../platform/base/index.ts";
+import { applianceVersion, type Clock, formatHexId } from "../../platform/base/index.ts";
 import type { SystemdNotify } from "../../platform/host/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
+import type { MemberTls } from "../service/index.ts";
 
 const { AlarmType } = etcdserverpb;
 
 /** How often the status in `systemctl status` is updated. */
 const intervalMs = 1_000;
 
-/**
- * Keeps the status line of the service manager current: problems first, then role, leader, revision, size, and the
- * running release, which after an upgrade is not the installed one.
- */
+export interface StatusSource {
+  readonly member: Pick<Member, "id" | "alarms" | "diskTrouble" | "header" | "peers" | "raft" | "sizeBytes">;
+  readonly tls: Pick<MemberTls, "listInvalidCertificates">;
+  /** Whether clients are served. */
+  isReady(): boolean;
+}
+
+/** Keeps the status line of the service manager current. */
 export function reportStatus(
-  member: Member,
+  source: StatusSource,
   { clock, notify }: { readonly clock: Clock; readonly notify: SystemdNotify },
 ): void {
   let reported = "";
   const report = (): void => {
-    const line = statusLine(member);
+    const line = statusLine(source);
     if (line !== reported) notify.status(line);
     reported = line;
     clock.after(intervalMs, report);
@@ -26,20 +31,48 @@ export function reportStatus(
   report();
 }
 
-export function statusLine(member: Member): string {
+/**
+ * Problems first, then role, leader, revision, size, and the running release, which after an upgrade is not the
+ * installed one.
+ */
+export function statusLine({ member, tls, isReady }: StatusSource): string {
   const { raft } = member;
-  const role = raft.isLeader ? "leader" : "follower";
-  const leader = raft.leader === 0n ? "no leader" : `leader ${raft.leader.toString(16)}`;
+  const problems = [...tls.listInvalidCertificates(), ...writeBlockers(member)];
   const size = (member.sizeBytes / (1024 * 1024)).toFixed(1);
-  const facts = [role, leader, `revision ${member.header().revision}`, `db ${size} MiB`];
-  return [...writeBlockers(member), ...facts, `version ${applianceVersion}`].join(", ");
+  const facts = [`revision ${member.header().revision}`, `db ${size} MiB`, `version ${applianceVersion}`];
+  if (raft.leader === 0n) return [...problems, describeNoLeader(member), ...facts].join(", ");
+  const leader = `leader ${findName(member, raft.leader)}`;
+  if (isReady()) return [...problems, raft.isLeader ? "leader" : "follower", leader, ...facts].join(", ");
+  return [...problems, `catching up, at log entry ${raft.appliedIndex}`, leader, ...facts].join(", ");
+}
+
+function describeNoLeader(member: StatusSource["member"]): string {
+  const voters = member.peers.filter(({ isLearner }) => !isLearner);
+  const missing = voters.filter(({ id, isReachable }) => id !== member.id && !isReachable);
+  if (2 * (voters.length - missing.length) > voters.length) return "no leader, waiting for an election";
+  const reasons = missing.map(({ id, failure }) => `${findName(member, id)} (${explain(failure)})`);
+  return `no leader, waiting for a quorum: needs ${reasons.join(" or ")}`;
+}
+
+/** The transport's error, in an operator's words where there are any. */
+function explain(failure = "no response yet"): string {
+  if (failure.includes("ECONNREFUSED")) return "not running";
+  if (/cluster ID mismatch/i.test(failure)) return "rejects this member: it belongs to another cluster";
+  return failure.replace(/^responded with \d+/, "rejects this member");
+}
+
+/** A member has no name before its first start. */
+function findName({ peers }: StatusSource["member"], id: bigint): string {
+  const peer = peers.find((one) => one.id === id);
+  return peer?.name || peer?.peerUrls[0] || formatHexId(id);
 }
 
 /** Conditions that block writes. */
-function writeBlockers({ alarms, diskTrouble }: Member): string[] {
+function writeBlockers(member: StatusSource["member"]): string[] {
+  const { alarms, diskTrouble } = member;
   if (diskTrouble !== undefined) return [`NOT WRITING: ${diskTrouble}`];
   return alarms.active().map(({ alarm, memberId }) => {
-    const on = `member ${memberId.toString(16)}`;
+    const on = `member ${findName(member, memberId)}`;
     return alarm === AlarmType.NOSPACE
       ? `REFUSING WRITES: the store of ${on} has reached its quota`
       : `REFUSING WRITES: ${on} has damaged data`;

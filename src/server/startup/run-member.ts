@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import type { Clock, Logger } from "../../platform/base/index.ts";
+import { applianceVersion, type Clock, type Logger } from "../../platform/base/index.ts";
 import {
   ignoredLineWarnings,
   listFeatures,
@@ -106,6 +106,7 @@ async function serve(
   const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
   const metrics = new Metrics({ extensive: settings.metrics === "extensive" });
   metrics.etcd.etcd_server_go_version.labels(process.version).set(1);
+  metrics.etcd.etcd_server_appliance_version.labels(applianceVersion).set(1);
   for (const { name, stage, isEnabled } of listFeatures(settings)) {
     metrics.etcd.etcd_server_feature_enabled.labels(name, stage).set(isEnabled ? 1 : 0);
   }
@@ -135,6 +136,7 @@ async function serve(
       logger.error("cannot reload the TLS files", { error: String(error) });
     });
   });
+  if (isNew) notify.status([...tls.listInvalidCertificates(), "looking for the cluster"].join(", "));
   const routes = tls.peerRoutes;
   const found = isNew ? await findClusterFor(resolution, { clock, logger, routes }) : undefined;
   const listeners = await Listeners.bind(settings);
@@ -172,6 +174,9 @@ async function serve(
   // As in etcd, a removed member has not failed: its service manager must not restart it.
   running.removed.then(stop).then(() => process.exit(0), fatal);
   const { member } = running;
+  let isReady = false;
+  const status = { member, tls, isReady: () => isReady };
+  reportStatus(status, { clock, notify });
   // Loaded while waiting for the others. Once the member serves, an upgrade may replace files that are not loaded yet.
   const prepared = metrics.prepare().catch(({ message }: Error) => {
     logger.warn("cannot load the modules for /metrics", { error: message });
@@ -213,8 +218,8 @@ async function serve(
       logger.warn("cannot finish updating the URLs of moved members", { error: String(error) });
     });
   }
-  notify.ready(statusLine(member));
-  reportStatus(member, { clock, notify });
+  isReady = true;
+  notify.ready(statusLine(status));
   maintainPeersFile(settings, { member, clock, logger });
   notify.startWatchdog(() => member.isAlive);
   compileSooner();
@@ -303,7 +308,7 @@ async function openMember(
       tls: tlsAsClient(settings),
     },
   });
-  logger.info("opened backend db", { path: store });
+  logger.debug("opened backend db", { path: store });
   const request = new RequestedRecovery(dataDir, { clock: deps.clock, logger, disk });
   const recovery = { request, peerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href) };
   return startMember(

@@ -67,11 +67,13 @@ test("without a command it waits for the operator, and fails while a member is d
     }
     const { exit, stderr, stdout } = await command.end(60_000);
     assert.equal(exit, 0, stderr + stdout);
+    assert.match(stdout, /back after .*, version \d\S+ \(etcd 3\.\S+\)/);
     await load.finish();
 
     await cluster.members[0]!.kill();
     const refused = await operator.run(...restart);
     assert.equal(refused.exit, 1);
     assert.match(refused.stderr, /waited 15 s for all members to be healthy .*m1 \(/);
+    assert.match(refused.stderr, /^ *waiting for all members to be healthy and caught up/m);
   });
 });

@@ -86,8 +86,9 @@ const translations: Translations = {
   }),
   "quorum-ok": () => ({ text: "法定人数有应答，所有被询问的成员都跟随同一个领导者" }),
   "quorum-lost": (p) => ({
-    text: `法定人数没有应答：${p.reason}`,
-    remedy: "请启动成员，直到半数以上在运行；如果它们已永久丢失，请恢复快照（etcdutl snapshot restore）",
+    text: `法定人数没有应答：${p.reason}${p.silent?.length > 0 ? `；${p.silent.join("、")} 没有应答` : ""}`,
+    remedy:
+      "请启动成员，直到半数以上在运行；如果它们已永久丢失，请在幸存的成员上运行 etcdctl cluster recover；没有幸存成员时，请运行 etcdctl restore",
   }),
   "leader-mismatch": () => ({
     text: "成员报告的领导者不一致",

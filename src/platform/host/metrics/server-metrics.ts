@@ -40,6 +40,11 @@ export const serverMetrics = {
   etcd_debugging_server_lease_expired_total: { type: "counter", help: "Leases expired by leader." },
   etcd_server_quota_backend_bytes: { type: "gauge", help: "Configured backend quota bytes (negative when disabled)." },
   etcd_server_version: { type: "gauge", help: "Constant 1; label has binary version.", labels: ["server_version"] },
+  etcd_server_appliance_version: {
+    type: "gauge",
+    help: "Constant 1; label has the release of the appliance.",
+    labels: ["appliance_version"],
+  },
   etcd_server_go_version: {
     type: "gauge",
     help: "Constant 1; label has the version of Node.js.",

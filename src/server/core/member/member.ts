@@ -52,7 +52,7 @@ import { withRevisionChecks } from "../kv/revision-checks.ts";
 import type { EarlyElection } from "../leadership/early-election.ts";
 import { moveLeader } from "../leadership/leader-transfer.ts";
 import { MemberLeases } from "../leases/member-leases.ts";
-import type { Cluster } from "../membership/cluster.ts";
+import type { Cluster, ClusterMember } from "../membership/cluster.ts";
 import { Downgrades } from "../membership/downgrades.ts";
 import { MemberChanges } from "../membership/member-changes.ts";
 import type { OldestVersion } from "../membership/member-versions.ts";
@@ -70,6 +70,12 @@ import { MemberAlarms } from "./member-alarms.ts";
 
 type Header = etcdserverpb.ResponseHeader;
 const { AlarmType, DeleteRangeRequest, ResponseHeader } = etcdserverpb;
+
+interface KnownPeer extends ClusterMember {
+  readonly isReachable: boolean;
+  /** Why it is not, if that is known. */
+  readonly failure: string | undefined;
+}
 
 export interface MemberComponents {
   readonly id: bigint;
@@ -109,6 +115,7 @@ export interface MemberComponents {
   readonly appendStats: AppendStats;
   /** Since when a member has been reachable; undefined if it is not. */
   activeSinceMs(id: bigint): MonotonicMs | undefined;
+  findPeerFailure(id: bigint): string | undefined;
   /** Interval of progress notifications for a watch stream; different for each stream. */
   progressIntervalMs(): number;
   /** Why writes cannot be persisted right now; undefined if they can. */
@@ -375,6 +382,16 @@ export class Member {
 
   get isLearner(): boolean {
     return this.#deps.cluster.isLearner(this.id);
+  }
+
+  /** All members as seen from here. This one is included, and has no connection to itself. */
+  get peers(): readonly KnownPeer[] {
+    const { cluster, activeSinceMs, findPeerFailure } = this.#deps;
+    return cluster.members().map((member) => ({
+      ...member,
+      isReachable: activeSinceMs(member.id) !== undefined,
+      failure: findPeerFailure(member.id),
+    }));
   }
 
   async lineage(): Promise<Lineage> {

@@ -176,7 +176,7 @@ export class Cluster {
     const change = decodeConfChange(decoded);
     membership.validate(change);
     membership.applyConfiguration(change);
-    logger.info("applied a configuration change", { kind: change.kind, "member-id": formatHexId(decoded.nodeId) });
+    logger.debug("applied a configuration change", { kind: change.kind, "member-id": formatHexId(decoded.nodeId) });
   }
 
   /** The form in which 3.4 and 3.5 members publish attributes and the cluster's version. Anything else is ignored. */
@@ -232,7 +232,7 @@ export class Cluster {
     } else {
       logger.info("updated cluster version", { ...ids, from, to });
     }
-    logger.info("enabled capabilities for version", { "cluster-version": to });
+    logger.debug("enabled capabilities for version", { "cluster-version": to });
   }
 
   /** The cluster's part of a raft snapshot: the members as etcd's v2 tree. */

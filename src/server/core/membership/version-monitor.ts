@@ -93,7 +93,7 @@ export class VersionMonitor {
     const next = nextClusterVersion({ clusterVersion, downgrade, servers });
     if (next === undefined) return;
     if (clusterVersion === undefined) {
-      logger.info("setting up initial cluster version", { "cluster-version": next });
+      logger.debug("setting up initial cluster version", { "cluster-version": next });
     } else {
       logger.info("updating cluster version", { from: clusterVersion, to: next });
     }

@@ -65,6 +65,10 @@ export class Peers {
     return this.#transport.activeSinceMs(id);
   }
 
+  findFailure(id: bigint): string | undefined {
+    return this.#transport.findFailure?.(id);
+  }
+
   send(messages: readonly Message[]): void {
     this.stats.send(messages);
     this.#transport.send(messages);

@@ -58,6 +58,7 @@ export function createMember(options: MemberOptions, parts: MemberParts): Member
     queries: peers.queries,
     appendStats: peers.stats,
     activeSinceMs: (member) => peers.activeSinceMs(member),
+    findPeerFailure: (member) => peers.findFailure(member),
     strictReconfigCheck,
     learnersMax: options.learnersMax,
     ownVersion: options.version,

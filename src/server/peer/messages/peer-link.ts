@@ -90,6 +90,10 @@ export class PeerLink {
     return this.#reachability.sinceMs;
   }
 
+  get failure(): string | undefined {
+    return this.#reachability.failure;
+  }
+
   /** Queues a message for the next `flush`, or for the pipeline. */
   add(message: Message): void {
     if (!this.#add(message)) this.#dropped();
@@ -103,12 +107,8 @@ export class PeerLink {
   /** The member reads a stream; the head of `response` has been sent. */
   attach(kind: StreamKind, response: ServerResponse): void {
     this.#writers[kind].attach(response);
-    const { deps, peerId } = this.#options;
-    deps.logLimiter.info(
-      "established TCP streaming connection with remote peer",
-      `${kind} ${formatHexId(peerId)}`,
-      this.#writerFields(kind),
-    );
+    const { deps } = this.#options;
+    deps.logger.debug("established TCP streaming connection with remote peer", this.#writerFields(kind));
   }
 
   stop(): void {

@@ -23,6 +23,7 @@ export class Reachability {
   readonly #deps: ReachabilityDeps;
   #openStreams = 0;
   #sinceMs: MonotonicMs | undefined;
+  #failure: string | undefined;
   /**
    * URLs that have refused a connection since the streams broke. undefined while refusals are not tracked: a stream is
    * open, or none has opened since the member was reported gone.
@@ -38,7 +39,13 @@ export class Reachability {
     return this.#sinceMs;
   }
 
+  /** Why the last attempt to open a stream failed; undefined if it succeeded. */
+  get failure(): string | undefined {
+    return this.#failure;
+  }
+
   streamOpened(): void {
+    this.#failure = undefined;
     this.#refusing = undefined;
     if (++this.#openStreams < streamsWhenReachable) return;
     const { clock, metrics, logger } = this.#deps;
@@ -60,6 +67,8 @@ export class Reachability {
 
   /** No stream could be opened at `url`. */
   dialFailed(url: string, cause: unknown): void {
+    const error = cause instanceof AggregateError ? cause.errors[0] : cause;
+    this.#failure = error instanceof Error ? error.message : String(error);
     const refusing = this.#refusing;
     if (refusing === undefined) return;
     if (!isConnectionRefused(cause)) {

@@ -188,7 +188,7 @@ export class StreamReader {
     this.#state = reading;
     this.#loggedErrors.clear();
     this.#wasOpen = true;
-    deps.logger.info("established TCP streaming connection with remote peer", this.#fields());
+    deps.logger.debug("established TCP streaming connection with remote peer", this.#fields());
     reachability.streamOpened();
     this.#options.onTakesFiles(takesFiles(response.headers));
     const decode = decoder();

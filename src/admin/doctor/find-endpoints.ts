@@ -1,0 +1,45 @@
+import { ClientError } from "../../client/light/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { type ConnectOptions, withEndpoint } from "../connection.ts";
+import { fetchPage } from "../fetch-page.ts";
+
+const { MemberList } = services["etcdserverpb.Cluster"];
+
+/**
+ * The client URLs of all members, also without a quorum. If no member names them, the given endpoints: the findings
+ * then say why.
+ */
+export async function findEndpoints(connect: ConnectOptions): Promise<readonly string[]> {
+  const clientOptions = { ...connect.clientOptions, onFailedAttempt: () => {} };
+  const { endpoints } = clientOptions;
+  const lists = await Promise.all(endpoints.map((endpoint) => listAt({ ...connect, clientOptions }, endpoint)));
+  // A member that is cut off may have an outdated list.
+  const newest = lists.filter((list) => list !== undefined).sort((a, b) => b.term - a.term)[0];
+  return newest === undefined || newest.urls.length === 0 ? endpoints : newest.urls;
+}
+
+interface Listed {
+  readonly term: number;
+  readonly urls: readonly string[];
+}
+
+async function listAt(connect: ConnectOptions, endpoint: string): Promise<Listed | undefined> {
+  const request = etcdserverpb.MemberListRequest.create();
+  try {
+    const { header, members } = await withEndpoint(connect, endpoint, (caller) =>
+      caller.unary(MemberList, request, connect.options),
+    );
+    return { term: Number(header?.raftTerm ?? 0), urls: members.flatMap(({ clientUrls }) => clientUrls) };
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    return readReport(connect, endpoint).catch(() => undefined);
+  }
+}
+
+/** A login needs a quorum; the report for proxies needs neither. */
+async function readReport({ clientOptions, options }: ConnectOptions, endpoint: string): Promise<Listed> {
+  const request = { path: "/cluster", timeoutMs: options.timeoutMs || 5_000 };
+  const { text } = await fetchPage({ ...clientOptions, endpoints: [endpoint] }, request);
+  const { members } = JSON.parse(text) as { readonly members: readonly { readonly clientUrls: readonly string[] }[] };
+  return { term: 0, urls: members.flatMap(({ clientUrls }) => clientUrls) };
+}
