@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pollUntil } from "./cluster/poll.ts";
+import { pollUntil } from "./poll.ts";
 import { WaitNotes, withWaitNotes } from "./waiting.ts";
 
 test("a wait is reported after a few seconds, and again only when its reason changes", (t) => {

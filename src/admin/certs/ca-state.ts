@@ -1,5 +1,5 @@
 // The content of authority.json, and how two copies of it are merged. Members share the CA by sending each other their
-// copies (decision 0034), so a merge is commutative, associative and idempotent, and never undoes a revocation.
+// copies (decision 0034), so merges must converge in any order, and never undo a revocation.
 //
 // During a rotation there are two CAs. First the new one is `next`: trusted, but it does not sign yet.
 // Then it is `signing`, and the old one is `former`: trusted until none of its certificates is in use.
@@ -79,14 +79,20 @@ export function mergeCaStates(own: CaState, other: CaState): CaState {
   for (const [id, at] of Object.entries(other.revokedMachines ?? {}))
     revokedMachines[id] = earlier(revokedMachines[id], at)!;
   const issued = [...records.values()].sort((a, b) => (b.sequence ?? 0) - (a.sequence ?? 0));
-  return applyRevocations({ ...furtherRotated(own, other), issued, revokedMachines, list: own.list });
+  return applyRevocations({ ...mergeRotations(own, other), issued, revokedMachines, list: own.list });
 }
 
-/** Of two rotations that began at the same time on different machines, all copies choose the same. */
-function furtherRotated(a: CaState, b: CaState): CaState {
-  const ahead = (a.step ?? 0) - (b.step ?? 0);
-  if (ahead !== 0) return ahead > 0 ? a : b;
-  return formatTrusted(a) >= formatTrusted(b) ? a : b;
+/**
+ * Of two rotations that began at the same time on different machines, all copies choose the same. That counts as a
+ * step, since some proxies may have confirmed the other one, whose CA is retired.
+ */
+function mergeRotations(a: CaState, b: CaState): CaState {
+  const [stepA, stepB, trustedA, trustedB] = [a.step ?? 0, b.step ?? 0, formatTrusted(a), formatTrusted(b)];
+  const [ahead, behind] = stepA > stepB || (stepA === stepB && trustedA >= trustedB) ? [a, b] : [b, a];
+  const trusted = formatTrusted(ahead);
+  const all = [...ahead.past, ...behind.past, behind.signing.certificate, behind.next?.certificate, behind.former];
+  const past = [...new Set(all)].filter((pem): pem is string => pem !== undefined && !trusted.includes(pem)).sort();
+  return { ...ahead, past, step: Math.max(stepA, stepB) + (stepA === stepB && trustedA !== trustedB ? 1 : 0) };
 }
 
 function mergeRecords(a: Issued, b: Issued): Issued {
@@ -123,6 +129,7 @@ export function digestCaState(state: CaState): string {
   const parts = [
     state.step ?? 0,
     formatTrusted(state),
+    state.past.toSorted(),
     records.sort(),
     Object.keys(state.revokedMachines ?? {}).sort(),
   ];

@@ -2,6 +2,7 @@
 // renewals. So a machine can be revoked even if it renews meanwhile, and without revoking a successor of the same name.
 
 import { randomBytes, type X509Certificate } from "node:crypto";
+import { loadCertificates } from "./holder-files.ts";
 
 export function createMachineId(name: string): string {
   return `${name}/${randomBytes(8).toString("hex")}`;
@@ -10,6 +11,12 @@ export function createMachineId(name: string): string {
 /** Undefined for certificates of clients, of an offline CA, and of earlier releases. */
 export function findMachineId({ subject }: X509Certificate): string | undefined {
   return /^OU=([^/\n]+\/[\da-f]{16})$/m.exec(subject ?? "")?.[1];
+}
+
+/** Also undefined if the file cannot be read. */
+export async function loadMachineId(certFile: string): Promise<string | undefined> {
+  const [certificate] = await loadCertificates(certFile);
+  return certificate && findMachineId(certificate);
 }
 
 export function parseMachineName(machineId: string): string {

@@ -4,6 +4,7 @@ import { pathExists } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { findKnownMembers } from "../known-members.ts";
 import type { Reporter } from "../reporter.ts";
+import { awaitShared } from "./await-shared.ts";
 import { Ca, type HolderRecord } from "./ca.ts";
 import type { HolderKind } from "./ca-state.ts";
 import { Distributor, type Recipient } from "./distributor.ts";
@@ -72,6 +73,13 @@ export class CertManager {
     this.ca.close();
   }
 
+  /** Waits until the other members have the changes of a shared CA. */
+  async share(): Promise<void> {
+    const settings = this.host?.settings;
+    if (!this.ca.place.isShared || !settings?.autoRenewCerts || !(await this.#hasStarted())) return;
+    await this.ca.whileUnlocked(() => awaitShared(this.ca, settings, this.#reporter));
+  }
+
   /** Instructions for copying the changed files to other machines and to clients. */
   pendingCopies(): string[] {
     return this.#distributor.steps();
@@ -96,9 +104,11 @@ export class CertManager {
 
   /** Undefined before the first start of this machine's member. */
   async #findMembers() {
-    const settings = this.host?.settings;
-    if (settings === undefined || !(await pathExists(join(settings.dataDir, "member")))) return undefined;
-    return (await findKnownMembers(settings)).members;
+    return (await this.#hasStarted()) ? (await findKnownMembers(this.host!.settings)).members : undefined;
+  }
+
+  async #hasStarted(): Promise<boolean> {
+    return this.host !== undefined && (await pathExists(join(this.host.settings.dataDir, "member")));
   }
 
   /** Keeps an existing certificate that is in place, has the same SANs and is not due for renewal. */

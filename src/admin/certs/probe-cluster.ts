@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { type ClientOptions, LightClient } from "../../client/light/index.ts";
 import { CertificateError } from "../../platform/x509/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { pollUntil } from "../cluster/poll.ts";
 import { AdminError } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
+import { pollUntil } from "../poll.ts";
 import type { Ca } from "./ca.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];

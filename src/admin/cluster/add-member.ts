@@ -4,8 +4,8 @@ import { ClientError, formatUpstreamError } from "../../client/light/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
+import { pollUntil } from "../poll.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
-import { pollUntil } from "./poll.ts";
 import type { Step } from "./steps.ts";
 
 const { MemberAdd, MemberPromote, MemberRemove, MemberUpdate } = services["etcdserverpb.Cluster"];

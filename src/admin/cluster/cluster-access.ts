@@ -6,8 +6,8 @@ import { type ConnectOptions, withEndpoint } from "../connection.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
+import { pollUntil } from "../poll.ts";
 import { readMetrics } from "../server-metrics.ts";
-import { pollUntil } from "./poll.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
 const { Alarm, HashKV, MoveLeader, Status } = services["etcdserverpb.Maintenance"];

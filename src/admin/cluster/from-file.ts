@@ -6,6 +6,7 @@ import { AdminError, invalidArgument } from "../error.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
 import { type JoinPlan, url } from "../init/plan.ts";
 import { type ListedMember, queryPeerMembers } from "../peer-queries.ts";
+import { pollUntil } from "../poll.ts";
 import type { Reporter } from "../reporter.ts";
 import { type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import {
@@ -21,7 +22,6 @@ import {
 import { installCertificates } from "./machine-certificates.ts";
 import { offlineMoveSteps } from "./move-offline.ts";
 import type { SetupOptions } from "./options.ts";
-import { pollUntil } from "./poll.ts";
 import type { Step, Task } from "./steps.ts";
 
 /** @throws {AdminError} */

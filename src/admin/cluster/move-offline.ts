@@ -19,13 +19,13 @@ import {
   queryPeerMembers,
   queryPeerState,
 } from "../peer-queries.ts";
+import { pollUntil } from "../poll.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import { addressSettings, changeSettings, startLocalMember } from "./local-member.ts";
 import { issueForMachines } from "./machine-certificates.ts";
 import { filesStep, joinInstructions } from "./machine-files.ts";
 import { buildMoves, findCycleBreakers } from "./move-order.ts";
 import type { JoinFileOptions, LocalOptions } from "./options.ts";
-import { pollUntil } from "./poll.ts";
 import { isThisMachine } from "./restarter.ts";
 import type { Step, Task } from "./steps.ts";
 

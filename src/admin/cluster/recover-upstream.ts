@@ -1,9 +1,9 @@
 // Rejoins upstream etcd members. The recovered cluster has only appliances, so its version is newer than theirs.
 import { etcdVersion } from "../../platform/config/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { pollUntil } from "../poll.ts";
 import { addMemberStep } from "./add-member.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
-import { pollUntil } from "./poll.ts";
 import type { Step } from "./steps.ts";
 import { parseMinor } from "./versions.ts";
 

@@ -3,19 +3,21 @@
 import { readFile, rm } from "node:fs/promises";
 import type { Settings } from "../../platform/config/index.ts";
 import { actAs, type RecoveryMarker, recoveryMarkerPath, replaceFile } from "../../platform/host/index.ts";
+import { loadMachineId } from "../certs/machine-id.ts";
 import type { ConnectOptions } from "../connection.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { getPeerTls, localPeerUrls, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
+import { pollUntil } from "../poll.ts";
 import { addMemberStep } from "./add-member.ts";
 import { ClusterAccess, type MemberReport } from "./cluster-access.ts";
 import { formatPeerUrl, type JoinFile, movedFile } from "./join-file.ts";
 import { changeSettings } from "./local-member.ts";
 import { filesStep, toNewMember } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
-import { pollUntil } from "./poll.ts";
 import { rejoinUpstreamSteps, type UpstreamMember } from "./recover-upstream.ts";
 import { createRestarter, type RestarterOptions } from "./restarter.ts";
+import { revokeStep } from "./revoke-machines.ts";
 import type { Step, Task } from "./steps.ts";
 import { awaitVoteRequests, isAhead, type LogEnd, type Survey, type Survivor, surveyFrom } from "./survey.ts";
 
@@ -27,6 +29,8 @@ interface RecoveryState {
   readonly others: readonly JoinFile[];
   /** Absent in the state files of older releases. */
   readonly upstream?: readonly UpstreamMember[];
+  /** Names of the members that are removed for good. Absent like `upstream`. */
+  readonly removed?: readonly string[];
 }
 
 interface RecoverOptions extends JoinFileOptions, RestarterOptions {
@@ -66,8 +70,11 @@ export async function planRecovery(connect: ConnectOptions, options: RecoverOpti
     checkMostUpToDate(await awaitVoteRequests(survey, settings, timeouts), isKept);
   }
   const kept = members.filter((member) => member.id !== own.id && isKept(member));
-  const note = isBegun ? begun : buildRecoveryState(kept, own, dataDir);
-  const lost = members.filter((member) => !isKept(member)).map(({ shown }) => shown);
+  const lostMembers = members.filter((member) => !isKept(member));
+  const lost = lostMembers.map(({ shown }) => shown);
+  const note = isBegun
+    ? begun
+    : { ...buildRecoveryState(kept, own, dataDir), removed: lostMembers.map(({ name }) => name) };
   // The other survivors still have the old membership.
   const alone = { ...connect.clientOptions, endpoints: own.clientUrls };
   const access = new ClusterAccess({ ...connect, clientOptions: alone });
@@ -76,7 +83,8 @@ export async function planRecovery(connect: ConnectOptions, options: RecoverOpti
     ...note.others.map((other) => `${other.name}=${formatPeerUrl(other)}`),
   ];
   const context = { options, access, own, peerUrl: survey.peerUrl, statePath, note, appliances };
-  const { others, upstream = [] } = note;
+  const { others, upstream = [], removed = [] } = note;
+  const machineId = await loadMachineId(settings.certFile);
   return {
     title: `Recover the cluster from ${own.shown}, which has revision ${state.revision}`,
     notes: isBegun
@@ -85,6 +93,7 @@ export async function planRecovery(connect: ConnectOptions, options: RecoverOpti
     steps: [
       ...(isBegun ? [] : [await forceNewClusterStep(context)]),
       writeClusterStep(context),
+      ...(machineId === undefined || removed.length === 0 ? [] : [revokeStep(options, { names: removed, machineId })]),
       ...(others.length === 0 ? [] : [filesStep(options, others, true)]),
       ...others.map((one) => addMemberStep(access, toNewMember(options, one), waitMs)),
       ...rejoinUpstreamSteps(access, { members: upstream, present: appliances, timeoutMs: waitMs }),

@@ -1,11 +1,13 @@
 // Revokes the certificates of machines that a cluster has lost.
 
+import { awaitShared } from "../certs/await-shared.ts";
 import { Ca } from "../certs/ca.ts";
+import { readMemberSettings } from "../certs/host-settings.ts";
 import { describeKeyRisk } from "../certs/manager.ts";
 import { hasCaIn, locateCa } from "../certs/paths.ts";
 import { recordChange } from "../durable-changes.ts";
+import { pollUntil } from "../poll.ts";
 import type { LocalOptions } from "./options.ts";
-import { pollUntil } from "./poll.ts";
 import type { Step } from "./steps.ts";
 
 /** A running member gets the CA within seconds. */
@@ -41,10 +43,11 @@ export function revokeStep(options: LocalOptions, { names, machineId }: Revocati
           recordChange(`${name} is revoked`);
           reporter.info(describeKeyRisk(name));
         }
-        return undefined;
       } finally {
         ca.close();
       }
+      await awaitShared(ca, await readMemberSettings(options.settingsFile), reporter);
+      return undefined;
     },
   };
 }

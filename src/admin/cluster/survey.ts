@@ -14,9 +14,9 @@ import {
   queryPeerState,
   queryUpstreamVersion,
 } from "../peer-queries.ts";
+import { pollUntil } from "../poll.ts";
 import { WaitNotes } from "../waiting.ts";
 import { describeMember } from "./cluster-access.ts";
-import { pollUntil } from "./poll.ts";
 
 /** The end of a member's log. */
 export interface LogEnd {

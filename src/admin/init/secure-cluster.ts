@@ -6,11 +6,11 @@ import { makeDurableDirectory, pathExists, replaceFile } from "../../platform/ho
 import { Ca } from "../certs/ca.ts";
 import { Distributor } from "../certs/distributor.ts";
 import { ensureCertificate } from "../certs/ensure-certificate.ts";
-import { filesIn, type HolderFiles, loadCertificates } from "../certs/holder-files.ts";
+import { filesIn, type HolderFiles } from "../certs/holder-files.ts";
 import { normalizeHost } from "../certs/host-names.ts";
 import { readHostSettings } from "../certs/host-settings.ts";
 import { identityFile } from "../certs/identity-files.ts";
-import { findMachineId } from "../certs/machine-id.ts";
+import { loadMachineId } from "../certs/machine-id.ts";
 import { type CertPaths, describeCaPlace, locateCa } from "../certs/paths.ts";
 import { defaultDays } from "../certs/signing.ts";
 import { invalidArgument, ioFailure } from "../error.ts";
@@ -116,9 +116,7 @@ export async function withRenewal<One extends Plan>(plan: One, paths: CertPaths)
 
 /** Undefined unless the joining member has a certificate of a shared CA. */
 export async function readMachineId({ certificates, name }: Place): Promise<string | undefined> {
-  if (certificates === undefined) return undefined;
-  const [certificate] = await loadCertificates(filesIn(certificates, name).pairs[0]!.cert);
-  return certificate && findMachineId(certificate);
+  return certificates === undefined ? undefined : loadMachineId(filesIn(certificates, name).pairs[0]!.cert);
 }
 
 function formatCredentials({ caBundle, pairs }: Pick<HolderFiles, "caBundle" | "pairs">): string {

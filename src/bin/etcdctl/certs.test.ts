@@ -62,11 +62,11 @@ test("members get certificates for all names in the settings, and files where th
   assert.ok(own.verify(ca!.publicKey));
   const other = at("ca", "members", "m2");
   assert.ok(printed.includes(`Next:\n  tar -cC ${other} pki | ssh root@10.0.0.2 tar -xC ${at()}`));
-  assert.deepEqual(await readdir(join(other, "pki")), ["ca.crt", "m2.crt", "m2.key", "revoked.crl"]);
+  assert.deepEqual(await readdir(join(other, "pki")), ["ca.crt", "m2-admin.pem", "m2-backup.pem", "m2.crt", "m2.key", "revoked.crl"]);
   for (const path of ["ca", "pki", "ca/members/m2/pki"]) {
     assert.equal((await stat(at(path))).mode & 0o777, 0o700, path);
   }
-  for (const path of ["ca/authority.json", "pki/m1.key", "ca/members/m2/pki/m2.key"]) {
+  for (const path of ["pki/authority.json", "pki/m1.key", "pki/m1-admin.pem", "ca/members/m2/pki/m2.key"]) {
     assert.equal((await stat(at(path))).mode & 0o777, 0o600, path);
   }
 });
@@ -90,7 +90,7 @@ test("without the CA, the certificate of this machine is shown", async (t) => {
   assert.match((await run("show")).stdout, /^Found no CA in .*, and no certificate of/);
   assert.ok((await certs("init")).includes(`Next:\n  etcdctl certs --file ${at("etcd.conf")} issue member\n`));
   await certs("issue", "member");
-  await rm(at("ca"), { recursive: true });
+  await rm(at("pki/authority.json"));
   const { stdout } = await run("show");
   assert.match(stdout, /^Found no CA.*\nm1 {2}member .* days left, for 10\.0\.0\.1, .*m1\.test/);
 });
@@ -188,9 +188,9 @@ test("the CA is rotated in three steps, and an interrupted step is completed", a
   assert.equal((await run("rotate-ca", "--force")).exitCode, 1);
   await writeFile(at("pki/m1.crt"), own);
   assert.match(await certs("rotate-ca", "--force"), /^Step 2 of 3: /);
-  const state = JSON.parse(await readFile(at("ca/authority.json"), "utf8"));
+  const state = JSON.parse(await readFile(at("pki/authority.json"), "utf8"));
   state.issued[0].isPending = true;
-  await writeFile(at("ca/authority.json"), JSON.stringify(state));
+  await writeFile(at("pki/authority.json"), JSON.stringify(state));
   assert.match(await certs("rotate-ca", "--force"), /^Step 2 of 3, continued.*\nIssued a certificate for m2/);
   const [next] = await trusted("pki/ca.crt");
   for (const path of ["pki/m1.crt", "ca/members/m2/pki/m2.crt"]) {
@@ -204,11 +204,22 @@ test("the CA is rotated in three steps, and an interrupted step is completed", a
   );
 });
 
+test("an offline CA, as earlier releases made it, stays in its directory", async (t) => {
+  const { at, certs, certificate } = await machine(t);
+  assert.match(await certs("init", "--offline-ca"), /ca\/authority\.json.*\n.*keep it secret, back it up/);
+  assert.match(await certs("init"), /^Found the CA .*ca\/authority\.json/);
+  await certs("issue", "member");
+  assert.ok(!(await readdir(at("pki"))).includes("authority.json"));
+  assert.equal((await certificate("pki/m1.crt")).subject, "O=etcd\nCN=m1");
+  assert.equal((await certificate("pki/m1-backup.pem")).subject, "O=etcd backup\nOU=m1\nCN=root");
+});
+
 test("errors state what is allowed", async (t) => {
   const { certs, run } = await machine(t);
   const rejections: [string[], RegExp][] = [
     [["renew"], /there is no CA in .*: create one with etcdctl certs init/],
     [["issue", "member", "m4"], /members must be given as NAME=ADDRESS,\.\.\.: "m4"/],
+    [["issue", "member", "m4=10.0.0.4:2379"], /a host must be an IP address or a DNS name, without a port/],
     [["issue", "client"], /needs names/],
     [["issue", "client", "../a"], /a name may contain only letters, .*: "\.\.\/a"/],
     [["issue", "client", "m1"], /m1 is already a member: choose another name/],

@@ -33,6 +33,7 @@ async function withManager(
   const manager = await CertManager.open({ ...readCertPaths(flags), now: io.date(), reporter, mayCreate });
   try {
     const last = await work(manager, text);
+    await manager.share();
     const steps = [...manager.pendingCopies(), ...last];
     if (steps.length > 0) text.line("Next:");
     for (const step of steps) text.line(`  ${step}`);

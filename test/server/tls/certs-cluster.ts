@@ -86,7 +86,7 @@ export async function initialize(t: TestContext) {
   const cluster = names.map((name, n) => `${name}=${hosts[n]}`).join(",");
   const ports = ["--client-port", client!, "--peer-port", peer!];
   const place = ["--name", "m1", "--data-dir", machines.at("data"), ...ports];
-  const printed = await machines.ctl("init", "--tls", "--cluster", cluster, ...place);
+  const printed = await machines.ctl("init", "--tls", "--offline-ca", "--cluster", cluster, ...place);
   await machines.carry(printed);
   const members = names.map((name, n) => ({
     kind: "appliance" as const,

@@ -1,4 +1,4 @@
-// A secure cluster made with `etcdctl init --tls` and `etcdctl certs` only.
+// A secure cluster made with `etcdctl init --tls --offline-ca` and `etcdctl certs` only. test/lifecycle has a shared CA.
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -20,7 +20,7 @@ test("certificates and the CA of a new cluster are replaced under load, and a re
   if (etcdctl === undefined) return;
   const { machines, printed, members } = await initialize(t);
   await Cluster.with({ members }, async (cluster) => {
-    const credentials = /export (ETCDCTL_CACERT=.*)/.exec(printed)![1]!;
+    const credentials = /export (ETCDCTL_CACERT=.*?) +#/.exec(printed)![1]!;
     const env = Object.fromEntries(credentials.split(" ").map((pair) => pair.split("=")));
     const endpoints = ["--endpoints", cluster.members[0]!.clientUrl];
     const upstream = (...args: string[]) =>

@@ -149,6 +149,7 @@ test("with TLS there are certificates for all machines, and settings that use th
     "ETCD_INITIAL_CLUSTER=m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380,m3=https://[fd00::3]:2380",
     `ETCD_CERT_FILE=${path}/pki/m1.crt`,
     "ETCD_CLIENT_CERT_AUTH=true",
+    "ETCD_AUTO_RENEW_CERTS=true",
     `ETCD_PEER_CRL_FILE=${path}/pki/revoked.crl`,
     "ETCD_PEER_CERT_ALLOWED_HOSTNAME=etcd-member",
   ]) {
@@ -157,7 +158,7 @@ test("with TLS there are certificates for all machines, and settings that use th
   const [m2, m3] = [join(path, "ca/members/m2"), join(path, "ca/members/m3")];
   assert.ok(stdout.includes(`  tar -cC ${m2} pki etcd.conf | ssh root@10.0.0.2 tar -xC ${path}\n`));
   assert.match(readFileSync(join(m3, "etcd.conf"), "utf8"), /^ETCD_KEY_FILE=.*\/pki\/m3\.key$/m);
-  assert.match(stdout, /^ {2}export ETCDCTL_CACERT=\S+ ETCDCTL_CERT=\S+root\.crt ETCDCTL_KEY=\S+\n/m);
+  assert.match(stdout, /^ {2}export ETCDCTL_CACERT=\S+ ETCDCTL_CERT=\S+m1-admin\.pem ETCDCTL_KEY=\S+ /m);
   const others = join(path, "others");
   const again = await init([...args, "--force", "--other-hosts", others]);
   assert.match(again.stdout, /put .*m2\.conf on m2 .*\n {2}tar -cC \S+ pki \| ssh/);

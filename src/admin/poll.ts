@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { ClientError, formatUpstreamError, Status as StatusCode } from "../../client/light/index.ts";
-import { AdminError } from "../error.ts";
-import { WaitNotes } from "../waiting.ts";
+import { ClientError, formatUpstreamError, Status as StatusCode } from "../client/light/index.ts";
+import { AdminError } from "./error.ts";
+import { WaitNotes } from "./waiting.ts";
 
 const pollIntervalMs = 200;
 

@@ -1,0 +1,119 @@
+// One machine of a site: its directory stands for /etc/etcd and /var/lib, and it has an address and ports of its own.
+import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
+import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { type CommandResult, Conversation } from "../support/command.ts";
+import { EtcdProcess } from "../support/etcd-process.ts";
+import { ServerLog } from "../support/server-log.ts";
+
+/** Only detects a hang. */
+export const patience = { withinMs: 90_000, everyMs: 200 };
+
+export interface Ports {
+  readonly client: number;
+  readonly peer: number;
+}
+
+export interface Installation {
+  command(name: "etcd" | "etcdctl"): readonly [string, ...string[]];
+  readonly env: Readonly<Record<string, string>>;
+}
+
+interface HostSpec {
+  readonly name: string;
+  readonly address: string;
+  readonly ports: Ports;
+  readonly directory: string;
+  readonly installation: Installation;
+}
+
+export class Host {
+  readonly name: string;
+  readonly ports: Ports;
+  readonly directory: string;
+  readonly log = new ServerLog();
+  address: string;
+  readonly #installation: Installation;
+  readonly #commands = new Set<Conversation>();
+  #server: EtcdProcess | undefined;
+
+  constructor({ name, address, ports, directory, installation }: HostSpec) {
+    [this.name, this.address, this.ports, this.directory] = [name, address, ports, directory];
+    this.#installation = installation;
+    mkdirSync(directory, { recursive: true });
+  }
+
+  at(...path: string[]): string {
+    return join(this.directory, ...path);
+  }
+
+  get clientUrl(): string {
+    return `https://${this.address}:${this.ports.client}`;
+  }
+
+  get portFlags(): string[] {
+    return ["--client-port", String(this.ports.client), "--peer-port", String(this.ports.peer)];
+  }
+
+  get env(): Record<string, string> {
+    return { ...this.#installation.env, ETCDCTL_FILE: this.at("etcd.conf"), XDG_STATE_HOME: this.at("state") };
+  }
+
+  /** Undefined if the file does not exist. */
+  certificate(file: string): X509Certificate | undefined {
+    return existsSync(this.at("pki", file)) ? new X509Certificate(readFileSync(this.at("pki", file))) : undefined;
+  }
+
+  /** Starts etcdctl as root would on this machine: without endpoints, certificates or a user. */
+  begin(args: readonly string[], env: Readonly<Record<string, string>> = {}): Conversation {
+    const [program, ...own] = this.#installation.command("etcdctl");
+    const command = new Conversation(program, [...own, ...args], { env: { ...this.env, ...env } });
+    command.endInput();
+    this.#commands.add(command);
+    return command;
+  }
+
+  async tryCtl(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<CommandResult> {
+    const command = this.begin(args, env);
+    return command.end(patience.withinMs).finally(() => this.#commands.delete(command));
+  }
+
+  /** @returns standard output */
+  async ctl(...args: string[]): Promise<string> {
+    const { exit, stdout, stderr } = await this.tryCtl(args);
+    assert.equal(exit, 0, `on ${this.name}: etcdctl ${args.join(" ")}\n${stdout}${stderr}`);
+    return stdout;
+  }
+
+  get isRunning(): boolean {
+    return this.#server?.isRunning === true;
+  }
+
+  /** Starts its member or proxy, unless it runs. */
+  start(): void {
+    if (this.isRunning) return;
+    const command = [...this.#installation.command("etcd"), "--config-file", this.at("etcd.conf")];
+    this.#server = new EtcdProcess(command, { env: { ...process.env, ...this.#installation.env }, log: this.log });
+  }
+
+  async stop(): Promise<void> {
+    await this.#server?.stop();
+  }
+
+  async restart(): Promise<void> {
+    await this.stop();
+    this.start();
+  }
+
+  async kill(): Promise<void> {
+    await this.#server?.kill();
+  }
+
+  /** The machine and its disk are gone. */
+  async destroy(): Promise<void> {
+    for (const command of this.#commands) command.kill("SIGKILL");
+    await Promise.all([this.kill(), ...[...this.#commands].map((command) => command.end())]);
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+}
