@@ -54,7 +54,10 @@ test("a proxy stays with its cluster, whatever its settings say later", async (t
   assert.deepEqual(JSON.parse(saved).ClientURLs, [`http://${server.endpoint}`]);
   await proxy.stop();
   // The members are gone, and a host of another cluster has one of their addresses.
-  await writeFile(file, saved.replace(server.endpoint, stranger.endpoint));
+  await writeFile(
+    file,
+    JSON.stringify({ ...JSON.parse(saved), PeerURLs: [], ClientURLs: [`http://${stranger.endpoint}`] }),
+  );
   proxy.run(["--proxy-endpoints", `http://${stranger.endpoint}`]);
   await logs(proxy, /a member of another cluster is not used/);
   assert.equal((await proxy.get("/health"))?.status, 503);
