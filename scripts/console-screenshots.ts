@@ -11,6 +11,8 @@ import { Cluster } from "../test/support/cluster/cluster.ts";
 const directory = process.argv[2] ?? fileURLToPath(new URL("../docs/images", import.meta.url));
 const bytesMax = 150_000;
 const size = { width: 1200, height: 680 };
+/** How long the charts fill. */
+const chartMs = 62_000;
 
 const limits = (cpu: number) => JSON.stringify({ cpu, memory: "4Gi", burst: { cpu: 8, seconds: 30 } });
 
@@ -73,10 +75,14 @@ const views: readonly {
     file: "console-cluster.png",
     address: "/cluster",
     // What the doctor finds below depends on the machine that takes the screenshot.
-    height: 385,
+    height: 830,
     show: async (page) => {
       await page.getByText("leader", { exact: true }).waitFor();
-      await page.getByText("Loading …").first().waitFor({ state: "detached" });
+      const beganMs = performance.now();
+      for (let n = 0; performance.now() - beganMs < chartMs; n++) {
+        await putAll(cluster.members[(n % 4) % 3]!.endpoint, [[`/sessions/${n % 500}`, "open"]]);
+        await page.waitForTimeout(25 + 15 * Math.sin((performance.now() - beganMs) / 7_000));
+      }
     },
   },
 ];
@@ -92,6 +98,7 @@ try {
   const page = await browser.context.newPage();
   for (const { file, address, scheme = "light", height = size.height, show } of views) {
     await page.emulateMedia({ colorScheme: scheme, reducedMotion: "reduce" });
+    await page.setViewportSize({ width: size.width, height });
     await page.goto("about:blank");
     await page.goto(`${served.url}#${address}`);
     await show(page);

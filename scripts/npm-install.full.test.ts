@@ -144,7 +144,7 @@ test("an installation from git builds the programs, and brings a Node if the mac
   }
   const manifest = JSON.parse(await readFile(join(root, "package.json"), "utf8")) as Manifest;
   // Development dependencies take minutes to install, and only these are needed to build.
-  const isForBuilding = /^(diff|esbuild|typescript|preact|@codemirror\/.*|@lezer\/.*)$/;
+  const isForBuilding = /^(diff|esbuild|typescript|preact|uplot|@codemirror\/.*|@lezer\/.*)$/;
   const needed = Object.entries(manifest.devDependencies).filter(([name]) => isForBuilding.test(name));
   const building = { ...manifest, devDependencies: Object.fromEntries(needed) };
   await writeFile(join(source, "package.json"), JSON.stringify(building));

@@ -80,6 +80,21 @@ export interface ConsoleMember {
   readonly status?: ConsoleMemberStatus;
   /** Why there is no status. */
   readonly failure?: string;
+  /** Absent if its metrics cannot be read. */
+  readonly counters?: ConsoleCounters;
+}
+
+/** Upper bounds in seconds, ascending and null for infinity, each with the count of observations up to it. */
+export type ConsoleHistogram = readonly (readonly [bound: number | null, count: number])[];
+
+/** Totals since the member's start. */
+export interface ConsoleCounters {
+  /** When they were read, by the host's clock. */
+  readonly atMs: number;
+  /** Completed gRPC and JSON calls. */
+  readonly requests: number;
+  readonly latency: ConsoleHistogram;
+  readonly walFsync: ConsoleHistogram;
 }
 
 export interface ConsoleMemberStatus {

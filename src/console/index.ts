@@ -1,3 +1,4 @@
+export { fetchCounters } from "./backend/activity.ts";
 export { ClusterConsoleApi } from "./backend/cluster-api.ts";
 export {
   type ConsoleApi,

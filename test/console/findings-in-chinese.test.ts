@@ -19,6 +19,7 @@ const params = {
   message: "服务器的错误",
   aheadMs: -4_200,
   peerUrls: ["<peerUrl>"],
+  silent: ["<member>"],
   versions: ["<older>", "<newer>"],
   clusters: [{ id: "<id>", endpoints: ["<endpoint>"] }],
 };

@@ -18,6 +18,7 @@ import type {
   ConsoleWriters,
   ConsoleWritersRequest,
 } from "../contract.ts";
+import { fetchCounters } from "./activity.ts";
 import type { ConsoleApi, Visitor } from "./console-handler.ts";
 import { findWriters, listBackups } from "./reports.ts";
 import { type CertificateFacts, type QueriedMember, toConsoleCertificate, toConsoleMembers } from "./shown-facts.ts";
@@ -185,7 +186,12 @@ class Members {
 
   /** @throws {StatusError} if the member list cannot be fetched */
   async list(token: string | undefined): Promise<ConsoleMembers> {
-    return toConsoleMembers(await this.#query(token));
+    const { clientOptions } = this.#deps.connect;
+    const withCounters = (await this.#query(token)).map(async (queried) => ({
+      ...queried,
+      counters: queried.status && (await fetchCounters({ ...clientOptions, endpoints: queried.endpoints })),
+    }));
+    return toConsoleMembers(await Promise.all(withCounters));
   }
 
   /** The endpoints of a member; undefined if it is unknown or has not started. @throws {StatusError} */

@@ -1,6 +1,6 @@
 // Converts members and certificates to the types of the contract, for both hosts.
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
-import type { ConsoleCertificate, ConsoleMemberStatus, ConsoleMembers } from "../contract.ts";
+import type { ConsoleCertificate, ConsoleCounters, ConsoleMemberStatus, ConsoleMembers } from "../contract.ts";
 
 type StatusResponse = etcdserverpb.StatusResponse;
 
@@ -10,6 +10,7 @@ export interface QueriedMember {
   readonly status?: StatusResponse;
   /** Why there is no status. */
   readonly failure?: string;
+  readonly counters?: ConsoleCounters | undefined;
 }
 
 /**
@@ -27,7 +28,7 @@ export function toConsoleMembers(queried: readonly QueriedMember[]): ConsoleMemb
     );
   return {
     ...(newest !== undefined && { leaderId: String(newest.leader) }),
-    members: queried.map(({ member, status, failure }) => {
+    members: queried.map(({ member, status, failure, counters }) => {
       const { id, name, peerUrls, clientUrls, isLearner } = member;
       const isLeader = id === newest?.leader;
       return {
@@ -38,6 +39,7 @@ export function toConsoleMembers(queried: readonly QueriedMember[]): ConsoleMemb
         isLearner,
         ...(status !== undefined && { status: toConsoleStatus(status, { isLeader, newestIndex }) }),
         ...(failure !== undefined && { failure }),
+        ...(counters !== undefined && { counters }),
       };
     }),
   };

@@ -18,7 +18,8 @@ test("every member is shown, and changes go to the one that they are for", async
       const { leaderId, members } = await seen.json<ConsoleMembers>("api/members");
       assert.equal(leaderId, String(leader.id));
       assert.equal(members.length, 3);
-      for (const { id, name, status, failure } of members) {
+      for (const { id, name, status, failure, counters } of members) {
+        assert.equal((counters?.walFsync.at(-1)?.[1] ?? 0) > 0, name !== lost.name);
         if (name === lost.name) assert.match(String(failure), /connection refused/);
         else assert.deepEqual([status?.isLeader, failure], [id === leaderId, undefined]);
       }

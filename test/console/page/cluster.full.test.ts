@@ -92,3 +92,12 @@ test("findings, certificates and backups are shown, or the reason they are unava
   await page.getByRole("row", { name: /monday\.db.*2 kB/ }).waitFor();
   assert.deepEqual(shared.pageErrors, []);
 });
+
+test("the charts are drawn, and show a rate after the second sample", async () => {
+  const { page } = shared;
+  await shared.open("/cluster");
+  await page.getByRole("figure", { name: "Database size" }).getByText("quota").waitFor();
+  const requests = page.getByRole("figure", { name: "Requests per second" });
+  await requests.locator("canvas").waitFor();
+  await requests.locator("b", { hasText: /\d/ }).waitFor();
+});

@@ -16,6 +16,7 @@ import {
   remove,
 } from "./actions.ts";
 import { AddMemberDialog } from "./add-member-dialog.tsx";
+import { Charts } from "./charts.tsx";
 import { Backups, Certificates, Findings } from "./reports.tsx";
 
 const refreshMs = 5000;
@@ -86,6 +87,7 @@ export function ClusterView() {
         </div>
       )}
       {alarms.value?.length === 0 && <p class="faint small">{t.noAlarms}</p>}
+      {members.value !== undefined && <Charts latest={members.value} members={list} />}
       <Findings />
       <div class="columns">
         <Certificates />

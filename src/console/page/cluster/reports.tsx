@@ -8,6 +8,7 @@ import type {
   ConsoleQuery,
 } from "../../contract.ts";
 import { code, RejectedError } from "../model/gateway.ts";
+import { groupFindings } from "../model/group-findings.ts";
 import { type App, type Loaded, useApp, useLoad } from "../ui/app.ts";
 import { Button, describeError, Failure, Note } from "../ui/widgets.tsx";
 
@@ -72,11 +73,16 @@ export function Findings() {
     <Report title={t.findings} query="doctor" loaded={loaded}>
       {loaded.value !== undefined && !findings.some(needsAttention) && <Note kind="good">{t.allWell}</Note>}
       <ul class="plain">
-        {findings.filter(needsAttention).map(({ severity, about, text, remedy }, at) => (
+        {groupFindings(findings.filter(needsAttention)).map(({ severity, lines, remedy }, at) => (
           <li key={at}>
             <Note kind={findingKinds[severity]}>
               <div>
-                <b>{t.severities[severity]}</b> {about}: {text}
+                {lines.map(({ abouts, text }, line) => (
+                  <div key={text}>
+                    {line === 0 && <b>{t.severities[severity]} </b>}
+                    {abouts.join(", ")}: {text}
+                  </div>
+                ))}
                 {remedy !== undefined && <small>{remedy}</small>}
               </div>
             </Note>
@@ -87,11 +93,13 @@ export function Findings() {
         <details>
           <summary>{t.fineChecks(fine.length, format.number(fine.length))}</summary>
           <ul class="fine">
-            {fine.map(({ about, text }, at) => (
-              <li key={at}>
-                {about}: {text}
-              </li>
-            ))}
+            {groupFindings(fine)
+              .flatMap(({ lines }) => lines)
+              .map(({ abouts, text }, at) => (
+                <li key={at}>
+                  {abouts.join(", ")}: {text}
+                </li>
+              ))}
           </ul>
         </details>
       )}

@@ -13,6 +13,7 @@ import {
   type ConsoleMembers,
   type ConsoleWriters,
   type ConsoleWritersRequest,
+  fetchCounters,
   findBackupDirectory,
   findWriters,
   listBackups,
@@ -85,10 +86,13 @@ export class MemberConsoleApi implements ConsoleApi {
     const own = await callGateway(gateway, status, visitor);
     const tls = tlsAsClient(settings);
     const queried = await Promise.all(
-      members.map(async (each) => ({
-        ...(each.id === member.id ? { status: own } : await queryStatus(each, tls)),
-        member: each,
-      })),
+      members.map(async (each) => {
+        const [state, counters] = await Promise.all([
+          each.id === member.id ? { status: own } : queryStatus(each, { tls, token: visitor.token }),
+          each.clientUrls.length === 0 ? undefined : fetchCounters({ endpoints: each.clientUrls, tls }),
+        ]);
+        return { ...state, counters, member: each };
+      }),
     );
     return toConsoleMembers(queried);
   }
@@ -192,16 +196,17 @@ const { Status } = services["etcdserverpb.Maintenance"];
 /** Status timeout. A member that exceeds it is shown without its state. */
 const requestTimeoutMs = 3_000;
 
-/** The status of another member, which is available to any client that can connect. */
+/** The status of another member, with the visitor's token. */
 async function queryStatus(
   member: etcdserverpb.Member,
-  tls: TlsOptions,
+  { tls, token }: { readonly tls: TlsOptions; readonly token: string | undefined },
 ): Promise<{ readonly status: etcdserverpb.StatusResponse } | { readonly failure: string }> {
   if (member.clientUrls.length === 0) return { failure: "it has not started yet" };
   const client = new LightClient({ endpoints: member.clientUrls, tls, whenUnreachable: "fail" });
   try {
     const request = etcdserverpb.StatusRequest.create();
-    return { status: await client.unary(Status, request, { timeoutMs: requestTimeoutMs }) };
+    const metadata = token === undefined ? [] : [["token", token] as const];
+    return { status: await client.unary(Status, request, { timeoutMs: requestTimeoutMs, metadata }) };
   } catch (error) {
     const { cause, message } = error as Error;
     return { failure: cause instanceof Error ? cause.message : message };
