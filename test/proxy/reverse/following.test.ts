@@ -1,5 +1,6 @@
 // Goal: a proxy without a user follows its cluster through changes of members, restores and a recovery.
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -79,10 +80,17 @@ test("a proxy follows restores and a recovery, and new members inherit the linea
     };
     await put("saved");
     await run("etcdctl", "--endpoints", member.endpoint, "snapshot", "save", backup);
+    const [file, ...first] = ownCommand("etcdctl");
     // The second restore is a sibling of the first, and the third keeps the ID of the second.
     for (const [n, token] of ["one", "two", "two"].entries()) {
       await put("lost");
+      const watch = spawn(file!, [...first, "--endpoints", proxy.endpoint, "watch", "k", "--rev=1"]);
+      t.after(() => watch.kill());
+      let output = "";
+      for (const stream of [watch.stdout, watch.stderr]) stream.on("data", (text) => (output += text));
+      await eventually("the watch has caught up", async () => output.includes("lost"));
       await restore(token);
+      await eventually("the watch is cancelled", async () => output.includes("has been compacted"));
       await serves("saved");
       await eventually("it has noticed", async () => proxy.log.split("following the restored").length === n + 2);
     }

@@ -1,12 +1,19 @@
 import { type MonotonicMs, StatusCode } from "../../../platform/base/index.ts";
 import type { ResponseHead } from "../../../wire/http2/index.ts";
 import { callLimits } from "../limits.ts";
+import type { History } from "../members/member-pool.ts";
 import type { Movable, Upstream } from "../upstream/upstream.ts";
 import { type CallDeps, type CallStart, lostText } from "./call-deps.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { isFromLearner, responseHeaders } from "./headers.ts";
 import { type MessageSink, MessageSplitter, prefixBytes } from "./message-splitter.ts";
 import { MemberAttempt, Relay } from "./relay.ts";
+
+/** The member's message is forwarded, and then these, which have their prefixes. */
+export interface Interjection {
+  readonly toClient: Buffer;
+  readonly toMember: Buffer;
+}
 
 /** Tracks enough of a stream to resume it on another member. Messages are `bytes[start..end)`, without their prefix. */
 export interface StreamTracker {
@@ -16,7 +23,9 @@ export interface StreamTracker {
    * Called for each message from the member. "drop": do not forward it. "broken": the stream cannot continue on this
    * member.
    */
-  onMemberMessage(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken";
+  onMemberMessage(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken" | Interjection;
+  /** The proxy ends the stream, whose positions are those of `history`. */
+  interrupted?(history: History): void;
   /** Part of a message that is too long to be tracked. */
   missed(): void;
   /** Messages, with prefixes, that bring another member to the same point; undefined if that is impossible. */
@@ -91,7 +100,16 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
     const verdict = this.#follower.onMemberMessage(bytes, start + prefixBytes, end);
     if (verdict === "pass") return copyBytes(this.client, bytes, start, end);
     if (verdict === "broken") this.fail(StatusCode.unavailable, lostText);
-    return true;
+    if (typeof verdict === "string") return true;
+    const { toClient, toMember } = verdict;
+    if (!this.#isWhole) this.#toMember(toMember, 0, toMember.length);
+    copyBytes(this.client, bytes, start, end);
+    return copyBytes(this.client, toClient, 0, toClient.length);
+  }
+
+  override fail(code: StatusCode, message: string): void {
+    if (!this.isOver) this.#follower.interrupted?.(this.#history);
+    super.fail(code, message);
   }
 
   piece(bytes: Buffer, start: number, end: number): boolean {
@@ -109,6 +127,7 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
       this.lost();
       return;
     }
+    if (isPassing) this.#follower.interrupted?.(this.#history);
     this.isOver = true;
     this.client.finish(
       this.hasHead && trailers.status > 0

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb, mvccpb } from "../../../wire/protobuf/index.ts";
+import { InterruptedWatches } from "./interrupted-watches.ts";
 import { prefixBytes } from "./message-splitter.ts";
 import { Watchers } from "./watch-relay.ts";
 
@@ -9,7 +10,11 @@ const { WatchRequest, WatchResponse } = etcdserverpb;
 const { Event, KeyValue } = mvccpb;
 
 class Stream {
-  readonly watchers = new Watchers();
+  readonly watchers: Watchers;
+
+  constructor(interrupted?: InterruptedWatches) {
+    this.watchers = new Watchers(interrupted);
+  }
 
   create(fields: Partial<etcdserverpb.WatchCreateRequest> = {}): void {
     const createRequest = WatchCreateRequest.create({ key: Buffer.from("k"), ...fields });
@@ -21,7 +26,7 @@ class Stream {
     this.watchers.onClientMessage(bytes, 0, bytes.length);
   }
 
-  respond(fields: Partial<etcdserverpb.WatchResponse>, revision = 10): string {
+  respond(fields: Partial<etcdserverpb.WatchResponse>, revision = 10) {
     const header = ResponseHeader.create({ revision });
     const bytes = WatchResponse.encode(WatchResponse.create({ header, ...fields }));
     return this.watchers.onMemberMessage(bytes, 0, bytes.length);
@@ -150,4 +155,26 @@ test("after a restore watchers are cancelled as compacted, and only pending ones
     stream.restored()!.map(({ createRequest }) => `${createRequest!.key}`),
     ["pending"],
   );
+});
+
+test("a watcher that its client resumes is cancelled as compacted only if the cluster was restored meanwhile", () => {
+  const pool = { history: { revision: 0 } };
+  const interrupted = new InterruptedWatches({ upstream: undefined }, pool);
+  const resume = () => {
+    const stream = new Stream(interrupted);
+    stream.create({ startRevision: 50n });
+    return { stream, verdict: stream.respond({ created: true }, 7) };
+  };
+  resume().stream.watchers.interrupted(pool.history);
+  const second = resume();
+  assert.equal(second.verdict, "pass");
+  second.stream.watchers.interrupted(pool.history);
+  pool.history = { revision: 5 };
+  const { stream, verdict } = resume();
+  assert.ok(typeof verdict === "object");
+  assert.equal(Number(WatchResponse.decode(verdict.toClient.subarray(prefixBytes)).compactRevision), 7);
+  assert.equal(WatchRequest.decode(verdict.toMember.subarray(prefixBytes)).cancelRequest?.watchId, 0n);
+  assert.equal(stream.respond({ events: [eventAt(50)] }), "drop");
+  assert.equal(stream.respond({ canceled: true }), "drop");
+  assert.equal(resume().verdict, "pass");
 });

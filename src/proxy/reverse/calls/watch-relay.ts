@@ -1,6 +1,8 @@
 import { ProtobufError } from "../../../wire/protobuf/index.ts";
+import type { History } from "../members/member-pool.ts";
 import type { CallDeps, CallStart } from "./call-deps.ts";
-import { StreamRelay, type StreamTracker } from "./stream-relay.ts";
+import { InterruptedWatches } from "./interrupted-watches.ts";
+import { type Interjection, StreamRelay, type StreamTracker } from "./stream-relay.ts";
 import {
   encodeCancelRequest,
   encodeCompactedResponse,
@@ -43,6 +45,13 @@ export class Watchers implements StreamTracker {
   /** Revision of this member's last stream-wide progress notification. */
   #progressRevision = 0;
   #isFollowed = true;
+  /** Cancelled for the client, and not yet by the member. */
+  readonly #stale = new Set<number>();
+  readonly #interrupted: InterruptedWatches | undefined;
+
+  constructor(interrupted?: InterruptedWatches) {
+    this.#interrupted = interrupted;
+  }
 
   onClientMessage(bytes: Buffer, start: number, end: number): void {
     try {
@@ -59,17 +68,25 @@ export class Watchers implements StreamTracker {
     }
   }
 
-  onMemberMessage(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken" {
+  onMemberMessage(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken" | Interjection {
     if (!this.#isFollowed) return "pass";
     try {
       const response = readWatchResponse(bytes, start, end);
       if (response.isCreated) return this.#created(response);
       if (response.watchId === everyWatcher) return this.#progressed(response.revision);
+      if (this.#stale.has(response.watchId)) {
+        if (response.isCanceled) this.#stale.delete(response.watchId);
+        return "drop";
+      }
       this.#advance(response);
     } catch (error) {
       this.#lose(error);
     }
     return "pass";
+  }
+
+  interrupted(history: History): void {
+    this.#interrupted?.add(this.#watchers.size, history);
   }
 
   missed(): void {
@@ -96,6 +113,7 @@ export class Watchers implements StreamTracker {
     if (watchers.some(([, { isMidResponse }]) => isMidResponse)) return undefined;
     // One response satisfies all pending progress requests.
     this.#pendingProgressRequests = Math.min(this.#pendingProgressRequests, 1);
+    this.#stale.clear();
     this.#progressRevision = 0;
     this.#isOwnProgressPending = false;
     for (const [, watcher] of watchers) watcher.hasSeenProgress = false;
@@ -111,16 +129,21 @@ export class Watchers implements StreamTracker {
     ];
   }
 
-  #created(response: WatchResponse): "pass" | "drop" | "broken" {
+  #created(response: WatchResponse): "pass" | "drop" | "broken" | Interjection {
     const creation = this.#creations.shift();
     if (creation?.kind === "again") {
       return response.isCanceled || response.watchId !== creation.watchId ? "broken" : "drop";
     }
     if (creation === undefined) this.#isFollowed = false;
     else if (!response.isCanceled) {
-      this.#watchers.set(response.watchId, {
+      const { watchId, revision } = response;
+      if (creation.startRevision > 0 && this.#interrupted?.takeIsStale()) {
+        this.#stale.add(watchId);
+        return { toClient: encodeCompactedResponse(watchId, revision), toMember: encodeCancelRequest(watchId) };
+      }
+      this.#watchers.set(watchId, {
         body: creation.body,
-        nextRevision: creation.startRevision > 0 ? creation.startRevision : response.revision + 1,
+        nextRevision: creation.startRevision > 0 ? creation.startRevision : revision + 1,
         isMidResponse: false,
         isCancelRequested: false,
         hasSeenProgress: false,
@@ -171,6 +194,6 @@ export class Watchers implements StreamTracker {
 /** Watch: watchers resume on another member without gaps or duplicates. */
 export class WatchRelay extends StreamRelay {
   constructor(start: CallStart, deps: CallDeps, isWhole: boolean) {
-    super(start, deps, { follower: new Watchers(), isWhole });
+    super(start, deps, { follower: new Watchers(new InterruptedWatches(start.session, deps.pool)), isWhole });
   }
 }

@@ -8,6 +8,8 @@ import { Upstream, type UpstreamDeps } from "../upstream/upstream.ts";
  */
 export interface ClientSession {
   upstream: Upstream | undefined;
+  /** See `InterruptedWatches`. */
+  interrupted?: { readonly count: number; readonly history: History } | undefined;
 }
 
 /** The revisions between two restores or recoveries, compared by identity. */
