@@ -24,6 +24,10 @@ test("without a quorum it names the missing members and why they are missing", (
     lineOf({ failures: ["connect ECONNREFUSED 10.0.0.2:2380", "cluster ID mismatch: the remote's is 1f"] }),
     "no leader, waiting for a quorum: needs m2 (not running) or m3 (rejects this member: it belongs to another cluster)",
   );
+  assert.match(
+    lineOf({ failures: ["socket hang up", "timeout"] }),
+    /m2 \(closes the .* certificate\) or m3 \(timeout\)/,
+  );
   assert.equal(lineOf({ failures: ["timeout"] }), "no leader, waiting for an election");
 });
 

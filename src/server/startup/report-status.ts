@@ -51,12 +51,14 @@ function describeNoLeader(member: StatusSource["member"]): string {
   const missing = voters.filter(({ id, isReachable }) => id !== member.id && !isReachable);
   if (2 * (voters.length - missing.length) > voters.length) return "no leader, waiting for an election";
   const reasons = missing.map(({ id, failure }) => `${findName(member, id)} (${explain(failure)})`);
-  return `no leader, waiting for a quorum: needs ${reasons.join(" or ")}`;
+  return `no leader, waiting for a quorum: needs ${reasons.sort().join(" or ")}`;
 }
 
 /** The transport's error, in an operator's words where there are any. */
 function explain(failure = "no response yet"): string {
   if (failure.includes("ECONNREFUSED")) return "not running";
+  if (/socket hang up|ECONNRESET/.test(failure))
+    return "closes the connection: its log may name a rejected certificate";
   if (/cluster ID mismatch/i.test(failure)) return "rejects this member: it belongs to another cluster";
   return failure.replace(/^responded with \d+/, "rejects this member");
 }
