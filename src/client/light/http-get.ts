@@ -28,6 +28,24 @@ export interface HttpGetResponse {
 
 /** Uses a new connection. @throws {Error} without a complete response, or if its body exceeds the limit */
 export async function httpGet(endpoint: Endpoint, options: HttpGetOptions): Promise<HttpGetResponse> {
+  const signal = AbortSignal.timeout(options.timeoutMs);
+  const { response, certificate } = await httpGetStream(endpoint, { path: options.path, tls: options.tls, signal });
+  return { ...(await readResponse(response, options.bodyBytesMax)), certificate };
+}
+
+interface HttpStreamOptions extends Pick<HttpGetOptions, "path" | "tls"> {
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Also aborts the body. */
+  readonly signal: AbortSignal;
+  /** Timeout for a server that sends nothing. @default none */
+  readonly silenceMsMax?: number;
+}
+
+/** Like `httpGet`, but the caller reads the body, or destroys the response. @throws {Error} without a response */
+export async function httpGetStream(
+  endpoint: Endpoint,
+  options: HttpStreamOptions,
+): Promise<{ readonly response: IncomingMessage; readonly certificate: X509Certificate | undefined }> {
   const tls = tlsFor(endpoint, options.tls);
   const protocol = tls === undefined ? "http:" : "https:";
   const url = `${protocol}//${formatAuthority(endpoint)}`;
@@ -51,15 +69,18 @@ export async function httpGet(endpoint: Endpoint, options: HttpGetOptions): Prom
     protocol,
     agent,
     path: options.path,
-    headers: { host: formatAuthority(endpoint) },
-    signal: AbortSignal.timeout(options.timeoutMs),
+    headers: { ...options.headers, host: formatAuthority(endpoint) },
+    signal: options.signal,
   };
   const { get } = await import("node:http");
   return new Promise((resolve, reject) => {
-    get(request, (response) => {
+    const sent = get(request, (response) => {
       const certificate = verified ?? (response.socket as Partial<TLSSocket>).getPeerX509Certificate?.();
-      resolve(readResponse(response, options.bodyBytesMax).then((rest) => ({ ...rest, certificate })));
+      resolve({ response, certificate });
     }).on("error", reject);
+    const { silenceMsMax } = options;
+    if (silenceMsMax === undefined) return;
+    sent.setTimeout(silenceMsMax, () => sent.destroy(new Error(`no data for ${silenceMsMax / 1_000} s`)));
   });
 }
 

@@ -23,7 +23,7 @@ export type { ClientDeps } from "./deps.ts";
 export { dialFailure } from "./dial-failure.ts";
 export { findEndpointProxy, startTls } from "./dial-socket.ts";
 export { type Endpoint, formatAuthority, parseEndpoint } from "./endpoint.ts";
-export { httpGet } from "./http-get.ts";
+export { httpGet, httpGetStream } from "./http-get.ts";
 export { type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";
 export { LightClient } from "./light-client.ts";
 export { readInParts } from "./read-in-parts.ts";

@@ -1,3 +1,4 @@
+export { cloneMember } from "./clone-member.ts";
 export { type CopiedLog, copyLog, isUsersV2Request } from "./copied-log.ts";
 export {
   acquireDataDir,

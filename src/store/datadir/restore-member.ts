@@ -3,7 +3,7 @@ import { dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { parseHexId } from "../../platform/base/index.ts";
 import { parseEtcdUrl, parseInitialCluster } from "../../platform/config/index.ts";
 import { fillAsOwner, memberPaths } from "../../platform/host/index.ts";
-import { EntryType, emptyConfState } from "../../raft/index.ts";
+import { EntryType } from "../../raft/index.ts";
 import { etcdserverpb, raftpb } from "../../wire/protobuf/index.ts";
 import type { BoltFile } from "../backend/bolt/index.ts";
 import { type Backend, openLevelBackend } from "../backend/index.ts";
@@ -24,6 +24,7 @@ import {
 import { bumpRevision } from "../mvcc/index.ts";
 import { importStore, readMeta, type StoreImport } from "../snapshot/index.ts";
 import { createWal, SnapshotFiles } from "../wal/index.ts";
+import { confStateOf } from "./copied-log.ts";
 import { type MemberTools, sha1 } from "./data-dir.ts";
 import { makeDirectory } from "./new-directory.ts";
 import { checkSameStore } from "./store-file.ts";
@@ -52,8 +53,18 @@ export const leftOutOfRestore = ["cluster", "members", "members_removed"] as con
  * WAL next to it.
  * @throws {BoltError | RevisionPairError | SnapshotRejectedError} if the file is damaged, or the system's error
  */
-export async function restoreMember(restore: MemberRestore, tools: MemberTools): Promise<void> {
-  const { dataDir, walDir } = restore;
+export function restoreMember(restore: MemberRestore, tools: MemberTools): Promise<void> {
+  return buildMember(restore, (store) => restoreStore(restore, store, tools), tools);
+}
+
+type Directories = Pick<MemberRestore, "dataDir" | "walDir">;
+
+/** Creates a data directory like `restoreMember`, with the store that `fill` creates at a path. */
+export async function buildMember(
+  { dataDir, walDir }: Directories,
+  fill: (store: string) => Promise<LogStart>,
+  tools: MemberTools,
+): Promise<void> {
   const inside = walDir === "" ? undefined : relativePathInside(dataDir, walDir);
   const isLogApart = walDir !== "" && inside === undefined;
   let isLogMade = false;
@@ -61,7 +72,7 @@ export async function restoreMember(restore: MemberRestore, tools: MemberTools):
     const paths = memberPaths(building, inside === undefined ? "" : join(building, inside));
     await mkdir(paths.snap, { recursive: true, mode: 0o700 });
     await mkdir(dirname(paths.wal), { recursive: true, mode: 0o700 });
-    const restored = await restoreStore(restore, paths.store, tools);
+    const restored = await fill(paths.store);
     const begin = (wal: string) => beginLog({ wal, snap: paths.snap }, restored, tools);
     if (!isLogApart) return begin(paths.wal);
     await makeDirectory(walDir, begin);
@@ -81,9 +92,12 @@ async function removeWal(walDir: string): Promise<void> {
 
 /** Like `restoreMember`. Root restores as the owner of the directories, if there is one. */
 export function restoreAsOwner(restore: MemberRestore, tools: MemberTools): Promise<void> {
-  const { dataDir, walDir } = restore;
+  return fillAsMemberOwner(restore, () => restoreMember(restore, tools));
+}
+
+export function fillAsMemberOwner({ dataDir, walDir }: Directories, fill: () => Promise<void>): Promise<void> {
   const isWalApart = walDir !== "" && relativePathInside(dataDir, walDir) === undefined;
-  return fillAsOwner([dataDir, ...(isWalApart ? [walDir] : [])], () => restoreMember(restore, tools));
+  return fillAsOwner([dataDir, ...(isWalApart ? [walDir] : [])], fill);
 }
 
 /** The path from one directory to another inside it; undefined if it is not inside. */
@@ -96,9 +110,9 @@ async function restoreStore(
   { file, first, bumpedRevision, change }: MemberRestore,
   path: string,
   tools: MemberTools,
-): Promise<RestoredMembers> {
+): Promise<LogStart> {
   const from = { file, metadata: initialPosition(first), isNewLog: true, leftOut: leftOutOfRestore };
-  let restored: RestoredMembers | undefined;
+  let restored: LogStart | undefined;
   await fillStore(path, from, {
     tools,
     async change(backend: Backend) {
@@ -109,7 +123,8 @@ async function restoreStore(
       const descent = { founders: chosen.members.map(({ id }) => id), nowMs: tools.clock.wallMs(), sha1 };
       backend.put("meta", lineageKey, encodeLineage(descendFrom(await readLineage(file), descent)));
       if (bumpedRevision !== undefined) bumpRevision(backend, bumpedRevision);
-      restored = { ...chosen, membership };
+      const ids = chosen.members.map(({ id }) => id);
+      restored = { clusterId: computeClusterId(ids, sha1), memberId: chosen.own.id, membership, place: from.metadata };
     },
   });
   return restored!;
@@ -137,8 +152,12 @@ export interface FirstMembers {
   readonly own: ClusterMember;
 }
 
-interface RestoredMembers extends FirstMembers {
+export interface LogStart {
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
   readonly membership: MembershipStore;
+  /** The store's position in the log. */
+  readonly place: { readonly index: number; readonly term: number };
 }
 
 /** The position of a new cluster's store in its log. */
@@ -149,16 +168,12 @@ function initialPosition({ members }: FirstMembers) {
 /** Writes the WAL and the snapshot; the parents of both directories must exist. */
 async function beginLog(
   dirs: { readonly wal: string; readonly snap: string },
-  first: RestoredMembers,
+  { clusterId, memberId, membership, place }: LogStart,
   { disk, clock, logger }: MemberTools,
 ): Promise<void> {
-  const { members, own, membership } = first;
-  const place = initialPosition(first);
-  const ids = members.map(({ id }) => id);
-  const metadata = etcdserverpb.Metadata.encode(
-    etcdserverpb.Metadata.create({ nodeId: own.id, clusterId: computeClusterId(ids, sha1) }),
-  );
-  const confState = { ...emptyConfState, voters: ids };
+  const members = membership.members();
+  const metadata = etcdserverpb.Metadata.encode(etcdserverpb.Metadata.create({ nodeId: memberId, clusterId }));
+  const confState = confStateOf(membership);
   await disk.makeDirectory(dirs.snap);
   const wal = await createWal(disk, { dir: dirs.wal, metadata, clock, logger });
   try {
@@ -168,11 +183,15 @@ async function beginLog(
       type: EntryType.confChange,
       data: raftpb.ConfChange.encode(encodeConfChange({ kind: "add", member }, 0n)),
     }));
-    await wal.append({ entries, hardState: { term: firstTerm, vote: ids[0]!, commit: place.index } });
+    // A store from after the first election comes without entries, like a snapshot from a leader.
+    const isFirst = place.term === firstTerm;
+    const hardState = { term: place.term, vote: isFirst ? members[0]!.id : 0n, commit: place.index };
+    if (isFirst) await wal.append({ entries, hardState });
     const files = new SnapshotFiles(disk, { dir: dirs.snap, clock, logger });
     const data = encodeV2State(membership);
     await files.save({ data, metadata: { ...place, confState } });
     await wal.saveSnapshot({ ...place, confState });
+    if (!isFirst) await wal.append({ entries: [], hardState });
   } finally {
     await wal.close();
   }

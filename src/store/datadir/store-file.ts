@@ -186,6 +186,8 @@ export interface VerifiedStore {
   readonly hash: number;
   readonly revision: number;
   readonly compactRevision: number;
+  /** Keys that exist at `revision`. */
+  readonly liveKeys: number;
 }
 
 /** @returns the common hash @throws {Error} naming the bucket that differs */
@@ -205,17 +207,16 @@ export async function checkSameStore(
   const store = await openStore({ backend, clock, pageCacheBytesMax });
   try {
     const ofStore = await store.hashKv(0);
-    if (leftOut.includes("key")) {
-      return { hash: ofStore.hash, revision: ofStore.hashRevision, compactRevision: ofStore.compactRevision };
-    }
+    const { hash, hashRevision: revision, compactRevision } = ofStore;
+    const verified = { hash, revision, compactRevision, liveKeys: store.keyCount };
+    if (leftOut.includes("key")) return verified;
     const ofFile = await hashOfFile(file, 0);
     const formatHash = ({ hash, hashRevision, compactRevision }: typeof ofStore): string =>
       `hash ${hash} at revision ${hashRevision}, compacted at ${compactRevision}`;
     if (formatHash(ofFile) !== formatHash(ofStore)) {
       throw new Error(`The stores differ: the file has ${formatHash(ofFile)}, the store ${formatHash(ofStore)}`);
     }
-    const { hash, hashRevision: revision, compactRevision } = ofStore;
-    return { hash, revision, compactRevision };
+    return verified;
   } finally {
     await store.close();
   }
