@@ -112,6 +112,20 @@ groups:
         annotations:
           summary: "etcd: the last backup into {{ $labels.directory }} on {{ $labels.instance }} failed"
           description: "The reason is in journalctl -u etcd-backup. Older backups are unchanged."
+      - alert: EtcdBackupChangesLag
+        expr: time() - etcd_backup_changes_current_timestamp_seconds > 300
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: the changes recorded in {{ $labels.directory }} on {{ $labels.instance }} are {{ $value | humanizeDuration }} behind"
+          description: "The recorder is stopped, or reaches no member with a quorum: see systemctl status etcd-backup-changes. Later writes are in no backup."
+      - alert: EtcdBackupChangesNotCopied
+        expr: etcd_backup_changes_last_copy_success == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: the changes recorded in {{ $labels.directory }} on {{ $labels.instance }} are not copied elsewhere"
+          description: "The reason is in journalctl -u etcd-backup-changes. They would be lost with this machine."
       - alert: EtcdFilesRunOut
         expr: process_open_fds{job=~".*etcd.*"} / process_max_fds > 0.8
         for: 10m

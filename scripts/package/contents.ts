@@ -83,6 +83,8 @@ const service: Readonly<Record<string, string>> = {
   "usr/lib/systemd/system/etcd@.service": "systemd/etcd@.service",
   "usr/lib/systemd/system/etcd-backup-changes.service": "systemd/etcd-backup-changes.service",
   "usr/lib/systemd/system/etcd-backup-changes@.service": "systemd/etcd-backup-changes@.service",
+  "usr/lib/systemd/system/etcd-backup-retry.timer": "systemd/etcd-backup-retry.timer",
+  "usr/lib/systemd/system/etcd-backup-retry@.timer": "systemd/etcd-backup-retry@.timer",
   "usr/lib/systemd/system/etcd-backup.service": "systemd/etcd-backup.service",
   "usr/lib/systemd/system/etcd-backup.timer": "systemd/etcd-backup.timer",
   "usr/lib/systemd/system/etcd-backup@.service": "systemd/etcd-backup@.service",

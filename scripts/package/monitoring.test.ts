@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parse } from "yaml";
-import { backupMetrics } from "../../src/admin/backup/make-backup.ts";
+import { backupMetrics, recorderMetrics } from "../../src/admin/backup/metrics.ts";
 import { Metrics } from "../../src/platform/host/index.ts";
 import { services } from "../../src/wire/protobuf/index.ts";
 import { root } from "./identity.ts";
@@ -34,7 +34,7 @@ const { panels } = JSON.parse(readFileSync(join(root, "packaging/grafana/etcd.js
 /** Names of all metrics: of the metrics page, of backups, and those that no request has incremented yet. */
 async function catalogue(): Promise<ReadonlySet<string>> {
   const { text } = await new Metrics().scrape();
-  const names = new Set<string>(["up", ...Object.keys(backupMetrics)]);
+  const names = new Set<string>(["up", ...Object.keys({ ...backupMetrics, ...recorderMetrics })]);
   for (const [, name, type] of text.matchAll(/^# TYPE (\S+) (\S+)$/gm)) {
     if (type === "histogram") for (const end of ["bucket", "sum", "count"]) names.add(`${name}_${end}`);
     else names.add(name!);

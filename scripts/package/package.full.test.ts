@@ -114,6 +114,8 @@ test("a deb has every file with its owner and mode, and a common date", async (t
     "usr/lib/systemd/system/etcd@.service",
     "usr/lib/systemd/system/etcd-backup-changes.service",
     "usr/lib/systemd/system/etcd-backup-changes@.service",
+    "usr/lib/systemd/system/etcd-backup-retry.timer",
+    "usr/lib/systemd/system/etcd-backup-retry@.timer",
     "usr/lib/systemd/system/etcd-backup.service",
     "usr/lib/systemd/system/etcd-backup.timer",
     "usr/lib/systemd/system/etcd-backup@.service",

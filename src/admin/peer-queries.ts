@@ -68,6 +68,8 @@ export interface PeerState {
     readonly raisedTo?: number;
     readonly token: string;
     readonly name: string;
+    /** As in `--initial-cluster`, sorted. Absent in older releases. */
+    readonly members?: string;
   };
   /** Members that requested this member's vote, with their last log position at that time. Absent in older releases. */
   readonly candidates?: readonly {

@@ -18,6 +18,8 @@ const params = {
   ),
   message: "服务器的错误",
   aheadMs: -4_200,
+  lagSeconds: 77,
+  revision: 88,
   peerUrls: ["<peerUrl>"],
   silent: ["<member>"],
   versions: ["<older>", "<newer>"],

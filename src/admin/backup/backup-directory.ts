@@ -5,7 +5,8 @@
 //                                 changes written after that backup, see change-file.ts
 //   .etcd-backup-lock             held during a backup
 //   .etcd-backup-in-progress/     the snapshot being verified, and the test restore
-import { mkdir, readdir, rename, rm, stat, statfs } from "node:fs/promises";
+//   .etcd-backup-*                see state-files.ts
+import { mkdir, readdir, rename, rm, stat, statfs, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { humanBytes } from "../../platform/base/index.ts";
 import {
@@ -71,13 +72,16 @@ export interface BackupDirectory {
   readonly unverified: string;
   /** Directory of the test restore. */
   readonly restored: string;
+  /** A file that is encrypted and about to be copied. */
+  readonly staged: string;
   /** Existing backups, in no particular order. */
   list(): Promise<Backup[]>;
-  sizeOf(backup: Backup): Promise<number>;
+  /** With its size, and its real time if the name is ahead of that. */
+  describe(backup: Backup): Promise<Backup & { readonly sizeBytes: number }>;
   /** @throws {Error} if less space is free */
   requireSpace(bytes: number, what: string): Promise<void>;
   /** Turns the verified snapshot into a backup, durably. It replaces one of the same second and revision. */
-  accept(backup: Backup): Promise<void>;
+  accept(backup: Backup, takenAt: Date): Promise<void>;
   /** Removes a backup, durably. */
   remove(backup: Backup): Promise<void>;
   /** Removes everything not accepted, and releases the lock. */
@@ -108,8 +112,12 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
     owner,
     unverified,
     restored: join(scratch, "restored"),
+    staged: join(scratch, "copy"),
     list: () => listBackups(path),
-    sizeOf: async ({ name }) => (await stat(join(path, name))).size,
+    async describe(backup) {
+      const { size, mtimeMs } = await stat(join(path, backup.name));
+      return { ...backup, sizeBytes: size, takenAtMs: Math.min(backup.takenAtMs, Math.floor(mtimeMs)) };
+    },
     async requireSpace(bytes, what) {
       const { bavail, bsize } = await statfs(path);
       const free = bavail * bsize;
@@ -118,8 +126,9 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
         `${path} has ${humanBytes(free)} free, but ${what} need ${humanBytes(bytes)}; free up space or choose another --directory`,
       );
     },
-    accept: ({ name }) =>
+    accept: ({ name }, takenAt) =>
       asOwner(async () => {
+        await utimes(unverified, takenAt, takenAt);
         await rename(unverified, join(path, name));
         await makeNamesDurable(hostDisk(), join(path, name));
       }),
@@ -150,6 +159,10 @@ async function listBackups(path: string): Promise<Backup[]> {
   return entries.filter((entry) => entry.isFile()).flatMap(({ name }) => parseBackupName(name) ?? []);
 }
 
+export class BackupRunningError extends Error {
+  override readonly name = "BackupRunningError";
+}
+
 function acquireLock(path: string): { release(): void } {
   let lock: { release(): void } | undefined;
   try {
@@ -158,7 +171,7 @@ function acquireLock(path: string): { release(): void } {
     const { message } = error as Error;
     throw new Error(`cannot lock ${join(path, lockName)}: ${message}`, { cause: error });
   }
-  if (lock === undefined) throw new Error(`another backup into ${path} is running`);
+  if (lock === undefined) throw new BackupRunningError(`another backup into ${path} is running`);
   return lock;
 }
 
@@ -205,7 +218,8 @@ export interface Retention {
 
 /** What to do with earlier backups after a new one. */
 export type Pruning =
-  | { readonly kind: "remove"; readonly surplus: readonly Backup[] }
+  /** `spared` would be surplus, but is the last backup with revisions that the cluster has lost. */
+  | { readonly kind: "remove"; readonly surplus: readonly Backup[]; readonly spared?: Backup }
   /**
    * An earlier backup is ahead of the new one: they are from different clusters, or the cluster was restored to an
    * earlier state.
@@ -214,22 +228,27 @@ export type Pruning =
 
 /**
  * The new backup counts, and is never removed. If the cluster has lost revisions nothing is removed: the old backups
- * may be the last ones that contain them.
+ * may be the last ones that contain them. That ends when the later backups alone fill the retention, except for the
+ * newest backup that is ahead.
  */
 export function planPruning(
   added: Backup,
   earlier: readonly Backup[],
   { countMax, ageMsMax, countMin }: Retention,
 ): Pruning {
-  const ahead = earlier.find(({ revision }) => revision > added.revision);
-  if (ahead !== undefined) return { kind: "hold", ahead };
-  const surplus = newestFirst(earlier).filter((backup, n) => {
+  const sorted = newestFirst(earlier);
+  const at = sorted.findIndex(({ revision }) => revision > added.revision);
+  const ahead = sorted[at];
+  // The later backups are those before `at`, and the new one, which never ends the hold that it begins.
+  if (ahead !== undefined && at + 1 < Math.max(countMax || countMin, 2)) return { kind: "hold", ahead };
+  const surplus = sorted.filter((backup, n) => {
     const place = n + 1;
     const isTooMany = countMax > 0 && place >= countMax;
     const isTooOld = ageMsMax > 0 && added.takenAtMs - backup.takenAtMs > ageMsMax;
     return isTooMany || (isTooOld && place >= countMin);
   });
-  return { kind: "remove", surplus };
+  if (ahead === undefined || !surplus.includes(ahead)) return { kind: "remove", surplus };
+  return { kind: "remove", surplus: surplus.filter((backup) => backup !== ahead), spared: ahead };
 }
 
 export function newestFirst<B extends Backup>(backups: readonly B[]): B[] {

@@ -163,18 +163,20 @@ export class ChangeWriter {
 
   async append(frames: readonly ChangeFrame[]): Promise<void> {
     const bytes = Buffer.concat(frames.map(encodeFrame));
-    this.#isSynced = false;
     for (let from = 0; from < bytes.length; ) {
       const { bytesWritten } = await this.#file.write(bytes, from, bytes.length - from, this.#sizeBytes);
       from += bytesWritten;
       this.#sizeBytes += bytesWritten;
+      this.#isSynced = false;
     }
   }
 
   async sync(): Promise<void> {
     if (this.#isSynced) return;
+    const { sizeBytes } = this;
     await this.#file.datasync();
-    this.#isSynced = true;
+    // Frames may have been appended meanwhile.
+    this.#isSynced = sizeBytes === this.#sizeBytes;
   }
 
   async close(): Promise<void> {

@@ -1,4 +1,4 @@
-// Copies backups and recorded changes elsewhere, and fetches them for a restore.
+// Opens the place where backups and recorded changes are copied to, and fetches them for a restore.
 import { readdir, readFile, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Environment } from "../../platform/dial/index.ts";
@@ -13,7 +13,8 @@ import {
   prepareBackupDirectory,
 } from "./backup-directory.ts";
 import { backupStem, parseChangeFileName } from "./change-file.ts";
-import { CommandStore, type CopyStore } from "./copy-store.ts";
+import { CommandStore, type Copy, type CopyStore } from "./copy-store.ts";
+import { type Decryption, encryptedSuffix } from "./encryption.ts";
 import type { RestoreTarget } from "./recorded.ts";
 import { S3Store } from "./s3.ts";
 import { readS3Credentials } from "./s3-credentials.ts";
@@ -32,6 +33,8 @@ export interface CopySettings {
   readonly profile?: string | undefined;
   /** Names the HTTP proxy. @default none */
   readonly env?: Environment;
+  /** Public keys of age that the copies are encrypted to. @default none */
+  readonly recipients?: readonly string[];
 }
 
 /**
@@ -56,57 +59,66 @@ export async function openCopyStore(settings: CopySettings, owner?: Account): Pr
   };
 }
 
-/**
- * Copies every backup, and what was recorded after it, unless there is a copy of the same size.
- * @returns the names copied
- */
-export async function copyMissing(directory: string, store: CopyStore): Promise<string[]> {
-  const there = new Map((await store.list()).map(({ name, sizeBytes }) => [name, sizeBytes]));
-  const copied: string[] = [];
-  for (const name of (await readdir(directory)).sort()) {
-    const isChanges = parseChangeFileName(name) !== undefined;
-    if (!isChanges && parseBackupName(name) === undefined) continue;
-    if (there.has(name)) {
-      const sizeBytes = there.get(name);
-      const isSame = sizeBytes === undefined ? !isChanges : sizeBytes === (await stat(join(directory, name))).size;
-      if (isSame) continue;
-    }
-    await store.put(join(directory, name), name);
-    copied.push(name);
-  }
-  return copied;
+interface Fetch {
+  readonly directory: string;
+  readonly store: CopyStore;
+  /** The result of `store.list`. */
+  readonly copies: readonly Copy[];
+  /** Undefined: encrypted copies are skipped. */
+  readonly decryption?: Decryption | undefined;
+}
+
+interface Fetched {
+  /** The names of the local files that were written. */
+  readonly names: readonly string[];
+  /** The names of encrypted copies that are needed, and missing locally. */
+  readonly skipped: readonly string[];
 }
 
 /**
  * Downloads what a restore needs and the directory lacks: the last backup before the point, and the changes
  * recorded after it.
- * @returns the names of the files
  */
-export async function fetchForRestore(target: RestoreTarget, directory: string, store: CopyStore): Promise<string[]> {
+export async function fetchForRestore(target: RestoreTarget, fetch: Fetch): Promise<Fetched> {
+  const { directory, copies, decryption } = fetch;
   const owner = await prepareBackupDirectory(directory);
-  const copies = await store.list();
   const local = new Set(await readdir(directory));
-  const names = [...new Set([...copies.map(({ name }) => name), ...local])];
-  const backups = newestFirst(names.flatMap((name) => parseBackupName(name) ?? []));
-  const first = backups.findIndex((backup) => isBefore(backup, target));
-  if (first < 0) return [];
-  // A backup is not instantaneous, so a time just after one may need the previous backup.
-  const oldest = backups[target.kind === "time" ? Math.min(first + 1, backups.length - 1) : first]!;
-  const needed = new Set([oldest.name, backups[first]!.name]);
-  const fetched: string[] = [];
-  for (const { name, sizeBytes } of copies) {
-    const changes = parseChangeFileName(name);
-    const isNeeded = needed.has(name) || (changes !== undefined && changes.backup >= backupStem(oldest.name));
-    if (!isNeeded) continue;
-    const path = join(directory, name);
-    const own = local.has(name) ? (await stat(path)).size : -1;
+  const isNeeded = selectNeeded([...copies.map(({ name }) => localName(name)), ...local], target);
+  const [names, skipped]: [string[], string[]] = [[], []];
+  // Changes come first: an interrupted download must not leave a backup that looks like the latest state.
+  const isBackup = ({ name }: Copy): number => Number(parseBackupName(localName(name)) !== undefined);
+  for (const copy of copies.toSorted((a, b) => isBackup(a) - isBackup(b))) {
+    const name = localName(copy.name);
+    if (!isNeeded(name) || (isBackup(copy) && local.has(name))) continue;
+    const ownBytes = local.has(name) ? (await stat(join(directory, name))).size : -1;
     // The local file may have grown since it was copied.
-    if (own >= (sizeBytes ?? 0)) continue;
-    await fetchFile(store, { name, path, directory, owner });
-    fetched.push(name);
+    if (copy.sizeBytes !== undefined && ownBytes >= copy.sizeBytes) continue;
+    if (name !== copy.name && decryption === undefined) {
+      if (ownBytes < 0) skipped.push(copy.name);
+    } else if (await fetchFile(copy.name, { ...fetch, owner, ownBytes })) {
+      names.push(name);
+      local.add(name);
+    }
   }
   if (owner === undefined) await handOverBackups(directory);
-  return fetched;
+  return { names, skipped };
+}
+
+function localName(copyName: string): string {
+  return copyName.endsWith(encryptedSuffix) ? copyName.slice(0, -encryptedSuffix.length) : copyName;
+}
+
+function selectNeeded(names: readonly string[], target: RestoreTarget): (name: string) => boolean {
+  const backups = newestFirst([...new Set(names)].flatMap((name) => parseBackupName(name) ?? []));
+  const first = backups.findIndex((backup) => isBefore(backup, target));
+  if (first < 0) return () => false;
+  // A backup is not instantaneous, so a time just after one may need the previous backup.
+  const oldest = backups[target.kind === "time" ? Math.min(first + 1, backups.length - 1) : first]!;
+  return (name) => {
+    const changes = parseChangeFileName(name);
+    if (changes !== undefined) return changes.backup >= backupStem(oldest.name);
+    return name === oldest.name || name === backups[first]!.name;
+  };
 }
 
 function isBefore({ revision, takenAtMs }: Backup, target: RestoreTarget): boolean {
@@ -120,24 +132,23 @@ function isBefore({ revision, takenAtMs }: Backup, target: RestoreTarget): boole
   }
 }
 
+/** @returns false if the local file, of `ownBytes`, has everything that the copy has */
 async function fetchFile(
-  store: CopyStore,
-  {
-    name,
-    path,
-    directory,
-    owner,
-  }: { readonly name: string; readonly path: string; readonly directory: string; readonly owner: Account | undefined },
-): Promise<void> {
-  const unfinished = join(directory, `.${name}.partial`);
-  const discard = () => actAs(owner, () => rm(unfinished, { force: true }));
+  copyName: string,
+  { store, directory, decryption, owner, ownBytes }: Fetch & { owner: Account | undefined; ownBytes: number },
+): Promise<boolean> {
+  const name = localName(copyName);
+  const [downloaded, plain] = [join(directory, `.${copyName}.partial`), join(directory, `.${name}.partial`)];
+  const discard = () => actAs(owner, () => Promise.all([downloaded, plain].map((path) => rm(path, { force: true }))));
   await discard();
   try {
-    await store.get(name, unfinished);
-    await actAs(owner, () => rename(unfinished, path));
-  } catch (error) {
+    await store.get(copyName, downloaded);
+    if (name !== copyName) await actAs(owner, () => decryption!.decryptFile(copyName, { from: downloaded, to: plain }));
+    if ((await stat(plain)).size <= ownBytes) return false;
+    await actAs(owner, () => rename(plain, join(directory, name)));
+  } finally {
     await discard();
-    throw error;
   }
-  await makeNamesDurable(hostDisk(), path);
+  await makeNamesDurable(hostDisk(), join(directory, name));
+  return true;
 }

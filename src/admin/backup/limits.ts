@@ -12,7 +12,11 @@ export const progressEveryMs = 5_000;
 /** Timeout for a server that sends nothing. */
 export const silenceMsMax = 30_000;
 /** Pauses between attempts to reach a server. */
-export const retryMs = { first: 500, most: 30_000 } as const;
+export const retryMs = { first: 500, most: 5_000 } as const;
+/** Longest pause between attempts at a backup that the recorder needs. */
+export const backupRetryMsMax = 300_000;
+/** A recorder that is further behind is reported. */
+export const recorderLagMsMax = 60_000;
 /** Maximum number of leases tracked as having a recorded TTL. */
 export const knownLeasesMax = 1_000_000;
 /** Maximum number of concurrent lease TTL requests. */

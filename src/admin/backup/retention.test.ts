@@ -45,6 +45,14 @@ test("nothing is removed if an old backup is ahead of the new one", () => {
   assert.deepEqual(planPruning(added, [ahead], retention), { kind: "hold", ahead });
 });
 
+test("a hold ends when the later backups fill the retention, except for the last one that is ahead", () => {
+  const all = [400, 500, 20, 30, 40].map((revision, n) => createBackupEntry(new Date(start + n * dayMs), revision));
+  const plan = (count: number) =>
+    planPruning(all[count]!, all.slice(0, count), { countMax: 3, ageMsMax: 0, countMin: 1 });
+  assert.deepEqual(plan(3), { kind: "hold", ahead: all[1] });
+  assert.deepEqual(plan(4), { kind: "remove", surplus: [all[0]], spared: all[1] });
+});
+
 const backups = fc.array(
   fc
     .record({ at: fc.integer({ min: 0, max: 4_000_000_000 }), revision: fc.nat(1_000) })
@@ -66,8 +74,12 @@ test("for any backups, only surplus old ones are removed, and never the new one"
         assert.ok(pruning.ahead.revision > added.revision);
         return;
       }
-      const { surplus } = pruning;
-      const kept = newestFirst(earlier).filter((backup) => !surplus.includes(backup));
+      const { surplus, spared } = pruning;
+      const left = newestFirst(earlier).filter((backup) => !surplus.includes(backup));
+      const kept = left.filter((backup) => backup !== spared);
+      const lastAhead = newestFirst(earlier).find((backup) => backup.revision > revision);
+      assert.ok(lastAhead === undefined || left.includes(lastAhead));
+      assert.ok(spared === undefined || spared === lastAhead);
       assert.ok(!surplus.includes(added));
       const { countMax, ageMsMax, countMin } = retention;
       if (countMax > 0) assert.ok(kept.length + 1 <= Math.max(countMax, 1));
@@ -78,7 +90,8 @@ test("for any backups, only surplus old ones are removed, and never the new one"
       const oldestKept = kept.at(-1)?.takenAtMs ?? Number.POSITIVE_INFINITY;
       for (const { takenAtMs } of surplus) assert.ok(takenAtMs <= oldestKept);
       // A second run removes nothing more.
-      assert.deepEqual(planPruning(added, kept, retention), { kind: "remove", surplus: [] });
+      const again = planPruning(added, left, retention);
+      assert.deepEqual(again, again.kind === "hold" ? { kind: "hold", ahead: spared } : { ...pruning, surplus: [] });
     }),
   );
 });

@@ -9,7 +9,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { parse as parseIni } from "ini";
 import { decodeFileText } from "../../platform/config/index.ts";
-import type { S3Credentials } from "./s3.ts";
+import type { S3Credentials } from "./s3-signature.ts";
 
 /** Every value of each key, in file order. `ini` converts "true", "false" and "null". */
 type Profile = Readonly<Record<string, readonly unknown[] | undefined>>;

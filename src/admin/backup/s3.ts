@@ -1,6 +1,6 @@
 // Stores copies in a bucket of S3 or an S3-compatible server.
 
-import { createHash, createHmac } from "node:crypto";
+import { createHash } from "node:crypto";
 import { createWriteStream } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { type Agent, request as httpRequest, type IncomingMessage } from "node:http";
@@ -10,7 +10,9 @@ import { setTimeout as pause } from "node:timers/promises";
 import { createServiceAgent, type Environment, findHttpProxy } from "../../platform/dial/index.ts";
 import { CertificateError, type TrustStore } from "../../platform/x509/index.ts";
 import type { Copy, CopyStore } from "./copy-store.ts";
-import { attemptsMax, copyRetryMs, idleMsMax, partBytes, responseBytesMax } from "./limits.ts";
+import { attemptsMax, copyRetryMs, idleMsMax, partBytes } from "./limits.ts";
+import { findElement, hostInRegion, readBody, rejectFailure, S3Error } from "./s3-response.ts";
+import { encodePath, encodeQuery, type S3Credentials, signedHeaders } from "./s3-signature.ts";
 
 interface S3Target {
   /** `https://HOST/BUCKET/PREFIX` */
@@ -43,14 +45,12 @@ interface S3Response {
   readonly etag: string;
 }
 
-/** The server rejected a request. Not retryable. */
-class S3Rejection extends Error {
-  override readonly name = "S3Rejection";
-}
-
 export class S3Store implements CopyStore {
   readonly place: string;
-  readonly #target: S3Target;
+  /** Follows the bucket to its region. */
+  #target: S3Target;
+  /** How far the server's clock is ahead, once it has rejected a request for that. */
+  #skewMs = 0;
   readonly #lookup: LookupFunction | undefined;
   readonly #env: Environment;
   readonly #bucket: string;
@@ -76,6 +76,7 @@ export class S3Store implements CopyStore {
       const query = {
         "list-type": "2",
         prefix: this.#prefix,
+        delimiter: "/",
         ...(token === undefined ? {} : { "continuation-token": token }),
       };
       const { text } = await this.#request({ method: "GET", query });
@@ -84,7 +85,13 @@ export class S3Store implements CopyStore {
         if (!name.includes("/")) copies.push({ name, sizeBytes: Number(findElement(content, "Size")) });
       }
       if (findElement(text, "IsTruncated") !== "true") return copies;
-      token = findElement(text, "NextContinuationToken");
+      const next = findElement(text, "NextContinuationToken");
+      if (next === "" || next === token) {
+        throw new Error(
+          `${this.place}: the list is truncated without a new continuation token; ListObjectsV2 is needed`,
+        );
+      }
+      token = next;
     }
   }
 
@@ -126,9 +133,7 @@ export class S3Store implements CopyStore {
       }
       const xml = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
       const body = Buffer.from(xml);
-      const { text } = await this.#request({ method: "POST", key, query: { uploadId }, body });
-      // The request can still fail after status 200 was sent.
-      if (text.includes("<Error>")) throw new Error(formatError(text, 200));
+      await this.#request({ method: "POST", key, query: { uploadId }, body });
     } catch (error) {
       await this.#request({ method: "DELETE", key, query: { uploadId } }).catch(() => undefined);
       throw error;
@@ -139,10 +144,8 @@ export class S3Store implements CopyStore {
     await this.#withRetries(async () => {
       const response = await this.#send({ method: "GET", key: this.#prefix + name });
       await rejectFailure(response);
+      // Rejects if the body is incomplete.
       await pipeline(response, createWriteStream(path, { mode: 0o600, flush: true }));
-      const expected = Number(response.headers["content-length"] ?? Number.NaN);
-      const { size } = await stat(path);
-      if (size !== expected) throw new Error(`the download of ${name} ended after ${size} of ${expected} bytes`);
     });
   }
 
@@ -150,7 +153,10 @@ export class S3Store implements CopyStore {
     return this.#withRetries(async () => {
       const response = await this.#send(request);
       await rejectFailure(response);
-      return { text: await readBody(response), etag: response.headers.etag ?? "" };
+      const text = await readBody(response);
+      // The completion of an upload can still fail after status 200 was sent.
+      if (text.includes("<Error>")) throw new S3Error(response, text);
+      return { text, etag: response.headers.etag ?? "" };
     });
   }
 
@@ -159,24 +165,42 @@ export class S3Store implements CopyStore {
       try {
         return await attempt();
       } catch (error) {
-        const { message } = error as Error;
-        if (error instanceof S3Rejection || error instanceof CertificateError || count === attemptsMax) {
-          throw new Error(`${this.place}: ${message}`, { cause: error });
+        const isAdjusted = error instanceof S3Error && this.#adjustTo(error);
+        const isTransient = error instanceof S3Error ? error.isTransient : !(error instanceof CertificateError);
+        if (!(isAdjusted || isTransient) || count === attemptsMax) {
+          throw new Error(`${this.place}: ${(error as Error).message}`, { cause: error });
         }
+        if (isAdjusted) continue;
       }
-      await pause(waitMs);
+      // With jitter, so that throttled machines do not return together.
+      await pause(waitMs * (0.5 + Math.random() / 2));
       waitMs = Math.min(2 * waitMs, copyRetryMs.most);
     }
+  }
+
+  /** @returns whether the next request differs in its region or time */
+  #adjustTo({ region, serverMs }: S3Error): boolean {
+    if (serverMs !== undefined) this.#skewMs = serverMs - Date.now();
+    if (region === undefined) return serverMs !== undefined;
+    const url = new URL(this.#target.url);
+    url.hostname = hostInRegion(url.hostname, region);
+    if (region === this.#target.region && url.host === this.#target.url.host) return serverMs !== undefined;
+    this.#target = { ...this.#target, url, region };
+    this.#agent = undefined;
+    return true;
   }
 
   #send({ method, key = "", query = {}, body = Buffer.alloc(0) }: S3Request) {
     const { trust, credentials, isVirtualHost, region, url } = this.#target;
     const host = isVirtualHost ? `${this.#bucket}.${url.host}` : url.host;
     const path = encodePath(isVirtualHost ? `/${key}` : `/${this.#bucket}/${key}`);
+    // Buckets with Object Lock require the checksum. Proxies drop a length of 0, so the length is not signed.
+    const checksum = body.length > 0 || method === "PUT" ? createHash("md5").update(body).digest("base64") : undefined;
     const headers = signedHeaders(
-      { method, host, path, query, headers: { "content-length": `${body.length}` }, body },
-      { credentials, region, now: new Date() },
+      { method, host, path, query, headers: checksum === undefined ? {} : { "content-md5": checksum }, body },
+      { credentials, region, now: new Date(Date.now() + this.#skewMs) },
     );
+    if (method === "PUT" || method === "POST") headers["content-length"] = String(body.length);
     const search = encodeQuery(query);
     this.#agent ??= createServiceAgent(url, {
       trust,
@@ -202,124 +226,4 @@ export class S3Store implements CopyStore {
       request.end(body);
     });
   }
-}
-
-async function rejectFailure(response: IncomingMessage): Promise<void> {
-  const { statusCode: status = 0 } = response;
-  if (status >= 200 && status < 300) return;
-  const message = formatError(await readBody(response), status);
-  const isRetryable = status >= 500 || status === 429 || status === 408;
-  throw isRetryable ? new Error(message) : new S3Rejection(message);
-}
-
-async function readBody(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > responseBytesMax) throw new Error(`the response exceeds ${responseBytesMax} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString();
-}
-
-/** `NoSuchBucket: The specified bucket does not exist` */
-function formatError(xml: string, status: number): string {
-  const parts = [findElement(xml, "Code"), findElement(xml, "Message")].filter((part) => part !== "");
-  return parts.length === 0 ? `status ${status}` : parts.join(": ");
-}
-
-const entities: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
-
-/** The text of the first element with this name; empty if there is none. */
-function findElement(xml: string, name: string): string {
-  const text = new RegExp(`<${name}(?: [^>]*)?>([^<]*)</${name}>`).exec(xml)?.[1] ?? "";
-  return text.replace(/&(#x?[0-9a-fA-F]+|\w+);/g, (whole, entity: string) => {
-    if (!entity.startsWith("#")) return entities[entity] ?? whole;
-    const digits = entity.slice(1);
-    return String.fromCodePoint(Number(digits.startsWith("x") ? `0${digits}` : digits));
-  });
-}
-
-// AWS signature version 4, for S3 and compatible servers.
-
-export interface S3Credentials {
-  readonly accessKey: string;
-  readonly secretKey: string;
-  /** Set for temporary credentials. */
-  readonly sessionToken: string | undefined;
-}
-
-interface RequestToSign {
-  readonly method: string;
-  readonly host: string;
-  /** Encoded by `encodePath`. */
-  readonly path: string;
-  readonly query: Readonly<Record<string, string>>;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body: Buffer;
-}
-
-const algorithm = "AWS4-HMAC-SHA256";
-
-/** All headers of the request, in lower case, with the signature. */
-export function signedHeaders(
-  request: RequestToSign,
-  { credentials, region, now }: { readonly credentials: S3Credentials; readonly region: string; readonly now: Date },
-): Record<string, string> {
-  const time = now.toISOString().replace(/[-:]|\.\d+/g, "");
-  const day = time.slice(0, 8);
-  const { sessionToken } = credentials;
-  const headers: Record<string, string> = {
-    ...request.headers,
-    host: request.host,
-    "x-amz-content-sha256": sha256(request.body),
-    "x-amz-date": time,
-    ...(sessionToken === undefined ? {} : { "x-amz-security-token": sessionToken }),
-  };
-  const names = Object.keys(headers).sort();
-  const canonical = [
-    request.method,
-    request.path,
-    encodeQuery(request.query),
-    ...names.map((name) => `${name}:${headers[name]!.trim()}`),
-    "",
-    names.join(";"),
-    headers["x-amz-content-sha256"],
-  ].join("\n");
-  const scope = `${day}/${region}/s3/aws4_request`;
-  const text = [algorithm, time, scope, sha256(canonical)].join("\n");
-  const key = [day, region, "s3", "aws4_request"].reduce<string | Buffer>(
-    (secret, part) => createHmac("sha256", secret).update(part).digest(),
-    `AWS4${credentials.secretKey}`,
-  );
-  const signature = createHmac("sha256", key).update(text).digest("hex");
-  return {
-    ...headers,
-    authorization: `${algorithm} Credential=${credentials.accessKey}/${scope}, SignedHeaders=${names.join(";")}, Signature=${signature}`,
-  };
-}
-
-function sha256(content: string | Buffer): string {
-  return createHash("sha256").update(content).digest("hex");
-}
-
-/** Slashes are not escaped. */
-function encodePath(path: string): string {
-  return path.split("/").map(encodeWord).join("/");
-}
-
-/** Encodes the query in the canonical order for signing. */
-function encodeQuery(query: Readonly<Record<string, string>>): string {
-  return Object.entries(query)
-    .map(([name, value]) => `${encodeWord(name)}=${encodeWord(value)}`)
-    .sort()
-    .join("&");
-}
-
-function encodeWord(text: string): string {
-  return encodeURIComponent(text).replace(
-    /[!'()*]/g,
-    (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
-  );
 }

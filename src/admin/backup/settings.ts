@@ -54,7 +54,15 @@ export function parseCopySettings(settingOf: (name: string) => string, env: Envi
     isVirtualHost: style === "virtual-host",
     caFile: settingOf("copy-cacert"),
     env,
+    recipients: parseRecipients(settingOf("encrypt-to")),
     credentialsFile: settingOf("copy-credentials") || systemdCredential,
     profile: env.AWS_PROFILE || undefined,
   };
+}
+
+/** Their checksums are verified when they are used. Errors do not quote the value, which may be a private key. */
+function parseRecipients(text: string): string[] {
+  const recipients = text.split(/[\s,]+/).filter((word) => word !== "");
+  if (recipients.every((word) => /^age1[a-z0-9]+$/.test(word))) return recipients;
+  throw invalidArgument("--encrypt-to must be public keys of age, as age1..., separated by commas");
 }

@@ -10,10 +10,11 @@ const codes = `
   database-size-ok file-descriptors-high leader-mismatch member-unstarted members-not-queried metrics-unavailable
   quorum-lost quorum-ok server-error server-no-leader server-unreachable tls-verification-disabled versions-mixed
   versions-ok voters-even voters-ok voters-single voters-too-many wal-fsync-ok wal-fsync-slow
+  recorder-behind recorder-copy-failed recorder-current recorder-stopped
 `;
 
 test("finding codes are stable", () => {
-  assert.deepEqual(Object.keys(doctorCatalog).sort(), codes.trim().split(/\s+/));
+  assert.deepEqual(Object.keys(doctorCatalog).sort(), codes.trim().split(/\s+/).sort());
 });
 
 test("a finding has its code and parameters in addition to its text", () => {

@@ -114,6 +114,25 @@ export const doctorCatalog = {
     text: `their age is unknown: ${p.reason}`,
     remedy: `run doctor as root, or specify another location with ${p.setting}`,
   }),
+  "recorder-current": (p: { lagSeconds: number; revision: number }) => ({
+    severity: "fine",
+    text: `changes are recorded up to revision ${p.revision}, as of ${p.lagSeconds} s ago`,
+  }),
+  "recorder-behind": (p: { lagSeconds: number; reason: string | null }) => ({
+    severity: "warning",
+    text: `the changes of the last ${p.lagSeconds} s may not be recorded${p.reason === null ? "" : `: ${p.reason}`}`,
+    remedy: "see systemctl status etcd-backup-changes",
+  }),
+  "recorder-stopped": (p: { path: string }) => ({
+    severity: "warning",
+    text: `the recorder of changes for ${p.path} is not running`,
+    remedy: "run systemctl start etcd-backup-changes; if continuous backup was turned off, the next backup clears this",
+  }),
+  "recorder-copy-failed": (p: { reason: string }) => ({
+    severity: "warning",
+    text: `the recorded changes are not copied elsewhere: ${p.reason}`,
+    remedy: "check the bucket or command in ETCD_BACKUP_COPY_TO",
+  }),
 
   // The cluster.
   "cluster-id-mismatch": (p: { clusters: readonly ClusterEndpoints[] }) => ({

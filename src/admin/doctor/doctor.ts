@@ -14,6 +14,7 @@ import {
   examineSettings,
   type ServerFacts,
 } from "./examine.ts";
+import { examineRecorder } from "./examine-recorder.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
 const { Range } = services["etcdserverpb.KV"];
@@ -40,6 +41,7 @@ export async function diagnose(options: DoctorOptions): Promise<Finding[]> {
     ...facts.servers.flatMap((server) => examineServer(server, facts.now)),
     ...(clientTls === undefined ? [] : await examineSettings(clientTls, facts.now)),
     ...(backups === undefined ? [] : [await examineBackups(backups, facts.now)]),
+    ...(backups === undefined ? [] : await examineRecorder(backups, { now: options.now() })),
   ]);
 }
 

@@ -34,6 +34,7 @@ test("without a path the service's backups are checked, if it exists on this mac
   const name = "etcd-2030-06-15T021503Z-r2.db";
   const path = await fileOf(serviceDirectory, name, "2030-06-15T02:15:09Z");
   await fileOf(serviceDirectory, ".etcd-backup-lock", "2030-06-15T11:59:00Z");
+  await fileOf(serviceDirectory, name.replace(".db", ".0000000000000003.changes"), "2030-06-15T11:59:00Z");
   await mkdir(join(serviceDirectory, ".etcd-backup-in-progress"));
   assert.equal(await describe("", serviceDirectory), `fine: the newest, ${path}, is 9 hours old`);
   assert.equal(await describe(path, directory), `fine: the newest, ${path}, is 9 hours old`);

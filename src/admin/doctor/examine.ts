@@ -161,8 +161,8 @@ async function newestFile(path: string): Promise<FoundFile | undefined> {
   if (!facts.isDirectory()) return { path, writtenAt: facts.mtime };
   const files: FoundFile[] = [];
   for (const entry of await readdir(path, { withFileTypes: true })) {
-    // Dot files are locks. A .part file is incomplete or left by a failed save.
-    if (!entry.isFile() || /^\.|\.part$/.test(entry.name)) continue;
+    // Dot files are locks. A .part file is incomplete or left by a failed save. Changes are no snapshot.
+    if (!entry.isFile() || /^\.|\.part$|\.changes(\.partial|\.age)?$|\.cluster\.age$/.test(entry.name)) continue;
     const file = join(path, entry.name);
     files.push({ path: file, writtenAt: (await stat(file)).mtime });
   }

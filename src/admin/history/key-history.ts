@@ -1,7 +1,7 @@
 // Lists the revisions of a key by watching it from the oldest revision that is not compacted.
 import { setTimeout as pause } from "node:timers/promises";
 import { type Client, WatchCanceled } from "../../client/core/index.ts";
-import type { CallOptions } from "../../client/light/index.ts";
+import type { CallOptions, KeyRange } from "../../client/light/index.ts";
 import { etcdserverpb, mvccpb, services } from "../../wire/protobuf/index.ts";
 import type { Change } from "./writers.ts";
 
@@ -45,6 +45,24 @@ export async function readKeyHistory({ client, options }: OpenClient, key: Buffe
   }
 }
 
+/** The revision of the last delete in the range; undefined if there was none since the last compaction. */
+export async function findLastDelete({ client, options }: OpenClient, range: KeyRange): Promise<number | undefined> {
+  const { header } = await client.unary(Range, RangeRequest.create({ key: range.key, countOnly: true }), options);
+  const end = { revision: header?.revision ?? 0, last: undefined };
+  for (let startRevision = 1; ; ) {
+    try {
+      let last: number | undefined;
+      for await (const { revision } of watchChanges(client, { ...range, startRevision, noPut: true }, end))
+        last = revision;
+      return last;
+    } catch (error) {
+      const compacted = error instanceof WatchCanceled ? error.response.compactRevision : 0;
+      if (compacted <= startRevision) throw error;
+      startRevision = compacted;
+    }
+  }
+}
+
 interface End {
   /** Later changes are ignored. */
   readonly revision: number;
@@ -52,29 +70,29 @@ interface End {
   readonly last: number | undefined;
 }
 
-async function changesFrom(
-  client: Client,
-  range: { readonly key: Buffer; readonly startRevision: number },
-  end: End,
-): Promise<KeyChange[]> {
-  const changes: KeyChange[] = [];
-  if ((end.last ?? end.revision) < range.startRevision) return changes;
+type WatchedRange = Parameters<Client["watch"]>[0] & { readonly startRevision: number };
+
+function changesFrom(client: Client, range: WatchedRange, end: End): Promise<KeyChange[]> {
+  return Array.fromAsync(watchChanges(client, range, end));
+}
+
+async function* watchChanges(client: Client, range: WatchedRange, end: End): AsyncGenerator<KeyChange> {
+  if ((end.last ?? end.revision) < range.startRevision) return;
   let quietResponses = 0;
   if (end.last === undefined) client.requestProgress();
   for await (const { events } of client.watch(range)) {
     quietResponses = events.length === 0 ? quietResponses + 1 : 0;
     for (const { type, kv } of events) {
       const change = toKeyChange(kv!, type === mvccpb.EventType.DELETE ? "DELETE" : "PUT");
-      if (change.revision <= end.revision) changes.push(change);
-      if (change.revision >= (end.last ?? end.revision)) return changes;
+      if (change.revision <= end.revision) yield change;
+      if (change.revision >= (end.last ?? end.revision)) return;
     }
     if (end.last !== undefined) continue;
-    if (quietResponses === 2) return changes;
+    if (quietResponses === 2) return;
     if (events.length > 0) continue;
     await pause(catchUpMs);
     client.requestProgress();
   }
-  return changes;
 }
 
 function toKeyChange({ modRevision, value }: mvccpb.KeyValue, type: Change["type"]): KeyChange {

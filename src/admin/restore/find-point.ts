@@ -1,13 +1,21 @@
 // Finds a restore point in this machine's backups. The backup service's settings file is next to the member's.
 import { readFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { ignoredLineWarnings, readServiceFile, scanAssignments, serviceFiles } from "../../platform/config/index.ts";
+import {
+  findLeftoverSyntax,
+  ignoredLineWarnings,
+  readServiceFile,
+  scanAssignments,
+  serviceFiles,
+} from "../../platform/config/index.ts";
 import { prepareBackupDirectory } from "../backup/backup-directory.ts";
 import { type CopySettings, fetchForRestore, openCopyStore } from "../backup/copies.ts";
+import { openDecryption } from "../backup/encryption.ts";
 import { type ChosenPoint, choosePoint, type RestoreTarget } from "../backup/recorded.ts";
 import {
   backupDirectoryDefault,
   backupVariable,
+  backupVariablePrefix,
   copyDefaults,
   type Environment,
   parseCopySettings,
@@ -21,31 +29,41 @@ export interface BackupLookup {
   readonly directory: string | undefined;
   /** Takes precedence over the settings of the backup service. */
   readonly env: Environment;
+  /** The private key of age for encrypted copies. */
+  readonly identityFile: string | undefined;
+  /** Whether the remote copies are ignored. */
+  readonly isLocal: boolean;
   /** Called for each file that was downloaded from the remote copies. */
   onFetched(name: string, location: string): void;
-  /** Called for each line of the settings that the backup service ignores. */
+  /** Called for each line of the settings that the backup service ignores, and for copies that cannot be used. */
   onWarning(text: string): void;
 }
 
 interface BackupLocation {
   readonly directory: string;
   readonly copies: CopySettings | undefined;
+  /** Of the backup service. */
+  readonly settingsFile: string;
 }
 
 /** @throws {AdminError} */
-async function locateBackups(lookup: BackupLookup): Promise<BackupLocation> {
+export async function locateBackups(lookup: BackupLookup): Promise<BackupLocation> {
   const { memberFile, directory, env } = lookup;
-  const service = await serviceSettings(lookup);
+  const settingsFile = findServiceFile(memberFile);
+  const service = await serviceSettings(settingsFile, lookup);
   const variable = (name: string): string | undefined => env[name] || service.get(name);
   const defaults: Environment = copyDefaults;
   const setting = (name: string): string => variable(backupVariable(name)) || defaults[name] || "";
   return {
     directory: directory ?? (setting("directory") || defaultFor(memberFile)),
-    copies: parseCopySettings(setting, {
-      ...Object.fromEntries(service),
-      ...env,
-      AWS_PROFILE: variable("AWS_PROFILE"),
-    }),
+    settingsFile,
+    copies: lookup.isLocal
+      ? undefined
+      : parseCopySettings(setting, {
+          ...Object.fromEntries(service),
+          ...env,
+          AWS_PROFILE: variable("AWS_PROFILE"),
+        }),
   };
 }
 
@@ -58,26 +76,54 @@ export async function findPoint(
   target: RestoreTarget,
 ): Promise<ChosenPoint & { readonly directory: string }> {
   const { copies, directory } = await locateBackups(lookup);
-  if (copies !== undefined) {
-    const owner = await prepareBackupDirectory(directory);
-    const store = await openCopyStore(copies, owner);
-    for (const name of await fetchForRestore(target, directory, store)) lookup.onFetched(name, store.place);
-  }
+  const obstacle = copies === undefined ? undefined : await fetchCopies(target, { lookup, copies, directory });
   const point = await choosePoint(directory, target).catch((error: Error) => {
     if (copies === undefined) throw error;
-    throw new Error(`${error.message}; no suitable copy was found in ${copies.to} either`);
+    throw new Error(`${error.message}; ${obstacle ?? `no suitable copy was found in ${copies.to} either`}`);
   });
+  if (obstacle !== undefined) lookup.onWarning(`only this machine's backups are used, which may be older: ${obstacle}`);
   return { ...point, directory };
 }
 
+/**
+ * @returns why the copies cannot be used; undefined if they were
+ * @throws {Error} if a download fails, as the point might otherwise silently be an earlier one
+ */
+async function fetchCopies(
+  target: RestoreTarget,
+  { lookup, copies: settings, directory }: { lookup: BackupLookup; copies: CopySettings; directory: string },
+): Promise<string | undefined> {
+  const decryption = lookup.identityFile === undefined ? undefined : await openDecryption(lookup.identityFile);
+  const owner = await prepareBackupDirectory(directory);
+  const listed = await openCopyStore(settings, owner)
+    .then(async (store) => ({ store, copies: await store.list() }))
+    .catch((error: Error) => `the copies cannot be listed: ${error.message}`);
+  if (typeof listed === "string") return listed;
+  const { names, skipped } = await fetchForRestore(target, { ...listed, directory, decryption }).catch(
+    (error: Error) => {
+      throw new Error(`${error.message}; --local uses only this machine's backups`, { cause: error });
+    },
+  );
+  for (const name of names) lookup.onFetched(name, listed.store.place);
+  if (skipped.length === 0) return undefined;
+  return `${skipped.at(-1)} in ${listed.store.place} is encrypted: pass the private key with --identity FILE`;
+}
+
 /** `/etc/etcd/backup.conf`, or `/etc/etcd/NAME-backup.conf` for etcd@NAME. */
-async function serviceSettings({ memberFile, onWarning }: BackupLookup): Promise<ReadonlyMap<string, string>> {
-  const name = serviceFiles.includes(memberFile)
+function findServiceFile(memberFile: string): string {
+  return serviceFiles.includes(memberFile)
     ? join(dirname(serviceFiles[0]!), "backup.conf")
     : memberFile.replace(/\.conf$/, "-backup.conf");
+}
+
+async function serviceSettings(name: string, { onWarning }: BackupLookup): Promise<ReadonlyMap<string, string>> {
   const file = await readServiceFile(name, readFile);
   for (const { message, fields } of ignoredLineWarnings([file])) onWarning(`${fields.file}: ${message}`);
   const assignments = scanAssignments(file.systemdText ?? file.text);
+  for (const { name: variable, value } of assignments) {
+    const leftover = variable.startsWith(backupVariablePrefix) ? findLeftoverSyntax(value) : undefined;
+    if (leftover !== undefined) onWarning(`${name}: ${variable}: ${leftover}`);
+  }
   return new Map(assignments.map((assignment) => [assignment.name, assignment.value]));
 }
 

@@ -3,6 +3,7 @@
 //   member                      in use
 //   member.before-<time>        what a restore replaced
 //   restored/member             what is being restored
+//   restored.db                 the store of another member, from which that is restored
 //
 // A separate WAL directory is replaced in the same way, using sibling directories.
 //
@@ -43,6 +44,10 @@ export interface RestoreNote {
   readonly token: string;
   /** As given by `--token`. */
   readonly name: string;
+  /** The members of the restored cluster: see `formatMembers`. Absent in older releases. */
+  readonly members?: string;
+  /** The IDs, in hex, of the members of the cluster that this one replaces. Absent in older releases. */
+  readonly replacedIds?: readonly string[];
   readonly restoredAt: string;
   /** Set until the command reports success. Until then, running it again continues this restore. */
   readonly isUnconfirmed?: true;
@@ -70,9 +75,13 @@ export class MemberData {
     };
   }
 
+  get downloadPath(): string {
+    return join(this.dataDir, `${unfinishedName}.db`);
+  }
+
   async removeUnfinished(): Promise<void> {
     const { dataDir, walDir } = this.unfinished;
-    for (const path of [dataDir, `${dataDir}.partial`]) {
+    for (const path of [dataDir, `${dataDir}.partial`, this.downloadPath, `${this.downloadPath}.part`]) {
       await asOwnerOf(this.dataDir, () => removeAsOwner(path));
     }
     for (const path of walDir === "" ? [] : [walDir, `${walDir}.partial`]) await removeAsOwner(path);

@@ -1,86 +1,18 @@
-// Restores this machine's member in two steps: `planRestore` changes nothing, and `executeRestore` replaces the data.
+// Carries out a `RestorePlan`: builds the restored data beside those in use, and then swaps them.
+import { rm } from "node:fs/promises";
 import { basename } from "node:path";
-import type { ClientOptions } from "../../client/light/index.ts";
-import type { Settings } from "../../platform/config/index.ts";
+import { actAs, findOwner } from "../../platform/host/index.ts";
 import type { RestoredPoint } from "../../store/datadir/index.ts";
-import { isOperationalError, type OperationClock, type StoreLog } from "../backup/operation.ts";
-import { type ChosenPoint, formatTime, type RestoreTarget } from "../backup/recorded.ts";
+import type { OperationClock, StoreLog } from "../backup/operation.ts";
+import { type ChosenPoint, formatTime } from "../backup/recorded.ts";
+import { writeSettings } from "../cluster/local-member.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
-import { findService, findUnitName, type Service } from "../service.ts";
-import { type BackupLookup, findPoint } from "./find-point.ts";
-import { MemberData, type Replacement, type RestoreNote } from "./member-data.ts";
-import { LocalMember, rejectDifferentData } from "./query-members.ts";
-
-type RestoreSource =
-  | { readonly kind: "file"; readonly path: string }
-  | { readonly kind: "backups"; readonly lookup: BackupLookup; readonly target: RestoreTarget };
-
-/** @throws {AdminError} */
-export function resolveRestoreSource(source: RestoreSource): Promise<ChosenPoint> {
-  const point = source.kind === "file" ? readSnapshotPoint(source.path) : findPoint(source.lookup, source.target);
-  return point.catch(rethrowAsFailedRestore);
-}
-
-interface PlanOptions {
-  /** The member's settings file. */
-  readonly memberFile: string;
-  readonly settings: Settings;
-  /** All members of the restored cluster, as `name=URL,...`. */
-  readonly initialCluster: string;
-  readonly chosen: ChosenPoint;
-  /** Undefined: the unit that reads the settings file. */
-  readonly serviceName: string | undefined;
-  /** For requests to this machine's member. */
-  readonly clientOptions: ClientOptions;
-}
-
-export interface RestorePlan {
-  readonly settings: Settings;
-  readonly initialCluster: string;
-  /** The names of the other members of the restored cluster. */
-  readonly others: readonly string[];
-  readonly chosen: ChosenPoint;
-  readonly service: Service | undefined;
-  readonly data: MemberData;
-  readonly member: LocalMember;
-  /** The revision of the running member; undefined if it does not respond. */
-  readonly currentRevision: number | undefined;
-  readonly note: RestoreNote | undefined;
-  /** Whether the member was restored before, and has been written to since. */
-  readonly isWritten: boolean;
-}
-
-/** Collects the state of the member, its service and its data. @throws {AdminError} */
-export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
-  const { memberFile, settings, initialCluster, chosen, clientOptions } = options;
-  const serviceName = options.serviceName ?? findUnitName(memberFile);
-  try {
-    const data = new MemberData(settings.dataDir, settings.walDir);
-    const member = new LocalMember(clientOptions, settings);
-    const note = await data.note();
-    return {
-      settings,
-      initialCluster,
-      others: namesIn(initialCluster).filter((name) => name !== settings.name),
-      chosen,
-      data,
-      member,
-      note,
-      service: serviceName === undefined ? undefined : await findService(serviceName),
-      currentRevision: await member.revision(),
-      isWritten: note !== undefined && (await data.isWritten()),
-    };
-  } catch (error) {
-    return rethrowAsFailedRestore(error);
-  }
-}
-
-/** @throws {AdminError} if the member is running and the restore has no way to stop it */
-export function checkStoppable({ service, currentRevision }: RestorePlan): void {
-  if (service !== undefined || currentRevision === undefined) return;
-  throw new AdminError("restore failed: etcd is running, but not as a systemd service; stop it first");
-}
+import { downloadStore, type Model } from "./like-member.ts";
+import type { Replacement } from "./member-data.ts";
+import { checkStoppable, isKept, type RestorePlan, rethrowAsFailedRestore } from "./plan-restore.ts";
+import { findRestoredOthers, rejectDifferentData } from "./query-members.ts";
+import { formatMembers, writeMembers } from "./restored-members.ts";
 
 interface RestoreOptions {
   /** Part of the new cluster's token, the same on all its machines; may be empty. */
@@ -114,11 +46,6 @@ export async function executeRestore(plan: RestorePlan, options: RestoreOptions)
   return new Restore(options).run(plan).catch(rethrowAsFailedRestore);
 }
 
-function rethrowAsFailedRestore(error: unknown): never {
-  if (error instanceof AdminError || !isOperationalError(error)) throw error;
-  throw new AdminError(`restore failed: ${error.message}`, { cause: error });
-}
-
 class Restore {
   readonly #options: RestoreOptions;
   /** Puts the old data back; undefined while the old data is in place. */
@@ -131,19 +58,20 @@ class Restore {
   async run(plan: RestorePlan): Promise<RestoreOutcome> {
     const { reporter, signal } = this.#options;
     await plan.data.prepare();
-    const restored = await this.#build(plan);
-    if (signal.aborted) return this.#abort(plan);
+    let restored: RestoredPoint;
     try {
-      rejectWrittenData(plan, restored);
-      await rejectDifferentData(plan.settings, restored);
+      restored = await this.#build(plan);
+      if (!signal.aborted) await checkRestored(plan, restored);
     } catch (error) {
+      if (signal.aborted) return this.#abort(plan);
       await plan.data.removeUnfinished();
       throw error;
     }
-    if (plan.note?.token === restored.token) {
+    if (signal.aborted) return this.#abort(plan);
+    if (plan.note !== undefined && isKept(plan, restored.token)) {
       await plan.data.removeUnfinished();
       reporter.info(
-        `This member was restored to this point at ${plan.note.restoredAt} and has had no writes since, so its data is kept.`,
+        `This member was restored to this point at ${plan.note.restoredAt} and ${plan.isWritten ? "belongs to the restored cluster" : "has had no writes since"}, so its data is kept.`,
       );
       await plan.service?.start();
     } else if (!(await this.#replaceData(plan, signal))) return this.#abort(plan);
@@ -152,21 +80,49 @@ class Restore {
 
   /** Builds the restored data without disturbing the running member. */
   async #build(plan: RestorePlan): Promise<RestoredPoint> {
-    const { chosen, currentRevision, data, initialCluster, note, settings } = plan;
-    const { token, raiseTo, clock, storeLog } = this.#options;
+    const { chosen, data, members, model, replacedIds } = plan;
+    await data.begin();
+    const restored = chosen === undefined ? await this.#clone(plan, model!) : await this.#restorePoint(plan, chosen);
+    await data.finish({
+      backup: chosen === undefined ? `the store of ${model!.label}` : basename(chosen.point.snapshot),
+      revision: restored.revision,
+      raisedTo: restored.raisedTo,
+      token: restored.token,
+      name: this.#options.token,
+      members: formatMembers(members),
+      replacedIds,
+      restoredAt: formatTime(this.#options.clock.date().getTime()),
+    });
+    return restored;
+  }
+
+  async #clone({ data, settings }: RestorePlan, model: Model): Promise<RestoredPoint> {
+    const { signal, storeLog } = this.#options;
+    const { cloneMember, memberTools } = await import("../../store/datadir/index.ts");
+    const [path, owner] = [data.downloadPath, await findOwner(data.dataDir)];
+    await downloadStore(model, { settings, path, owner, signal });
+    const ids = { clusterId: BigInt(`0x${model.clusterId}`), memberId: model.own.id };
+    const keys = await cloneMember({ path, ...ids, ...data.unfinished }, memberTools({ stderr: storeLog }));
+    await actAs(owner, () => rm(path));
+    const { revision, raisedTo, token } = model.restored;
+    return { revision, raisedTo, token, keys };
+  }
+
+  async #restorePoint(plan: RestorePlan, chosen: ChosenPoint): Promise<RestoredPoint> {
+    const { currentRevision, data, members, note, settings } = plan;
+    const { token, raiseTo, storeLog } = this.#options;
     const highest = Math.max(currentRevision ?? 0, note?.raisedTo ?? 0);
     // A repeated restore must produce the same result, so that it is recognized as a repeat. Once a completed one has
     // been written to, the same command is a new restore: it continues at a higher revision, which also gives it
     // another token.
     const mayRepeat = note?.name === token && (!plan.isWritten || note.isUnconfirmed === true);
-    await data.begin();
     const { memberTools, restorePoint } = await import("../../store/datadir/index.ts");
     const advertisePeerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href).join(",");
-    const restored = await restorePoint(
+    return restorePoint(
       {
         point: chosen.point,
         ...data.unfinished,
-        member: { name: settings.name, initialCluster, advertisePeerUrls },
+        member: { name: settings.name, initialCluster: formatMembers(members), advertisePeerUrls },
         tokenPrefix: token || "restored",
         raised: (revision) => {
           if (raiseTo !== undefined) return checkRaiseTo(raiseTo, revision);
@@ -176,15 +132,6 @@ class Restore {
       },
       memberTools({ stderr: storeLog }),
     );
-    await data.finish({
-      backup: basename(chosen.point.snapshot),
-      revision: restored.revision,
-      raisedTo: restored.raisedTo,
-      token: restored.token,
-      name: token,
-      restoredAt: formatTime(clock.date().getTime()),
-    });
-    return restored;
   }
 
   /** Swaps the data. Returns false if interrupted before the swap. @throws {Error} with the cluster unchanged */
@@ -220,18 +167,25 @@ class Restore {
     return { kind: "aborted" };
   }
 
-  async #finish({ member, data, others, service }: RestorePlan, restored: RestoredPoint): Promise<RestoreOutcome> {
-    const { signal, waitMs, onWaitingForQuorum, onForeignMember } = this.#options;
+  async #finish(plan: RestorePlan, restored: RestoredPoint): Promise<RestoreOutcome> {
+    const { member, members, memberFile, data, others, service } = plan;
+    const { reporter, signal, waitMs, onWaitingForQuorum, onForeignMember } = this.#options;
+    // A member with data ignores that setting, so it can be written after the start.
+    const formerSettings = await writeMembers(memberFile, plan).catch((error: Error) => {
+      reporter.warn(`Warning: set the initial cluster in ${memberFile} to ${formatMembers(members)}: ${error.message}`);
+      return undefined;
+    });
     if (service === undefined) {
       await data.removeUnfinished();
       await data.confirm();
       return { kind: "stopped", restored };
     }
     if (others.length > 0) onWaitingForQuorum();
-    const outcome = await member.untilHealthy({ service, signal, limitMs: waitMs, onForeignMember });
+    const outcome = await member.untilHealthy({ members, service, signal, limitMs: waitMs, onForeignMember });
     if (outcome === "failed") {
       await service.stop();
       await this.#putBack?.();
+      if (formerSettings !== undefined) await writeSettings(memberFile, formerSettings);
       await service.start();
       await data.removeUnfinished();
       throw new Error(
@@ -245,6 +199,16 @@ class Restore {
     await data.confirm();
     return { kind: "healthy", restored };
   }
+}
+
+/** @throws {AdminError} if the restored data would not form the intended cluster */
+async function checkRestored(plan: RestorePlan, restored: RestoredPoint): Promise<void> {
+  const { model, settings } = plan;
+  if (model === undefined) rejectWrittenData(plan, restored);
+  const others =
+    model === undefined ? await findRestoredOthers(settings, plan) : [{ name: model.label, restored: model.restored }];
+  // A store brings its own member list.
+  if (plan.chosen !== undefined) rejectDifferentData(others, { ...restored, members: formatMembers(plan.members) });
 }
 
 /**
@@ -265,10 +229,6 @@ function checkRaiseTo(raiseTo: number, revision: number): number | undefined {
   throw invalidArgument(`--raise-to must be above the restored revision ${revision}: ${raiseTo}`);
 }
 
-export function namesIn(initialCluster: string): string[] {
-  return [...new Set(initialCluster.split(",").map((pair) => pair.split("=")[0]!.trim()))];
-}
-
 const raiseStep = 1_000_000_000;
 
 /**
@@ -277,16 +237,4 @@ const raiseStep = 1_000_000_000;
  */
 function raisedAbove(highest: number): number {
   return Math.ceil((highest + raiseStep / 2) / raiseStep) * raiseStep;
-}
-
-/** The restore point of a snapshot file, without recorded changes. */
-async function readSnapshotPoint(path: string): Promise<ChosenPoint> {
-  const { readSnapshotFacts } = await import("../../store/datadir/index.ts");
-  const { revision, writtenAt } = await readSnapshotFacts(path);
-  return {
-    backup: { name: basename(path), revision, takenAtMs: writtenAt.getTime() },
-    revision,
-    atMs: undefined,
-    point: { snapshot: path, withOpenFiles: (work) => work(), async *changes() {}, leaseTtl: () => undefined },
-  };
 }

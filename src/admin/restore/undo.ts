@@ -8,8 +8,8 @@ import { asOwnerOf, removeAsOwner } from "../../platform/host/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../wire/protobuf/index.ts";
 import type { StoreLog } from "../backup/operation.ts";
 import type { RestoreTarget } from "../backup/recorded.ts";
-import { AdminError, invalidArgument } from "../error.ts";
-import { type OpenClient, readKeyHistory } from "../history/key-history.ts";
+import { AdminError } from "../error.ts";
+import { findLastDelete, type OpenClient, readKeyHistory } from "../history/key-history.ts";
 import { type BackupLookup, findPoint } from "./find-point.ts";
 
 // Limits of undo.
@@ -29,7 +29,7 @@ const { LeaseTimeToLiveRequest, RangeRequest } = etcdserverpb;
 interface UndoOptions {
   readonly key: Buffer;
   readonly isPrefix: boolean;
-  /** Undefined: the state before the key's last change. */
+  /** Undefined: the state before the key's last change, or before the last delete with the prefix. */
   readonly target: RestoreTarget | undefined;
   /** For times, and for revisions that the cluster has compacted. */
   readonly lookup: BackupLookup;
@@ -69,7 +69,13 @@ async function resolveRevision(
   if (target?.kind === "revision") return target.revision;
   // Only the backups can map a time to a revision.
   if (target !== undefined) return (await orAdminError(findPoint(lookup, target))).revision;
-  if (isPrefix) throw invalidArgument("--prefix requires --revision or --at");
+  if (isPrefix) {
+    const deleted = await findLastDelete({ client, options }, prefixRange(key));
+    if (deleted !== undefined) return deleted - 1;
+    throw new AdminError(
+      `the cluster's history has no delete with the prefix ${goQuote(key)}; pass --revision or --at`,
+    );
+  }
   const last = (await readKeyHistory({ client, options }, key)).at(-1);
   if (last !== undefined && last.revision > 1) return last.revision - 1;
   const text = `the cluster's history has no change of ${goQuote(key)}; pass --revision or --at`;

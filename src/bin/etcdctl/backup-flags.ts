@@ -53,6 +53,16 @@ export const backupFlags: readonly Flag[] = [
     kind: "string",
     help: "CA certificate of the bucket's server, if it does not use a public CA",
   },
+  {
+    name: "encrypt-to",
+    kind: "string",
+    help: "public keys of age, separated by commas, that the copies are encrypted to; encrypted copies include the CA and the member list",
+  },
+  {
+    name: "member-file",
+    kind: "string",
+    help: "settings file of this machine's member, which is read before each connection for its endpoint and certificate",
+  },
 ];
 
 /** Selects the mode of the process. Not a setting. */

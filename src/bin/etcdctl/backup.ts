@@ -8,7 +8,6 @@ import {
   backupVariablePrefix,
   parseCopySettings,
 } from "../../admin/backup/settings.ts";
-import { identityFile } from "../../admin/certs/identity-files.ts";
 import { humanBytes } from "../../platform/base/index.ts";
 import {
   badArguments,
@@ -19,11 +18,10 @@ import {
   QuietExit,
   unsupported,
 } from "../../platform/cli/index.ts";
-import { ignoredLineWarnings, readUnitFiles } from "../../platform/config/index.ts";
-import { pathExists } from "../../platform/host/index.ts";
+import { findLeftoverSyntax, ignoredLineWarnings, readUnitFiles } from "../../platform/config/index.ts";
 import { fromAdminError } from "./admin-adapter.ts";
 import { backupFlags } from "./backup-flags.ts";
-import { loadCommandConfig } from "./connection.ts";
+import { loadTarget } from "./backup-target.ts";
 import { isToJournal, writeServiceLine } from "./log-line.ts";
 
 export async function backup(invocation: CliInvocation): Promise<void> {
@@ -45,9 +43,9 @@ async function runBackup(invocation: CliInvocation): Promise<void> {
     writeServiceLine(io, "warn", `${fields.file}: ${message}`);
   }
   const settings = readSettings(invocation);
-  await useAdvertisedEndpoints(invocation);
-  const { output, ...connect } = await loadCommandConfig(invocation);
-  const options = { settings, connect, clock: io, storeLog: io.stderr, reporter: createServiceReporter(io) };
+  await checkEncryption(invocation, settings);
+  const { output, findTarget } = await loadTarget(invocation);
+  const options = { settings, findTarget, clock: io, storeLog: io.stderr, reporter: createServiceReporter(io) };
   if (flags.bool("follow")) {
     const { followChanges } = await import("../../admin/backup/follow.ts");
     return followChanges({ ...options, signal: interruption(io) });
@@ -76,7 +74,8 @@ function createServiceReporter(io: CliIo): FollowReporter {
  * remove backups that were meant to be kept.
  * @throws {CliError}
  */
-function readSettings({ flags, io: { env } }: CliInvocation): BackupSettings {
+function readSettings({ flags, io }: CliInvocation): BackupSettings {
+  const { env } = io;
   const variables = new Map(backupFlags.map(({ name }) => [backupVariable(name), name]));
   for (const [variable, text = ""] of Object.entries(env)) {
     if (!variable.startsWith(backupVariablePrefix)) continue;
@@ -86,6 +85,8 @@ function readSettings({ flags, io: { env } }: CliInvocation): BackupSettings {
       throw badArguments(`${variable} is not a backup setting; expected one of ${known}`);
     }
     if (text === "" || flags.isGiven(name)) continue;
+    const leftover = findLeftoverSyntax(text);
+    if (leftover !== undefined) writeServiceLine(io, "warn", `warning: ${variable}: ${leftover}`);
     try {
       flags.set(name, text);
     } catch (error) {
@@ -124,35 +125,31 @@ function atLeast(min: number, name: string, value: number): number {
   throw badArguments(`--${name} must be at least ${min}: current value is ${value}`);
 }
 
-/** The default on a machine that runs a member. */
-async function useAdvertisedEndpoints({ flags, io: { env } }: CliInvocation): Promise<void> {
-  const advertised = env.ETCD_ADVERTISE_CLIENT_URLS ?? "";
-  if (advertised === "" || flags.isGiven("endpoints")) return;
-  if (env.ETCDCTL_ENDPOINTS !== undefined) return;
-  flags.set("endpoints", advertised);
-  if (advertised.includes("https://")) await useMachineCertificate({ flags, env });
-}
-
-/** Unless another certificate is configured: the backup identity, or else the member's, which is valid for clients. */
-async function useMachineCertificate({ flags, env }: Pick<CliInvocation, "flags"> & Pick<CliIo, "env">): Promise<void> {
-  const named = ["cacert", "cert", "key"].some(
-    (flag) => flags.isGiven(flag) || env[`ETCDCTL_${flag.toUpperCase()}`] !== undefined,
-  );
-  const files = {
-    cacert: env.ETCD_TRUSTED_CA_FILE ?? "",
-    cert: env.ETCD_CERT_FILE ?? "",
-    key: env.ETCD_KEY_FILE ?? "",
-  };
-  if (named || files.cacert === "" || files.cert === "") return;
-  const identity = identityFile("backup", { name: env.ETCD_NAME || "default", trustedCaFile: files.cacert });
-  const used = (await pathExists(identity)) ? { ...files, cert: identity, key: identity } : files;
-  for (const [flag, path] of Object.entries(used)) flags.set(flag, path);
+/** A mistyped recipient is reported at once, not after the backup. @throws {CliError} */
+async function checkEncryption({ flags, io }: CliInvocation, { copies }: BackupSettings): Promise<void> {
+  if (flags.text("encrypt-to") === "") return;
+  if (copies === undefined) {
+    return writeServiceLine(
+      io,
+      "warn",
+      "warning: --encrypt-to has no effect without --copy-to: only copies are encrypted",
+    );
+  }
+  const { openEncryption } = await import("../../admin/backup/encryption.ts");
+  await openEncryption(copies.recipients ?? []).catch((error: Error) => {
+    throw badArguments(error.message);
+  });
 }
 
 function warnIfHeld({ backup, pruning }: BackupResult, path: string, io: CliIo): void {
-  if (pruning.kind !== "hold") return;
+  if (pruning.kind !== "hold") {
+    if (pruning.spared === undefined) return;
+    const text = `${pruning.spared.name} is kept, as the last backup with revisions that the cluster has lost; remove it when it is no longer needed`;
+    writeServiceLine(io, "warn", `warning: ${text}`);
+    return;
+  }
   const { ahead } = pruning;
-  const text = `nothing was removed, since ${ahead.name} is ahead of revision ${backup.revision}: the cluster was restored to an earlier state, or is a different cluster. Move the old backups out of ${path} when they are no longer needed`;
+  const text = `nothing was removed, since ${ahead.name} is ahead of revision ${backup.revision}: the cluster was restored to an earlier state, or is a different cluster. The old backups in ${path} are kept until the new ones alone fill the retention`;
   writeServiceLine(io, "warn", `warning: ${text}`);
 }
 
@@ -165,11 +162,11 @@ function formatText(made: BackupResult, { copies, directory }: BackupSettings, t
   const removed = listRemoved(made);
   const facts = [
     `revision ${backup.revision}`,
-    `${verified.status.totalKeys} keys`,
+    `${verified.store.liveKeys} keys`,
     humanBytes(sizeBytes),
     `from ${endpoint}`,
     `restored and compared`,
-    ...(copies === undefined ? [] : [`copied to ${copies.to}`]),
+    ...(copies === undefined ? [] : [`${copies.recipients?.length ? "encrypted and " : ""}copied to ${copies.to}`]),
     `in ${(tookMs / 1_000).toFixed(1)} s`,
   ];
   const rest = removed.length === 0 ? "" : `; removed ${removed.join(", ")}`;
@@ -184,6 +181,7 @@ function formatJson(made: BackupResult, { directory }: BackupSettings, tookMs: n
     revision: backup.revision,
     hash: verified.store.hash,
     totalKey: verified.status.totalKeys,
+    liveKeys: verified.store.liveKeys,
     totalSize: sizeBytes,
     durationMs: Math.round(tookMs),
     removed: listRemoved(made),

@@ -9,6 +9,8 @@ export function readBackupLookup({ flags, io }: CliInvocation): BackupLookup {
     memberFile: flags.text("file"),
     directory: flags.isGiven("directory") ? flags.text("directory") : undefined,
     env: io.env,
+    identityFile: flags.text("identity") || undefined,
+    isLocal: flags.bool("local"),
     onWarning: (text) => io.stderr.write(`Warning: ${text}\n`),
     onFetched: (name, location) => io.stderr.write(`fetched ${name} from ${location}\n`),
   };

@@ -1,15 +1,15 @@
 import { type ChosenPoint, formatTime } from "../../admin/backup/recorded.ts";
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
-import { queryRestoreParameters } from "../../admin/restore/query-members.ts";
+import { describeMembersSource, findKnownMembers } from "../../admin/known-members.ts";
+import { findModel, type Model, StoreDeniedError } from "../../admin/restore/like-member.ts";
 import {
   checkStoppable,
-  executeRestore,
-  namesIn,
   planRestore,
-  type RestoreOutcome,
   type RestorePlan,
   resolveRestoreSource,
-} from "../../admin/restore/restore.ts";
+} from "../../admin/restore/plan-restore.ts";
+import { executeRestore, type RestoreOutcome } from "../../admin/restore/restore.ts";
+import { isConfigured, parseMembers, selectMembers } from "../../admin/restore/restored-members.ts";
 import type { ClientOptions } from "../../client/light/index.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, interruption } from "../../platform/cli/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
@@ -17,18 +17,21 @@ import { createReporter } from "./admin-adapter.ts";
 import { clientOptions, prepare } from "./connection.ts";
 import { confirm, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
 
+const oneSourceText = "exactly one of --latest, --revision, --at, --like or a file is required";
+
 /** Restores this machine's member, as its settings describe it. */
 export async function restore(invocation: CliInvocation): Promise<void> {
-  const { args, flags, io } = invocation;
+  const { flags, io } = invocation;
   prepare(invocation);
+  if (flags.bool("prepare")) return (await import("./restore-prepare.ts")).prepareMachine(invocation);
   const reporter = createReporter(io);
   const plan = await readPlan(invocation);
-  for (const line of describePlan(plan)) reporter.info(line);
+  for (const line of describePlan(plan, { isListed: flags.text("initial-cluster") !== "" })) reporter.info(line);
   if (flags.bool("dry-run")) return reporter.info("Nothing was changed: this was a dry run.");
   checkStoppable(plan);
   await confirm(invocation, "Restore this member?");
-  const command = ["etcdctl restore", ...args, "--like", plan.settings.name].join(" ");
-  const outcome = await executeRestore(plan, {
+  const command = `etcdctl restore --like ${plan.model?.label ?? plan.settings.name}`;
+  const options = {
     token: flags.text("token"),
     raiseTo: flags.isGiven("raise-to") ? flags.number("raise-to") : undefined,
     waitMs: flags.durationMs("wait"),
@@ -37,38 +40,42 @@ export async function restore(invocation: CliInvocation): Promise<void> {
     storeLog: io.stderr,
     signal: interruption(io),
     onWaitingForQuorum: () => reporter.info(`Waiting for a majority. On ${plan.others.join(" and ")}: ${command}`),
-    onForeignMember: (name) =>
+    onForeignMember: (name: string) =>
       reporter.info(`${name} runs with different data: restore it too, with the command above`),
+  };
+  const outcome = await executeRestore(plan, options).catch(async (error: unknown) => {
+    if (!(error instanceof StoreDeniedError)) throw error;
+    reporter.warn(`Warning: ${error.message}. Using this machine's backups; a snapshot file can be given too.`);
+    return executeRestore({ ...plan, chosen: await readPoint(invocation) }, options);
   });
   reporter.info(describeOutcome(outcome, { plan, memberFile: flags.text("file") }));
 }
 
 async function readPlan(invocation: CliInvocation): Promise<RestorePlan> {
-  const { flags } = invocation;
-  const memberFile = flags.text("file");
+  const { args, flags } = invocation;
+  const [memberFile, like, listed] = [flags.text("file"), flags.text("like"), flags.text("initial-cluster")];
   const settings = await readMemberSettings(memberFile);
-  const initialCluster =
-    flags.text("initial-cluster") ||
-    settings.initialCluster.flatMap(({ name, peerUrls }) => peerUrls.map(({ href }) => `${name}=${href}`)).join(",");
-  if (initialCluster === "") {
-    throw badArguments(
-      `${memberFile} does not list the members of the cluster; pass --initial-cluster m1=http://10.0.0.1:2380,...`,
-    );
-  }
-  if (flags.text("like") !== "") await applyLike(invocation, settings);
+  const known = await findKnownMembers(settings);
+  const model = like === "" ? undefined : await findModel(like, { settings, known });
+  if (model !== undefined) applyLike(invocation, model);
+  const members = listed === "" ? (model?.members ?? selectMembers(settings, known)) : parseMembers(listed);
+  const isCopied = model !== undefined && listed === "" && args.length === 0;
   return planRestore({
     memberFile,
     settings,
-    initialCluster,
-    chosen: await readPoint(invocation),
+    members,
+    known,
+    model,
+    chosen: isCopied ? undefined : await readPoint(invocation),
     serviceName: flags.text("service") || undefined,
     clientOptions: await memberClientOptions(invocation, settings),
   });
 }
 
 /** Sets the flags that the member in `--like` was restored with. */
-async function applyLike({ args, flags }: CliInvocation, settings: Settings): Promise<void> {
-  const { revision, raisedTo, token } = await queryRestoreParameters(settings, flags.text("like"));
+function applyLike({ args, flags }: CliInvocation, { restored }: Model): void {
+  if (flags.bool("latest") || flags.isGiven("at")) throw badArguments(oneSourceText);
+  const { revision, raisedTo = 0, name: token } = restored;
   if (args.length === 0) flags.set("revision", String(revision));
   flags.set("raise-to", String(raisedTo));
   if (token !== "") flags.set("token", token);
@@ -80,7 +87,7 @@ function readPoint(invocation: CliInvocation): Promise<ChosenPoint> {
   if (others.length > 0) throw badArguments("restore command accepts one file");
   const target = readRestoreTarget(flags, io.date());
   if ([path !== undefined, flags.bool("latest"), target !== undefined].filter(Boolean).length !== 1) {
-    throw badArguments("exactly one of --latest, --revision, --at, --like or a file is required");
+    throw badArguments(oneSourceText);
   }
   if (path !== undefined) return resolveRestoreSource({ kind: "file", path });
   return resolveRestoreSource({
@@ -103,22 +110,40 @@ function memberClientOptions(invocation: CliInvocation, settings: Settings): Pro
   return clientOptions(invocation, flags.isGiven("endpoints") ? flags.list("endpoints") : [urls[0]!.href]);
 }
 
-function describePlan(plan: RestorePlan): string[] {
-  const { chosen, data, others, service, settings } = plan;
-  const { atMs, backup, point, revision } = chosen;
-  const recorded = revision - backup.revision;
+function describePlan(plan: RestorePlan, { isListed }: { readonly isListed: boolean }): string[] {
+  const { chosen, data, known, members, model, others, service, settings } = plan;
+  const listSource = isListed ? "--initial-cluster" : (model?.label ?? describeMembersSource(known.source));
   return [
-    `backup    ${point.snapshot}`,
-    `restores  revision ${revision}${atMs === undefined ? "" : ` of ${formatTime(atMs)}`}${recorded === 0 ? "" : `: the backup, and ${recorded} revisions recorded after it`}`,
-    ...describeDropped(plan),
-    `keeps     users, roles and alarms as they were at the backup, ${formatTime(backup.takenAtMs)}`,
-    `member    ${settings.name}${others.length === 0 ? ", alone" : ` of a new cluster with ${others.join(", ")}: restore them too, with --like ${settings.name}`}`,
+    ...(chosen === undefined ? describeCopy(plan, model!) : describePoint(plan, chosen)),
+    `member    ${settings.name}${others.length === 0 ? ", alone" : ` of a new cluster with ${others.join(", ")}: restore them too, with --like ${model?.label ?? settings.name}`}`,
+    ...(isConfigured(settings, members)
+      ? []
+      : [`settings  list other members than ${listSource}, which takes precedence; they are updated`]),
     `data      ${data.dataDir}; the current data is kept there as member.before-<time>`,
     `service   ${service === undefined ? "not managed by systemd: stop etcd first, and start it afterwards" : `${service.name} is stopped while the data is replaced, then started`}`,
   ];
 }
 
-function describeDropped({ chosen, currentRevision, isWritten, note }: RestorePlan): string[] {
+function describeCopy(plan: RestorePlan, { label, peerUrl, restored }: Model): string[] {
+  return [
+    `backup    the data of ${label}, from ${peerUrl}`,
+    `restores  revision ${restored.revision}, as on ${label}`,
+    ...(plan.note?.token === restored.token ? [] : describeDropped(plan, restored)),
+  ];
+}
+
+function describePoint(plan: RestorePlan, chosen: ChosenPoint): string[] {
+  const { atMs, backup, point, revision } = chosen;
+  const recorded = revision - backup.revision;
+  return [
+    `backup    ${point.snapshot}`,
+    `restores  revision ${revision}${atMs === undefined ? "" : ` of ${formatTime(atMs)}`}${recorded === 0 ? "" : `: the backup, and ${recorded} revisions recorded after it`}`,
+    ...describeDropped(plan, chosen),
+    `keeps     users, roles and alarms as they were at the backup, ${formatTime(backup.takenAtMs)}`,
+  ];
+}
+
+function describeDropped({ currentRevision, isWritten, note }: RestorePlan, chosen: { revision: number }): string[] {
   if (isWritten && note?.revision === chosen.revision) {
     return [`drops     what was written since the restore of ${note.restoredAt}`];
   }
@@ -136,7 +161,9 @@ function describeOutcome(
       throw new CliError(exitCodes.interrupted, "interrupted: the member's data is unchanged");
     case "unhealthy": {
       const quorum =
-        plan.others.length === 0 ? "" : `: it needs a majority of ${namesIn(plan.initialCluster).join(", ")}`;
+        plan.others.length === 0
+          ? ""
+          : `: it needs a majority of ${[plan.settings.name, ...plan.others].sort().join(", ")}`;
       throw new CliError(
         outcome.isInterrupted ? exitCodes.interrupted : exitCodes.error,
         `the data is restored and ${outcome.serviceName} is running, but not healthy yet${quorum}. Run the same command to keep waiting`,

@@ -7,6 +7,7 @@ import { basename, dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { status } from "@grpc/grpc-js";
 import { openBackupDirectory } from "../../../src/admin/backup/backup-directory.ts";
+import { writeRecorderState } from "../../../src/admin/backup/state-files.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { FakeServer, Rejection, streaming, unaryHandler } from "../../../src/client/core/testing/fake-server.ts";
@@ -16,6 +17,7 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { etcdutlOutput, sameMember, startOn, upstreamTool } from "../../bin/etcdutl/etcdutl.ts";
 import { mayMount, SmallDisk } from "../../store/durability/small-disk.ts";
 import { freeAddress } from "../../support/addresses.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
 import { skipOutsideCi } from "../../support/skip.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
@@ -101,6 +103,19 @@ test("old backups are removed if there are too many, and nothing else is", async
     (await place.names()).filter((name) => others.includes(name)),
     others.sort(),
   );
+});
+
+test("live keys are reported, and a comment in a setting is pointed out", async (t) => {
+  const place = await BackupPlace.make(t);
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
+  for (const command of ["put a 1", "put a 2", "put b 1", "put c 1", "del c"]) {
+    await runEtcdctl([...command.split(" "), "--endpoints", server.endpoint], fakeIo());
+  }
+  const { stdout, stderr } = await place.run(server.endpoint, [], { ETCD_BACKUP_COPY_REGION: "eu-1 # near" });
+  assert.match(stdout, /revision 6, 2 keys, /);
+  assert.match(stderr, /^warning: ETCD_BACKUP_COPY_REGION: the comment is part of the value/);
+  const { liveKeys, totalKey } = JSON.parse((await place.run(server.endpoint, ["-w", "json"])).stdout);
+  assert.deepEqual([liveKeys, totalKey > 5], [2, true]);
 });
 
 test("a cluster that is older than its backups does not remove them", async (t) => {
@@ -268,6 +283,19 @@ test("only one backup runs at a time, and the files of a killed one are removed"
   await writeFile(first.unverified, "half");
   const path = await place.made(server.endpoint);
   assert.deepEqual(await place.names(), [basename(path)]);
+});
+
+test("a backup waits for one that the recorder is making", async (t) => {
+  const place = await BackupPlace.make(t);
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
+  const first = await openBackupDirectory(place.path);
+  const state = { isStopped: false, isBackingUp: true, currentAtMs: 0, currentAtUptimeMs: 0, revision: 0 };
+  await writeRecorderState(place.path, state);
+  const io = fakeIo();
+  const second = runEtcdctl(["backup", "--endpoints", server.endpoint, "--directory", place.path], io);
+  await eventually("it waits", async () => io.stderrText.startsWith("waiting for the backup"));
+  await first.close();
+  assert.equal(await second, 0, io.stderrText);
 });
 
 test("a machine with a member needs no endpoint; invalid settings are reported", async (t) => {

@@ -1,17 +1,21 @@
 // Copies of backups in a bucket or by a command, and restores from them.
 import assert from "node:assert/strict";
-import { chmod, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { copyMissing, fetchForRestore, openCopyStore } from "../../../src/admin/backup/copies.ts";
+import { Copier } from "../../../src/admin/backup/copier.ts";
+import { type CopySettings, fetchForRestore, openCopyStore } from "../../../src/admin/backup/copies.ts";
 import { partBytes } from "../../../src/admin/backup/limits.ts";
-import { S3Store, signedHeaders } from "../../../src/admin/backup/s3.ts";
+import { S3Store } from "../../../src/admin/backup/s3.ts";
+import { signedHeaders } from "../../../src/admin/backup/s3-signature.ts";
+import { findPoint } from "../../../src/admin/restore/find-point.ts";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { loopbackHost } from "../../support/addresses.ts";
 import { startHttpProxy } from "../../support/http-proxy.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { createCopyCommand } from "./copy-command.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
 import { accessKey, S3Server, secretKey } from "./s3-server.ts";
 
@@ -21,6 +25,30 @@ async function credentialsFile(t: TestContext): Promise<string> {
   await writeFile(path, lines, { mode: 0o600 });
   return path;
 }
+
+async function fetchLatest(directory: string, settings: CopySettings): Promise<readonly string[]> {
+  const store = await openCopyStore(settings);
+  return (await fetchForRestore({ kind: "latest" }, { directory, store, copies: await store.list() })).names;
+}
+
+test("a restore uses the local backups if the copies cannot be listed", async (t) => {
+  const place = await BackupPlace.make(t);
+  const s3 = await S3Server.start(t, { region: "elsewhere" });
+  await mkdir(place.path);
+  const warnings: string[] = [];
+  const find = (env: Record<string, string>, isLocal = false) => {
+    const lookup = { memberFile: `${place.path}.conf`, directory: place.path, identityFile: undefined, isLocal };
+    const copies = { ETCD_BACKUP_COPY_TO: `http://${s3.host}/bucket`, ...env };
+    const onWarning = (text: string): void => void warnings.push(text);
+    return findPoint({ ...lookup, env: copies, onFetched() {}, onWarning }, { kind: "latest" });
+  };
+  await assert.rejects(find({}), /has no backup; the copies cannot be listed: ETCD_BACKUP_COPY_CREDENTIALS/);
+  await place.putOld("etcd-2020-01-02T000000Z-r5.db");
+  assert.equal((await find({}, true)).revision, 5);
+  assert.equal(warnings.length, 0);
+  assert.equal((await find({ ETCD_BACKUP_COPY_CREDENTIALS: await credentialsFile(t) })).revision, 5);
+  assert.match(warnings.join(), /^only this machine's backups are used, .*SignatureDoesNotMatch/);
+});
 
 test("requests are signed as in AWS's example", () => {
   // "Example: GET Object" of the S3 documentation of signature version 4.
@@ -68,11 +96,16 @@ test("a backup is copied to a bucket, and fetched on a machine without backups",
     isVirtualHost: false,
     caFile: "",
   };
-  const store = await openCopyStore(settings);
-  assert.deepEqual(await copyMissing(place.path, store), []);
+  const copier = new Copier({
+    copies: settings,
+    directory: place.path,
+    owner: undefined,
+    staged: `${place.path}.copy`,
+  });
+  assert.deepEqual(await copier.copy({ authorityFile: undefined }), []);
   const bytes = await readFile(join(place.path, name));
   await rm(place.path, { recursive: true });
-  assert.deepEqual(await fetchForRestore({ kind: "latest" }, place.path, store), [name]);
+  assert.deepEqual(await fetchLatest(place.path, settings), [name]);
   assert.deepEqual(await readdir(place.path), [name]);
   assert.deepEqual(await readFile(join(place.path, name)), bytes);
   const wrong = await openCopyStore({ ...settings, region: "eu-1" });
@@ -130,14 +163,7 @@ test("the bucket may be part of the host name", async (t) => {
 
 test("a command can store the copies", async (t) => {
   const directory = await temporaryDirectory(t);
-  const program = join(directory, "keep");
-  const kept = join(directory, "kept");
-  await mkdir(kept);
-  await writeFile(
-    program,
-    `#!/bin/sh\ncase $1 in\nput) cp "$2" "${kept}/$3" ;;\nlist) ls "${kept}" ;;\nget) cp "${kept}/$2" "$3" ;;\nesac\n`,
-  );
-  await chmod(program, 0o755);
+  const { program, kept } = await createCopyCommand(t);
   const place = await BackupPlace.make(t);
   const { server } = await startOn(t, "appliance", join(directory, "member"));
   const path = await place.made(server.endpoint, ["--copy-to", program]);
@@ -146,7 +172,7 @@ test("a command can store the copies", async (t) => {
   const bytes = await readFile(path);
   await rm(path);
   const settings = { to: program, region: "", isVirtualHost: false, caFile: "", credentialsFile: "" };
-  assert.deepEqual(await fetchForRestore({ kind: "latest" }, place.path, await openCopyStore(settings)), [name]);
+  assert.deepEqual(await fetchLatest(place.path, settings), [name]);
   assert.deepEqual(await readFile(path), bytes);
 });
 

@@ -51,9 +51,11 @@ export class BackupPlace {
     return /^Backup saved at (\S+\.db): revision \d+, /.exec(stdout)![1]!;
   }
 
-  /** Everything in it except for the lock, sorted. */
+  /** Everything in it except for locks and state files, sorted. */
   async names(): Promise<string[]> {
-    return (await readdir(this.path)).filter((name) => name !== ".etcd-backup-lock").sort();
+    return (await readdir(this.path))
+      .filter((name) => !/^\.etcd-backup-(lock|changes-lock|cluster|recorder)$/.test(name))
+      .sort();
   }
 
   /** Values by name, without `etcd_backup_`. */

@@ -1,6 +1,7 @@
 // Recording changes when things go wrong: an interrupted recorder, a compaction, another backup; and with TLS, users
 // and leases.
 import assert from "node:assert/strict";
+import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { choosePoint } from "../../../src/admin/backup/recorded.ts";
@@ -8,6 +9,7 @@ import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
 import { startOn } from "../../bin/etcdutl/etcdutl.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
 import { BackupPlace } from "./etcdctl-backup.ts";
@@ -90,7 +92,7 @@ test("a compaction that was faster than the recorder is reported, and followed b
   await assert.rejects(choosePoint(place.path, { kind: "revision", revision: 4 }), /nothing was recorded|not recorded/);
 });
 
-test("with TLS and users", async (t) => {
+test("with TLS and users, and a certificate that is replaced while the recorder runs", async (t) => {
   const folder = await temporaryDirectory(t);
   const ca = new TestCa(folder);
   await ca.writeCa();
@@ -107,7 +109,13 @@ test("with TLS and users", async (t) => {
   const flags = [...tls, "--user", "root:secret"];
   const run = commandsFor(url, flags);
   const directory = join(folder, "backups");
-  const recording = startRecording(t, { directory, endpoint: url, flags });
+  const stranger = new TestCa(folder, "stranger");
+  await stranger.writeCa();
+  const own = await stranger.issue("recorder", {});
+  const ownFlags = ["--cacert", ca.caFile, "--cert", own.cert, "--key", own.key, "--user", "root:secret"];
+  const recording = startRecording(t, { directory, endpoint: url, flags: ownFlags });
+  await eventually("it is rejected", async () => recording.stderrText.includes("cannot record changes"));
+  for (const file of ["cert", "key"] as const) await copyFile(client[file], own[file]);
   await recording.begun();
   await run("put", "a", "1");
   await run("put", "a", "2");

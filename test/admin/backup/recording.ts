@@ -19,7 +19,7 @@ export interface Recording {
 
 /** @param flags of etcdctl */
 export function startRecording(t: TestContext, { directory, endpoint, flags = [] }: RecordingOptions): Recording {
-  const io = fakeIo({ env: { ETCDCTL_ENDPOINTS: endpoint } });
+  const io = fakeIo({ env: endpoint === undefined ? {} : { ETCDCTL_ENDPOINTS: endpoint } });
   let hasEnded = false;
   const exited = runEtcdctl(["backup", "--follow", "--directory", directory, ...flags], io);
   void exited.then(() => {
@@ -53,7 +53,8 @@ export function startRecording(t: TestContext, { directory, endpoint, flags = []
 
 interface RecordingOptions {
   readonly directory: string;
-  readonly endpoint: string;
+  /** @default that of `--member-file` */
+  readonly endpoint?: string;
   readonly flags?: readonly string[];
 }
 

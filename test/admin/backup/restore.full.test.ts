@@ -1,6 +1,6 @@
 // `etcdctl restore` repeated, interrupted, with differing backups, and with TLS and users.
 import assert from "node:assert/strict";
-import { rename, writeFile } from "node:fs/promises";
+import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
@@ -97,9 +97,7 @@ test("a machine with other backups reports the revision that the first one was r
     other.stderr,
     /m1 has been restored to revision 2, and this would be revision 3. .* nothing was changed. .* --like m1/,
   );
-  const missing = await m2.restore("--directory", later.path, "--like", "m1");
-  assert.match(missing.stderr, /the oldest backup is of revision 3|revision 2/);
-  const { exit, stderr } = await m2.restore("--directory", place.path, "--like", "m1");
+  const { exit, stderr } = await m2.restore("--directory", later.path, "--like", "m1");
   assert.equal(exit, 0, stderr);
   assert.equal((await waiting.end()).exit, 0);
   assert.deepEqual((await m2.content()).keys, keys);
@@ -229,4 +227,47 @@ test("with TLS and users, which are those of the backup", async (t) => {
   assert.equal(await run("get", "a", ...root), "a\n1\n");
   assert.match(await run("get", "a"), /permission denied/);
   assert.equal(await run("user", "list", ...root), "root\n");
+});
+
+test("without peer certificates, a member with users sends no data, and the backups are used", async (t) => {
+  const { machines, place } = await startMachines(t, "m1", "m2");
+  const [m1, m2] = machines as [Machine, Machine];
+  for (const command of ["user add root:secret", "user grant-role root root", "auth enable"]) {
+    const args = [...command.split(" "), "--endpoints", m1.client, "--command-timeout=60s"];
+    assert.equal(await runEtcdctl(args, fakeIo()), 0);
+  }
+  await place.made(m1.client, ["--user=root:secret", "--dial-timeout=60s"]);
+  assert.equal((await m1.restore("--directory", place.path, "--latest", "--wait=1ms")).exit, 1);
+  const like = (directory: string) => m2.restore("--directory", directory, "--like", "m1");
+  const denied = /only to members with a peer certificate.*\n.* has no backup/;
+  await eventually("m1 runs", async () => denied.test((await like(`${place.path}.none`)).stderr));
+  const { exit, stderr } = await like(place.path);
+  assert.equal(exit, 0, stderr);
+});
+
+test("--like is resumed after any change, and rejects a member that has run in that cluster", async (t) => {
+  const { machines, place, services } = await startMachines(t, "m1", "m2", "m3");
+  const [m1, m2, m3] = machines as [Machine, Machine, Machine];
+  await m1.put("a", "1");
+  const backup = await place.made(m1.client);
+  for (const { exit, stderr } of await Promise.all([m1, m2].map((one) => one.restore(backup)))) {
+    assert.equal(exit, 0, stderr);
+  }
+  await m1.put("a", "2");
+  const own = ["restore", "--file", m3.settingsFile, "--service", m3.name, "--yes"];
+  await new Operator(t, services.env).throughInterruptions([...own, "--like", "m1"]);
+  await services.run("stop", "m3");
+  await services.run("start", "m3");
+  await m3.healthy();
+  await m3.put("a", "3");
+  assert.deepEqual(await m3.content(), { keys: ["a=3 (3)"], revision: 1_000_000_002 });
+  assert.match((await m3.restore("--like", "m1")).stderr, /has been in the cluster of m1 since .* restore m1 first/);
+  await services.run("stop", "m3");
+  await rm(m3.dataDir, { recursive: true });
+  assert.match((await m3.restore("--like", "m1")).stderr, /m3 has already run in the cluster of m1/);
+
+  // A second restore is resumed although the others still run with the first.
+  const again = [backup, "--wait=1ms", "--token=second"];
+  await m1.restore(...again);
+  assert.match((await m1.restore(...again)).stdout, /so its data is kept/);
 });

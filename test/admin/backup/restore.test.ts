@@ -1,7 +1,8 @@
 // `etcdctl restore` on machines with a service each.
 import assert from "node:assert/strict";
-import { readdir } from "node:fs/promises";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { test } from "node:test";
+import { eventually } from "../../support/cluster/eventually.ts";
 import { startRecording } from "./recording.ts";
 import type { Machine } from "./restored-member.ts";
 import { startMachines } from "./start-machines.ts";
@@ -52,4 +53,32 @@ test("three members that run the same command are one cluster", async (t) => {
   for (const machine of machines) {
     assert.deepEqual(await machine.content(), { keys, revision: 1_000_000_000 });
   }
+});
+
+test("outdated settings do not decide the members, and the other machines need no backups", async (t) => {
+  const { machines, place, services } = await startMachines(t, "m1", "m2", "m3");
+  const [m1, m2, m3] = machines as [Machine, Machine, Machine];
+  await m1.put("a", "1");
+  const { keys } = await m1.content();
+  await place.made(m1.client);
+  const recording = startRecording(t, { directory: place.path, endpoint: m1.client });
+  await recording.begun();
+  const settings = await Promise.all(machines.map(({ settingsFile }) => readFile(settingsFile, "utf8")));
+  for (const [n, { name, peer, settingsFile }] of machines.entries()) {
+    await writeFile(settingsFile, settings[n]!.replace(/(INITIAL_CLUSTER)=.*/, `$1=${name}=http://${peer}`));
+    await services.run("stop", name);
+  }
+  const first = m1.restore("--directory", place.path, "--latest");
+  await eventually("m1 runs, and m2 is restored", async () => (await m2.restore("--like", "m1")).exit === 0);
+  assert.match((await first).stdout, /with m2, m3: .*\nsettings {2}list other members than the data directory/);
+  const last = await m3.restore("--like", "m1");
+  assert.equal(last.exit, 0, last.stderr);
+  for (const [n, machine] of machines.entries()) {
+    assert.deepEqual(await machine.content(), { keys, revision: 1_000_000_000 });
+    assert.equal(await readFile(machine.settingsFile, "utf8"), settings[n]);
+  }
+  await recording.begun(1_000_000_000);
+  assert.match(recording.stderrText, /the cluster ID has changed; taking a new backup/);
+  await recording.until(await m3.put("a", "2"));
+  await recording.stop();
 });

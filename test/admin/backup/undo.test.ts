@@ -62,6 +62,18 @@ test("a whole prefix is reverted: deleted, changed and added keys", async (t) =>
   assert.equal(await said("get", "", "--prefix"), "app/0\nold\napp/1\nold\napp/2\nold\nother\nnew\n");
 });
 
+test("a prefix without a revision is reverted to before its last delete", async (t) => {
+  const { run, said } = await startServer(t);
+  for (const key of ["app/1", "app/2", "app/3", "other"]) await said("put", key, "old");
+  assert.match((await run(["undo", "--prefix", "app/", "--yes"])).stderr, /has no delete with the prefix "app\/"/);
+  await said("del", "app/1");
+  await said("compaction", "4");
+  await said("del", "--prefix", "app/");
+  await said("del", "other");
+  assert.match(await said("undo", "--prefix", "app/", "--yes"), /^As of revision 6,/);
+  assert.equal(await said("get", "", "--prefix"), "app/2\nold\napp/3\nold\n");
+});
+
 test("what the cluster has compacted comes from the backups", async (t) => {
   const { server, run, said } = await startServer(t);
   const place = await BackupPlace.make(t);

@@ -28,14 +28,22 @@ test("backups of a further member differ only in its name and its files", () => 
     "Description=Verified backup of etcd (etcd-appliance), member %i",
     "Wants=network-online.target etcd-backup-changes@%i.service",
     "After=network-online.target etcd@%i.service",
+    "OnFailure=etcd-backup-retry@%i.timer",
     "Environment=ETCD_BACKUP_DIRECTORY=/var/lib/etcd-backup/%i",
     "Environment=ETCD_BACKUP_METRICS_FILE=/var/cache/etcd-backup/etcd_backup_%i.prom",
+    "Environment=ETCD_BACKUP_MEMBER_FILE=/etc/etcd/%i.conf",
     "EnvironmentFile=-/etc/etcd/%i.conf",
     "EnvironmentFile=-/etc/etcd/%i-backup.conf",
     "Environment=SETTINGS_FILES=/etc/etcd/%i-backup.conf",
     "StateDirectory=etcd-backup etcd-backup/%i",
   ]);
-  assert.equal(differing("etcd-backup.service", "etcd-backup@.service").length, 10);
+  assert.equal(differing("etcd-backup.service", "etcd-backup@.service").length, 12);
+  assert.deepEqual(differing("etcd-backup-retry@.timer", "etcd-backup-retry.timer"), [
+    "Description=Retry of a failed backup of etcd (etcd-appliance), member %i",
+    "Conflicts=etcd-backup@%i.service",
+    "PartOf=etcd-backup@%i.timer",
+    "Unit=etcd-backup@%i.service",
+  ]);
   assert.deepEqual(differing("etcd-backup@.timer", "etcd-backup.timer"), [
     "Description=Daily backup of etcd (etcd-appliance), member %i",
     "Wants=etcd-backup-changes@%i.service",
@@ -46,6 +54,7 @@ test("backups of a further member differ only in its name and its files", () => 
     "PartOf=etcd-backup@%i.timer",
     "Environment=ETCD_BACKUP_DIRECTORY=/var/lib/etcd-backup/%i",
     "Environment=ETCD_BACKUP_METRICS_FILE=/var/cache/etcd-backup/etcd_backup_%i.prom",
+    "Environment=ETCD_BACKUP_MEMBER_FILE=/etc/etcd/%i.conf",
     "EnvironmentFile=-/etc/etcd/%i.conf",
     "EnvironmentFile=-/etc/etcd/%i-backup.conf",
     "Environment=SETTINGS_FILES=/etc/etcd/%i-backup.conf",
@@ -72,7 +81,12 @@ test("the timer runs daily, catches up on missed runs, and alone can be enabled"
 test("systemd accepts the units", (t) => {
   if (!existsSync("/usr/bin/systemd-analyze"))
     return skipOutsideCi(t, "systemd-analyze is missing: apt-get install systemd");
-  for (const unit of ["etcd-backup.service", "etcd-backup.timer", "etcd-backup-changes.service"]) {
+  for (const unit of [
+    "etcd-backup.service",
+    "etcd-backup.timer",
+    "etcd-backup-retry.timer",
+    "etcd-backup-changes.service",
+  ]) {
     const { stderr } = spawnSync("systemd-analyze", ["verify", "--man=no", pathOf(unit)], { encoding: "utf8" });
     // Programs are installed by the package, not by a checkout.
     const complaints = stderr

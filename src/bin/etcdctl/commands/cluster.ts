@@ -183,7 +183,7 @@ the snapshot. Only then is the file renamed to its final name, and backups beyon
 If anything fails, nothing is removed and the exit code is 1. etcd-backup.service runs this command.
 
 Each option can also be set by a variable, such as --keep-for by ETCD_BACKUP_KEEP_FOR. The default for --endpoints is
-ETCD_ADVERTISE_CLIENT_URLS.
+ETCD_ADVERTISE_CLIENT_URLS. If no endpoint has a quorum, the other members that earlier runs have seen are tried.
 `,
   flags: [...backupFlags, followFlag],
   load: async () => (await import("../backup.ts")).backup,

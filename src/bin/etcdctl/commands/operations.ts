@@ -261,6 +261,11 @@ const directoryFlag: Flag = {
   help: `directory of the backups (default: that of the backup service, ${backupDirectoryDefault})`,
 };
 
+const copyFlags: readonly Flag[] = [
+  { name: "identity", kind: "string", help: "file with the private key of age, to read encrypted copies" },
+  { name: "local", kind: "bool", help: "uses only this machine's backups, and not their copies elsewhere" },
+];
+
 const memberFileFlag: Flag = {
   name: "file",
   kind: "string",
@@ -270,15 +275,17 @@ const memberFileFlag: Flag = {
 
 export const restore: Command = {
   name: "restore",
-  operands: "--latest | --revision N | --at TIME | --like NAME | <filename> [options]",
+  operands: "--latest | --revision N | --at TIME | --like NAME | --prepare | <filename> [options]",
   short: "Restores this machine's member from its backups, as its settings describe it",
   long: `Finds the verified backup, applies the changes recorded after it, and restores the result as the member of
 /etc/etcd/etcd.conf. Only then does it stop the service, swap the data and start the service again. The
 previous data is kept in the data directory, and is put back if the service cannot start with the restored
 data. An interrupted restore can be run again.
 
-Run it on each machine of a cluster: the machines with the same data form the new cluster. Use --like with the
-name of the first member to restore the others to the same revision.
+Restore one machine of a cluster first. Then run the command on the others with --like and the name of that
+member: they get its member list and its data.
+
+If all machines are lost, start with --prepare on a new one.
 `,
   flags: [
     { name: "latest", kind: "bool", help: "the newest backup, with all changes recorded after it" },
@@ -287,11 +294,18 @@ name of the first member to restore the others to the same revision.
     {
       name: "like",
       kind: "string",
-      help: "name or peer URL of an already restored member; restores to the same revision",
+      help: "name or peer URL of an already restored member; restores the same members and data",
     },
+    {
+      name: "prepare",
+      kind: "bool",
+      help: "installs the CA from the newest encrypted copy, and prints the commands that rebuild the cluster",
+    },
+    caFlag,
     dryRunFlag,
     yesFlag,
     directoryFlag,
+    ...copyFlags,
     memberFileFlag,
     {
       name: "service",
@@ -301,7 +315,7 @@ name of the first member to restore the others to the same revision.
     {
       name: "initial-cluster",
       kind: "string",
-      help: "all members of the restored cluster, as name=URL,... (default: as in the settings)",
+      help: "all members of the restored cluster, as name=URL,... (default: the current voters)",
     },
     {
       name: "token",
@@ -324,7 +338,8 @@ export const undo: Command = {
   short: "Reverts a key or a prefix to an earlier state",
   long: `Compares the keys with an earlier revision, shows the difference, and writes back those that were changed or
 deleted since. Keys that did not exist then are deleted. The earlier state is read from the cluster, or from
-the backups if it has been compacted. Without --revision or --at, the state before the last change is used.
+the backups if it has been compacted. Without --revision or --at, the state before the last change of the key
+is used, and with --prefix the state before the last delete of a key with that prefix.
 
 If a key is modified concurrently, the transaction that contains it writes nothing.
 `,
@@ -335,6 +350,7 @@ If a key is modified concurrently, the transaction that contains it writes nothi
     dryRunFlag,
     yesFlag,
     directoryFlag,
+    ...copyFlags,
     memberFileFlag,
   ],
   load: async () => (await import("../undo.ts")).undo,

@@ -78,6 +78,19 @@ const translations: Translations = {
     text: `备份时间未知：${p.reason}`,
     remedy: `请以 root 身份运行 doctor，或指定其他位置：${p.setting}`,
   }),
+  "recorder-current": (p) => ({ text: `截至 ${p.lagSeconds} 秒前，变更已记录到修订版本 ${p.revision}` }),
+  "recorder-behind": (p) => ({
+    text: `最近 ${p.lagSeconds} 秒的变更可能未被记录${p.reason === null ? "" : `：${p.reason}`}`,
+    remedy: "请查看 systemctl status etcd-backup-changes",
+  }),
+  "recorder-stopped": (p) => ({
+    text: `${p.path} 的变更记录服务未运行`,
+    remedy: "请运行 systemctl start etcd-backup-changes；如果已关闭持续备份，下一次备份会清除此提示",
+  }),
+  "recorder-copy-failed": (p) => ({
+    text: `已记录的变更未能复制到别处：${p.reason}`,
+    remedy: "请检查 ETCD_BACKUP_COPY_TO 中的存储桶或命令",
+  }),
 
   // The cluster.
   "cluster-id-mismatch": (p) => ({

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { PowerCut } from "../../platform/host/testing/power-cut.ts";
 import { createBackupEntry } from "./backup-directory.ts";
-import { backupMetrics, formatBackupMetrics, writeMetricsFile } from "./make-backup.ts";
+import { backupMetrics, formatBackupMetrics, writeMetricsFile } from "./metrics.ts";
 
 const run = { isSuccess: true, endedAt: new Date("2030-06-15T02:16:00Z"), durationMs: 57_000 };
 

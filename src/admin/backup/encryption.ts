@@ -1,0 +1,84 @@
+// Encrypts and decrypts copies in the format of age (age-encryption.org/v1), as streams. The library is loaded only if
+// it is needed, and before root acts as another account.
+import { createReadStream, createWriteStream } from "node:fs";
+import { readFile, rm } from "node:fs/promises";
+import { pipeline } from "node:stream/promises";
+
+/** Appended to the name of an encrypted copy. */
+export const encryptedSuffix = ".age";
+
+interface Paths {
+  readonly from: string;
+  /** Replaced, and durable afterwards. */
+  readonly to: string;
+}
+
+export interface Encryption {
+  /** The size of the encrypted file for one of this size. */
+  encryptedSize(sizeBytes: number): number;
+  encryptFile(paths: Paths): Promise<void>;
+  encryptText(text: string, to: string): Promise<void>;
+}
+
+export interface Decryption {
+  /** @param name - for messages @throws {Error} if no key fits, or the file is damaged or truncated */
+  decryptFile(name: string, paths: Paths): Promise<void>;
+  /** In memory. @throws like `decryptFile` */
+  decryptText(name: string, bytes: Uint8Array): Promise<string>;
+}
+
+/** @throws {Error} for an invalid recipient */
+export async function openEncryption(recipients: readonly string[]): Promise<Encryption> {
+  const encrypter = new (await import("age-encryption")).Encrypter();
+  for (const [n, recipient] of recipients.entries()) {
+    try {
+      encrypter.addRecipient(recipient);
+    } catch {
+      throw new Error(`recipient ${n + 1} of ETCD_BACKUP_ENCRYPT_TO is not a valid public key of age; copy it again`);
+    }
+  }
+  const sample = await encrypter.encrypt(new Blob([]).stream());
+  return {
+    encryptedSize: (sizeBytes) => sample.size(sizeBytes),
+    encryptFile: async ({ from, to }) => writeStream(await encrypter.encrypt(readStream(from)), to),
+    encryptText: async (text, to) => writeStream(await encrypter.encrypt(new Blob([text]).stream()), to),
+  };
+}
+
+/** @param identityFile - as age-keygen writes it. Errors never quote it. @throws {Error} */
+export async function openDecryption(identityFile: string): Promise<Decryption> {
+  const decrypter = new (await import("age-encryption")).Decrypter();
+  const lines = (await readFile(identityFile, "utf8")).split("\n").map((line) => line.trim());
+  const keys = lines.filter((line) => line !== "" && !line.startsWith("#"));
+  const invalid = new Error(`${identityFile} is not an identity file of age; expected lines of AGE-SECRET-KEY-...`);
+  if (keys.length === 0) throw invalid;
+  try {
+    for (const key of keys) decrypter.addIdentity(key);
+  } catch {
+    throw invalid;
+  }
+  const fail = (name: string, cause: Error): never => {
+    throw new Error(`cannot decrypt ${name} with ${identityFile}: ${cause.message}`, { cause });
+  };
+  return {
+    decryptFile: (name, { from, to }) =>
+      decrypter
+        .decrypt(readStream(from))
+        .then((stream) => writeStream(stream, to))
+        .catch((error: Error) => fail(name, error)),
+    decryptText: (name, bytes) => decrypter.decrypt(bytes, "text").catch((error: Error) => fail(name, error)),
+  };
+}
+
+/** Reads a chunk when one is requested, so that memory does not grow with the file. */
+function readStream(path: string): ReadableStream<Uint8Array> {
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    yield* createReadStream(path);
+  }
+  return ReadableStream.from(chunks());
+}
+
+async function writeStream(stream: ReadableStream<Uint8Array>, path: string): Promise<void> {
+  await rm(path, { force: true });
+  await pipeline(stream, createWriteStream(path, { flags: "wx", mode: 0o600, flush: true }));
+}

@@ -1,0 +1,178 @@
+// Chooses the member to back up or record from: a configured endpoint, or else another member of the same cluster.
+import {
+  type CallOptions,
+  ClientError,
+  type ClientOptions,
+  formatUpstreamError,
+  type UnaryCaller,
+} from "../../client/light/index.ts";
+import { formatHexId } from "../../platform/base/index.ts";
+import { readRecordedMembers } from "../../platform/host/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { type ConnectOptions, withEndpoint } from "../connection.ts";
+import { AdminError } from "../error.ts";
+import { type ClusterState, type ClusterView, type RememberedMember, recallCluster } from "./state-files.ts";
+
+const { Range } = services["etcdserverpb.KV"];
+const { MemberList } = services["etcdserverpb.Cluster"];
+
+/** Attempts at one endpoint before the next one is tried. */
+const attemptsMax = 3;
+
+/** The cluster, as the settings describe it at the moment. */
+export interface BackupTarget {
+  readonly connect: ConnectOptions;
+  /** Whether the endpoints are those of this machine's member, which stays in its cluster when it moves. */
+  readonly isOwnMember: boolean;
+  /** Of this machine's member; undefined if there is none. */
+  readonly dataDir: string | undefined;
+  /** The cluster's CA on this machine, which need not exist; undefined without TLS. */
+  readonly authorityFile: string | undefined;
+}
+
+export interface Source {
+  readonly endpoint: string;
+  /** For a client of this endpoint alone. */
+  readonly connect: ConnectOptions;
+  /** Undefined if the endpoint does not identify its cluster. */
+  readonly view: ClusterView | undefined;
+  /** Why a linearizable read failed; undefined if the member has everything that was committed before. */
+  readonly failure: string | undefined;
+}
+
+/**
+ * Yields the members with a quorum first, and queries each only when it is needed. A configured endpoint may belong to
+ * any cluster; the others must belong to the one that is remembered in `directory`.
+ */
+export async function* findSources(
+  target: BackupTarget,
+  { directory, signal }: { readonly directory: string; readonly signal: AbortSignal },
+): AsyncGenerator<Source> {
+  const configured = target.connect.clientOptions.endpoints;
+  const state = await recallCluster(directory);
+  const remembered = state !== undefined && isForTarget(state, target) ? state.view : undefined;
+  const recorded = await listRecordedMembers(target);
+  const others = listClientUrls([...recorded, ...(remembered?.members ?? [])], configured);
+  const withoutQuorum: Source[] = [];
+  for (const endpoint of [...configured, ...others]) {
+    if (signal.aborted) break;
+    const source = await probe(target.connect, endpoint, signal);
+    const isConfigured = configured.includes(endpoint);
+    if (!isConfigured && !isRelated(source.view, { remembered, recorded })) continue;
+    if (source.failure === undefined) yield source;
+    else withoutQuorum.push(source);
+  }
+  yield* withoutQuorum;
+}
+
+/** @throws {ClientError} */
+export async function queryView(caller: UnaryCaller, options: CallOptions): Promise<ClusterView> {
+  const { header, members } = await caller.unary(MemberList, etcdserverpb.MemberListRequest.create({}), options);
+  return { clusterId: formatHexId(header?.clusterId ?? 0n), members: members.map(toRemembered) };
+}
+
+/**
+ * Why writes that were saved from `before` may be missing from `after`; undefined if it is the same history. A recovery
+ * keeps the cluster ID, and one member. Other changes that leave one cost a needless backup.
+ */
+export function describeBreak(before: ClusterView | undefined, after: ClusterView | undefined): string | undefined {
+  if (before === undefined || after === undefined) return undefined;
+  if (before.clusterId !== after.clusterId) return "the cluster ID has changed";
+  const voters = before.members.filter(({ isLearner }) => !isLearner);
+  const left = voters.filter(({ id }) => after.members.some((member) => member.id === id));
+  return left.length < voters.length && left.length <= 1
+    ? "the cluster has lost its other members, as in a recovery"
+    : undefined;
+}
+
+function toRemembered(member: Omit<RememberedMember, "id"> & { readonly id: bigint }): RememberedMember {
+  const { id, name, peerUrls, clientUrls, isLearner } = member;
+  return { id: formatHexId(id), name, peerUrls, clientUrls, isLearner };
+}
+
+async function listRecordedMembers({ dataDir, isOwnMember }: BackupTarget): Promise<RememberedMember[]> {
+  if (dataDir === undefined || !isOwnMember) return [];
+  return ((await readRecordedMembers(dataDir)) ?? []).map(toRemembered);
+}
+
+function withoutScheme(endpoint: string): string {
+  return endpoint.replace(/^\w+:\/\//, "");
+}
+
+/** Endpoints that were not seen before may be meant for another cluster. */
+function isForTarget({ configured, view }: ClusterState, { connect, isOwnMember }: BackupTarget): boolean {
+  const seen = [...configured, ...(view?.members ?? []).flatMap(({ clientUrls }) => clientUrls)].map(withoutScheme);
+  return isOwnMember || connect.clientOptions.endpoints.some((endpoint) => seen.includes(withoutScheme(endpoint)));
+}
+
+/** Learners serve no watches. Credentials that are meant for TLS are never sent in the clear. */
+function listClientUrls(members: readonly RememberedMember[], configured: readonly string[]): string[] {
+  const isSecure = (url: string): boolean => /^(https|unixs):/.test(url);
+  const urls = members.filter(({ isLearner }) => !isLearner).flatMap(({ clientUrls }) => clientUrls);
+  const tried = configured.map(withoutScheme);
+  return [...new Set(urls)].filter(
+    (url) => !tried.includes(withoutScheme(url)) && (isSecure(url) || !configured.some(isSecure)),
+  );
+}
+
+interface Knowledge {
+  readonly remembered: ClusterView | undefined;
+  /** What this machine's member last knew. */
+  readonly recorded: readonly RememberedMember[];
+}
+
+/** The same cluster, or one that was restored on its machines. An old address may have been reused. */
+function isRelated(view: ClusterView | undefined, { remembered, recorded }: Knowledge): boolean {
+  if (view === undefined) return false;
+  if (view.clusterId === remembered?.clusterId) return true;
+  if (view.members.some(({ id }) => recorded.some((member) => member.id === id))) return true;
+  const known = [...recorded, ...(remembered?.members ?? [])];
+  const isKnown = ({ name, peerUrls }: RememberedMember): boolean =>
+    known.some((member) => member.name === name && member.peerUrls.some((url) => peerUrls.includes(url)));
+  return view.members.length > 1 && view.members.every(isKnown);
+}
+
+async function probe({ clientOptions, options }: ConnectOptions, endpoint: string, signal: AbortSignal) {
+  const own: ClientOptions = {
+    ...clientOptions,
+    endpoints: [endpoint],
+    whenUnreachable: "fail",
+    attemptsMax,
+    onFailedAttempt: () => {},
+  };
+  const connect = { clientOptions: own, options };
+  const query = async (caller: UnaryCaller): Promise<Source> => {
+    const failure = await checkQuorum(caller, { ...options, signal });
+    const view = await queryView(caller, { ...options, signal }).catch(ignoreClientError);
+    return { endpoint, connect, view, failure };
+  };
+  return withEndpoint(connect, endpoint, query);
+}
+
+async function checkQuorum(caller: UnaryCaller, options: CallOptions): Promise<string | undefined> {
+  try {
+    await caller.unary(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("health") }), options);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    const reason = describeInnermost(error);
+    // A permission error also proves that there is a quorum.
+    return reason.includes("permission denied") ? undefined : reason;
+  }
+}
+
+export function ignoreClientError(error: unknown): undefined {
+  if (!(error instanceof ClientError)) throw error;
+}
+
+/** The error of a server or connection; undefined for all other errors. */
+export function describeRejection(error: unknown): string | undefined {
+  // `withAuthenticated` has converted the client's errors.
+  if (!(error instanceof AdminError)) return undefined;
+  return error.cause instanceof ClientError ? describeInnermost(error.cause) : error.message;
+}
+
+/** The root cause, which is more specific than an unreachable endpoint. */
+function describeInnermost(error: ClientError): string {
+  return error.cause instanceof ClientError ? describeInnermost(error.cause) : formatUpstreamError(error);
+}

@@ -1,0 +1,92 @@
+// What backups and the recorder remember between runs, as JSON in the backup directory. Each file has one writer. No
+// restore depends on them: without them, only the configured endpoints are known.
+//
+//   .etcd-backup-cluster     written by each backup
+//   .etcd-backup-recorder    written by the recorder every few seconds
+import { join } from "node:path";
+import { openTrusted, replaceFile } from "../../platform/host/index.ts";
+
+export interface RememberedMember {
+  /** Hex. */
+  readonly id: string;
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+  readonly clientUrls: readonly string[];
+  readonly isLearner: boolean;
+}
+
+export interface ClusterView {
+  /** Hex. */
+  readonly clusterId: string;
+  readonly members: readonly RememberedMember[];
+}
+
+export interface ClusterState {
+  /** Undefined if the server did not identify its cluster. */
+  readonly view?: ClusterView | undefined;
+  /** What was configured then: the members are no substitute for other endpoints. */
+  readonly configured: readonly string[];
+  /** The name of the backup that wrote this. */
+  readonly backup: string;
+  /** The time of the first backup after the last restore or recovery. Earlier changes do not continue later backups. */
+  readonly historySinceMs: number;
+  readonly isContinuous: boolean;
+}
+
+export interface RecorderState {
+  readonly isStopped: boolean;
+  /** Set while the recorder makes a backup of its own. */
+  readonly isBackingUp?: boolean;
+  /** All writes until this time are recorded. Until that is first true, the recorder's start. */
+  readonly currentAtMs: number;
+  /** The machine's uptime at `currentAtMs`, which does not jump with the wall clock. */
+  readonly currentAtUptimeMs: number;
+  /** The last revision known to be recorded; 0 if there is none. */
+  readonly revision: number;
+  /** The name of the backup that the changes follow. */
+  readonly backup?: string | undefined;
+  readonly view?: ClusterView | undefined;
+  /** Why nothing is being recorded. */
+  readonly failure?: string | undefined;
+  /** Why the last attempt to copy the changes elsewhere failed. */
+  readonly copyFailure?: string | undefined;
+}
+
+const clusterStateName = ".etcd-backup-cluster";
+export const recorderStateName = ".etcd-backup-recorder";
+export const recorderLockName = ".etcd-backup-changes-lock";
+
+export async function readClusterState(directory: string): Promise<ClusterState | undefined> {
+  const state = await readJson<ClusterState>(join(directory, clusterStateName));
+  return Array.isArray(state?.configured) ? state : undefined;
+}
+
+export async function readRecorderState(directory: string): Promise<RecorderState | undefined> {
+  const state = await readJson<RecorderState>(join(directory, recorderStateName));
+  return typeof state?.currentAtMs === "number" ? state : undefined;
+}
+
+export function writeClusterState(directory: string, state: ClusterState): Promise<void> {
+  return replaceFile(join(directory, clusterStateName), JSON.stringify(state), { mode: 0o600 });
+}
+
+export function writeRecorderState(directory: string, state: RecorderState): Promise<void> {
+  return replaceFile(join(directory, recorderStateName), JSON.stringify(state), { mode: 0o600 });
+}
+
+/** The state of the last backup, with the members that the recorder has seen since. */
+export async function recallCluster(directory: string): Promise<ClusterState | undefined> {
+  const [cluster, recorder] = [await readClusterState(directory), await readRecorderState(directory)];
+  if (cluster === undefined || recorder?.backup !== cluster.backup) return cluster;
+  return { ...cluster, view: recorder.view ?? cluster.view };
+}
+
+/** Undefined if the file is missing or damaged. */
+async function readJson<T>(path: string): Promise<T | undefined> {
+  try {
+    const file = await openTrusted(path);
+    return JSON.parse(await file.readFile("utf8").finally(() => file.close())) as T;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,115 @@
+// `restore --like`: finds the member that was restored first, and downloads its store. Only its peer port is used, as
+// it serves no clients until it has a quorum.
+import { httpGetStream, resolveClientSettings } from "../../client/light/index.ts";
+import { etcdVersion, formatHexId } from "../../platform/base/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
+import type { Account } from "../../platform/host/index.ts";
+import { AdminError, invalidArgument } from "../error.ts";
+import type { KnownMembers } from "../known-members.ts";
+import { getPeerTls, type ListedMember, type PeerState, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
+import { saveSnapshotFile } from "../snapshot-file.ts";
+
+/** The member reads its whole store before the first byte. */
+const storeSilenceMsMax = 10 * 60_000;
+
+/** A restored member, whose cluster this machine's member is to be part of. */
+export interface Model {
+  /** As the operator has named it. */
+  readonly label: string;
+  readonly peerUrl: string;
+  /** Hex. */
+  readonly clusterId: string;
+  readonly restored: NonNullable<PeerState["restored"]>;
+  readonly members: readonly ListedMember[];
+  /** This machine's entry among them. */
+  readonly own: ListedMember;
+}
+
+interface Knowledge {
+  readonly settings: Settings;
+  readonly known: KnownMembers;
+}
+
+/** The member has users, and this machine has no peer certificate. */
+export class StoreDeniedError extends AdminError {}
+
+/** @param like - a member's name or peer URL @throws {AdminError} */
+export async function findModel(like: string, { settings, known }: Knowledge): Promise<Model> {
+  const tls = getPeerTls(settings);
+  let problem = "does not respond";
+  for await (const peerUrl of listPeerUrls(like, { settings, known })) {
+    const state = await queryPeerState(tls, peerUrl);
+    if (state === "silent") continue;
+    const members = await queryPeerMembers(tls, peerUrl).catch(() => []);
+    const isNamed = (id: string): boolean => members.some((one) => one.name === like && formatHexId(one.id) === id);
+    // Another member may have taken over the address.
+    if (state !== "unknown" && peerUrl !== like && !isNamed(state.member)) continue;
+    problem = "has no restored data";
+    if (state === "unknown" || state.restored === undefined) continue;
+    const own = findOwn(settings, { like, members });
+    return { label: like, peerUrl, clusterId: state.clusterId, restored: state.restored, members, own };
+  }
+  throw new AdminError(`${like} ${problem}: restore it first`);
+}
+
+/** What this machine knows, then what the members at those addresses know. @throws {AdminError} for an unknown name */
+async function* listPeerUrls(like: string, { settings, known }: Knowledge): AsyncGenerator<string, void> {
+  if (like.includes("://")) return yield* [like];
+  const configured = settings.initialCluster.map(({ name, peerUrls }) => {
+    return { name, peerUrls: peerUrls.map(({ href }) => href) };
+  });
+  const near = [...known.members, ...configured];
+  const urlsOf = (members: typeof near): string[] => [...new Set(members.flatMap(({ peerUrls }) => peerUrls))];
+  const first = urlsOf(near.filter(({ name }) => name === like));
+  yield* first;
+  const tls = getPeerTls(settings);
+  const far = (await Promise.all(urlsOf(near).map((url) => queryPeerMembers(tls, url).catch(() => [])))).flat();
+  const more = urlsOf(far.filter(({ name }) => name === like)).filter((url) => !first.includes(url));
+  if (first.length + more.length > 0) return yield* more;
+  const names = [...new Set([...near, ...far].map(({ name }) => name).filter((name) => name !== ""))].join(", ");
+  throw invalidArgument(`--like must be one of ${names}, or a peer URL: ${JSON.stringify(like)}`);
+}
+
+/** @throws {AdminError} */
+function findOwn(
+  { name, initialAdvertisePeerUrls }: Settings,
+  { like, members }: { readonly like: string; readonly members: readonly ListedMember[] },
+): ListedMember {
+  const urls = initialAdvertisePeerUrls.map(({ href }) => href).sort();
+  const own = members.find((member) => member.name === name && member.peerUrls.toSorted().join() === urls.join());
+  if (own !== undefined) return own;
+  const listed = members.map((member) => `${member.name}=${member.peerUrls.join()}`).join(", ");
+  throw new AdminError(
+    `the cluster of ${like} consists of ${listed}, without ${name}=${urls.join()}. Restore ${like} again with --initial-cluster, or add this machine with etcdctl cluster grow`,
+  );
+}
+
+interface Download {
+  readonly settings: Settings;
+  readonly path: string;
+  readonly owner: Account | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** As a member that lost its store does, with the same permissions. @throws {StoreDeniedError | Error} */
+export async function downloadStore(model: Model, { settings, path, owner, signal }: Download): Promise<void> {
+  const { label, peerUrl, clusterId, own } = model;
+  const secure = peerUrl.startsWith("https:") ? { tls: getPeerTls(settings) } : {};
+  const { endpoints, tls } = resolveClientSettings({ endpoints: [peerUrl], ...secure });
+  const headers = {
+    "X-Server-From": formatHexId(own.id),
+    "X-Server-Version": etcdVersion,
+    "X-Etcd-Cluster-ID": clusterId,
+  };
+  const request = { path: "/appliance/store", tls, headers, signal };
+  const { response } = await httpGetStream(endpoints[0]!, { ...request, silenceMsMax: storeSilenceMsMax });
+  try {
+    if (response.statusCode === 403) {
+      throw new StoreDeniedError(`${label} has users, so it sends its data only to members with a peer certificate`);
+    }
+    if (response.statusCode !== 200) throw new Error(`${label} did not send its data: status ${response.statusCode}`);
+    await saveSnapshotFile(path, response, { onOpened: () => {}, owner });
+  } finally {
+    response.destroy();
+  }
+}

@@ -1,0 +1,148 @@
+// Plans the restore of this machine's member. Nothing here changes it.
+import { basename } from "node:path";
+import type { ClientOptions } from "../../client/light/index.ts";
+import { formatHexId } from "../../platform/base/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
+import { isOperationalError } from "../backup/operation.ts";
+import type { ChosenPoint, RestoreTarget } from "../backup/recorded.ts";
+import { AdminError } from "../error.ts";
+import type { KnownMembers } from "../known-members.ts";
+import { findService, findUnitName, type Service } from "../service.ts";
+import { type BackupLookup, findPoint } from "./find-point.ts";
+import type { Model } from "./like-member.ts";
+import { MemberData, type RestoreNote } from "./member-data.ts";
+import { LocalMember } from "./query-members.ts";
+import { formatMembers, type RestoredMember } from "./restored-members.ts";
+
+/** Enough for several attempts at restoring the largest cluster. */
+const replacedIdsMax = 64;
+
+type RestoreSource =
+  | { readonly kind: "file"; readonly path: string }
+  | { readonly kind: "backups"; readonly lookup: BackupLookup; readonly target: RestoreTarget };
+
+/** @throws {AdminError} */
+export function resolveRestoreSource(source: RestoreSource): Promise<ChosenPoint> {
+  const point = source.kind === "file" ? readSnapshotPoint(source.path) : findPoint(source.lookup, source.target);
+  return point.catch(rethrowAsFailedRestore);
+}
+
+interface PlanOptions {
+  /** The member's settings file. */
+  readonly memberFile: string;
+  readonly settings: Settings;
+  /** Of the restored cluster. */
+  readonly members: readonly RestoredMember[];
+  /** Of the cluster that is replaced. */
+  readonly known: KnownMembers;
+  /** The member of `--like`. */
+  readonly model: Model | undefined;
+  /** Undefined: the data is copied from `model`. */
+  readonly chosen: ChosenPoint | undefined;
+  /** Undefined: the unit that reads the settings file. */
+  readonly serviceName: string | undefined;
+  /** For requests to this machine's member. */
+  readonly clientOptions: ClientOptions;
+}
+
+export interface RestorePlan extends Omit<PlanOptions, "serviceName" | "clientOptions"> {
+  /** The IDs, in hex, of members that have data from before this restore. */
+  readonly replacedIds: readonly string[];
+  /** The names of the other members of the restored cluster. */
+  readonly others: readonly string[];
+  readonly service: Service | undefined;
+  readonly data: MemberData;
+  readonly member: LocalMember;
+  /** The revision of the running member; undefined if it does not respond. */
+  readonly currentRevision: number | undefined;
+  readonly note: RestoreNote | undefined;
+  /** Whether the member was restored before, and has been written to since. */
+  readonly isWritten: boolean;
+}
+
+/** Collects the state of the member, its service and its data. @throws {AdminError} */
+export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
+  const { memberFile, settings, members, known, model, chosen, clientOptions } = options;
+  const serviceName = options.serviceName ?? findUnitName(memberFile);
+  try {
+    const data = new MemberData(settings.dataDir, settings.walDir);
+    const member = new LocalMember(clientOptions, settings);
+    const note = await data.note();
+    const isWritten = note !== undefined && (await data.isWritten());
+    if (model !== undefined) rejectFormerMember(model, { note, isWritten });
+    const knownIds = known.members.flatMap(({ id }) => (id === undefined ? [] : [formatHexId(id)]));
+    // Until a restore is complete, the cluster from before it may still be running.
+    const earlierIds = isWritten ? [] : (note?.replacedIds ?? []);
+    return {
+      memberFile,
+      settings,
+      members,
+      known,
+      model,
+      replacedIds: [...new Set([...knownIds, ...earlierIds])].slice(0, replacedIdsMax),
+      others: members
+        .map(({ name }) => name)
+        .filter((name) => name !== settings.name && name !== "")
+        .sort(),
+      chosen,
+      data,
+      member,
+      note,
+      service: serviceName === undefined ? undefined : await findService(serviceName),
+      currentRevision: await member.revision(),
+      isWritten,
+    };
+  } catch (error) {
+    return rethrowAsFailedRestore(error);
+  }
+}
+
+/**
+ * A member that starts anew under an ID that has run would forget its votes and the entries that it has acknowledged.
+ * @throws {AdminError}
+ */
+function rejectFormerMember(
+  { label, own, restored }: Model,
+  { note, isWritten }: Pick<RestorePlan, "note" | "isWritten">,
+) {
+  const advice = `Nothing was changed. To restore the cluster again, restore ${label} first`;
+  if (note?.token === restored.token) {
+    if (!isWritten || note.isUnconfirmed === true) return;
+    throw new AdminError(`this member has been in the cluster of ${label} since ${note.restoredAt}. ${advice}`);
+  }
+  if (own.clientUrls.length === 0) return;
+  throw new AdminError(
+    `${own.name} has already run in the cluster of ${label}. ${advice}; if only this member has lost its data, use etcdctl init --replace ${own.name}`,
+  );
+}
+
+/** Whether the current data is that of the cluster with this token already. */
+export function isKept({ members, model, note }: RestorePlan, token: string): boolean {
+  if (note?.token !== token) return false;
+  // The members of a running cluster may have changed since.
+  const hasRun = model !== undefined && model.own.clientUrls.length > 0;
+  return hasRun || note.members === undefined || note.members === formatMembers(members);
+}
+
+/** @throws {AdminError} if the member is running and the restore has no way to stop it */
+export function checkStoppable({ service, currentRevision }: RestorePlan): void {
+  if (service !== undefined || currentRevision === undefined) return;
+  throw new AdminError("restore failed: etcd is running, but not as a systemd service; stop it first");
+}
+
+export function rethrowAsFailedRestore(error: unknown): never {
+  if (error instanceof AdminError || !isOperationalError(error)) throw error;
+  throw new AdminError(`restore failed: ${error.message}`, { cause: error });
+}
+
+/** The restore point of a snapshot file, without recorded changes. */
+async function readSnapshotPoint(path: string): Promise<ChosenPoint> {
+  const { readSnapshotFacts } = await import("../../store/datadir/index.ts");
+  const { revision, writtenAt } = await readSnapshotFacts(path);
+  return {
+    backup: { name: basename(path), revision, takenAtMs: writtenAt.getTime() },
+    revision,
+    atMs: undefined,
+    point: { snapshot: path, withOpenFiles: (work) => work(), async *changes() {}, leaseTtl: () => undefined },
+  };
+}

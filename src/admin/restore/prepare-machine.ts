@@ -1,0 +1,83 @@
+// The first step of rebuilding a cluster on new machines: gets its CA and member list from the encrypted copies.
+import { readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { actAs, asOwnerOfName, makeDurableDirectory, pathExists, replaceFile } from "../../platform/host/index.ts";
+import { newestFirst, prepareBackupDirectory } from "../backup/backup-directory.ts";
+import { type ClusterFile, clusterFileName, parseClusterFile, parseClusterFileName } from "../backup/cluster-file.ts";
+import { openCopyStore } from "../backup/copies.ts";
+import { openDecryption } from "../backup/encryption.ts";
+import { recordChange } from "../durable-changes.ts";
+import { AdminError, invalidArgument } from "../error.ts";
+import { type BackupLookup, locateBackups } from "./find-point.ts";
+import { rethrowAsFailedRestore } from "./plan-restore.ts";
+
+interface FoundCluster extends ClusterFile {
+  readonly name: string;
+  readonly place: string;
+}
+
+/** The newest cluster file among the copies. @throws {AdminError} */
+export function fetchClusterFile(lookup: BackupLookup): Promise<FoundCluster> {
+  return fetchNewest(lookup).catch(rethrowAsFailedRestore);
+}
+
+async function fetchNewest(lookup: BackupLookup): Promise<FoundCluster> {
+  const { copies, directory, settingsFile } = await locateBackups(lookup);
+  if (copies === undefined) throw invalidArgument(`--prepare needs ETCD_BACKUP_COPY_TO; set it in ${settingsFile}`);
+  if (lookup.identityFile === undefined) throw invalidArgument("--prepare needs --identity, the private key of age");
+  const decryption = await openDecryption(lookup.identityFile);
+  const owner = await prepareBackupDirectory(directory);
+  const store = await openCopyStore(copies, owner);
+  const [newest] = newestFirst((await store.list()).flatMap(({ name }) => parseClusterFileName(name) ?? []));
+  if (newest === undefined) {
+    throw new AdminError(`${store.place} has no encrypted backup; only those contain the CA and the member list`);
+  }
+  const name = clusterFileName(newest);
+  const path = join(directory, `.${name}.partial`);
+  const discard = () => actAs(owner, () => rm(path, { force: true }));
+  await discard();
+  try {
+    await store.get(name, path);
+    const text = await decryption.decryptText(name, await actAs(owner, () => readFile(path)));
+    return { ...parseClusterFile(text, name), name, place: store.place };
+  } finally {
+    await discard();
+  }
+}
+
+/** Never replaces a CA. @returns what the directory had before @throws {AdminError} */
+export async function installAuthority(
+  authority: string,
+  { caDirectory, isDryRun }: { readonly caDirectory: string; readonly isDryRun: boolean },
+): Promise<"none" | "same" | "other"> {
+  const path = join(caDirectory, "authority.json");
+  const install = async () => {
+    if (await pathExists(path)) return (await readFile(path, "utf8")) === authority ? "same" : "other";
+    if (isDryRun) return "none";
+    await makeDurableDirectory(caDirectory, { mode: 0o700 });
+    await asOwnerOfName(path, () => replaceFile(path, authority, { mode: 0o600 }));
+    recordChange(`${path} is written`);
+    return "none";
+  };
+  return install().catch(rethrowAsFailedRestore);
+}
+
+/** The arguments of `etcdctl init` that set up the first of these members; undefined if there are none. */
+export function initArguments({ members }: ClusterFile): string[] | undefined {
+  const voters = members
+    .filter(({ isLearner, name, peerUrls }) => !isLearner && name !== "" && URL.canParse(peerUrls[0]!))
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const [first] = voters;
+  if (first === undefined) return undefined;
+  const hosts = voters.map(({ name, peerUrls }) => `${name}=${new URL(peerUrls[0]!).hostname.replace(/^\[|\]$/g, "")}`);
+  const port = (flag: string, url: string | undefined, usual: string): string[] => {
+    const found = URL.parse(url ?? "")?.port || usual;
+    return found === usual ? [] : [flag, found];
+  };
+  return [
+    ...([...first.peerUrls, ...first.clientUrls].some((url) => url.startsWith("https:")) ? ["--tls"] : []),
+    ...["--cluster", hosts.join(), "--name", first.name],
+    ...port("--client-port", first.clientUrls[0], "2379"),
+    ...port("--peer-port", first.peerUrls[0], "2380"),
+  ];
+}

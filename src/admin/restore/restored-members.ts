@@ -1,0 +1,75 @@
+// The members of a restored cluster: which they are, and their entry in the settings.
+import { readFile } from "node:fs/promises";
+import { parseInitialCluster, type Settings } from "../../platform/config/index.ts";
+import { changeSettings } from "../cluster/local-member.ts";
+import { invalidArgument } from "../error.ts";
+import { describeMembersSource, type KnownMembers } from "../known-members.ts";
+
+export interface RestoredMember {
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+}
+
+/** The same text for the same members, in the form of `--initial-cluster`. */
+export function formatMembers(members: readonly RestoredMember[]): string {
+  return members
+    .flatMap(({ name, peerUrls }) => (name === "" ? [] : peerUrls.map((url) => `${name}=${url}`)))
+    .sort()
+    .join(",");
+}
+
+/** @throws {AdminError} */
+export function parseMembers(text: string): RestoredMember[] {
+  try {
+    return toRestored(parseInitialCluster(text));
+  } catch (error) {
+    throw invalidArgument(`--initial-cluster: ${(error as Error).message}`, { cause: error });
+  }
+}
+
+function toRestored(members: Settings["initialCluster"]): RestoredMember[] {
+  return members.map(({ name, peerUrls }) => ({ name, peerUrls: peerUrls.map(({ href }) => href) }));
+}
+
+/**
+ * The current voters that have started: a learner, or a machine that never joined, must not count for the quorum.
+ * @throws {AdminError} if this machine's member is not one of them
+ */
+export function selectMembers(settings: Settings, { members, source }: KnownMembers): RestoredMember[] {
+  const voters = members.filter(({ isLearner, name }) => !isLearner && name !== "");
+  const peerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href);
+  const own = formatMembers([{ name: settings.name, peerUrls }]);
+  if (voters.some((member) => formatMembers([member]) === own)) return voters;
+  // A single member may have been given another address or name in its settings alone.
+  if (members.length === 1 && formatMembers(toRestored(settings.initialCluster)) === own && isLocal(source)) {
+    return [{ name: settings.name, peerUrls }];
+  }
+  const listed = voters.length === 0 ? "no members" : formatMembers(voters);
+  throw invalidArgument(
+    `${describeMembersSource(source)} lists ${listed}, without ${own}; name the members to restore with --initial-cluster m1=http://10.0.0.1:2380,...`,
+  );
+}
+
+function isLocal(source: KnownMembers["source"]): boolean {
+  return source.kind !== "member" || source.isLocal;
+}
+
+export function isConfigured({ initialCluster }: Settings, members: readonly RestoredMember[]): boolean {
+  return formatMembers(toRestored(initialCluster)) === formatMembers(members);
+}
+
+/**
+ * Sets ETCD_INITIAL_CLUSTER, unless the cluster is found by discovery, which excludes it.
+ * @returns the former text; undefined if nothing was changed
+ * @throws {Error}
+ */
+export async function writeMembers(
+  file: string,
+  { settings, members }: { readonly settings: Settings; readonly members: readonly RestoredMember[] },
+): Promise<string | undefined> {
+  if (isConfigured(settings, members) || settings.initialCluster.length === 0) return undefined;
+  const text = await readFile(file, "utf8");
+  if (/^\s*ETCD_DISCOVERY(_SRV|_ENDPOINTS)?=\S/m.test(text)) return undefined;
+  if (!/^#?ETCD_\w+=/m.test(text)) throw new Error("it does not consist of ETCD_ variables");
+  return changeSettings(file, new Map([["ETCD_INITIAL_CLUSTER", formatMembers(members)]]));
+}

@@ -1,0 +1,87 @@
+// Copies that are encrypted with age, compared with its own tool.
+import assert from "node:assert/strict";
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdir, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { findPoint } from "../../../src/admin/restore/find-point.ts";
+import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
+import { fakeIo } from "../../../src/platform/cli/testing/fake-io.ts";
+import { startOn } from "../../bin/etcdutl/etcdutl.ts";
+import { skipOutsideCi } from "../../support/skip.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
+import { createCopyCommand } from "./copy-command.ts";
+import { BackupPlace } from "./etcdctl-backup.ts";
+import { startRecording } from "./recording.ts";
+
+function generateKey(path: string) {
+  execFileSync("age-keygen", ["-o", path], { stdio: "ignore" });
+  return { path, recipient: execFileSync("age-keygen", ["-y", path], { encoding: "utf8" }).trim() };
+}
+
+test("nothing leaves the machine in the clear, age opens it all, and a restore needs the key", async (t) => {
+  if (spawnSync("age", ["--version"]).status !== 0) return skipOutsideCi(t, "age is missing: apt-get install age");
+  const [directory, place, { program, kept }] = [
+    await temporaryDirectory(t),
+    await BackupPlace.make(t),
+    await createCopyCommand(t),
+  ];
+  const keyOf = (name: string) => generateKey(join(directory, name));
+  const [first, second, other] = [keyOf("first"), keyOf("second"), keyOf("other")];
+  const { server } = await startOn(t, "appliance", join(directory, "member"));
+  const put = (value: string) => runEtcdctl(["--endpoints", server.endpoint, "put", "a", value], fakeIo());
+  await mkdir(join(directory, "ca"));
+  await writeFile(join(directory, "ca/authority.json"), "the secret CA");
+  const ca = { ETCD_TRUSTED_CA_FILE: join(directory, "pki/ca.crt") };
+
+  const plain = await createCopyCommand(t);
+  await (await BackupPlace.make(t)).made(server.endpoint, ["--copy-to", plain.program], ca);
+  assert.match((await readdir(plain.kept)).join(), /^etcd-[\w-]+\.db$/, "an unencrypted copy has no CA");
+
+  // Several chunks of age.
+  await put("secret 1".repeat(30_000));
+  await place.made(server.endpoint);
+  const recording = startRecording(t, { directory: place.path, endpoint: server.endpoint });
+  await put("secret 2");
+  await recording.until(3);
+  await recording.stop();
+  const flags = ["--copy-to", program, "--encrypt-to", `${first.recipient},${second.recipient}`];
+  await place.made(server.endpoint, flags, ca);
+  const local = await place.names();
+  const copies = await readdir(kept);
+  const clusterFile = copies.find((name) => name.endsWith(".cluster.age"))!;
+  assert.equal(local.length, 3);
+  assert.deepEqual(copies.sort(), [...local.map((name) => `${name}.age`), clusterFile].sort());
+  const open = (name: string, key: string) => execFileSync("age", ["--decrypt", "-i", key, join(kept, name)]);
+  for (const name of copies) assert.ok(!(await readFile(join(kept, name))).includes("secret"), name);
+  for (const name of local) assert.deepEqual(open(`${name}.age`, second.path), await readFile(join(place.path, name)));
+  const { authority, members } = JSON.parse(open(clusterFile, first.path).toString());
+  assert.deepEqual([authority, members.length], ["the secret CA", 1]);
+
+  const clear = await place.run(server.endpoint, ["--copy-to", program]);
+  assert.match(clear.stderr, /not copied: .* has encrypted backups; set ETCD_BACKUP_ENCRYPT_TO/);
+  assert.equal((await readdir(kept)).length, copies.length);
+
+  const find = (identityFile?: string, revision = 3) => {
+    const env = { ETCD_BACKUP_COPY_TO: program };
+    const lookup = { memberFile: join(directory, "m.conf"), directory: place.path, env, identityFile, isLocal: false };
+    return findPoint({ ...lookup, onFetched() {}, onWarning() {} }, { kind: "revision", revision });
+  };
+  assert.equal((await find()).revision, 3, "local backups need no key");
+  await rm(place.path, { recursive: true });
+  await assert.rejects(find(), /is encrypted: pass the private key with --identity FILE/);
+  await assert.rejects(find(other.path), /cannot decrypt .*no identity matched/);
+  const [backup, changes] = [local.find((name) => name.endsWith("-r2.db"))!, local[0]!];
+  await truncate(join(kept, `${backup}.age`), 200_000);
+  await assert.rejects(find(first.path, 2), /cannot decrypt .*-r2.db.age/);
+  assert.deepEqual(await place.names(), [changes]);
+  assert.equal((await find(first.path)).revision, 3);
+});
+
+test("a recipient that is mistyped, or a private key, is rejected without being shown", async (t) => {
+  const place = await BackupPlace.make(t);
+  for (const recipient of ["age1mistyped", "AGE-SECRET-KEY-1SECRET"]) {
+    const { exit, stderr } = await place.run("127.0.0.1:1", ["--copy-to=/bin/false", "--encrypt-to", recipient]);
+    assert.deepEqual([exit, /public key/.test(stderr), stderr.includes(recipient)], [128, true, false]);
+  }
+});
