@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { copyFileSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { eventually } from "../support/cluster/eventually.ts";
+import { copyFiles } from "../support/copy-files.ts";
 import { getText } from "../support/get-text.ts";
 import { awaitCurrentCertificates } from "./certificates.ts";
 import { type Host, patience } from "./host.ts";
@@ -48,7 +49,7 @@ test("a cluster with a proxy lives through five years without a command, and out
     for (const host of [m1, m2]) host.start();
     await eventually("they have a quorum", () => m2.ctl("get", "app/rotated"), patience);
     // Without the CA and a valid certificate, a machine needs new files.
-    await site.copyFiles(await m1.ctl("certs", "issue", "member", `m3=${m3.address}`), { from: m1, to: [m3] });
+    await copyFiles(await m1.ctl("certs", "issue", "member", `m3=${m3.address}`), { from: m1, to: [m3] });
     m3.start();
     await site.proxy.destroy();
     site.proxy = await site.addProxy("p1");
@@ -125,7 +126,7 @@ test("an offline CA stays on its machine, renews nothing, and issues only for th
   );
   site.advanceClock(340);
   assert.match(await m1.ctl("certs", "show"), /p1: the certificate expires in \d+ days.*\n.*etcdctl certs renew p1/);
-  await site.copyFiles(await m1.ctl("certs", "renew"), { from: m1, to: [m2, site.proxy] });
+  await copyFiles(await m1.ctl("certs", "renew"), { from: m1, to: [m2, site.proxy] });
   site.advanceClock(100);
   await restartAndWrite(site, "app/later");
 });

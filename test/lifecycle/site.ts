@@ -2,15 +2,14 @@
 // but the printed instructions and the join files goes from one machine to another.
 // @weight core
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import type { Teardown } from "../admin/cluster/machines.ts";
 import { restartCommand } from "../admin/cluster/restart-command.ts";
 import { loopbackHost, otherLoopbackHosts, spareLoopbackHost } from "../support/addresses.ts";
 import { eventually } from "../support/cluster/eventually.ts";
+import { copyFiles } from "../support/copy-files.ts";
 import { fastDataParent } from "../support/etcd-process.ts";
 import { ownCommand } from "../support/own-command.ts";
 import { Host, type Installation, type Ports, patience } from "./host.ts";
@@ -20,7 +19,6 @@ export const dayMs = 24 * 3_600_000;
 /** May read and write below `app/`. */
 export const appUser = { user: "app", password: "secret" };
 
-const copyLine = /^ {2}tar -cC (\S+)\/([^/ ]+) (.+) \| ssh root@\S+ tar -xC \S+$/gm;
 /** Tests hash passwords faster, and proxies ask the members more often. A stall must not change the leader. */
 const tuning = { ETCD_BCRYPT_COST: "4", ETCD_PROXY_REFRESH_INTERVAL: "1000", ETCD_ELECTION_TIMEOUT: "2000" };
 
@@ -95,20 +93,6 @@ export class Site implements Installation {
     return host;
   }
 
-  /** Runs the printed commands that copy files from one machine to others. */
-  async copyFiles(printed: string, { from, to }: { readonly from: Host; readonly to: readonly Host[] }): Promise<void> {
-    for (const [, parent, name, files] of printed.matchAll(copyLine)) {
-      const host = to.find((one) => one.name === name);
-      assert.ok(host !== undefined, `there should be nothing to copy to ${name}:\n${printed}`);
-      const script = `tar -cC "$1" ${files} | tar -xC "$2"`;
-      await promisify(execFile)("sh", ["-c", script, "sh", join(parent!, name!), host.directory]);
-      if (!files!.includes("etcd.conf")) continue;
-      // Real machines have the same paths; these share a file system.
-      const conf = readFileSync(host.at("etcd.conf"), "utf8");
-      writeFileSync(host.at("etcd.conf"), conf.replaceAll(from.directory, host.directory));
-    }
-  }
-
   async waitUntilHealthy(): Promise<void> {
     await eventually(
       "all members are healthy",
@@ -130,7 +114,7 @@ export class Site implements Installation {
     const list = this.members.map(({ name, address }) => `${name}=${address}`).join();
     const place = ["--name", "m1", "--data-dir", first.at("data"), ...first.portFlags];
     const printed = await first.ctl("init", "--tls", "--cluster", list, ...place, ...flags);
-    await this.copyFiles(printed, { from: first, to: this.members });
+    await copyFiles(printed, { from: first, to: this.members });
     for (const host of this.members) host.start();
     await this.waitUntilHealthy();
   }

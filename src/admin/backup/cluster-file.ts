@@ -30,7 +30,7 @@ export async function formatClusterFile(view: ClusterView | undefined, authority
   return JSON.stringify({ members, authority: authorityFile && (await readAuthority(authorityFile)) });
 }
 
-/** An offline CA is absent, or readable only by root. */
+/** An offline CA is not there. */
 async function readAuthority(path: string): Promise<string | undefined> {
   try {
     const file = await openTrusted(path);

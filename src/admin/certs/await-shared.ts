@@ -21,7 +21,9 @@ export async function awaitShared(ca: Ca, settings: Settings, reporter: Reporter
   const others = members.filter(({ name }) => name !== settings.name);
   const poll = async () => {
     const pages = await Promise.all(
-      others.map(({ peerUrls }) => queryPeer(getPeerTls(settings), peerUrls[0]!, "/appliance/ca").catch(() => undefined)),
+      others.map(({ peerUrls }) =>
+        queryPeer(getPeerTls(settings), peerUrls[0]!, "/appliance/ca").catch(() => undefined),
+      ),
     );
     await ca.reread();
     const digest = digestCaState(ca.state);

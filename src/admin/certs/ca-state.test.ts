@@ -44,7 +44,10 @@ test("a revocation covers a certificate that the machine gave itself meanwhile, 
   await a.revoke("m3", "m3/new");
   await a.merge(b.state);
   assert.deepEqual(await listRevoked(a), new Set([first, renewed]));
-  assert.deepEqual(a.holders.map(({ machineId }) => machineId), ["m3/new"]);
+  assert.deepEqual(
+    a.holders.map(({ machineId }) => machineId),
+    ["m3/new"],
+  );
 });
 
 test("of two rotations that began at once, one wins, and no confirmation of the other counts", async (t) => {
@@ -73,7 +76,8 @@ test(`random changes converge, and lose no certificate or revocation (seed ${tes
     await changes[random.below(changes.length)]!();
     for (const serial of await listRevoked(ca)) revoked.add(serial);
   }
-  for (let round = 0; round < 3; round++) for (const to of copies) for (const from of copies) await to.merge(from.state);
+  for (let round = 0; round < 3; round++)
+    for (const to of copies) for (const from of copies) await to.merge(from.state);
   assert.equal(new Set(copies.map(({ state }) => digestCaState(state))).size, 1);
   for (const ca of copies) {
     assert.deepEqual(new Set(ca.issued.map(({ serialNumber }) => serialNumber)), issued);

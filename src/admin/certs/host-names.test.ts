@@ -18,7 +18,17 @@ test("hosts are converted to the form that a SAN has", () => {
 });
 
 test("what is no host is rejected", () => {
-  for (const given of ["", "10.0.0.4:2379", "fe80::1%eth0", "10.0.0", "https://m1", "a b", "a..b", "-a", "a".repeat(64)]) {
+  for (const given of [
+    "",
+    "10.0.0.4:2379",
+    "fe80::1%eth0",
+    "10.0.0",
+    "https://m1",
+    "a b",
+    "a..b",
+    "-a",
+    "a".repeat(64),
+  ]) {
     assert.throws(() => normalizeHost(given), /a host must be an IP address or a DNS name/, given);
   }
   assert.throws(() => normalizeHost("etcd-member"), /reserved/);

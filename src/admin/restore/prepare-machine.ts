@@ -1,11 +1,12 @@
 // The first step of rebuilding a cluster on new machines: gets its CA and member list from the encrypted copies.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { actAs, asOwnerOfName, makeDurableDirectory, pathExists, replaceFile } from "../../platform/host/index.ts";
+import { actAs, pathExists } from "../../platform/host/index.ts";
 import { newestFirst, prepareBackupDirectory } from "../backup/backup-directory.ts";
 import { type ClusterFile, clusterFileName, parseClusterFile, parseClusterFileName } from "../backup/cluster-file.ts";
 import { openCopyStore } from "../backup/copies.ts";
 import { openDecryption } from "../backup/encryption.ts";
+import { type CaPlace, caFileName } from "../certs/ca-file.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { type BackupLookup, locateBackups } from "./find-point.ts";
@@ -48,14 +49,14 @@ async function fetchNewest(lookup: BackupLookup): Promise<FoundCluster> {
 /** Never replaces a CA. @returns what the directory had before @throws {AdminError} */
 export async function installAuthority(
   authority: string,
-  { caDirectory, isDryRun }: { readonly caDirectory: string; readonly isDryRun: boolean },
+  { place, isDryRun }: { readonly place: CaPlace; readonly isDryRun: boolean },
 ): Promise<"none" | "same" | "other"> {
-  const path = join(caDirectory, "authority.json");
+  const path = join(place.directory, caFileName);
   const install = async () => {
     if (await pathExists(path)) return (await readFile(path, "utf8")) === authority ? "same" : "other";
     if (isDryRun) return "none";
-    await makeDurableDirectory(caDirectory, { mode: 0o700 });
-    await asOwnerOfName(path, () => replaceFile(path, authority, { mode: 0o600 }));
+    await place.writer.makeDirectory(place.directory, { isHandedOver: place.isShared });
+    await place.writer.write(path, authority, 0o600);
     recordChange(`${path} is written`);
     return "none";
   };

@@ -60,13 +60,13 @@ export function isConfigured({ initialCluster }: Settings, members: readonly Res
 
 /**
  * Sets ETCD_INITIAL_CLUSTER, unless the cluster is found by discovery, which excludes it.
- * @returns the former text; undefined if nothing was changed
+ * @returns the former content; undefined if nothing was changed
  * @throws {Error}
  */
 export async function writeMembers(
   file: string,
   { settings, members }: { readonly settings: Settings; readonly members: readonly RestoredMember[] },
-): Promise<string | undefined> {
+): Promise<Buffer | undefined> {
   if (isConfigured(settings, members) || settings.initialCluster.length === 0) return undefined;
   const text = await readFile(file, "utf8");
   if (/^\s*ETCD_DISCOVERY(_SRV|_ENDPOINTS)?=\S/m.test(text)) return undefined;

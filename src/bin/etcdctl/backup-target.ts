@@ -1,6 +1,7 @@
 // The cluster that `etcdctl backup` connects to: that of this machine's member, unless endpoints are given.
 import { dirname, join } from "node:path";
 import type { BackupTarget } from "../../admin/backup/find-sources.ts";
+import { caFileName } from "../../admin/certs/ca-file.ts";
 import { identityFile } from "../../admin/certs/identity-files.ts";
 import type { CliInvocation } from "../../platform/cli/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
@@ -53,7 +54,7 @@ export async function loadTarget(invocation: CliInvocation): Promise<LoadedTarge
       connect: { clientOptions: { ...clientOptions, ...own }, options },
       isOwnMember,
       dataDir: dataDir || undefined,
-      authorityFile: trustedCaFile === "" ? undefined : join(dirname(dirname(trustedCaFile)), "ca", "authority.json"),
+      authorityFile: trustedCaFile === "" ? undefined : join(dirname(trustedCaFile), caFileName),
     };
   };
   return { output, findTarget };

@@ -62,7 +62,14 @@ test("members get certificates for all names in the settings, and files where th
   assert.ok(own.verify(ca!.publicKey));
   const other = at("ca", "members", "m2");
   assert.ok(printed.includes(`Next:\n  tar -cC ${other} pki | ssh root@10.0.0.2 tar -xC ${at()}`));
-  assert.deepEqual(await readdir(join(other, "pki")), ["ca.crt", "m2-admin.pem", "m2-backup.pem", "m2.crt", "m2.key", "revoked.crl"]);
+  assert.deepEqual(await readdir(join(other, "pki")), [
+    "ca.crt",
+    "m2-admin.pem",
+    "m2-backup.pem",
+    "m2.crt",
+    "m2.key",
+    "revoked.crl",
+  ]);
   for (const path of ["ca", "pki", "ca/members/m2/pki"]) {
     assert.equal((await stat(at(path))).mode & 0o777, 0o700, path);
   }

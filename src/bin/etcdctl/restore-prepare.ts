@@ -1,8 +1,9 @@
-import { resolveCaDirectory } from "../../admin/certs/paths.ts";
+import { locateCa } from "../../admin/certs/paths.ts";
 import { fetchClusterFile, initArguments, installAuthority } from "../../admin/restore/prepare-machine.ts";
 import { shellQuote } from "../../platform/base/index.ts";
 import { badArguments, type CliInvocation } from "../../platform/cli/index.ts";
 import { createReporter } from "./admin-adapter.ts";
+import { readCertPaths } from "./cert-paths.ts";
 import { readBackupLookup } from "./restore-options.ts";
 
 /** `etcdctl restore --prepare`: installs the CA of the encrypted backups, and prints the next steps. */
@@ -16,16 +17,20 @@ export async function prepareMachine(invocation: CliInvocation): Promise<void> {
   const { info, warn } = createReporter(io);
   const found = await fetchClusterFile(readBackupLookup(invocation));
   info(`Read ${found.name} from ${found.place}.`);
-  const caDirectory = resolveCaDirectory(flags.text("file"), flags.text("ca-dir"));
+  const paths = readCertPaths(flags);
+  const place = await locateCa(paths);
+  const caDirectory = place.directory;
   const init = initArguments(found);
   if (found.authority !== undefined) {
     const isDryRun = flags.bool("dry-run");
-    const before = await installAuthority(found.authority, { caDirectory, isDryRun });
+    const before = await installAuthority(found.authority, { place, isDryRun });
     if (before === "none") info(`${isDryRun ? "Would install" : "Installed"} the cluster's CA in ${caDirectory}.`);
     else if (before === "same") info(`The cluster's CA is already in ${caDirectory}.`);
     else warn(`Warning: ${caDirectory} has another CA, or a later state of this one, and is unchanged.`);
   } else if (init?.includes("--tls")) {
-    warn(`Warning: the backup has no CA. Copy yours to ${caDirectory}; otherwise all clients need new certificates.`);
+    warn(
+      `Warning: the backup has no CA. Copy yours to ${paths.caDirectory}; otherwise all clients need new certificates.`,
+    );
   }
   const passed = (...names: string[]): string[] =>
     names.flatMap((name) => (flags.isGiven(name) ? [`--${name}`, flags.text(name)] : []));

@@ -1,7 +1,6 @@
 // A cluster with TLS and users loses all its machines, and is rebuilt at other addresses from the bucket and the key.
 // @weight core
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -9,6 +8,7 @@ import { generateIdentity, identityToRecipient } from "age-encryption";
 import { reservePort } from "../../../src/platform/base/testing/reserve-port.ts";
 import { loopbackHost, otherLoopbackHosts, spareLoopbackHost } from "../../support/addresses.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
+import { copyFiles } from "../../support/copy-files.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { Operator } from "../cluster/cluster-command.ts";
 import { startRecording } from "./recording.ts";
@@ -33,14 +33,11 @@ async function createSite(t: TestContext, hosts: readonly string[]) {
   const members = names.map((name, n) => `${name}=${hosts[n]}`).join();
   const ports = ["--client-port", `${clientPort}`, "--peer-port", `${peerPort}`];
   const init = async (): Promise<void> => {
-    for (const name of names) {
-      const own = ["--name", name, "--file", at(name, "etcd.conf"), "--data-dir", at(name, "data"), "--skip-check"];
-      await run("init", "--tls", "--cluster", members, "--token=t", "--ca-dir", at("m1", "ca"), ...ports, ...own);
-      services.add(name, at(name, "etcd.conf"));
-    }
-    const identity = at("m1", "pki/m1-backup.pem");
-    const root = await Promise.all(["crt", "key"].map((end) => readFile(at("m1", `ca/clients/root/root.${end}`))));
-    if (!existsSync(identity)) await writeFile(identity, root);
+    const own = ["--name", "m1", "--file", at("m1", "etcd.conf"), "--data-dir", at("m1", "data"), "--skip-check"];
+    const printed = await run("init", "--tls", "--cluster", members, "--token=t", ...ports, ...own);
+    const machines = names.map((name) => ({ name, directory: at(name, "") }));
+    await copyFiles(printed, { from: machines[0]!, to: machines });
+    for (const name of names) services.add(name, at(name, "etcd.conf"));
   };
   const endpoints = hosts.map((host) => `https://${host}:${clientPort}`);
   return { at, endpoints, init, members, operator, ports, run, services };
@@ -100,9 +97,9 @@ test("three new machines, the bucket and the key are enough", async (t) => {
   );
   assert.match(await site.run(...prepare), /CA is already in/);
   await site.init();
-  const authority = await readFile(site.at("m1", "ca/authority.json"));
+  const authority = await readFile(site.at("m1", "pki/authority.json"));
   assert.match(await site.run(...prepare), /has another CA, or a later state of this one, and is unchanged/);
-  assert.deepEqual(await readFile(site.at("m1", "ca/authority.json")), authority);
+  assert.deepEqual(await readFile(site.at("m1", "pki/authority.json")), authority);
 
   const waiting = site.operator.begin(...restore("m1"), "--latest", "--identity", keyFile);
   t.after(() => waiting.kill("SIGKILL"));

@@ -1,17 +1,16 @@
 // Three machines, simulated by loopback addresses with a directory each. The printed commands copy the files there,
 // without ssh.
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { cp, mkdir, readFile, rename, writeFile } from "node:fs/promises";
+import { cp, mkdir, readFile, rename } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { connect } from "node:tls";
-import { promisify } from "node:util";
 import { freeAddress, loopbackHost, otherLoopbackHosts } from "../../support/addresses.ts";
 import type { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { runCommand } from "../../support/command.ts";
+import { copyFiles } from "../../support/copy-files.ts";
 import type { ClientTls } from "../../support/etcd-client.ts";
 import { getText } from "../../support/get-text.ts";
 import { ownCommand } from "../../support/own-command.ts";
@@ -19,7 +18,6 @@ import { temporaryDirectory } from "../../support/temporary-directory.ts";
 
 const hosts = [loopbackHost, ...otherLoopbackHosts];
 const names = ["m1", "m2", "m3"];
-const carrying = /^ {2}tar -cC (\S+) (.+) \| ssh root@(\S+) tar -xC \S+$/gm;
 
 class Machines {
   readonly #directory: string;
@@ -55,18 +53,9 @@ class Machines {
   }
 
   /** Runs the printed commands. */
-  async carry(printed: string): Promise<void> {
-    for (const [, from, files, host] of printed.matchAll(carrying)) {
-      const name = names[hosts.indexOf(host!)]!;
-      await mkdir(this.at(name), { recursive: true });
-      const script = `tar -cC "$1" ${files} | tar -xC "$2"`;
-      await promisify(execFile)("sh", ["-c", script, "sh", from!, this.at(name)]);
-      if (!files!.includes("etcd.conf")) continue;
-      // Real machines use the same path; here they share a file system.
-      const conf = await readFile(this.at(name, "etcd.conf"), "utf8");
-      const moved = conf.replaceAll(this.at("m1", "pki"), this.at(name, "pki"));
-      await writeFile(this.at(name, "etcd.conf"), moved);
-    }
+  carry(printed: string): Promise<void> {
+    const to = names.map((name) => ({ name, directory: this.at(name) }));
+    return copyFiles(printed, { from: to[0]!, to });
   }
 
   /** Copies a client's current files, as for another machine. */
