@@ -1,6 +1,6 @@
 // The shared CA and self-renewing certificates, on a cluster with TLS, users and a proxy.
 import assert from "node:assert/strict";
-import { copyFileSync, existsSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, copyFileSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { eventually } from "../support/cluster/eventually.ts";
 import { copyFiles } from "../support/copy-files.ts";
@@ -80,9 +80,12 @@ test("a cluster with a proxy lives through five years without a command, and out
   });
 });
 
-test("a proxy from a join file serves gRPC, JSON and other machines, and lends its clients no identity", async (t) => {
+test("a proxy from a join file serves gRPC, JSON, v2 and other machines, and lends its clients no identity", async (t) => {
   const site = await Site.create(t, { size: 1 });
   const [m1] = site.members as [Host];
+  appendFileSync(m1.at("etcd.conf"), "ETCD_ENABLE_V2=true\n");
+  await m1.restart();
+  await site.waitUntilHealthy();
   const exposed = await site.addProxy("p2", "--expose");
   assert.doesNotMatch(readFileSync(exposed.at("p2.join"), "utf8"), /authority/);
   await m1.ctl("certs", "issue", "client", "app");
@@ -105,6 +108,14 @@ test("a proxy from a join file serves gRPC, JSON and other machines, and lends i
   const { token } = await (await post("/v3/auth/authenticate", { name: "app", password: appUser.password })).json();
   const range = await (await post("/v3/kv/range", { key: btoa("app/a") }, { authorization: token })).json();
   assert.equal(atob(range.kvs[0].value), "1");
+  const v2 = (method: string, path: string, init: RequestInit = {}) =>
+    fetch(`http://localhost:${site.proxy.ports.client}/v2/${path}`, { method, ...init });
+  const asRoot = { authorization: `Basic ${btoa("root:pw")}` };
+  assert.equal((await v2("PUT", "auth/users/root", { body: '{"user":"root","password":"pw"}' })).status, 201);
+  assert.equal((await v2("PUT", "auth/enable")).status, 200);
+  assert.equal((await v2("DELETE", "auth/roles/guest", { headers: asRoot })).status, 200);
+  assert.equal((await v2("PUT", "keys/a?value=1")).status, 401);
+  assert.equal((await v2("PUT", "keys/a?value=1", { headers: asRoot })).status, 201);
   // A client knows the proxy's certificate, but not its key.
   const request = JSON.stringify({ certificate: site.proxy.certificate("p1-proxy.pem")!.toString(), trusted: "" });
   assert.equal((await post("/appliance/certificate", { request, signature: "" })).status, 400);

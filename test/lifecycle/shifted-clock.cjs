@@ -19,3 +19,11 @@ globalThis.Date = new Proxy(RealDate, {
   construct: (target, args, newTarget) => Reflect.construct(target, args.length === 0 ? [now()] : args, newTarget),
   get: (target, name) => (name === "now" ? now : Reflect.get(target, name)),
 });
+
+// Node takes the Date header from its own reference to the real clock.
+const { prototype } = require("node:http").ServerResponse;
+const { writeHead } = prototype;
+prototype.writeHead = function (...args) {
+  if (this.sendDate && !this.headersSent) this.setHeader("Date", new Date().toUTCString());
+  return writeHead.apply(this, args);
+};

@@ -81,8 +81,9 @@ export async function move(invocation: CliInvocation): Promise<void> {
 export async function recover(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   if (args.length > 0) throw badArguments("cluster recover command accepts no arguments");
+  const config = await loadCommandConfig(invocation);
   const settings = await readMemberSettings(flags.text("file"));
-  const task = await planRecovery(await loadCommandConfig(invocation), {
+  const task = await planRecovery(config, {
     ...readSharedOptions(invocation),
     settings,
     dataDir: flags.text("data-dir"),

@@ -99,7 +99,8 @@ export class CertReloader {
       return;
     }
     this.#failure = undefined;
-    logger.info("reloaded the TLS files", { side, files: pathsOf(files) });
+    const paths = [...new Set(pathsOf(files))];
+    if (paths.length > 0) logger.info("reloaded the TLS files", { side, files: paths });
     for (const listener of this.#listeners) listener(this.#credentials);
   }
 

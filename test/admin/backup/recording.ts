@@ -58,7 +58,7 @@ interface RecordingOptions {
   readonly flags?: readonly string[];
 }
 
-async function lastRecorded(directory: string): Promise<number> {
+export async function lastRecorded(directory: string): Promise<number> {
   const names = await readdir(directory).catch(() => []);
   let last = 0;
   for (const name of names) {

@@ -1,4 +1,4 @@
-// A secure cluster made with `etcdctl init --tls --offline-ca` and `etcdctl certs` only. test/lifecycle has a shared CA.
+// A secure cluster made with `etcdctl init --tls --offline-ca` and `etcdctl certs` only.
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";

@@ -1,0 +1,132 @@
+// Renewal at a member and for a proxy, in the states that a running cluster rarely reaches. test/lifecycle has the rest.
+import assert from "node:assert/strict";
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { appendFile, mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { type TestContext, test } from "node:test";
+import { Ca } from "../../admin/certs/ca.ts";
+import type { KeyPair } from "../../admin/certs/ca-state.ts";
+import { FileWriter } from "../../admin/certs/file-writer.ts";
+import { filesIn, loadCertificates, writePairs, writeTrust } from "../../admin/certs/holder-files.ts";
+import { createMachineId, findMachineId } from "../../admin/certs/machine-id.ts";
+import { createSigner, dayMs, generateKey } from "../../admin/certs/signing.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
+import type { HttpRequest } from "../../wire/http/index.ts";
+import { serveProxyCertificates } from "./certify-proxy.ts";
+import { unusedCertificatesMax } from "./limits.ts";
+import { LocalCa } from "./local-ca.ts";
+import { encodeProxyRequest, type ProxyRequest } from "./proxy-protocol.ts";
+import { renewMember } from "./renew-member.ts";
+
+const logger = { debug() {}, info() {}, warn() {}, error() {} };
+
+/** A member with a certificate for 30 days, as an earlier release issued it. */
+async function createMember(t: TestContext) {
+  const directory = await mkdtemp(join(tmpdir(), "etcd-renewal-"));
+  t.after(() => rm(directory, { recursive: true }));
+  const time = { nowMs: Date.now() };
+  const clock = Object.assign(new ManualClock(), { wallMs: () => time.nowMs });
+  const [writer, files] = [FileWriter.forUser(), filesIn(directory, "m1")];
+  const local = new LocalCa(files.caBundle[0]!, { clock, writer });
+  const ca = await Ca.open(local.place, { now: new Date(time.nowMs), ifMissing: "create" });
+  await writeTrust(writer, files, ca);
+  await writePairs(
+    writer,
+    files.pairs,
+    await ca.issue({ name: "m1", kind: "member", hosts: ["10.0.0.1"] }, 30 * dayMs),
+  );
+  ca.close();
+  const host = { name: "m1", hosts: ["m1.test"], files };
+  const renew = async (hasLeader: boolean) =>
+    (await local.use((locked) => renewMember(locked, { host, nowMs: time.nowMs, hasLeader })))!;
+  const own = async () => (await loadCertificates(files.pairs[0]!.cert))[0]!;
+  const daysLeft = async () => Math.round(((await own()).validToDate.getTime() - time.nowMs) / dayMs);
+  return { time, clock, files, local, renew, own, daysLeft };
+}
+
+test("a member renews only with a leader, and keeps its lifetime and hosts", async (t) => {
+  const { time, renew, own, daysLeft } = await createMember(t);
+  const first = await renew(true);
+  assert.equal(first.renewed, undefined);
+  assert.deepEqual(
+    [first.isDue(time.nowMs + 19 * dayMs, true), first.isDue(time.nowMs + 21 * dayMs, true)],
+    [false, true],
+  );
+  time.nowMs += 21 * dayMs;
+  assert.equal((await renew(false)).renewed, undefined);
+  assert.ok((await renew(true)).renewed);
+  assert.equal(await daysLeft(), 30);
+  assert.match((await own()).subjectAltName!, /m1\.test.*10\.0\.0\.1.*etcd-member/);
+  assert.match(findMachineId(await own())!, /^m1\//);
+});
+
+test("an expired certificate is replaced for an hour, but not while the clock is outside the CA's lifetime", async (t) => {
+  const { time, renew, daysLeft } = await createMember(t);
+  const startMs = time.nowMs;
+  time.nowMs = 0;
+  assert.equal((await renew(false)).renewed, undefined);
+  time.nowMs = startMs + 31 * dayMs;
+  assert.ok((await renew(false)).renewed);
+  assert.equal(await daysLeft(), 0);
+  await renew(true);
+  assert.equal(await daysLeft(), 365);
+  time.nowMs = startMs + 3_600 * dayMs;
+  const last = await renew(true);
+  assert.equal(await daysLeft(), 50);
+  assert.equal(last.isDue(time.nowMs + 49 * dayMs, true), false);
+});
+
+test("a bundle with another CA stays, and the certificate is still renewed", async (t) => {
+  const { time, files, renew } = await createMember(t);
+  await appendFile(files.caBundle[0]!, (await createSigner(new Date())).certificate);
+  const before = await readFile(files.caBundle[0]!);
+  time.nowMs += 21 * dayMs;
+  const { problems, renewed } = await renew(true);
+  assert.ok(renewed);
+  assert.match(problems.join(), /ca\.crt was not issued by this CA/);
+  assert.deepEqual(await readFile(files.caBundle[0]!), before);
+});
+
+test("a copy is accepted only with the key of a trusted CA", async (t) => {
+  const [{ local, renew }, stranger] = [await createMember(t), await createMember(t)];
+  await Promise.all([renew(true), stranger.renew(true)]);
+  const [own, other] = [local.last!.state, stranger.local.last!.state];
+  await assert.rejects(local.merge(JSON.stringify(other)), /not among the CAs/);
+  const forged = { ...own, signing: { ...own.signing, key: other.signing.key }, next: other.signing, step: 9 };
+  await assert.rejects(local.merge(JSON.stringify(forged)), /the key does not match/);
+  assert.deepEqual((await local.use(async (ca) => ca.state))!, own);
+});
+
+test("a member certifies a proxy, but nobody else, and not without limit", async (t) => {
+  const { time, clock, local } = await createMember(t);
+  const state = { hasLeader: true };
+  const serve = serveProxyCertificates({ ca: local, clock, logger, hasLeader: () => state.hasLeader });
+  const issue = async (name: string, kind: "proxy" | "admin") =>
+    (await local.use((ca) => ca.issue({ name, kind, hosts: [], machineId: createMachineId(name) }, 30 * dayMs)))!;
+  const post = async ({ certificate, key }: KeyPair, more: Partial<ProxyRequest> = {}) => {
+    const publicKey = generateKey().publicKey.export({ type: "spki", format: "pem" }).toString();
+    const body = encodeProxyRequest(
+      { certificate, trusted: local.last!.trusted, publicKey, ...more },
+      createPrivateKey(key),
+    );
+    return serve({ method: "POST", body: Readable.from([body]) } as HttpRequest);
+  };
+  const [p1, p2, admin] = [await issue("p1", "proxy"), await issue("p2", "proxy"), await issue("m1", "admin")];
+  const renewed = new X509Certificate(JSON.parse(String((await post(p1)).body)).certificate);
+  assert.equal(renewed.subject, new X509Certificate(p1.certificate).subject);
+  assert.equal((await post(admin)).status, 403);
+  assert.equal((await post({ ...p1, key: p2.key })).status, 400);
+  assert.equal((await post(p1, { trusted: (await createSigner(new Date())).certificate })).status, 409);
+  for (let count = 1; count < unusedCertificatesMax; count++) assert.equal((await post(p1)).status, 200);
+  assert.equal((await post(p1)).status, 429);
+  time.nowMs += dayMs;
+  assert.equal((await post(p1)).status, 200);
+  await local.use((ca) => ca.revoke("p1"));
+  assert.match(String((await post(p1)).body), /revoked/);
+  state.hasLeader = false;
+  assert.equal((await post(p2)).status, 503);
+  [state.hasLeader, time.nowMs] = [true, time.nowMs + 30 * dayMs];
+  assert.match(String((await post(p2)).body), /expired/);
+});
