@@ -1,4 +1,4 @@
-// Renewal at a member and for a proxy, in the states that a running cluster rarely reaches. test/lifecycle has the rest.
+// Renewal at a member and for a proxy, in states that a running cluster rarely reaches. test/lifecycle has the rest.
 import assert from "node:assert/strict";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { appendFile, mkdtemp, readFile, rm } from "node:fs/promises";
