@@ -138,6 +138,7 @@ test("a member without its program files serves everything, and stops cleanly", 
 const lazy: Readonly<Record<string, string>> = {
   "src/server/startup/open-store.ts": "a damaged store is rebuilt, at the start",
   "src/bin/etcd/run-etcd.ts": "chosen by the command line",
+  "src/bin/etcd/run-proxy.ts": "the renewal of certificates, at the start",
   "src/server/check-config/examine-data-dir.ts": "no server runs",
   "src/server/startup/import-upstream-data.ts": "data of upstream etcd, at the start",
   "src/server/startup/run-member.ts": "data of upstream etcd, at the start",

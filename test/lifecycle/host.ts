@@ -10,6 +10,9 @@ import { ServerLog } from "../support/server-log.ts";
 /** Only detects a hang. */
 export const patience = { withinMs: 90_000, everyMs: 200 };
 
+/** For a command, which may restart five members. */
+export const commandTimeoutMs = 5 * patience.withinMs;
+
 export interface Ports {
   readonly client: number;
   readonly peer: number;

@@ -1,7 +1,7 @@
 // Runs a command as an operator would: follows its instructions, and runs it again if it was interrupted.
 import assert from "node:assert/strict";
 import { watch } from "node:fs";
-import { type Host, patience } from "./host.ts";
+import { commandTimeoutMs, type Host } from "./host.ts";
 
 interface Reaction {
   readonly says: RegExp;
@@ -29,10 +29,10 @@ export class Operator {
       const command = host.begin(args, env);
       for (const reaction of reactions) {
         const react = () => started.set(reaction, started.get(reaction) ?? reaction.run().catch(failed.reject));
-        command.until(reaction.says, patience.withinMs).then(react, () => {});
+        command.until(reaction.says, commandTimeoutMs).then(react, () => {});
       }
       const endInterruption = this.#interrupt(host, command);
-      const { exit, stdout, stderr } = await Promise.race([command.end(patience.withinMs), failed.promise]).finally(
+      const { exit, stdout, stderr } = await Promise.race([command.end(commandTimeoutMs), failed.promise]).finally(
         endInterruption,
       );
       output += `${stdout}${stderr}(${exit})\n`;
@@ -52,7 +52,7 @@ export class Operator {
       watch(path, (type) => type === "rename" && count()),
     );
     for (let line = 1; line <= left; line++) {
-      command.until(new RegExp(`^(.*\\n){${line}}`), patience.withinMs).then(count, () => {});
+      command.until(new RegExp(`^(.*\\n){${line}}`), commandTimeoutMs).then(count, () => {});
     }
     return () => {
       for (const watcher of watchers) watcher.close();

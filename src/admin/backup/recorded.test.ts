@@ -7,6 +7,7 @@ import { mvccpb } from "../../wire/protobuf/index.ts";
 import { createBackupEntry } from "./backup-directory.ts";
 import { backupStem, type ChangeFrame, ChangeWriter, changeFilePath, readFrames } from "./change-file.ts";
 import { choosePoint, type RestoreTarget } from "./recorded.ts";
+import { writeClusterState } from "./state-files.ts";
 
 const noon = Date.UTC(2030, 5, 15, 12);
 const seconds = (count: number): number => noon + count * 1_000;
@@ -69,6 +70,22 @@ test("a time leads to the last revision written until then", async (t) => {
   await assert.rejects(at(21), /changes are recorded until 2030-06-15T12:00:20Z, revision 15/);
   await assert.rejects(at(-1), /is before the oldest backup, of 2030-06-15T12:00:00Z/);
   assert.deepEqual(await revisionOf(directory, { kind: "latest" }), [10, 15]);
+});
+
+test("changes after a backup that the recorder has not noticed yet are found, unless it starts a new history", async (t) => {
+  const frames = [changes(seconds(2), [11]), changes(seconds(6), [12, 13]), changes(seconds(8), [14])];
+  const directory = await directoryWith(t, { atSeconds: 0, after: 10, frames });
+  const backup = createBackupEntry(new Date(seconds(1)), 12);
+  await writeFile(join(directory, backup.name), "");
+  const state = { configured: [], backup: backup.name, isContinuous: true };
+  await writeClusterState(directory, { ...state, historySinceMs: 0 });
+  assert.deepEqual(await revisionOf(directory, { kind: "latest" }), [12, 14]);
+  assert.deepEqual(await revisionOf(directory, { kind: "revision", revision: 13 }), [12, 13]);
+  assert.deepEqual(await revisionOf(directory, { kind: "time", atMs: seconds(7) }), [12, 13]);
+  // The backup began before the cluster had its revision.
+  assert.deepEqual(await revisionOf(directory, { kind: "time", atMs: seconds(3) }), [10, 11]);
+  await writeClusterState(directory, { ...state, historySinceMs: backup.takenAtMs });
+  assert.deepEqual(await revisionOf(directory, { kind: "latest" }), [12, 12]);
 });
 
 test("missing revisions are reported, whatever the reason", async (t) => {

@@ -13,6 +13,7 @@ import {
   readFrames,
   readOpenFrames,
 } from "./change-file.ts";
+import { readClusterState } from "./state-files.ts";
 
 /** In order of backup and revision. */
 export async function listChangeFiles(directory: string): Promise<ChangeFileName[]> {
@@ -35,11 +36,27 @@ interface ProgressOptions {
   readonly opened?: ReadonlyMap<string, FileHandle> | undefined;
 }
 
-/** The paths of the change files of this backup and of later ones, in order. */
+/** The files of the backup before this one, unless that belongs to an earlier history of the cluster. */
+export function selectPreviousFiles(
+  files: readonly ChangeFileName[],
+  { backup, historySinceMs }: { readonly backup: Backup; readonly historySinceMs: number },
+): ChangeFileName[] {
+  const previous = files.findLast((file) => file.backup < backupStem(backup.name))?.backup;
+  const isContinued = (parseBackupName(`${previous}.db`)?.takenAtMs ?? 0) >= historySinceMs;
+  return isContinued ? files.filter((file) => file.backup === previous) : [];
+}
+
+/**
+ * The paths of the change files of this backup and of later ones, in order. Until the recorder notices a backup, the
+ * changes after it go to the files of the previous one.
+ */
 async function listFilesAfter(directory: string, backup: Backup): Promise<string[]> {
   const files = await listChangeFiles(directory);
-  const stem = backupStem(backup.name);
-  return files.filter((file) => file.backup >= stem).map(({ name }) => join(directory, name));
+  const later = files.filter((file) => file.backup >= backupStem(backup.name));
+  const state = later.length === 0 ? await readClusterState(directory) : undefined;
+  const isLatest = state?.backup === backup.name;
+  const found = isLatest ? selectPreviousFiles(files, { backup, historySinceMs: state.historySinceMs }) : later;
+  return found.map(({ name }) => join(directory, name));
 }
 
 /**
@@ -54,18 +71,22 @@ async function* progressAfter(
   let last = backup.revision;
   let lastMs: number | undefined;
   let clusterId: bigint | undefined;
+  let isReached = false;
   for (const path of opened?.keys() ?? (await listFilesAfter(directory, backup))) {
     const file = opened?.get(path);
     for await (const { frame } of file === undefined ? readFrames(path) : readOpenFrames(file)) {
       if (frame.kind === "begin") {
         clusterId ??= frame.clusterId;
         if (frame.clusterId !== clusterId) return;
+        isReached ||= frame.after >= backup.revision;
         continue;
       }
       if (frame.kind === "lease") {
         onLease?.(frame);
         continue;
       }
+      isReached ||= frame.kind === "changes" && (frame.events.at(-1)?.kv?.modRevision ?? 0) >= backup.revision;
+      if (!isReached) continue;
       // The clock may have been set back.
       const atMs = Math.max(frame.atMs, lastMs ?? 0);
       const isLate = frame.kind === "changes" && frame.isLate;

@@ -3,9 +3,9 @@ import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { hostDisk, makeNamesDurable } from "../../platform/host/index.ts";
 import type { mvccpb } from "../../wire/protobuf/index.ts";
-import { type Backup, parseBackupName } from "./backup-directory.ts";
+import type { Backup } from "./backup-directory.ts";
 import { backupStem, type ChangeFrame, ChangeWriter, changeFilePath, readFrames } from "./change-file.ts";
-import { listChangeFiles } from "./recorded.ts";
+import { listChangeFiles, selectPreviousFiles } from "./recorded.ts";
 
 export interface ResumePosition {
   /** The last recorded revision, or that of the backup. */
@@ -25,10 +25,8 @@ export async function findResumePosition(
   const files = await listChangeFiles(directory);
   const newest = files.findLast((file) => file.backup === stem);
   if (newest !== undefined) return readPosition(join(directory, newest.name), newest.firstRevision);
-  const earlier = files.findLast((file) => file.backup < stem)?.backup;
-  const isContinued = earlier !== undefined && (parseBackupName(`${earlier}.db`)?.takenAtMs ?? 0) >= historySinceMs;
-  const paths = files.filter((file) => file.backup === earlier).map(({ name }) => join(directory, name));
-  const carried = isContinued ? await carryOver(paths, { directory, backup }) : undefined;
+  const paths = selectPreviousFiles(files, { backup, historySinceMs }).map(({ name }) => join(directory, name));
+  const carried = await carryOver(paths, { directory, backup });
   if (carried !== undefined) return readPosition(carried, backup.revision + 1);
   return { last: backup.revision, lastEvents: [], file: undefined };
 }

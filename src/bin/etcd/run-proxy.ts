@@ -76,19 +76,18 @@ async function serve(
   const file = join(directory, "cluster");
   const deps = createProxyDeps(settings, { clock, logger, metrics, tls, file });
   const options = await loadProxyOptions(resolution, { clock, logger: log.logger("proxy"), file });
+  const certs = settings.autoRenewCerts ? await import("../../server/certs/index.ts") : undefined;
   const proxy = new ClusterProxy(options, deps);
   const listeners = await listen(settings, { proxy, tls, clock });
   for (const { url } of listeners) logger.info("serving client traffic", { address: url });
   proxy.start();
-  const renewer = settings.autoRenewCerts
-    ? (await import("../../server/certs/index.ts")).ProxyRenewer.start(settings, {
-        clock,
-        logger: log.logger("certs"),
-        proxy,
-        tls,
-        env: process.env,
-      })
-    : undefined;
+  const renewer = certs?.ProxyRenewer.start(settings, {
+    clock,
+    logger: log.logger("certs"),
+    proxy,
+    tls,
+    env: process.env,
+  });
   surviveUncaughtErrors(deps.onInternalError);
   compileSooner();
   let isReady = false;

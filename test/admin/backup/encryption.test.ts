@@ -30,8 +30,8 @@ test("nothing leaves the machine in the clear, age opens it all, and a restore n
   const [first, second, other] = [keyOf("first"), keyOf("second"), keyOf("other")];
   const { server } = await startOn(t, "appliance", join(directory, "member"));
   const put = (value: string) => runEtcdctl(["--endpoints", server.endpoint, "put", "a", value], fakeIo());
-  await mkdir(join(directory, "ca"));
-  await writeFile(join(directory, "ca/authority.json"), "the secret CA");
+  await mkdir(join(directory, "pki"));
+  await writeFile(join(directory, "pki/authority.json"), "the secret CA");
   const ca = { ETCD_TRUSTED_CA_FILE: join(directory, "pki/ca.crt") };
 
   const plain = await createCopyCommand(t);
