@@ -1,6 +1,6 @@
 // How the admin identity of this machine reaches its cluster.
 
-import { access, constants } from "node:fs/promises";
+import { readTrusted } from "../../platform/host/index.ts";
 import { type HostSettings, readHostSettings } from "./host-settings.ts";
 import { identityFile } from "./identity-files.ts";
 
@@ -24,7 +24,8 @@ export async function findAdminAccess(
   if (host === undefined || endpoint === undefined) return undefined;
   const caFile = host.files.caBundle[0]!;
   const file = identityFile("admin", { name: host.name, trustedCaFile: caFile });
-  const isReadable = await access(file, constants.R_OK).then(
+  // The service could put a link to one of root's keys there.
+  const isReadable = await readTrusted(file).then(
     () => true,
     () => false,
   );

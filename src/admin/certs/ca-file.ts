@@ -2,12 +2,13 @@
 
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { type DataDirLock, openTrusted, tryLock } from "../../platform/host/index.ts";
+import { type DataDirLock, readTrusted, tryLock } from "../../platform/host/index.ts";
 import { AdminError, ioFailure } from "../error.ts";
 import { type CaState, parseCaState } from "./ca-state.ts";
 import type { FileWriter } from "./file-writer.ts";
 
 export const caFileName = "authority.json";
+export const caLockName = ".lock";
 
 const lockTimeoutMs = 10_000;
 const lockRetryMs = 20;
@@ -34,8 +35,7 @@ export class CaFile {
   async read(): Promise<CaState | undefined> {
     let text: string;
     try {
-      const file = await openTrusted(this.path);
-      text = await file.readFile("utf8").finally(() => file.close());
+      text = (await readTrusted(this.path)).toString();
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
       throw ioFailure(`cannot read ${this.path}: ${(cause as Error).message}`, { cause });
@@ -60,7 +60,7 @@ export class CaFile {
     try {
       await writer.makeDirectory(directory, { isHandedOver: isShared });
       for (;;) {
-        this.#lock = await writer.withLockFile(join(directory, ".lock"), tryLock);
+        this.#lock = await writer.withLockFile(join(directory, caLockName), tryLock);
         if (this.#lock !== undefined) return;
         if (performance.now() > deadlineMs) throw new Error("another etcdctl is using it");
         await pause(lockRetryMs);

@@ -1,6 +1,6 @@
 // Writes certificates, keys and the CA durably, for the account that has to read them.
 
-import { lchown, readFile } from "node:fs/promises";
+import { lchown } from "node:fs/promises";
 import { dirname } from "node:path";
 import {
   type Account,
@@ -9,6 +9,7 @@ import {
   isRoot,
   makeDurableDirectory,
   pathExists,
+  readTrusted,
   replaceFile,
   resolveAccount,
 } from "../../platform/host/index.ts";
@@ -41,7 +42,7 @@ export class FileWriter {
 
   /** @returns false if the file already has this content @throws {AdminError} */
   async write(path: string, content: string | Buffer, mode: number): Promise<boolean> {
-    const old = await readFile(path).catch(() => undefined);
+    const old = await readTrusted(path).catch(() => undefined);
     if (old?.equals(Buffer.from(content)) === true) return false;
     const owner = this.#owner && { uid: this.#owner.uid, gid: this.#owner.gids[0]! };
     try {

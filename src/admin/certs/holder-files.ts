@@ -1,11 +1,10 @@
 // The files of a member, proxy or client. Files of another CA are never replaced.
 
 import type { X509Certificate } from "node:crypto";
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { pathExists } from "../../platform/host/index.ts";
+import { pathExists, readTrusted } from "../../platform/host/index.ts";
 import { isRevocationListOf, readCertificates } from "../../platform/tls/index.ts";
-import { AdminError } from "../error.ts";
+import { AdminError, ioFailure } from "../error.ts";
 import type { Ca } from "./ca.ts";
 import type { KeyPair } from "./ca-state.ts";
 import type { FileWriter } from "./file-writer.ts";
@@ -87,7 +86,11 @@ export function listPaths(pairs: readonly PairFiles[]): string[] {
 }
 
 async function checkReplaceable(path: string, isOwn: (bytes: Buffer) => boolean): Promise<void> {
-  if (!(await pathExists(path)) || isOwn(await readFile(path))) return;
+  if (!(await pathExists(path))) return;
+  const bytes = await readTrusted(path).catch((cause: Error) => {
+    throw ioFailure(`cannot read ${path}: ${cause.message}`, { cause });
+  });
+  if (isOwn(bytes)) return;
   const advice = "move it away, or configure another path";
   throw new AdminError(`${path} was not issued by this CA and will not be replaced: ${advice}`);
 }
@@ -103,7 +106,7 @@ export function parseCertificates(text: Buffer | string): readonly X509Certifica
 
 /** Empty if the file cannot be read. */
 export async function loadCertificates(path: string): Promise<readonly X509Certificate[]> {
-  return parseCertificates(await readFile(path).catch(() => ""));
+  return parseCertificates(await readTrusted(path).catch(() => ""));
 }
 
 export function areAmong(known: readonly X509Certificate[], found: readonly X509Certificate[]): boolean {

@@ -1,7 +1,7 @@
 // Certificates that go to other machines in join files.
 
-import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { readTrusted } from "../../platform/host/index.ts";
 import { Ca } from "../certs/ca.ts";
 import { Distributor, type Recipient } from "../certs/distributor.ts";
 import { ensureCertificate } from "../certs/ensure-certificate.ts";
@@ -68,7 +68,7 @@ function listHosts({ name, kind, hosts, keepsHosts }: Machine, ca: Ca): readonly
 }
 
 async function embed(paths: readonly string[]): Promise<EmbeddedFiles> {
-  const read = async (path: string) => [basename(path), (await readFile(path)).toString("base64")];
+  const read = async (path: string) => [basename(path), (await readTrusted(path)).toString("base64")];
   return Object.fromEntries(await Promise.all(paths.map(read)));
 }
 

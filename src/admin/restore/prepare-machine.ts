@@ -1,7 +1,7 @@
 // The first step of rebuilding a cluster on new machines: gets its CA and member list from the encrypted copies.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { actAs, pathExists } from "../../platform/host/index.ts";
+import { actAs, pathExists, readTrusted } from "../../platform/host/index.ts";
 import { newestFirst, prepareBackupDirectory } from "../backup/backup-directory.ts";
 import { type ClusterFile, clusterFileName, parseClusterFile, parseClusterFileName } from "../backup/cluster-file.ts";
 import { openCopyStore } from "../backup/copies.ts";
@@ -53,7 +53,7 @@ export async function installAuthority(
 ): Promise<"none" | "same" | "other"> {
   const path = join(place.directory, caFileName);
   const install = async () => {
-    if (await pathExists(path)) return (await readFile(path, "utf8")) === authority ? "same" : "other";
+    if (await pathExists(path)) return (await readTrusted(path)).toString() === authority ? "same" : "other";
     if (isDryRun) return "none";
     await place.writer.makeDirectory(place.directory, { isHandedOver: place.isShared });
     await place.writer.write(path, authority, 0o600);

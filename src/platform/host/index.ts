@@ -34,5 +34,5 @@ export * from "./sd-notify.ts";
 export * from "./signals.ts";
 export * from "./stage-times.ts";
 export * from "./staged-file.ts";
-export { isRoot, openTrusted, rejectUntrustedLinks, resolveTrusted } from "./trusted-path.ts";
+export { isRoot, openTrusted, readTrusted, rejectUntrustedLinks, resolveTrusted } from "./trusted-path.ts";
 export { withoutFsync } from "./unsynced-disk.ts";

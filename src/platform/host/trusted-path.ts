@@ -103,6 +103,12 @@ export async function openTrusted(path: string): Promise<FileHandle> {
   }
 }
 
+/** Reads a whole file that `openTrusted` opens. */
+export async function readTrusted(path: string): Promise<Buffer> {
+  const file = await openTrusted(path);
+  return file.readFile().finally(() => file.close());
+}
+
 function isFixedByRoot({ stats }: PathEntry): boolean {
   return stats.uid === 0 && !(stats.isDirectory() && (stats.mode & 0o022) !== 0);
 }
