@@ -165,6 +165,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "platform/config",
     "platform/tls",
     "store/datadir",
+    "admin",
     "server/limits-file",
     "server/service",
   ],

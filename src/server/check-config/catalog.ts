@@ -132,6 +132,16 @@ export const checkConfigCatalog = {
     text: `the certificate is valid only from ${p.validFrom}`,
     remedy: "wait until then, or set this machine's clock if it is wrong (date -u)",
   }),
+  "renewal-inaccessible": (p: { reason: string; owner: string; paths: readonly string[] }) => ({
+    severity: "warning",
+    text: `the certificates cannot renew themselves: ${p.reason}`,
+    remedy: `chown -h ${p.owner}: ${p.paths.join(" ")}`,
+  }),
+  "renewal-read-only": (p: { path: string }) => ({
+    severity: "warning",
+    text: `the certificates cannot renew themselves: the unit does not let the service write to ${p.path}`,
+    remedy: `systemctl edit etcd, and add: [Service] ReadWritePaths=${p.path}`,
+  }),
 
   // The data directory.
   "data-dir-missing": (p: { path: string }) => ({ severity: "fine", text: `${p.path} will be created` }),

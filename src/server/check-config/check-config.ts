@@ -21,6 +21,7 @@ import { examineBootstrap } from "./examine-bootstrap.ts";
 import { examineClock } from "./examine-clock.ts";
 import { examineDataDir } from "./examine-data-dir.ts";
 import { examineListeners } from "./examine-listeners.ts";
+import { examineRenewal, listRenewedDirectories } from "./examine-renewal.ts";
 import { examineSandbox } from "./examine-sandbox.ts";
 import { examineTlsFiles } from "./examine-tls-files.ts";
 import { errorToFinding, warningToFinding } from "./setting-findings.ts";
@@ -111,9 +112,10 @@ async function examineMachine(
     ...(other === undefined ? [] : [finding("data-dir-conflict", "--data-dir", { message: other.text })]),
     ...(await examineListeners(settings, { account, isRunning, isProxy })),
     ...(await examineTlsFiles(resolution, { account, now })),
+    ...(await examineRenewal(settings, { account, isProxy })),
     ...(isProxy ? [] : await examineLimits(settings.limitsFile)),
     ...data.findings,
-    ...(files.length > 0 ? await examineSandbox(settings) : []),
+    ...(files.length > 0 ? await examineSandbox(settings, listRenewedDirectories(settings, isProxy)) : []),
     ...(await examineBootstrap(resolution, data.holds, lookupHost)),
     examineClock(now, written?.mtime),
   ];

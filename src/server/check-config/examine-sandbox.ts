@@ -7,7 +7,14 @@ import type { Settings } from "../../platform/config/index.ts";
 import { finding } from "./catalog.ts";
 
 const execute = promisify(execFile);
-const properties = ["ProtectSystem", "ReadWritePaths", "StateDirectory", "LogsDirectory", "PrivateTmp"];
+const properties = [
+  "ProtectSystem",
+  "ReadWritePaths",
+  "StateDirectory",
+  "LogsDirectory",
+  "ConfigurationDirectory",
+  "PrivateTmp",
+];
 
 /** Names of the unit's properties and their values; undefined without systemd. */
 type UnitProperties = ReadonlyMap<string, string>;
@@ -24,14 +31,15 @@ async function readUnitProperties(unit: string): Promise<UnitProperties | undefi
 
 const afterSign = (line: string) => line.slice(line.indexOf("=") + 1);
 
-export async function examineSandbox(settings: Settings): Promise<Finding[]> {
+/** @param renewed - The directories in which certificates renew themselves. */
+export async function examineSandbox(settings: Settings, renewed: readonly string[]): Promise<Finding[]> {
   const unit = await readUnitProperties("etcd.service");
-  return unit === undefined ? [] : examineWritable(settings, unit);
+  return unit === undefined ? [] : examineWritable({ ...settings, renewed }, unit);
 }
 
 /** Pure. */
 export function examineWritable(
-  settings: Pick<Settings, "dataDir" | "walDir" | "logOutputs">,
+  settings: Pick<Settings, "dataDir" | "walDir" | "logOutputs"> & { readonly renewed?: readonly string[] },
   unit: UnitProperties,
 ): Finding[] {
   if (unit.get("ProtectSystem") !== "strict") return [];
@@ -46,9 +54,17 @@ export function examineWritable(
     ["--wal-dir", settings.walDir],
     ...settings.logOutputs.map((path) => ["--log-outputs", path] as const),
   ];
-  return wanted
-    .filter(([, path]) => path.startsWith("/") && !writable.some((directory) => isIn(path, directory)))
-    .map(([about, path]) => finding("sandbox-read-only", about, { path, writable }));
+  const configuration = words("ConfigurationDirectory").map((name) => `/etc/${name}`);
+  const isOutside = (path: string, directories: readonly string[]) =>
+    path.startsWith("/") && !directories.some((directory) => isIn(path, directory));
+  return [
+    ...wanted
+      .filter(([, path]) => isOutside(path, writable))
+      .map(([about, path]) => finding("sandbox-read-only", about, { path, writable })),
+    ...(settings.renewed ?? [])
+      .filter((path) => isOutside(path, [...writable, ...configuration]))
+      .map((path) => finding("renewal-read-only", "--auto-renew-certs", { path })),
+  ];
 }
 
 function isIn(path: string, directory: string): boolean {

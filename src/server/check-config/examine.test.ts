@@ -1,6 +1,6 @@
 // Findings about settings and the machine. Files and listeners are real, in the test's own directory.
 import assert from "node:assert/strict";
-import { chmod, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
+import { chmod, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,6 +13,7 @@ import { examineBootstrap } from "./examine-bootstrap.ts";
 import { examineClock } from "./examine-clock.ts";
 import { examineContent, examineDataDir, examineFreeSpace } from "./examine-data-dir.ts";
 import { examineListeners, examineReach } from "./examine-listeners.ts";
+import { examineRenewal, listRenewedDirectories } from "./examine-renewal.ts";
 import { examineWritable } from "./examine-sandbox.ts";
 import { examinePair, examineTlsFiles } from "./examine-tls-files.ts";
 import { warningToFinding } from "./setting-findings.ts";
@@ -46,6 +47,33 @@ test("a private key that all users can read causes a warning", async (t) => {
   assert.doesNotMatch(await examine(), /all users/);
   await chmod(key, 0o644);
   assert.match(await examine(), /^warning --key-file all users of this machine can read .* 644\)$/m);
+});
+
+test("renewal needs a writable directory and, on a member, the CA and its lock", async (t) => {
+  const pki = await directory(t);
+  const [authority, lock] = [join(pki, "authority.json"), join(pki, ".lock")];
+  const files = [`--cert-file=${pki}/a.crt`, `--key-file=${pki}/a.key`, `--trusted-ca-file=${pki}/ca.crt`];
+  const { settings } = await resolve(...files, "--auto-renew-certs");
+  const account = { name: "user etcd", uid: process.getuid!() + 1, gids: [] };
+  const remedies = async (isProxy = false) =>
+    (await examineRenewal(settings, { account, isProxy })).map(({ severity, remedy }) => `${severity}: ${remedy}`);
+  await chmod(pki, 0o755);
+  assert.deepEqual(await remedies(), [`warning: chown -h etcd: ${pki}`]);
+  assert.deepEqual(await examineRenewal((await resolve(...files)).settings, { account, isProxy: false }), []);
+  await chmod(pki, 0o777);
+  assert.deepEqual(await remedies(), []);
+  await writeFile(authority, "", { mode: 0o600 });
+  await writeFile(lock, "", { mode: 0o644 });
+  assert.deepEqual(await remedies(), [`warning: chown -h etcd: ${authority} ${lock}`]);
+  assert.deepEqual(await remedies(true), []);
+
+  const unit = new Map(Object.entries({ ProtectSystem: "strict", ConfigurationDirectory: "etcd" }));
+  const renewed = [...listRenewedDirectories(settings, false), "/etc/etcd/pki"];
+  const findings = examineWritable({ dataDir: "", walDir: "", logOutputs: [], renewed }, unit);
+  assert.deepEqual(
+    findings.map(({ code, params }) => [code, params]),
+    [["renewal-read-only", { path: pki }]],
+  );
 });
 
 test("addresses are bound together and released", async (t) => {
