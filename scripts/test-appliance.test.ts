@@ -11,7 +11,7 @@ test("shellcheck finds no errors in the test of the packages", (t) => {
   if (!isInstalled("shellcheck")) return skipOutsideCi(t, "shellcheck is missing: apt-get install shellcheck");
   const appliance = join(root, "test/appliance");
   const sections = readdirSync(join(appliance, "sections")).map((name) => `sections/${name}`);
-  const files = ["checks", "host", "in-container", "load", "run-section", ...sections];
+  const files = ["boot-machine", "checks", "host", "in-container", "load", "machines", "run-section", ...sections];
   const paths = [join(root, "scripts/test-appliance"), ...files.map((name) => join(appliance, name))];
   const { stdout, status } = spawnSync("shellcheck", ["--external-sources", ...paths], { cwd: root, encoding: "utf8" });
   assert.equal(status, 0, stdout);

@@ -1,8 +1,10 @@
 // writer.mjs <file> <endpoint>...: puts keys, eight at a time, until SIGTERM, and writes a line into the file for each
 // acknowledged one: its time (milliseconds since 1970) and the key. A put that is not acknowledged is not repeated: the
 // next key follows, at the next endpoint. gRPC is written out here, so that nothing of the tested code is used.
+// WRITER_USER=<name>:<password> logs in, and WRITER_PAUSE_MS slows it down.
 import { openSync, writeSync } from "node:fs";
 import { connect } from "node:http2";
+import { setTimeout as pause } from "node:timers/promises";
 
 const atATime = 8;
 const responseMsMax = 5_000;
@@ -10,6 +12,8 @@ const pauseMs = 20;
 const headBytes = 5;
 
 const [path, ...endpoints] = process.argv.slice(2);
+const user = process.env.WRITER_USER;
+const extraPauseMs = Number(process.env.WRITER_PAUSE_MS ?? 0);
 const file = openSync(path, "a");
 const sessions = new Map();
 let isStopping = false;
@@ -26,24 +30,26 @@ function sessionTo(endpoint) {
   return session;
 }
 
-/** etcdserverpb.PutRequest: 1 key, 2 value, both shorter than 128 bytes. */
-function putRequest(key) {
-  const value = Buffer.from("v".repeat(100));
-  const fields = [Buffer.from([0x0a, key.length]), Buffer.from(key), Buffer.from([0x12, value.length]), value];
+/** A message with these strings as its fields 1, 2, ..., each shorter than 128 bytes. */
+function encode(strings) {
+  const fields = strings.flatMap((text, at) => [Buffer.from([((at + 1) << 3) | 2, text.length]), Buffer.from(text)]);
   const message = Buffer.concat(fields);
   const head = Buffer.alloc(headBytes);
   head.writeUInt32BE(message.length, 1);
   return Buffer.concat([head, message]);
 }
 
-function put(endpoint, key) {
+/** The response, or undefined if the call fails. */
+function call(endpoint, { method, strings, token }) {
   return new Promise((resolve) => {
     const request = sessionTo(endpoint).request({
       ":method": "POST",
-      ":path": "/etcdserverpb.KV/Put",
+      ":path": `/etcdserverpb.${method}`,
       "content-type": "application/grpc",
       te: "trailers",
+      ...(token !== undefined && { token }),
     });
+    const chunks = [];
     let status;
     request.on("response", (headers) => {
       status ??= headers["grpc-status"];
@@ -53,22 +59,33 @@ function put(endpoint, key) {
     });
     request.setTimeout(responseMsMax, () => request.close());
     request.on("error", () => {});
-    request.on("close", () => resolve(status === "0"));
-    request.resume();
-    request.end(putRequest(key));
-  });
+    request.on("data", (chunk) => chunks.push(chunk));
+    request.on("close", () => resolve(status === "0" ? Buffer.concat(chunks).subarray(headBytes) : undefined));
+    request.end(encode(strings));
+  }).catch(() => undefined);
+}
+
+/** etcdserverpb.AuthenticateResponse: 1 header, 2 token, both shorter than 128 bytes. */
+async function logIn(endpoint) {
+  const response = await call(endpoint, { method: "Auth/Authenticate", strings: user.split(":") });
+  return response?.subarray(response[1] + 4).toString();
 }
 
 async function write(writer) {
   let next = writer;
+  let token;
   for (let count = 0; !isStopping; count++) {
     const key = `load/${process.pid}/${writer}/${count}`;
-    if (await put(endpoints[next % endpoints.length], key).catch(() => false)) {
+    const endpoint = endpoints[next % endpoints.length];
+    if (user !== undefined) token ??= await logIn(endpoint);
+    if (await call(endpoint, { method: "KV/Put", strings: [key, "v".repeat(100)], token })) {
       writeSync(file, `${Date.now()} ${key}\n`);
     } else {
       next += 1;
-      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      token = undefined;
+      await pause(pauseMs);
     }
+    if (extraPauseMs > 0) await pause(extraPauseMs);
   }
 }
 
