@@ -2,7 +2,7 @@
 // after the newest backup:
 //
 //   etcd-<time>-r<revision>.cluster.age    JSON: { members: [{ name, peerUrls, clientUrls, isLearner }], authority }
-import { openTrusted } from "../../platform/host/index.ts";
+import { readTrusted } from "../../platform/host/index.ts";
 import { type Backup, parseBackupName } from "./backup-directory.ts";
 import { backupStem } from "./change-file.ts";
 import { encryptedSuffix } from "./encryption.ts";
@@ -33,8 +33,7 @@ export async function formatClusterFile(view: ClusterView | undefined, authority
 /** An offline CA is not there. */
 async function readAuthority(path: string): Promise<string | undefined> {
   try {
-    const file = await openTrusted(path);
-    return await file.readFile("utf8").finally(() => file.close());
+    return (await readTrusted(path)).toString();
   } catch (error) {
     if (["ENOENT", "ENOTDIR", "EACCES"].includes((error as NodeJS.ErrnoException).code ?? "")) return undefined;
     throw error;

@@ -4,7 +4,7 @@
 //   .etcd-backup-cluster     written by each backup
 //   .etcd-backup-recorder    written by the recorder every few seconds
 import { join } from "node:path";
-import { openTrusted, replaceFile } from "../../platform/host/index.ts";
+import { readTrusted, replaceFile } from "../../platform/host/index.ts";
 
 export interface RememberedMember {
   /** Hex. */
@@ -84,8 +84,7 @@ export async function recallCluster(directory: string): Promise<ClusterState | u
 /** Undefined if the file is missing or damaged. */
 async function readJson<T>(path: string): Promise<T | undefined> {
   try {
-    const file = await openTrusted(path);
-    return JSON.parse(await file.readFile("utf8").finally(() => file.close())) as T;
+    return JSON.parse((await readTrusted(path)).toString()) as T;
   } catch {
     return undefined;
   }

@@ -319,7 +319,7 @@ test("no error message contains a secret", async (t) => {
   await certs("issue", "client", "backup");
   await certs("show");
   const names = await readdir(caDir, { recursive: true });
-  const withKeys = names.filter((name) => /\.key$|^authority\.json$/.test(name));
+  const withKeys = [...names.filter((name) => /\.(key|pem)$/.test(name)), "../pki/authority.json"];
   assert.ok(withKeys.length > 2);
   for (const name of withKeys) await seen.isSecret(join(caDir, name));
   await certs("issue", "client", "backup", "--force");
