@@ -1,6 +1,6 @@
 // The shared CA and self-renewing certificates, on a cluster with TLS, users and a proxy.
 import assert from "node:assert/strict";
-import { appendFileSync, copyFileSync, existsSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, copyFileSync, existsSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { eventually } from "../support/cluster/eventually.ts";
 import { copyFiles } from "../support/copy-files.ts";
@@ -140,4 +140,17 @@ test("an offline CA stays on its machine, renews nothing, and issues only for th
   await copyFiles(await m1.ctl("certs", "renew"), { from: m1, to: [m2, site.proxy] });
   site.advanceClock(100);
   await restartAndWrite(site, "app/later");
+
+  await t.test("it is shared as the manual describes", async () => {
+    renameSync(m1.at("ca/authority.json"), m1.at("pki/authority.json"));
+    for (const host of [m1, m2]) {
+      appendFileSync(host.at("etcd.conf"), "ETCD_AUTO_RENEW_CERTS=true\n");
+      await host.restart();
+      await site.waitUntilHealthy();
+    }
+    await site.proxy.destroy();
+    site.proxy = await site.addProxy("p1");
+    site.advanceClock(250);
+    await awaitCurrentCertificates(site);
+  });
 });

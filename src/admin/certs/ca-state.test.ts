@@ -1,7 +1,7 @@
 // Copies of a shared CA that change independently, and are merged in any order.
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -9,16 +9,16 @@ import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
 import { testSeed } from "../../platform/base/testing/test-run.ts";
 import { readRevocationList } from "../../platform/tls/index.ts";
 import { Ca } from "./ca.ts";
-import { digestCaState } from "./ca-state.ts";
+import { type CaState, digestCaState, parseCaState } from "./ca-state.ts";
 import { FileWriter } from "./file-writer.ts";
 import { dayMs } from "./signing.ts";
 
-async function openCopies(t: TestContext, count: number): Promise<Ca[]> {
+async function openCopies(t: TestContext, count: number, first?: CaState): Promise<Ca[]> {
   const copies: Ca[] = [];
   while (copies.length < count) {
     const directory = await mkdtemp(join(tmpdir(), "etcd-ca-"));
     const place = { directory, isShared: true, writer: FileWriter.forUser() };
-    const ca = await Ca.open(place, { now: new Date(), ifMissing: copies[0]?.state ?? "create" });
+    const ca = await Ca.open(place, { now: new Date(), ifMissing: copies[0]?.state ?? first ?? "create" });
     t.after(() => rm(directory, { recursive: true }).finally(() => ca.close()));
     copies.push(ca);
   }
@@ -48,6 +48,17 @@ test("a revocation covers a certificate that the machine gave itself meanwhile, 
     a.holders.map(({ machineId }) => machineId),
     ["m3/new"],
   );
+});
+
+test("the CA of a release, in the middle of a rotation, keeps its holders and revocations when it is shared", async (t) => {
+  const released = parseCaState(await readFile(join(import.meta.dirname, "testdata/authority-fc7e11d0.json"), "utf8"));
+  t.mock.timers.enable({ apis: ["Date"], now: Date.parse(released.issued[0]!.from) + dayMs });
+  const [a, b] = (await openCopies(t, 2, released)) as [Ca, Ca];
+  await a.useNext();
+  await issue(b, "m2/a");
+  await b.merge(a.state);
+  assert.deepEqual([b.rotation, ...b.holders.map(({ name }) => name)], ["replaced", "bob", "m1", "m2"]);
+  assert.deepEqual(await listRevoked(b), new Set([released.issued.find(({ name }) => name === "alice")!.serialNumber]));
 });
 
 test("of two rotations that began at once, one wins, and no confirmation of the other counts", async (t) => {

@@ -39,6 +39,7 @@ export async function ensureCertificate(request: HolderRequest, options: IssueOp
     holder !== undefined &&
     holder.isPending !== true &&
     holder.issuer === ca.certificate.serialNumber &&
+    (holder.machineId !== undefined) === hasMachineId(request, ca) &&
     // Files that another machine already uses may be wanted for its successor, which must not share its key.
     (holder.confirmedStep === undefined || distributor.isLocal(holder)) &&
     holder.hosts.join() === request.hosts.join() &&
@@ -60,7 +61,7 @@ async function issueAll(
   { ca, distributor }: IssueOptions,
 ): Promise<{ readonly end: Date; readonly written: readonly string[] }> {
   const { name, kind, hosts, days } = request;
-  const machine = ca.place.isShared && kind !== "client" ? { machineId: createMachineId(name) } : {};
+  const machine = hasMachineId(request, ca) ? { machineId: createMachineId(name) } : {};
   const written: string[] = [];
   for (const identity of distributor.identitiesOf(request)) {
     const made = await ca.issue({ name, kind: identity.kind, hosts: [], ...machine }, days * dayMs);
@@ -70,6 +71,10 @@ async function issueAll(
   written.unshift(...(await distributor.writePairs(request, distributor.filesOf(request).pairs, made)));
   await ca.markWritten(name);
   return { end: new X509Certificate(made.certificate).validToDate, written };
+}
+
+function hasMachineId({ kind }: Recipient, ca: Ca): boolean {
+  return ca.place.isShared && kind !== "client";
 }
 
 export function isDue({ from, to }: HolderRecord, now: Date): boolean {

@@ -61,7 +61,8 @@ export async function renewMember(ca: Ca, { host, nowMs, hasLeader }: RenewalOpt
     // A clock that is far off would only replace a valid certificate by an invalid one.
     if (!isValidAt(signing, atMs)) return false;
     if (certificate === undefined || !isValidAt(certificate, atMs)) return true;
-    return mayRenew && atMs >= findRenewalMs(certificate, signing);
+    // One from the time when the CA was offline has no machine ID.
+    return mayRenew && (findMachineId(certificate) === undefined || atMs >= findRenewalMs(certificate, signing));
   };
   const lifetimeMs = hasLeader ? chooseLifetimeMs(own, issuer) : provisionalLifetimeMs;
   const due = slots.filter((slot) => isDue(slot, nowMs, hasLeader));

@@ -49,7 +49,9 @@ async function createMember(t: TestContext) {
 test("a member renews only with a leader, and keeps its lifetime and hosts", async (t) => {
   const { time, renew, own, daysLeft } = await createMember(t);
   const first = await renew(true);
-  assert.equal(first.renewed, undefined);
+  assert.ok(first.renewed, "it gets a machine ID at once");
+  const machineId = findMachineId(await own());
+  assert.equal((await renew(true)).renewed, undefined);
   assert.deepEqual(
     [first.isDue(time.nowMs + 19 * dayMs, true), first.isDue(time.nowMs + 21 * dayMs, true)],
     [false, true],
@@ -59,7 +61,7 @@ test("a member renews only with a leader, and keeps its lifetime and hosts", asy
   assert.ok((await renew(true)).renewed);
   assert.equal(await daysLeft(), 30);
   assert.match((await own()).subjectAltName!, /m1\.test.*10\.0\.0\.1.*etcd-member/);
-  assert.match(findMachineId(await own())!, /^m1\//);
+  assert.equal(findMachineId(await own()), machineId);
 });
 
 test("an expired certificate is replaced for an hour, but not while the clock is outside the CA's lifetime", async (t) => {

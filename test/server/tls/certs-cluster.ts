@@ -68,14 +68,14 @@ class Machines {
   }
 }
 
-export async function initialize(t: TestContext) {
+export async function initialize(t: TestContext, flags: readonly string[] = ["--offline-ca"]) {
   const machines = new Machines(await temporaryDirectory(t));
   await mkdir(machines.at("clients"));
   const [client, peer] = [await freeAddress(), await freeAddress()].map((address) => address.split(":")[1]!);
   const cluster = names.map((name, n) => `${name}=${hosts[n]}`).join(",");
   const ports = ["--client-port", client!, "--peer-port", peer!];
   const place = ["--name", "m1", "--data-dir", machines.at("data"), ...ports];
-  const printed = await machines.ctl("init", "--tls", "--offline-ca", "--cluster", cluster, ...place);
+  const printed = await machines.ctl("init", "--tls", ...flags, "--cluster", cluster, ...place);
   await machines.carry(printed);
   const members = names.map((name, n) => ({
     kind: "appliance" as const,

@@ -1,4 +1,4 @@
-// A secure cluster made with `etcdctl init --tls --offline-ca` and `etcdctl certs` only.
+// A secure cluster made with `etcdctl init --tls` and `etcdctl certs` only.
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -119,9 +119,9 @@ test("another machine joins with its certificate", async (t) => {
   });
 });
 
-test("members of upstream etcd can use the same files", async (t) => {
+test("members of upstream etcd can use the files of a shared CA, which are copied to them", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
-  const { machines, members } = await initialize(t);
+  const { machines, members } = await initialize(t, []);
   const others = members.map((member) => {
     if (member.name === "m1") return member;
     const list = machines.at(member.name, "pki", "revoked.crl");

@@ -34,10 +34,11 @@ test("every flag of etcd 3.4, 3.5 and 3.6 is in the table", () => {
 
 /**
  * Upstream etcd does not import another program's data, checks its settings only when it starts, has no console, no
- * audit log and no limits, and its v2 proxy knows members by their peer URLs only.
+ * audit log, no limits and no CA, and its v2 proxy knows members by their peer URLs only.
  */
 const ownFlags = [
   "audit-log",
+  "auto-renew-certs",
   "check-config",
   "console",
   "import-official-data",
