@@ -105,8 +105,9 @@ test("a proxy from a join file serves gRPC, JSON, v2 and other machines, and len
       body: JSON.stringify(body),
       headers,
     });
-  const { token } = await (await post("/v3/auth/authenticate", { name: "app", password: appUser.password })).json();
-  const range = await (await post("/v3/kv/range", { key: btoa("app/a") }, { authorization: token })).json();
+  const loggedIn = await post("/v3/auth/authenticate", { name: "app", password: appUser.password });
+  const { token } = JSON.parse(await loggedIn.text());
+  const range = JSON.parse(await (await post("/v3/kv/range", { key: btoa("app/a") }, { authorization: token })).text());
   assert.equal(atob(range.kvs[0].value), "1");
   const v2 = (method: string, path: string, init: RequestInit = {}) =>
     fetch(`http://localhost:${site.proxy.ports.client}/v2/${path}`, { method, ...init });
