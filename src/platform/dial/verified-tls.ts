@@ -17,7 +17,8 @@ export interface TlsDial {
 
 /** Node calls `verifyError` after the handshake, and closes the socket with its result before any data is sent. */
 interface ClientSide extends TLSSocket {
-  readonly ssl: { verifyError(): unknown };
+  /** Not `ssl`, which is null once Node has gone on to the next address of a host name. */
+  readonly _handle: { verifyError(): unknown };
 }
 
 /** `tls.connect` with the verifier. The socket emits `secureConnect`, or an error such as a `CertificateError`. */
@@ -34,7 +35,7 @@ export function connectTls(options: ConnectionOptions, dial: TlsDial): TLSSocket
   }) as ClientSide;
   if (trust === undefined) return socket;
   socket.prependListener("secure", () => {
-    socket.ssl.verifyError = () => {
+    socket._handle.verifyError = () => {
       try {
         const peer = verifyPeer(takePresented(socket), { trust, usage: "serverAuth", host, nowMs: nowMs() });
         admit?.(peer);
