@@ -21,6 +21,12 @@ export function findUnitName(file: string): string | undefined {
   return isInstance ? `etcd@${basename(file, ".conf")}` : undefined;
 }
 
+/** What `etcd@NAME` sets before it reads this settings file; nothing for another file. */
+export function listInstanceVariables(file: string): Record<string, string> {
+  const name = findUnitName(file)?.match(/^etcd@(.+)/)?.[1];
+  return name === undefined ? {} : { ETCD_NAME: name, ETCD_DATA_DIR: `/var/lib/etcd/${name}` };
+}
+
 /** Undefined if systemd does not run here, or has no such service. */
 export async function findService(name: string): Promise<Service | undefined> {
   const state = await systemctl(["show", "--property=LoadState", "--value", name]);

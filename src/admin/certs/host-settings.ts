@@ -13,6 +13,7 @@ import {
 } from "../../platform/config/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { AdminError } from "../error.ts";
+import { listInstanceVariables } from "../service.ts";
 import { filesIn, type HolderFiles } from "./holder-files.ts";
 import { memberSan } from "./signing.ts";
 
@@ -101,7 +102,7 @@ export async function readMemberSettings(file: string): Promise<Settings> {
 /** The service reads a second file, and flags that either file may contain. */
 async function resolveSettings(file: string): Promise<SettingsCheck> {
   if (file !== serviceFiles[0]) {
-    return checkSettings({ argv: ["--config-file", file], env: {}, readFile });
+    return checkSettings({ argv: ["--config-file", file], env: listInstanceVariables(file), readFile });
   }
   const texts = await Promise.all(serviceFiles.map((path) => readServiceFile(path, readFile)));
   const { argv, environment } = readServiceSettings(texts);
