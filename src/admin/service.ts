@@ -3,6 +3,9 @@ import { spawn } from "node:child_process";
 import { basename, dirname } from "node:path";
 import { serviceFiles } from "../platform/config/index.ts";
 import { recordChange } from "./durable-changes.ts";
+import { WaitNotes } from "./waiting.ts";
+
+const statusIntervalMs = 2_000;
 
 export interface Service {
   /** `etcd` or `etcd@NAME` */
@@ -45,6 +48,20 @@ export async function findService(name: string): Promise<Service | undefined> {
       await runSystemctl(["start", "--no-block", name]);
     },
   };
+}
+
+/** `systemctl` waits silently until a unit is ready. This reports the unit's status line meanwhile. */
+export async function explainStart<T>(unit: string, start: Promise<T>): Promise<T> {
+  const notes = new WaitNotes(`${unit} to be ready`);
+  const timer = setInterval(async () => {
+    notes.reason = (await systemctl(["show", "--property=StatusText", "--value", unit])).stdout.trim();
+  }, statusIntervalMs);
+  try {
+    return await start;
+  } finally {
+    clearInterval(timer);
+    notes.end();
+  }
 }
 
 async function runSystemctl(args: readonly string[]): Promise<void> {

@@ -13,7 +13,7 @@ import { type ConfValues, type JoinPlan, joinSettings } from "../init/plan.ts";
 import { withRenewal } from "../init/secure-cluster.ts";
 import type { Reporter } from "../reporter.ts";
 import { type Environment, runChild } from "../run-child.ts";
-import { findUnitName } from "../service.ts";
+import { explainStart, findUnitName } from "../service.ts";
 import type { MemberReport } from "./cluster-access.ts";
 import type { LocalOptions, SetupOptions } from "./options.ts";
 
@@ -132,7 +132,7 @@ export async function startLocalMember(
   const unit = findUnitName(file);
   if (unit === undefined) return `start it: etcd --config-file ${file}`;
   await systemctl(env, "enable", unit);
-  await systemctl(env, "restart", ...(how === undefined ? [] : ["--no-block"]), unit);
+  await explainStart(unit, systemctl(env, "restart", ...(how === undefined ? [] : ["--no-block"]), unit));
   return how === undefined ? `${unit} is running` : `${unit} is starting`;
 }
 

@@ -10,7 +10,7 @@ import { AdminError } from "../error.ts";
 import { serviceFile } from "../init/plan.ts";
 import type { Reporter } from "../reporter.ts";
 import { type Environment, runChild } from "../run-child.ts";
-import { findUnitName } from "../service.ts";
+import { explainStart, findUnitName } from "../service.ts";
 import type { MemberReport } from "./cluster-access.ts";
 
 /** Only matching values are substituted into a command: names and URLs come from the members and are untrusted. */
@@ -33,8 +33,9 @@ export interface Restarter {
 
 export async function createRestarter({ restartCommand: given, env }: RestarterOptions): Promise<Restarter> {
   const units = await findLocalUnits();
+  const findUnit = ({ host, name }: Place) => (isThisMachine(host) ? units.get(name) : undefined);
   const commandFor = (member: Place) => {
-    const unit = isThisMachine(member.host) ? units.get(member.name) : undefined;
+    const unit = findUnit(member);
     if (unit !== undefined) return `systemctl restart ${unit}`;
     return given === "" ? undefined : expandCommand(given, member);
   };
@@ -46,7 +47,8 @@ export async function createRestarter({ restartCommand: given, env }: RestarterO
         reporter.info("restart it there, for example with: systemctl restart etcd");
         return;
       }
-      const end = await runChild(["/bin/sh", "-c", command], env);
+      const [unit, running] = [findUnit(member), runChild(["/bin/sh", "-c", command], env)];
+      const end = await (unit === undefined ? running : explainStart(unit, running));
       if (end.kind === "succeeded") return recordChange(`${member.name} is restarted`);
       throw new AdminError(`"${command}" failed: ${end.text}`);
     },
