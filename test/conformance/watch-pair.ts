@@ -79,6 +79,13 @@ function reaches(id: string, revision: number): (response: PlainMessage) => bool
     (response.canceled === true || eventsOf(response).some((e) => revisionOf(e) >= revision));
 }
 
+function seesSentinel({ key, rangeEnd, filters, startRevision }: etcdserverpb.WatchCreateRequest, revision: number) {
+  if (filters.includes(FilterType.NOPUT) || startRevision < 0n || startRevision > BigInt(revision)) return false;
+  if (rangeEnd.length === 0) return key.equals(sentinelKey);
+  const isOpenEnded = rangeEnd.equals(Buffer.from([0]));
+  return key.compare(sentinelKey) <= 0 && (isOpenEnded || rangeEnd.compare(sentinelKey) > 0);
+}
+
 export class WatchPair {
   readonly #lockstep: Lockstep;
   /** In the order of the lockstep's clients. */
@@ -150,7 +157,10 @@ export class WatchPair {
       await this.#catchUp(watcher);
     }
     const revision = await this.#lockstep.put(sentinelKey, Buffer.from("passes"));
-    await this.#bothReach(String(sentinelId), revision);
+    // Responses for one revision come in any order, and a proxy confirms a cancellation without waiting for the rest.
+    for (const { id, request } of this.#watchers) {
+      if (seesSentinel(request, revision)) await this.#bothReach(id, revision);
+    }
   }
 
   /** Ends all watchers after all events, and the streams. */
