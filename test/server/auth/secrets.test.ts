@@ -5,6 +5,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
 import { TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { logIn, startUsers, toVerdict } from "./support/users.ts";
@@ -44,13 +45,14 @@ test("no password and no token is written anywhere", async (t) => {
   const user = await logIn(client, "plain", secret);
   await user.ask(Status, StatusRequest.create());
   const { token } = user.options.metadata as { readonly token: string };
+  // The WAL has hashes in base64. The backend has them in the clear, after its next commit.
+  await eventually("the backend has hashes", async () => (await readAllFiles(server.dataDir)).includes("$2a$04$"));
   const places = {
     log: await readFile(log, "latin1"),
     data: await readAllFiles(server.dataDir),
     metrics: await (await fetch(`http://${server.endpoint}/metrics`)).text(),
     "command line": await readFile(`/proc/${server.pid}/cmdline`, "latin1"),
   };
-  assert.ok(places.data.includes("$2a$04$"), "the data have hashes");
   assert.match(places.log, /invalid authentication was requested/);
   for (const [place, text] of Object.entries(places)) {
     for (const word of [secret, wrongPassword]) assert.ok(!text.includes(word), `${word} in the ${place}`);
