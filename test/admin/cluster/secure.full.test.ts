@@ -123,7 +123,7 @@ test("a dead member is replaced", async (t) => {
       if (!m3.isRunning) m3.start();
     };
     const stdout = await ended(t, replace, { says: /start it: etcd/, run: start });
-    assert.match(stdout, /m3 is a voting member\nDone\n$/);
+    assert.match(stdout, /m3 is a voting member\n.* revoke the former certificates of m3\nDone\n$/);
   });
 });
 
