@@ -1,13 +1,13 @@
 // The shared CA and self-renewing certificates, on a cluster with TLS, users and a proxy.
 import assert from "node:assert/strict";
-import { appendFileSync, copyFileSync, existsSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { appendFileSync, copyFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { eventually } from "../support/cluster/eventually.ts";
 import { copyFiles } from "../support/copy-files.ts";
 import { getText } from "../support/get-text.ts";
 import { awaitCurrentCertificates } from "./certificates.ts";
 import { type Host, patience } from "./host.ts";
-import { appUser, Site } from "./site.ts";
+import { addresses, appUser, Site } from "./site.ts";
 
 const login = ["--user", `${appUser.user}:${appUser.password}`];
 const throughProxy = (proxy: Host) => ["--endpoints", `http://localhost:${proxy.ports.client}`];
@@ -78,6 +78,16 @@ test("a cluster with a proxy lives through five years without a command, and out
     assert.ok(await m1.log.shows(/this machine's certificate is revoked/, { ...patience, from }), site.logTails);
     await eventually("m3 rejects the new admin identity of m1", isRejected, patience);
   });
+});
+
+test("a move without flags continues when this machine's settings are ahead of its member", async (t) => {
+  const site = await Site.create(t, { size: 2 });
+  const [m1] = site.members as [Host];
+  const settings = readFileSync(m1.at("etcd.conf"), "utf8");
+  writeFileSync(m1.at("etcd.conf"), settings.replaceAll(`//${m1.address}:`, `//${addresses[2]}:`));
+  m1.address = addresses[2]!;
+  assert.match(await m1.ctl("cluster", "move", `m1=${m1.address}`, ...site.restartFlags, "--yes"), /Done\n$/);
+  assert.ok((await m1.ctl("member", "list")).includes(m1.clientUrl));
 });
 
 test("a proxy from a join file serves gRPC, JSON, v2 and other machines, and lends its clients no identity", async (t) => {

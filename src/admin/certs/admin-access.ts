@@ -1,7 +1,7 @@
 // How the admin identity of this machine reaches its cluster.
 
 import { readTrusted } from "../../platform/host/index.ts";
-import { type HostSettings, readHostSettings } from "./host-settings.ts";
+import { type HostSettings, readHostSettings, readMemberSettings } from "./host-settings.ts";
 import { identityFile } from "./identity-files.ts";
 
 interface AdminAccess {
@@ -31,6 +31,15 @@ export async function findAdminAccess(
   );
   if (!isReadable || (endpoints !== undefined && !(await areMembers(host, endpoints)))) return undefined;
   return { endpoint, caFile, identityFile: file };
+}
+
+/** The client URLs that the members have now, which differ from the settings after an interrupted move. */
+export async function listMemberEndpoints(settingsFile: string): Promise<string[]> {
+  const { members } = await (await import("../known-members.ts")).findKnownMembers(
+    await readMemberSettings(settingsFile),
+  );
+  const urls = members.flatMap(({ clientUrls, isLearner }) => (isLearner ? [] : clientUrls));
+  return urls.filter((url) => url.startsWith("https:"));
 }
 
 async function areMembers(host: HostSettings, endpoints: readonly string[]): Promise<boolean> {

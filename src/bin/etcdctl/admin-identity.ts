@@ -9,16 +9,27 @@ export const settingsFileVariable = "ETCDCTL_FILE";
 const settingsFileDefault = "/etc/etcd/etcd.conf";
 const tlsFlags = ["cacert", "cert", "key", "insecure-skip-tls-verify", "insecure-transport", "discovery-srv"];
 
+export interface EndpointDefaults {
+  /** The other members follow this machine's. @default false */
+  readonly includesOthers?: boolean;
+}
+
 /** Sets the flags for TLS, and the endpoint, unless the command line or the variables have others. */
-export async function useAdminIdentity({ flags, io }: CliInvocation): Promise<void> {
+export async function useAdminIdentity(
+  { flags, io }: CliInvocation,
+  { includesOthers }: EndpointDefaults,
+): Promise<void> {
   if (tlsFlags.some((name) => flags.isGiven(name))) return;
   const file = flags.find("file") ? flags.text("file") : io.env[settingsFileVariable] || settingsFileDefault;
   if (!hasIdentityBeside(file)) return;
-  const { findAdminAccess } = await import("../../admin/certs/admin-access.ts");
+  const { findAdminAccess, listMemberEndpoints } = await import("../../admin/certs/admin-access.ts");
   const endpoints = flags.isGiven("endpoints") ? flags.list("endpoints") : undefined;
   const access = await findAdminAccess(file, endpoints);
   if (access === undefined) return;
-  if (endpoints === undefined) flags.set("endpoints", access.endpoint);
+  if (endpoints === undefined) {
+    const others = includesOthers ? await listMemberEndpoints(file) : [];
+    flags.set("endpoints", [...new Set([access.endpoint, ...others])].join());
+  }
   flags.set("cacert", access.caFile);
   flags.set("cert", access.identityFile);
   flags.set("key", access.identityFile);

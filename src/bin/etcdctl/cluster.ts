@@ -23,7 +23,7 @@ export async function restart(invocation: CliInvocation): Promise<void> {
   if (!flags.bool("when-safe")) {
     throw badArguments("--when-safe is needed: a member is restarted only while the others are healthy");
   }
-  const access = new ClusterAccess(await loadCommandConfig(invocation));
+  const access = await openAccess(invocation);
   const task = await planRestart(access, {
     ...readTaskOptions(invocation),
     restartCommand: flags.text("restart-command"),
@@ -36,7 +36,7 @@ export async function grow(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   if (args.length !== 1) throw badArguments("cluster grow command needs the machines: m2=10.0.0.2,m3=10.0.0.3");
   const hosts = parseHosts(args[0]!, "the list of machines");
-  const access = new ClusterAccess(await loadCommandConfig(invocation));
+  const access = await openAccess(invocation);
   const task = await planGrow(access, {
     ...readSharedOptions(invocation),
     hosts,
@@ -51,7 +51,7 @@ export async function addProxy(invocation: CliInvocation): Promise<void> {
   const { args, flags, io } = invocation;
   if (args.length !== 1) throw badArguments("cluster add-proxy command needs the hosts: web1=10.0.1.1,web2=10.0.1.2");
   const hosts = parseAddresses(args[0]!, "the list of hosts");
-  const access = new ClusterAccess(await loadCommandConfig(invocation));
+  const access = await openAccess(invocation);
   const task = await planAddProxies(access, {
     ...readCertPaths(flags),
     now: () => io.date(),
@@ -72,9 +72,9 @@ export async function move(invocation: CliInvocation): Promise<void> {
   // Both apply the ETCDCTL_* variables, which must happen before the other flags are read.
   const isOffline = flags.bool("offline");
   if (isOffline) prepare(invocation);
-  const config = isOffline ? undefined : await loadCommandConfig(invocation);
+  const access = isOffline ? undefined : await openAccess(invocation);
   const options = { ...readSharedOptions(invocation), hosts };
-  const task = await (config === undefined ? planOfflineMove(options) : planMove(new ClusterAccess(config), options));
+  const task = await (access === undefined ? planOfflineMove(options) : planMove(access, options));
   await confirmAndRun(invocation, task);
 }
 
@@ -90,6 +90,10 @@ export async function recover(invocation: CliInvocation): Promise<void> {
     without: flags.list("without"),
   });
   await confirmAndRun(invocation, task);
+}
+
+async function openAccess(invocation: CliInvocation): Promise<ClusterAccess> {
+  return new ClusterAccess(await loadCommandConfig(invocation, { includesOthers: true }));
 }
 
 /** The flags of grow, move and recover. */

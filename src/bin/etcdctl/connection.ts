@@ -26,7 +26,7 @@ import {
   TextOutput,
 } from "../../platform/cli/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { settingsFileVariable, useAdminIdentity } from "./admin-identity.ts";
+import { type EndpointDefaults, settingsFileVariable, useAdminIdentity } from "./admin-identity.ts";
 import type { Output } from "./print.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
@@ -37,9 +37,12 @@ export interface CommandConfig extends ConnectOptions {
 }
 
 /** @throws {CliError} */
-export async function loadCommandConfig(invocation: CliInvocation): Promise<CommandConfig> {
+export async function loadCommandConfig(
+  invocation: CliInvocation,
+  defaults: EndpointDefaults = {},
+): Promise<CommandConfig> {
   const output = prepare(invocation);
-  await useAdminIdentity(invocation);
+  await useAdminIdentity(invocation, defaults);
   const endpoints = await resolveEndpoints(invocation);
   if (endpoints.length === 0) {
     throw new CliError(exitCodes.badConnection, "etcdclient: no available endpoints");
