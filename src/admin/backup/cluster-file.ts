@@ -1,7 +1,7 @@
 // What new machines need besides the data. It contains the CA's key, so it exists only as an encrypted copy, named
 // after the newest backup:
 //
-//   etcd-<time>-r<revision>.cluster.age    JSON: { members: [{ name, peerUrls, clientUrls, isLearner }], authority }
+//   etcd-<time>-r<revision>.cluster.age    JSON: { members: [{ name, peerUrls, clientUrls, isLearner }], caState }
 import { readTrusted } from "../../platform/host/index.ts";
 import { type Backup, parseBackupName } from "./backup-directory.ts";
 import { backupStem } from "./change-file.ts";
@@ -11,7 +11,7 @@ import type { ClusterView, RememberedMember } from "./state-files.ts";
 export interface ClusterFile {
   readonly members: readonly Omit<RememberedMember, "id">[];
   /** The text of authority.json; absent if the machine could not read one. */
-  readonly authority?: string;
+  readonly caState?: string;
 }
 
 const suffix = `.cluster${encryptedSuffix}`;
@@ -25,13 +25,13 @@ export function parseClusterFileName(name: string): Backup | undefined {
   return name.endsWith(suffix) ? parseBackupName(`${name.slice(0, -suffix.length)}.db`) : undefined;
 }
 
-export async function formatClusterFile(view: ClusterView | undefined, authorityFile?: string): Promise<string> {
+export async function formatClusterFile(view: ClusterView | undefined, sharedCaFile?: string): Promise<string> {
   const members = (view?.members ?? []).map(({ id: _, ...member }) => member);
-  return JSON.stringify({ members, authority: authorityFile && (await readAuthority(authorityFile)) });
+  return JSON.stringify({ members, caState: sharedCaFile && (await readCa(sharedCaFile)) });
 }
 
 /** An offline CA is not there. */
-async function readAuthority(path: string): Promise<string | undefined> {
+async function readCa(path: string): Promise<string | undefined> {
   try {
     return (await readTrusted(path)).toString();
   } catch (error) {

@@ -37,13 +37,13 @@ export class Copier {
   }
 
   /** Copies what is missing or has grown. @returns the names of the copies @throws {Error} */
-  async copy({ authorityFile }: Pick<BackupTarget, "authorityFile">): Promise<string[]> {
+  async copy({ sharedCaFile }: Pick<BackupTarget, "sharedCaFile">): Promise<string[]> {
     const { copies, directory, owner, staged } = this.#options;
     const destination = await openDestination(copies, owner);
     const names = (await readdir(directory)).sort();
     this.#copiedBytes = new Map([...this.#copiedBytes].filter(([name]) => names.includes(name)));
     try {
-      const copied = await this.#copyClusterFile(destination, authorityFile);
+      const copied = await this.#copyClusterFile(destination, sharedCaFile);
       for (const name of names) {
         try {
           copied.push(...(await this.#copyFile(destination, name)));
@@ -78,12 +78,12 @@ export class Copier {
   }
 
   /** Again whenever the members or the CA have changed. */
-  async #copyClusterFile({ store, encryption, there }: Destination, authorityFile?: string): Promise<string[]> {
+  async #copyClusterFile({ store, encryption, there }: Destination, sharedCaFile?: string): Promise<string[]> {
     const { directory, owner, staged } = this.#options;
     const backup = await newestBackup(directory);
     if (encryption === undefined || backup === undefined) return [];
     const name = clusterFileName(backup);
-    const text = await formatClusterFile((await recallCluster(directory))?.view, authorityFile);
+    const text = await formatClusterFile((await recallCluster(directory))?.view, sharedCaFile);
     if (there.has(name) && text === this.#copiedClusterText) return [];
     await actAs(owner, () => encryption.encryptText(text, staged));
     await store.put(staged, name);

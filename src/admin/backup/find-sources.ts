@@ -27,7 +27,7 @@ export interface BackupTarget {
   /** Of this machine's member; undefined if there is none. */
   readonly dataDir: string | undefined;
   /** The cluster's CA on this machine, which need not exist; undefined without TLS. */
-  readonly authorityFile: string | undefined;
+  readonly sharedCaFile: string | undefined;
 }
 
 export interface Source {

@@ -47,16 +47,16 @@ async function fetchNewest(lookup: BackupLookup): Promise<FoundCluster> {
 }
 
 /** Never replaces a CA. @returns what the directory had before @throws {AdminError} */
-export async function installAuthority(
-  authority: string,
+export async function installCa(
+  caState: string,
   { place, isDryRun }: { readonly place: CaPlace; readonly isDryRun: boolean },
 ): Promise<"none" | "same" | "other"> {
   const path = join(place.directory, caFileName);
   const install = async () => {
-    if (await pathExists(path)) return (await readTrusted(path)).toString() === authority ? "same" : "other";
+    if (await pathExists(path)) return (await readTrusted(path)).toString() === caState ? "same" : "other";
     if (isDryRun) return "none";
     await place.writer.makeDirectory(place.directory, { isHandedOver: place.isShared });
-    await place.writer.write(path, authority, 0o600);
+    await place.writer.write(path, caState, 0o600);
     recordChange(`${path} is written`);
     return "none";
   };

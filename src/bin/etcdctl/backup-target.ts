@@ -54,7 +54,7 @@ export async function loadTarget(invocation: CliInvocation): Promise<LoadedTarge
       connect: { clientOptions: { ...clientOptions, ...own }, options },
       isOwnMember,
       dataDir: dataDir || undefined,
-      authorityFile: trustedCaFile === "" ? undefined : join(dirname(trustedCaFile), caFileName),
+      sharedCaFile: trustedCaFile === "" ? undefined : join(dirname(trustedCaFile), caFileName),
     };
   };
   return { output, findTarget };

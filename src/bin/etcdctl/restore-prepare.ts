@@ -1,5 +1,5 @@
 import { locateCa } from "../../admin/certs/paths.ts";
-import { fetchClusterFile, initArguments, installAuthority } from "../../admin/restore/prepare-machine.ts";
+import { fetchClusterFile, initArguments, installCa } from "../../admin/restore/prepare-machine.ts";
 import { shellQuote } from "../../platform/base/index.ts";
 import { badArguments, type CliInvocation } from "../../platform/cli/index.ts";
 import { createReporter } from "./admin-adapter.ts";
@@ -21,9 +21,9 @@ export async function prepareMachine(invocation: CliInvocation): Promise<void> {
   const place = await locateCa(paths);
   const caDirectory = place.directory;
   const init = initArguments(found);
-  if (found.authority !== undefined) {
+  if (found.caState !== undefined) {
     const isDryRun = flags.bool("dry-run");
-    const before = await installAuthority(found.authority, { place, isDryRun });
+    const before = await installCa(found.caState, { place, isDryRun });
     if (before === "none") info(`${isDryRun ? "Would install" : "Installed"} the cluster's CA in ${caDirectory}.`);
     else if (before === "same") info(`The cluster's CA is already in ${caDirectory}.`);
     else warn(`Warning: ${caDirectory} has another CA, or a later state of this one, and is unchanged.`);

@@ -102,7 +102,7 @@ test("a backup is copied to a bucket, and fetched on a machine without backups",
     owner: undefined,
     staged: `${place.path}.copy`,
   });
-  assert.deepEqual(await copier.copy({ authorityFile: undefined }), []);
+  assert.deepEqual(await copier.copy({ sharedCaFile: undefined }), []);
   const bytes = await readFile(join(place.path, name));
   await rm(place.path, { recursive: true });
   assert.deepEqual(await fetchLatest(place.path, settings), [name]);

@@ -55,8 +55,8 @@ test("nothing leaves the machine in the clear, age opens it all, and a restore n
   const open = (name: string, key: string) => execFileSync("age", ["--decrypt", "-i", key, join(kept, name)]);
   for (const name of copies) assert.ok(!(await readFile(join(kept, name))).includes("secret"), name);
   for (const name of local) assert.deepEqual(open(`${name}.age`, second.path), await readFile(join(place.path, name)));
-  const { authority, members } = JSON.parse(open(clusterFile, first.path).toString());
-  assert.deepEqual([authority, members.length], ["the secret CA", 1]);
+  const { caState, members } = JSON.parse(open(clusterFile, first.path).toString());
+  assert.deepEqual([caState, members.length], ["the secret CA", 1]);
 
   const clear = await place.run(server.endpoint, ["--copy-to", program]);
   assert.match(clear.stderr, /not copied: .* has encrypted backups; set ETCD_BACKUP_ENCRYPT_TO/);
