@@ -74,6 +74,8 @@ export class Core {
   durableTerm: number;
   durableVote: bigint;
   readStates: ReadState[] = [];
+  /** See `RaftNode.replicatedIndex`. */
+  replicatedIndex = 0;
 
   constructor(
     settings: RaftSettings,

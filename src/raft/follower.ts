@@ -94,6 +94,7 @@ function handleHeartbeat(core: Core, message: Message): void {
     );
   }
   core.log.commitTo(commit);
+  core.replicatedIndex = message.index;
   core.send({ type: MessageType.heartbeatResp, to: from, context });
 }
 

@@ -37,6 +37,11 @@ export interface RaftOptions {
    * @default false, as etcd
    */
   readonly lazyCommit?: boolean;
+  /**
+   * A leader's heartbeats carry `RaftNode.replicatedIndex` in their field `index`, which etcd leaves 0 and ignores.
+   * @default false, as etcd
+   */
+  readonly sendsReplicatedIndex?: boolean;
   /** @default 512 */
   readonly inflightMessagesMax?: number;
   /** @default 32 MiB */
@@ -68,6 +73,7 @@ export function settingsFrom(options: RaftOptions): RaftSettings {
   const settings: RaftSettings = {
     id: options.id,
     random: options.random,
+    sendsReplicatedIndex: options.sendsReplicatedIndex ?? false,
     electionTicks: options.electionTicks ?? limits.electionTicksDefault,
     heartbeatTicks: options.heartbeatTicks ?? limits.heartbeatTicksDefault,
     preVote: options.preVote ?? true,

@@ -115,6 +115,14 @@ export class RaftNode {
     return this.#core.log.bytes;
   }
 
+  /**
+   * All members, learners included, had stored the log up to this index at the last heartbeat; 0 if that is unknown. It
+   * decreases when a member is added or a leader is new. A hint for `compact`; safety does not depend on it.
+   */
+  get replicatedIndex(): number {
+    return this.#core.replicatedIndex;
+  }
+
   /** The lowest index after which the entries take at most this many bytes: with `compact`, a way to bound the log. */
   indexBefore(bytesMax: number): number {
     return this.#core.log.indexBefore(bytesMax);
