@@ -34,6 +34,16 @@ test("zeros are written a fixed distance ahead, and never past the segment", asy
   assert.equal(await short.file.size(), zeroStepBytes + 4096);
 });
 
+test("no zeros are written while the records come in large writes", async () => {
+  const { disk, ahead } = await setUp(10 * zeroAheadBytes);
+  await ahead.makeWay(zeroStepBytes);
+  ahead.follow(zeroStepBytes);
+  assert.equal(await settled(disk), 0);
+  await ahead.makeWay(zeroStepBytes + 8);
+  ahead.follow(zeroStepBytes + 8);
+  assert.ok((await settled(disk)) >= zeroAheadBytes);
+});
+
 test("zeros never overwrite records, however large and frequent these are", async () => {
   const to = 8 * zeroAheadBytes;
   const { file, ahead } = await setUp(to);

@@ -26,6 +26,8 @@ export class ZeroAhead {
   #step: Promise<void> | undefined;
   /** Records are about to be written past the frontier: no step starts until they are. */
   #givesWay = false;
+  /** The last write was so large that zeros would double the work of the disk and save little. */
+  #isBulk = false;
   #stopped = false;
   #failure: unknown;
 
@@ -52,12 +54,17 @@ export class ZeroAhead {
 
   /** Call this once records are written up to `end`. */
   follow(end: number): void {
+    this.#isBulk = end - this.#end >= zeroStepBytes;
     this.#end = end;
-    if (this.#step !== undefined || this.#givesWay || this.#stopped) return;
-    if (this.#frontier - end >= zeroAheadBytes || this.#frontier >= this.#options.to) return;
+    this.#continue();
+  }
+
+  #continue(): void {
+    if (this.#step !== undefined || this.#givesWay || this.#stopped || this.#isBulk) return;
+    if (this.#frontier - this.#end >= zeroAheadBytes || this.#frontier >= this.#options.to) return;
     this.#step = this.#zero().finally(() => {
       this.#step = undefined;
-      this.follow(this.#end);
+      this.#continue();
     });
   }
 
