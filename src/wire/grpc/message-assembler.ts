@@ -16,10 +16,10 @@ interface HoldAccount {
 
 /**
  * The buffer for a message that spans frames starts at `firstBytes`, so that a declared length alone costs nothing. It
- * then grows to the message's full length, but to at most `growthMax` times the bytes received.
+ * then grows to `growth` times the bytes received, or to the message's full length if that is less than twice as much.
  */
 const firstBytes = 16 * 1024;
-const growthMax = 4;
+const growth = 4;
 
 export function tooManyUnfinished(): StatusError {
   const text = "grpc: too many unfinished messages on this connection";
@@ -137,7 +137,8 @@ export class MessageAssembler {
     partial: Buffer | undefined,
     { needBytes, messageBytes }: { readonly needBytes: number; readonly messageBytes: number },
   ): Buffer {
-    const length = Math.min(Math.max(firstBytes, growthMax * needBytes), messageBytes);
+    const wanted = Math.max(firstBytes, growth * needBytes);
+    const length = messageBytes < 2 * wanted ? messageBytes : wanted;
     if (!this.#account.hold(length - (partial?.length ?? 0))) throw tooManyUnfinished();
     const larger = Buffer.allocUnsafeSlow(length);
     if (partial !== undefined) {
