@@ -2,16 +2,13 @@ import { etcdVersion, isFeatureEnabled, type Settings } from "../../platform/con
 import { memoryLimitBytes } from "../../platform/host/index.ts";
 import type { FoundCluster } from "../bootstrap/index.ts";
 import type { MemberOptions } from "../core/index.ts";
-
-/** Share of the memory that pages of the key space may use, but never more than the quota. */
-const pageCacheShare = 0.25;
+import { memoryBudget } from "./memory-budget.ts";
 
 /**
  * A member's options from the settings.
  * @param found - The cluster of a member without data; a member with data knows its own.
  */
 export function memberOptions(settings: Settings, found: FoundCluster | undefined): MemberOptions {
-  const cacheBytes = Math.floor(memoryLimitBytes() * pageCacheShare);
   return {
     name: settings.name,
     initialCluster: found?.initialCluster ?? listedMembers(settings),
@@ -40,7 +37,7 @@ export function memberOptions(settings: Settings, found: FoundCluster | undefine
     compactionPauseMs: settings.compactionSleepIntervalMs,
     watchProgressNotifyMs: settings.watchProgressNotifyIntervalMs,
     warnApplyMs: settings.warningApplyDurationMs,
-    pageCacheBytesMax: Math.min(cacheBytes, settings.quotaBackendBytes),
+    ...memoryBudget(memoryLimitBytes(), settings.quotaBackendBytes),
     leaseCheckpoint: settings.enableLeaseCheckpoint,
     leaseCheckpointPersist: settings.enableLeaseCheckpointPersist,
     prioritizesRevocations: isFeatureEnabled(settings, "PriorityRequest"),

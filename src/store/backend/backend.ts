@@ -25,7 +25,7 @@ export interface Backend {
   entries(bucket: Bucket, range?: BucketRange): AsyncIterable<readonly BucketEntry[]>;
 
   /**
-   * Bytes waiting in the open batch and in batches being written; past `pendingBytesMax` the apply loop waits in
+   * Bytes waiting in the open batch and in batches being written; past a limit the apply loop waits in
    * `commit`.
    */
   readonly pendingBytes: number;

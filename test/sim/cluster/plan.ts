@@ -100,6 +100,8 @@ export function optionsOf(number: number, plan: Plan, join?: JoinedCluster): Mem
     strictReconfigCheck: plan.strictReconfigCheck,
     snapshotEntries: plan.snapshotEntries,
     catchUpEntries: plan.catchUpEntries,
+    // As with little memory: entries are dropped for their size, and as soon as all members have them.
+    ...(plan.catchUpEntries === 50 && { logBytesMax: 32 << 10, backendBacklogBytesMax: 2 << 10 }),
     messageBytesMax: plan.messageBytesMax,
     stepKeys: 1,
     compactionBatchRecords: 20,

@@ -88,6 +88,7 @@ export class Replica {
       hashPassword: async (password) => password,
       consistentIndex: state.backend.consistentIndex.index,
       appliedIndex: 0,
+      backendBacklogBytesMax: 64 << 20,
       hooks: {
         confChange: ignore,
         spaceExhausted: ignore,

@@ -61,14 +61,6 @@ export const grpcOverheadBytes = 512 * 1024;
 export const unwrittenBytesMax = 64 * 1024 * 1024;
 
 /**
- * Bytes of raft log entries in memory, whatever their number, before the older half is dropped and a snapshot taken.
- * etcd has no such limit: its 105,000 entries may have 1.5 MB each.
- */
-export const logBytesMax = 256 * 1024 * 1024;
-/** The same while a member that receives a snapshot still needs the entries after it. */
-export const heldLogBytesMax = 512 * 1024 * 1024;
-
-/**
  * Concurrent snapshots for clients; etcd has no such limit. Each keeps a view of the store open, and uses some 8 MB of
  * memory including data in transit.
  */
@@ -93,7 +85,6 @@ export const leaseRevokesInFlightMax = 16;
 export const sessionLeaseTtlSeconds = 60n;
 
 assert(leaseRevokesInFlightMax <= leaseRevokesPerPassMax, "a pass fills the revoke window");
-assert(logBytesMax < heldLogBytesMax, "a log that is held may grow further");
 
 /** Size of upstream etcd's file without keys: five pages, one of them free. Smaller stores report the same size. */
 export const emptyStoreBytes = 5 * 4096;

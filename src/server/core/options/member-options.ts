@@ -44,6 +44,13 @@ export interface MemberOptions {
   readonly watchProgressNotifyMs: number;
   readonly warnApplyMs: number;
   readonly pageCacheBytesMax: number;
+  /**
+   * Size of the raft log entries that are kept in memory for members that lack them, and of those between two
+   * snapshots. etcd has no such limit: its 105,000 entries may have 1.5 MB each.
+   */
+  readonly logBytesMax: number;
+  /** Changes that are applied but not in the backend; beyond this size, applying waits for the disk. */
+  readonly backendBacklogBytesMax: number;
   readonly leaseCheckpoint: boolean;
   readonly leaseCheckpointPersist: boolean;
   /** The feature gate PriorityRequest. @default false */

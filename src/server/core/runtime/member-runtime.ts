@@ -252,6 +252,7 @@ export class MemberRuntime {
       hashPassword: (password) => hashForStore(credentials.passwords, password),
       consistentIndex: state.backend.consistentIndex.index,
       appliedIndex: log.persisted.applied,
+      backendBacklogBytesMax: this.#options.backendBacklogBytesMax,
       hooks: {
         confChange: (entry, isNew) => this.#dispatcher.confChange(entry, isNew),
         applied: (index) => this.#dispatcher.applied(index),

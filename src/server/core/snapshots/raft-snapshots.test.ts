@@ -4,9 +4,10 @@ import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { emptyConfState, type Snapshot } from "../../../raft/index.ts";
 import { silentLogger } from "../../../store/apply/testing/key-space.ts";
 import { WalError } from "../../../store/wal/index.ts";
-import { heldLogBytesMax, logBytesMax } from "../options/limits.ts";
 import { RaftSnapshots } from "./raft-snapshots.ts";
 
+const mib = 1024 * 1024;
+const logBytesMax = 256 * mib;
 const three = { ...emptyConfState, voters: [1n, 2n, 3n] };
 const alone = { ...emptyConfState, voters: [1n] };
 
@@ -15,13 +16,23 @@ function makeWorld({ entryBytes = 100, snapshotEntries = 10, catchUpEntries = 4 
   const steps: string[] = [];
   const failures: unknown[] = [];
   let recorded: Snapshot | undefined;
-  const deps = { holdsLog: false, lastIndex: 0, base: 0, saveError: undefined as Error | undefined, commit: 0 };
+  const deps = {
+    holdsLog: false,
+    lastIndex: 0,
+    base: 0,
+    saveError: undefined as Error | undefined,
+    commit: 0,
+    replicated: 0,
+  };
   const raft = {
     get firstIndex() {
       return deps.base + 1;
     },
     get logBytes() {
       return (deps.lastIndex - deps.base) * entryBytes;
+    },
+    get replicatedIndex() {
+      return deps.replicated;
     },
     indexBefore: (bytesMax: number) => Math.max(deps.base, deps.lastIndex - Math.floor(bytesMax / entryBytes)),
     termOf: (index: number) => (index >= deps.base && index <= deps.lastIndex ? 1 : undefined),
@@ -64,7 +75,7 @@ function makeWorld({ entryBytes = 100, snapshotEntries = 10, catchUpEntries = 4 
       holdsLog: () => deps.holdsLog,
       failed: (error) => failures.push(error),
     },
-    { snapshotEntries, catchUpEntries, snapshotsKept: 5, walsKept: 5, lastSnapshotIndex: 0 },
+    { snapshotEntries, catchUpEntries, logBytesMax, snapshotsKept: 5, walsKept: 5, lastSnapshotIndex: 0 },
   );
   const apply = async (index: number, confState = three): Promise<void> => {
     deps.lastIndex = Math.max(deps.lastIndex, index);
@@ -101,7 +112,7 @@ test("the log is not compacted while a member receives a snapshot, unless it gro
   const entryBytes = 64 * 1024 * 1024;
   const { apply, deps } = makeWorld({ entryBytes });
   deps.holdsLog = true;
-  const held = heldLogBytesMax / entryBytes;
+  const held = (2 * logBytesMax) / entryBytes;
   await apply(held);
   assert.equal(deps.base, 0);
   await apply(held + 5);
@@ -124,6 +135,38 @@ test("the size of entries in memory is limited, and a snapshot is taken at the l
   assert.deepEqual([deps.base, steps], [257, []], "entries that are not applied are not dropped");
 });
 
+test("entries stay in memory until all members have them, and the newest ones longer", async () => {
+  const { apply, deps, steps } = makeWorld({ entryBytes: mib, snapshotEntries: 1_000_000 });
+  deps.replicated = 10;
+  await apply(100);
+  assert.equal(deps.base, 10, "a member is behind");
+  deps.replicated = 110;
+  await apply(110);
+  assert.equal(deps.base, 108);
+  deps.replicated = 0;
+  await apply(200);
+  assert.equal(deps.base, 108, "the leader is new, or is upstream's");
+  deps.replicated = deps.lastIndex = 250;
+  await apply(210);
+  assert.equal(deps.base, 210, "entries that are not applied stay");
+  assert.deepEqual(steps, []);
+});
+
+for (const [name, confState] of Object.entries({ three, alone })) {
+  test(`large entries cause snapshots although they do not stay in memory: ${name}`, async () => {
+    const { apply, deps, steps } = makeWorld({ entryBytes: mib, snapshotEntries: 1_000_000 });
+    for (let index = 1; index <= 600; index++) {
+      deps.replicated = index - 1;
+      await apply(index, confState);
+      assert.ok(index - deps.base <= 4);
+    }
+    assert.deepEqual(
+      steps.filter((step) => step.startsWith("mark")),
+      ["mark 257", "mark 514"],
+    );
+  });
+}
+
 test("a single member keeps few entries, and as few bytes as possible", async () => {
   const few = makeWorld({ snapshotEntries: 1_000_000 });
   await few.apply(1_999, alone);
@@ -131,7 +174,7 @@ test("a single member keeps few entries, and as few bytes as possible", async ()
   assert.equal(few.deps.lastIndex - few.deps.base, 1_000);
   const large = makeWorld({ entryBytes: 1024 * 1024, snapshotEntries: 1_000_000 });
   await large.apply(65, alone);
-  assert.equal(large.deps.lastIndex - large.deps.base, 32);
+  assert.equal(large.deps.lastIndex - large.deps.base, 2);
   const learner = makeWorld();
   await learner.apply(5_000, { ...alone, learners: [2n] });
   assert.equal(learner.deps.base, 4_996, "only the entries that every cluster drops");

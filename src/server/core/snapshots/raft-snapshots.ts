@@ -3,10 +3,12 @@ import type { ConfState, RaftNode } from "../../../raft/index.ts";
 import type { Backend } from "../../../store/backend/index.ts";
 import type { SnapshotFiles, Wal } from "../../../store/wal/index.ts";
 import { isNoSpace } from "../consensus/full-disk.ts";
-import { heldLogBytesMax, logBytesMax } from "../options/limits.ts";
 
 interface RaftSnapshotsDeps {
-  readonly raft: Pick<RaftNode, "compact" | "firstIndex" | "indexBefore" | "logBytes" | "recordSnapshot" | "termOf">;
+  readonly raft: Pick<
+    RaftNode,
+    "compact" | "firstIndex" | "indexBefore" | "logBytes" | "recordSnapshot" | "replicatedIndex" | "termOf"
+  >;
   readonly wal: Pick<Wal, "append" | "hardState" | "purge" | "saveSnapshot">;
   readonly files: Pick<SnapshotFiles, "purge" | "save">;
   readonly state: { readonly backend: Pick<Backend, "commit"> };
@@ -25,6 +27,8 @@ interface RaftSnapshotsOptions {
   readonly snapshotEntries: number;
   /** `--snapshot-catchup-entries`: entries kept in memory after a snapshot. */
   readonly catchUpEntries: number;
+  /** See `MemberOptions`. Twice as much is kept while a member that receives a snapshot needs the entries after it. */
+  readonly logBytesMax: number;
   /** `--max-snapshots` and `--max-wals`: files kept; 0 keeps all. */
   readonly snapshotsKept: number;
   readonly walsKept: number;
@@ -40,14 +44,18 @@ export interface AppliedPosition {
 
 /** Minimum number of entries that a single member keeps in memory. */
 const aloneEntries = 1_000;
-/** Maximum size of these entries. */
-const aloneBytesMax = 32 * 1024 * 1024;
+/**
+ * Share of `logBytesMax` that stays in memory although all members have it, so that a member that joins a young cluster
+ * needs no snapshot. Entries are dropped in steps of the same size.
+ */
+const tailShare = 1 / 128;
 const noData = Buffer.alloc(0);
 
 /**
  * Compacts the raft log. Periodically the backend is synced up to an index; then a snapshot file and a WAL snapshot
  * record say so, much older entries are dropped from memory, and files with only such entries are removed. Entries are
- * dropped earlier if they take too many bytes: members that need them then receive the current state instead.
+ * dropped earlier if all members have them, or if they take too many bytes: members that need them then receive the
+ * current state instead.
  *
  * The order matters: the backend must be durable before anything refers to that index.
  */
@@ -57,6 +65,10 @@ export class RaftSnapshots {
   #lastIndex: number;
   #running: Promise<void> | undefined;
   #isCutDue = false;
+  /** Size of the entries in memory at the last snapshot, minus those dropped since then. */
+  #bytesAtSnapshot = 0;
+  /** Size of the entries in memory after those that all members have were last dropped, or less. */
+  #bytesAtTrim = 0;
 
   constructor(deps: RaftSnapshotsDeps, options: RaftSnapshotsOptions) {
     this.#deps = deps;
@@ -66,14 +78,14 @@ export class RaftSnapshots {
 
   /** Call this when entries were applied; starts a snapshot if one is due. */
   applied(position: AppliedPosition): void {
-    const isTooLarge = this.#trim(position);
+    this.#trim(position);
     if (this.#isCutDue) this.#forget(position, position.index);
-    const isDue = this.#isCutDue || position.index - this.#lastIndex > this.#options.snapshotEntries;
-    if (!(isDue || isTooLarge) || this.#running !== undefined) return;
+    if (!this.#isDue(position) || this.#running !== undefined) return;
     const isCut = this.#isCutDue;
     this.#isCutDue = false;
     const before = this.#lastIndex;
     this.#lastIndex = position.index;
+    this.#bytesAtSnapshot = this.#deps.raft.logBytes;
     this.#running = this.#save(position)
       .catch((error: unknown) => {
         if (!isNoSpace(error)) {
@@ -101,6 +113,7 @@ export class RaftSnapshots {
   /** The state is now a leader's snapshot, and the log begins after it. */
   replaced(index: number): void {
     this.#lastIndex = index;
+    this.#bytesAtSnapshot = 0;
   }
 
   /** Resolves when no snapshot is in progress. */
@@ -108,22 +121,28 @@ export class RaftSnapshots {
     await this.#running;
   }
 
-  /**
-   * Keeps the entries in memory within their limits, and returns whether their size was the reason. A single member
-   * needs no applied entries: a member that joins later receives the state as a snapshot, and entries from there on.
-   */
-  #trim(position: AppliedPosition): boolean {
-    const { raft } = this.#deps;
-    if (isAlone(position.confState)) {
-      const isLong = position.index - raft.firstIndex >= 2 * aloneEntries;
-      if (isLong || raft.logBytes > 2 * aloneBytesMax) {
-        const index = Math.max(position.index - aloneEntries, raft.indexBefore(aloneBytesMax));
-        this.#forget(position, index);
-      }
-      return false;
+  /** A start reads all entries after the last snapshot into memory, so their size counts as well as their number. */
+  #isDue({ index }: AppliedPosition): boolean {
+    const { snapshotEntries, logBytesMax } = this.#options;
+    const isLarge = this.#deps.raft.logBytes - this.#bytesAtSnapshot > logBytesMax;
+    return this.#isCutDue || index - this.#lastIndex > (isLarge ? 0 : snapshotEntries);
+  }
+
+  /** Keeps the entries in memory within their limits. A member that joins later receives the state as a snapshot. */
+  #trim(position: AppliedPosition): void {
+    const { raft, holdsLog } = this.#deps;
+    const { logBytesMax } = this.#options;
+    const alone = isAlone(position.confState);
+    if (alone && position.index - raft.firstIndex >= 2 * aloneEntries) {
+      this.#forget(position, position.index - aloneEntries);
     }
-    if (raft.logBytes <= (this.#deps.holdsLog() ? heldLogBytesMax : logBytesMax)) return false;
-    return this.#forget(position, raft.indexBefore(logBytesMax / 2));
+    const tailBytes = logBytesMax * tailShare;
+    this.#bytesAtTrim = Math.min(this.#bytesAtTrim, raft.logBytes);
+    if (raft.logBytes > this.#bytesAtTrim + tailBytes) {
+      this.#forget(position, Math.min(alone ? position.index : raft.replicatedIndex, raft.indexBefore(tailBytes)));
+      this.#bytesAtTrim = raft.logBytes;
+    }
+    if (raft.logBytes > (holdsLog() ? 2 : 1) * logBytesMax) this.#forget(position, raft.indexBefore(logBytesMax / 2));
   }
 
   /** Drops applied entries up to `upTo` from memory; false if there are none. */
@@ -132,7 +151,9 @@ export class RaftSnapshots {
     const last = Math.min(upTo, index);
     if (last < raft.firstIndex) return false;
     raft.recordSnapshot({ data: noData, metadata: { index, term, confState } });
+    const bytes = raft.logBytes;
     raft.compact(last);
+    this.#bytesAtSnapshot -= bytes - raft.logBytes;
     return true;
   }
 

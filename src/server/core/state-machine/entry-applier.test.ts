@@ -56,6 +56,7 @@ async function startApplier({ consistentIndex = 0, ...options }: StartOptions = 
     logger: state.logger,
     consistentIndex,
     appliedIndex: 0,
+    backendBacklogBytesMax: 64 << 20,
     hooks: {
       confChange: (entry) => {
         seen.push(`conf change ${entry.index}`);

@@ -49,6 +49,8 @@ interface ApplierDeps {
   readonly consistentIndex: number;
   /** Entries up to here are never passed in. */
   readonly appliedIndex: number;
+  /** Maximum size of unwritten changes; above it applying waits for the disk. */
+  readonly backendBacklogBytesMax: number;
 }
 
 /** An entry that is being applied. */
@@ -178,7 +180,7 @@ export class EntryApplier {
         return;
       }
       if (this.#stopped) break;
-      const backlogged = state.backend.pendingBytes > pendingBytesMax;
+      const backlogged = state.backend.pendingBytes > this.#deps.backendBacklogBytesMax;
       if (backlogged || this.#nowMs - sliceStartMs > applySliceMs) {
         this.#endSlice();
         await (backlogged ? state.backend.commit() : clock.yield());
@@ -370,6 +372,3 @@ function requestIdOf({ type, data }: Entry, content: EntryContent | undefined): 
   if (content.kind === "v2" || content.request.id !== 0n) return content.request.id;
   return content.request.header?.id ?? content.request.v2?.id ?? 0n;
 }
-
-/** Maximum size of unwritten changes; above it applying waits for the disk. */
-const pendingBytesMax = 64 * 1024 * 1024;

@@ -57,6 +57,7 @@ export async function replayEntries(
     proposals: new Proposals({ clock, timeoutError: () => etcdError("Timeout"), lost: ignore }),
     consistentIndex: index,
     appliedIndex: index,
+    backendBacklogBytesMax: 64 << 20,
     hooks: {
       confChange: (entry, isNew) =>
         cluster.applyConfChange(entry, { isNew, learners: [], apply: () => emptyConfState }),

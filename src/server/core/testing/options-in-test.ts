@@ -26,6 +26,8 @@ export function optionsInTest(
     watchProgressNotifyMs: 600_000,
     warnApplyMs: 100,
     pageCacheBytesMax: 1 << 20,
+    logBytesMax: 256 << 20,
+    backendBacklogBytesMax: 64 << 20,
     leaseCheckpoint: false,
     leaseCheckpointPersist: false,
     strictReconfigCheck: true,
