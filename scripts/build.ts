@@ -18,6 +18,7 @@ import { parseArgs } from "node:util";
 import { build as bundle, type Metafile, type Plugin } from "esbuild";
 import { bundlePrograms } from "./build/bundle-programs.ts";
 import { bundleConsolePage } from "./build/console-page.mjs";
+import { crcLibraryInside } from "./build/crc-library.ts";
 import { launcher } from "./build/launcher.ts";
 import { threadCodeFiles } from "./build/threads.mjs";
 import { throughLauncher, warmUp, warmUpMember } from "./build/warm-up.ts";
@@ -74,7 +75,7 @@ const threadCodeInside: Plugin = {
   },
 };
 
-const plugins = [nativeModules, shippedConfInside, threadCodeInside];
+const plugins = [nativeModules, shippedConfInside, threadCodeInside, crcLibraryInside];
 
 /** Hard links where possible: the binary has 150 MB. */
 async function linkOrCopy(from: string, to: string): Promise<void> {

@@ -8,11 +8,11 @@ import { nodeVariables, savedVariablePrefix } from "../../src/platform/base/inde
 export const nodeFlags: readonly string[] = ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=8"];
 
 /**
- * V8 collects its whole heap when that exceeds a limit, which is low at first: starting at 64 MB, it does so a fifth as
- * often while many keys are written, which takes a tenth less CPU time. etcdctl does without: the flag costs a tenth of
- * a short command's time.
+ * V8 collects its whole heap when that exceeds a limit, which is low at first. A higher one saves CPU time while many
+ * keys are written, but twice as much may pile up in unused buffers. etcdctl does without: the flag costs a tenth of a
+ * short command's time.
  */
-export const initialHeapFlag = "--initial-heap-size=64";
+export const initialHeapFlag = "--initial-heap-size=32";
 
 /**
  * The launcher looks for lib/etcd beside its own directory, and a copy of it falls back to `home`. Only a link or a

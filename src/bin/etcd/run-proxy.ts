@@ -8,12 +8,12 @@ import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { RunResolution, Settings } from "../../platform/config/index.ts";
 import { lookupSrv } from "../../platform/dial/index.ts";
 import {
-  compileSooner,
   dataDirLockName,
   exitWithSignal,
   internalErrorReporter,
   type Listener,
   type Log,
+  limitGarbage,
   lockDataDir,
   Metrics,
   onReloadSignal,
@@ -23,6 +23,7 @@ import {
   replaceFile,
   SystemdNotify,
   surviveUncaughtErrors,
+  tuneV8,
 } from "../../platform/host/index.ts";
 import {
   ClusterProxy,
@@ -89,7 +90,8 @@ async function serve(
     env: process.env,
   });
   surviveUncaughtErrors(deps.onInternalError);
-  compileSooner();
+  tuneV8();
+  limitGarbage();
   let isReady = false;
   proxy.onChange(() => {
     const status = statusLine(settings, proxy);

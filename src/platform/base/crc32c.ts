@@ -43,11 +43,25 @@ function viewOf(bytes: Uint8Array): DataView {
   return view;
 }
 
+type Update = (previous: number, bytes: Uint8Array) => number;
+
+/** Below this, a native call costs more than it saves. */
+const acceleratedBytesMin = 512;
+let accelerated: Update | undefined;
+
+/** Sets a faster function with the same results, for long inputs. */
+export function accelerateCrc32c(update: Update): void {
+  accelerated = update;
+}
+
 /**
  * Updates the checksum `previous` with `bytes[start..end)`, and returns it as an unsigned 32-bit number.
  * `previous` is 0 for a new checksum, or the result of an earlier call.
  */
 export function crc32c(previous: number, bytes: Uint8Array, start = 0, end = bytes.length): number {
+  if (accelerated !== undefined && end - start >= acceleratedBytesMin) {
+    return accelerated(previous >>> 0, bytes.subarray(start, end));
+  }
   const words = viewOf(bytes);
   let crc = ~previous;
   let at = start;

@@ -1,9 +1,10 @@
 export * from "./account.ts";
 export * from "./clock.ts";
-export { compileSooner } from "./compile-sooner.ts";
 export * from "./data-dir.ts";
 export * from "./data-dir-lock.ts";
 export { hostDisk } from "./disk.ts";
+export { limitGarbage } from "./garbage-limiter.ts";
+export { useHardwareCrc } from "./hardware-crc.ts";
 export { importedLogDir } from "./imported-log.ts";
 export * from "./imported-member.ts";
 export { priorities } from "./journal-entry.ts";
@@ -35,4 +36,5 @@ export * from "./signals.ts";
 export * from "./stage-times.ts";
 export * from "./staged-file.ts";
 export { isRoot, openTrusted, readTrusted, rejectUntrustedLinks, resolveTrusted } from "./trusted-path.ts";
+export { tuneV8 } from "./tune-v8.ts";
 export { withoutFsync } from "./unsynced-disk.ts";

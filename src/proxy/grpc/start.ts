@@ -4,9 +4,9 @@ import { discoverServers, formatRecordUrl } from "../../client/srv/index.ts";
 import type { Logger } from "../../platform/base/index.ts";
 import { CliError, type CliInvocation, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
 import {
-  compileSooner,
   internalErrorReporter,
   Log,
+  limitGarbage,
   Metrics,
   onReloadSignal,
   openListener,
@@ -16,6 +16,7 @@ import {
   runUntilStopped,
   SystemdNotify,
   surviveUncaughtErrors,
+  tuneV8,
 } from "../../platform/host/index.ts";
 import { createGrpcServer, type GrpcServer } from "../../wire/grpc/index.ts";
 import { http1Server, http2Handler, profileEndpoints } from "../../wire/http/index.ts";
@@ -135,7 +136,8 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
   const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
   const address = listeners[0]!.url.replace(/^http:\/\//, "");
   logger.info("started gRPC proxy", { address, endpoints: cluster.endpoints });
-  compileSooner();
+  tuneV8();
+  limitGarbage();
   notify.ready(`serving ${address} for ${cluster.endpoints.join(", ")}`);
   const registration = group.prefix === "" ? undefined : new Registration(group, memberDeps);
   surviveUncaughtErrors(onInternalError);

@@ -10,7 +10,6 @@ import {
   type UnitEnvironment,
 } from "../../platform/config/index.ts";
 import {
-  compileSooner,
   dataDirLockName,
   dataNames,
   exitWithSignal,
@@ -18,6 +17,7 @@ import {
   hostDisk,
   isImportUnfinished,
   type Log,
+  limitGarbage,
   lockDataDir,
   Metrics,
   onReloadSignal,
@@ -27,6 +27,8 @@ import {
   RequestedRecovery,
   rejectUntrustedLinks,
   SystemdNotify,
+  tuneV8,
+  useHardwareCrc,
   withoutFsync,
 } from "../../platform/host/index.ts";
 import type { Profiler } from "../../wire/pprof/index.ts";
@@ -95,6 +97,8 @@ async function serve(
   const { settings } = resolution;
   const logger = log.logger("bin/run-member.ts");
   describeStart(resolution, logger);
+  limitGarbage();
+  useHardwareCrc();
   if (settings.proxy !== "off") {
     const reason = { proxy: settings.proxy, "data-dir": settings.dataDir };
     logger.warn("--proxy has no effect: the data directory holds a member", reason);
@@ -222,7 +226,7 @@ async function serve(
   notify.ready(statusLine(status));
   maintainPeersFile(settings, { member, clock, logger });
   notify.startWatchdog(() => member.isAlive);
-  compileSooner();
+  tuneV8();
 }
 
 /** Before the TLS files are read, as it replaces certificates that expired while the member was down. */

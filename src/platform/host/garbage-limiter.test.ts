@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { GarbageLimiter, v8Heap } from "./garbage-limiter.ts";
+
+const mib = 2 ** 20;
+
+/** With a limit of 128 MiB. Young garbage is freed by any collection, old garbage by a major one. */
+function simulate() {
+  const heap = { live: 20 * mib, young: 0, old: 0, collections: [] as string[] };
+  const usedBytes = () => heap.live + heap.young + heap.old;
+  const collect = (type: string) => {
+    heap.collections.push(type);
+    heap.young = 0;
+    if (type === "major") heap.old = 0;
+  };
+  return { heap, limiter: new GarbageLimiter({ usedBytes, collect }, 128 * mib) };
+}
+
+test("a major collection follows only if minor ones do not free enough", () => {
+  const { heap, limiter } = simulate();
+  heap.young = 50 * mib;
+  limiter.poll();
+  assert.deepEqual(heap.collections, ["minor"]);
+  heap.old = 9 * mib;
+  limiter.poll();
+  assert.deepEqual(heap.collections, ["minor", "minor", "major"]);
+});
+
+test("memory that stays in use is not collected again and again, and is polled less often", () => {
+  const { heap, limiter } = simulate();
+  heap.live += 50 * mib;
+  const delays = Array.from({ length: 7 }, () => limiter.poll());
+  assert.deepEqual(delays, [1, 2, 4, 8, 16, 20, 20]);
+  assert.deepEqual(heap.collections, ["minor", "major"]);
+});
+
+test("after memory was freed, growth counts from the lower level", () => {
+  const { heap, limiter } = simulate();
+  heap.live = mib;
+  limiter.poll();
+  heap.old = 9 * mib;
+  limiter.poll();
+  assert.equal(heap.old, 0);
+});
+
+test("V8 frees buffers that were used for a while before they take a quarter of the limit", () => {
+  const heap = v8Heap();
+  const limiter = new GarbageLimiter(heap, 128 * mib);
+  const before = heap.usedBytes();
+  const recent: Buffer[] = [];
+  for (let n = 0; n < 100; n++) {
+    recent[n % 10] = Buffer.allocUnsafeSlow(mib);
+    limiter.poll();
+    assert.ok(heap.usedBytes() - before < 32 * mib, `after ${n} MiB`);
+  }
+});

@@ -1,0 +1,102 @@
+// V8 lets 64 MB and more of unused buffers pile up before it collects them, whatever the memory limit. With little
+// memory, the process requests collections itself.
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { memoryLimitBytes } from "./memory.ts";
+
+interface Heap {
+  /** Objects and buffers, including those that are no longer used. */
+  usedBytes(): number;
+  /** A minor collection frees what was unused soon after its allocation, in 1 ms. A major one frees all, in 15 ms. */
+  collect(type: "minor" | "major"): void;
+}
+
+/** From this memory limit on, V8's own schedule is good enough, and has shorter pauses. */
+const ampleMemoryBytes = 1024 * 1024 * 1024;
+/** Growth that starts a collection, as shares of the memory limit. */
+const minorShare = 1 / 32;
+const majorShare = 1 / 16;
+const pollMs = { min: 1, max: 20 };
+
+export class GarbageLimiter {
+  readonly #heap: Heap;
+  readonly #minorBytes: number;
+  readonly #majorBytes: number;
+  /** The least use since the last collection, and since the last major one. V8's own collections lower them too. */
+  #minorBase: number;
+  #majorBase: number;
+  #lastBytes: number;
+  #delayMs = pollMs.min;
+
+  constructor(heap: Heap, limitBytes: number) {
+    this.#heap = heap;
+    this.#minorBytes = limitBytes * minorShare;
+    this.#majorBytes = limitBytes * majorShare;
+    this.#minorBase = this.#majorBase = this.#lastBytes = heap.usedBytes();
+  }
+
+  /** Collects if it is due. Returns the milliseconds until the next call: fewer while memory is allocated fast. */
+  poll(): number {
+    const heap = this.#heap;
+    let used = heap.usedBytes();
+    const isFast = used - this.#lastBytes > this.#minorBytes / 4;
+    this.#delayMs = isFast ? pollMs.min : Math.min(pollMs.max, 2 * this.#delayMs);
+    if (used - this.#minorBase > this.#minorBytes) {
+      heap.collect("minor");
+      used = this.#minorBase = heap.usedBytes();
+      if (used - this.#majorBase > this.#majorBytes) {
+        heap.collect("major");
+        used = this.#majorBase = heap.usedBytes();
+      }
+    }
+    this.#minorBase = Math.min(this.#minorBase, used);
+    this.#majorBase = Math.min(this.#majorBase, used);
+    this.#lastBytes = used;
+    return this.#delayMs;
+  }
+}
+
+/** For a server, before it loads its data. Does nothing if there is enough memory. */
+export function limitGarbage(): void {
+  const limitBytes = memoryLimitBytes();
+  if (limitBytes >= ampleMemoryBytes) return;
+  const limiter = new GarbageLimiter(v8Heap(), limitBytes);
+  const poll = (): void => void setTimeout(poll, limiter.poll()).unref();
+  poll();
+}
+
+export function v8Heap(): Heap {
+  const gc = withFlag("--expose-gc", "--no-expose-gc", () => runInNewContext("gc") as NodeJS.GCFunction);
+  const trim = mallocTrim();
+  return {
+    usedBytes() {
+      const { used_heap_size: objects, external_memory: buffers } = getHeapStatistics();
+      return objects + buffers;
+    },
+    collect(type) {
+      // Otherwise another thread frees the buffers later, and they still count as used.
+      withFlag("--no-concurrent-array-buffer-sweeping", "--concurrent-array-buffer-sweeping", () => gc({ type }));
+      if (type === "major") trim?.();
+    },
+  };
+}
+
+/** Returns free pages to the kernel: glibc keeps those between used ones. Undefined without glibc or node:ffi. */
+function mallocTrim(): (() => void) | undefined {
+  try {
+    const libc = process.getBuiltinModule("node:ffi").dlopen(null, {
+      malloc_trim: { arguments: ["u64"], return: "i32" },
+    });
+    return () => void libc.functions.malloc_trim(0n);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Cached bytecode is valid only under the original flags. */
+function withFlag<Result>(flag: string, original: string, run: () => Result): Result {
+  setFlagsFromString(flag);
+  const result = run();
+  setFlagsFromString(original);
+  return result;
+}
