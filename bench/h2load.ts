@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { type LoadResult, quantile } from "./load/closed-loop.ts";
+import { withGrpcPrefix } from "./messages.ts";
 
 export interface H2load {
   /** Endpoints of the members: each gets its own process, with an equal part of the load. */
@@ -24,9 +25,7 @@ const execute = promisify(execFile);
 export async function runH2load(load: H2load): Promise<LoadResult> {
   const dir = mkdtempSync(join(tmpdir(), "etcd-bench-h2load-"));
   try {
-    const body = Buffer.concat([Buffer.alloc(5), load.message]);
-    body.writeUInt32BE(load.message.length, 1);
-    writeFileSync(join(dir, "body"), body);
+    writeFileSync(join(dir, "body"), withGrpcPrefix(load.message));
     return mergeResults(await Promise.all(load.ports.map((port) => runOne(load, port, dir))));
   } finally {
     rmSync(dir, { recursive: true, force: true });

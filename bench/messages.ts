@@ -9,6 +9,7 @@ export const paths = {
   put: "/etcdserverpb.KV/Put",
   range: "/etcdserverpb.KV/Range",
   txn: "/etcdserverpb.KV/Txn",
+  watch: "/etcdserverpb.Watch/Watch",
 } as const;
 
 const value = Buffer.alloc(256, "v");
@@ -20,8 +21,18 @@ export function keyOf(n: number): Buffer {
   return Buffer.from(`bench/key/${String(n).padStart(10, "0")}`);
 }
 
+export function withGrpcPrefix(message: Buffer): Buffer {
+  const body = Buffer.concat([Buffer.alloc(5), message]);
+  body.writeUInt32BE(message.length, 1);
+  return body;
+}
+
+export function putOfValue(n: number, bytes: Buffer): Buffer {
+  return PutRequest.encode(PutRequest.create({ key: keyOf(n), value: bytes }));
+}
+
 export function putMessage(n: number): Buffer {
-  return PutRequest.encode(PutRequest.create({ key: keyOf(n), value }));
+  return putOfValue(n, value);
 }
 
 /** One transaction that puts all these keys, with values so small that it fits in one frame. */
@@ -34,12 +45,17 @@ export function putsMessage(keys: Uint32Array): Buffer {
 
 /** Like `putMessage`, with a value of 10 KB. */
 export function largePutMessage(n: number): Buffer {
-  return PutRequest.encode(PutRequest.create({ key: keyOf(n), value: largeValue }));
+  return putOfValue(n, largeValue);
 }
 
 export function rangeMessage(n: number): Buffer {
   return RangeRequest.encode(RangeRequest.create({ key: keyOf(n) }));
 }
+
+/** Reads every key of `keyOf`. */
+export const listMessage: Buffer = RangeRequest.encode(
+  RangeRequest.create({ key: Buffer.from("bench/key/"), rangeEnd: Buffer.from("bench/key0") }),
+);
 
 export function txnMessage(n: number): Buffer {
   const key = keyOf(n % 10_000);

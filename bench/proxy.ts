@@ -2,6 +2,7 @@
 // appliance.
 
 import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,13 +14,14 @@ import { H2Client } from "./load/h2-client.ts";
 import { type Measured, measureUsage } from "./measured.ts";
 import { paths, putMessage, rangeMessage } from "./messages.ts";
 import type { Row } from "./row.ts";
-import { processUsage, programOf, Server, type ServerKind, type Usage } from "./servers.ts";
+import { programOf, Server, type ServerKind } from "./servers.ts";
+import { noUsage, processUsage, type Usage } from "./usage.ts";
 
 const { WatchCreateRequest, WatchRequest } = etcdserverpb;
 const startWithinMs = 30_000;
 
 /** A proxy process. */
-class ProxyProcess {
+export class ProxyProcess {
   readonly kind: ServerKind;
   readonly port: number;
   readonly #child: ChildProcess;
@@ -32,7 +34,10 @@ class ProxyProcess {
     this.#dir = place.dir;
   }
 
-  static async start(kind: ServerKind, server: Server): Promise<ProxyProcess> {
+  static async start(
+    kind: ServerKind,
+    { server, launcher = [] }: { readonly server: Server; readonly launcher?: readonly string[] },
+  ): Promise<ProxyProcess> {
     const port = await reservePort();
     const dir = mkdtempSync(join(tmpdir(), `etcd-bench-proxy-${kind}-`));
     const member = `127.0.0.1:${server.port}`;
@@ -53,24 +58,33 @@ class ProxyProcess {
             `--listen-addr=127.0.0.1:${port}`,
             `--advertise-client-url=127.0.0.1:${port}`,
           ];
-    const child = spawn(programOf(kind), flags, { stdio: "ignore" });
+    const [program, ...args] = [...launcher, programOf(kind), ...flags];
+    const child = spawn(program!, args, { stdio: "ignore" });
     const proxy = new ProxyProcess(kind, port, { child, dir });
     const deadlineMs = performance.now() + startWithinMs;
     while (!(await isServing(port))) {
-      if (performance.now() > deadlineMs) throw new Error(`The ${kind} proxy did not start`);
+      if (performance.now() > deadlineMs || !proxy.#isRunning) {
+        await proxy.remove();
+        throw new Error(`The ${kind} proxy did not start`);
+      }
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
     return proxy;
   }
 
   usage(): Usage {
-    return processUsage(this.#child.pid!);
+    return this.#isRunning ? processUsage(this.#child.pid!) : noUsage;
+  }
+
+  get #isRunning(): boolean {
+    return this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
   async remove(): Promise<void> {
-    const gone = new Promise((resolve) => this.#child.once("exit", resolve));
-    this.#child.kill("SIGKILL");
-    await gone;
+    if (this.#isRunning) {
+      this.#child.kill("SIGKILL");
+      await once(this.#child, "exit");
+    }
     rmSync(this.#dir, { recursive: true, force: true });
   }
 }
@@ -90,7 +104,7 @@ async function withProxy(
 ): Promise<Measured> {
   const server = await Server.start("appliance");
   try {
-    const proxy = await ProxyProcess.start(kind, server);
+    const proxy = await ProxyProcess.start(kind, { server });
     try {
       return await run(proxy, server);
     } finally {
@@ -134,7 +148,7 @@ function idle(clients: number): Row["run"] {
   return (kind) =>
     withProxy(kind, async (proxy) => {
       const opened = await Promise.all(
-        Array.from({ length: clients }, () => H2Client.open(proxy.port, { path: "/etcdserverpb.Watch/Watch" })),
+        Array.from({ length: clients }, () => H2Client.open(proxy.port, { path: paths.watch })),
       );
       let created = 0;
       await new Promise<void>((resolve) => {
@@ -145,9 +159,9 @@ function idle(clients: number): Row["run"] {
           for (let n = 0; n < idleWatches / clients; n++) client.request(create, () => {}, false);
         }
       });
-      const { cpuSeconds, rssBytes } = proxy.usage();
+      const usage = proxy.usage();
       for (const client of opened) client.close();
-      return { cpuSeconds, rssBytes, value: rssBytes / 1e6 };
+      return { ...usage, value: usage.rssBytes / 1e6 };
     });
 }
 

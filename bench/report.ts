@@ -21,7 +21,11 @@ const columns = [
   "appliance",
   "CPU s upstream",
   "appliance",
-  "RSS MB upstream",
+  "CPU µs a request upstream",
+  "appliance",
+  "CPU ratio",
+  "of the main thread",
+  "RSS / anonymous MB upstream",
   "appliance",
   "runs",
   "machine",
@@ -45,16 +49,38 @@ export function formatRow(outcome: Outcome, machine = 1): string {
   const sign = row.better === "more" ? ">=" : "<=";
   return tableLine([
     row.name,
-    ...both(({ value }) => `${value.toFixed(value >= 100 ? 0 : 2)} ${row.unit}`),
-    Number.isFinite(ratio) ? `${ratio.toFixed(2)} x` : "-",
+    ...both(({ value }) => (Number.isFinite(value) ? `${formatNumber(value)} ${row.unit}` : "killed or stalled")),
+    formatRatio(ratio),
     `${sign} ${row.target} ${row.targetOf === "appliance" ? row.unit : "x"}`,
     formatVerdict(outcome),
     ...both(quantiles),
     ...both(({ cpuSeconds }) => cpuSeconds.toFixed(2)),
-    ...both(({ rssBytes }) => (rssBytes / 1e6).toFixed(0)),
+    ...both(({ cpuSeconds, requests }) => (requests ? formatNumber((cpuSeconds / requests) * 1e6) : "-")),
+    formatCpuRatio(outcome, "cpuSeconds"),
+    formatCpuRatio(outcome, "mainThreadSeconds"),
+    ...both(formatMemory),
     String(rounds),
     String(machine),
   ]);
+}
+
+function formatNumber(value: number): string {
+  return value.toFixed(value >= 100 ? 0 : 2);
+}
+
+function formatRatio(ratio: number): string {
+  return Number.isFinite(ratio) ? `${ratio.toFixed(2)} x` : "-";
+}
+
+/** This part of the appliance's CPU time over all of upstream's; per request, where requests are counted. */
+function formatCpuRatio({ upstream, appliance }: Outcome, part: "cpuSeconds" | "mainThreadSeconds"): string {
+  const seconds = appliance[part];
+  if (upstream === undefined || seconds === undefined) return "-";
+  return formatRatio(seconds / (appliance.requests ?? 1) / (upstream.cpuSeconds / (upstream.requests ?? 1)));
+}
+
+function formatMemory({ rssBytes, anonymousBytes }: Measured): string {
+  return [rssBytes, anonymousBytes].map((bytes) => (bytes === undefined ? "-" : (bytes / 1e6).toFixed(0))).join(" / ");
 }
 
 function formatVerdict(outcome: Outcome): string {
@@ -76,8 +102,9 @@ function tableLine(cells: readonly string[]): string {
 export const resultsMark = "<!-- The rest of this page is written by the benchmark. -->";
 
 interface Result {
-  /** Day and versions, in one line. */
+  /** Versions, in one line. */
   readonly conditions: string;
+  /** With the day. */
   readonly machine: string;
   readonly command: string;
   /** The names of all rows. */

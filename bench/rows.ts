@@ -1,16 +1,13 @@
 // Measurements of a single member.
-import { etcdserverpb } from "../src/wire/protobuf/index.ts";
 import { runH2load } from "./h2load.ts";
 import { runLoad } from "./load/closed-loop.ts";
 import { ordered } from "./load/key-order.ts";
 import { watchFanOut } from "./load/watch-fan-out.ts";
 import { type Measured, measureUsage } from "./measured.ts";
-import { paths, putMessage, rangeMessage, txnMessage } from "./messages.ts";
+import { listMessage, paths, putMessage, rangeMessage, txnMessage } from "./messages.ts";
 import { type Row, sharedRun } from "./row.ts";
 import { onServer, type Server } from "./servers.ts";
 import { takeSnapshot } from "./snapshot.ts";
-
-const { RangeRequest } = etcdserverpb;
 
 async function fill(server: Server, keys: number): Promise<void> {
   await runLoad({
@@ -51,11 +48,6 @@ async function loopRow(
 const unit = "req/s";
 const better = "more";
 
-const ofPuts = sharedRun(
-  onServer((server) =>
-    h2loadRow(server, { path: paths.put, message: putMessage(1), requests: 200_000, concurrency: 100 }),
-  ),
-);
 const ofSnapshot = sharedRun(onServer((server) => takeSnapshot(server, { withPuts: false })));
 const ofMillion = sharedRun(
   onServer(async (server) => {
@@ -67,7 +59,6 @@ const ofMillion = sharedRun(
 );
 
 export const rows: readonly Row[] = [
-  { name: "puts 256 B, 100 concurrent (h2load)", unit, better, target: 2, run: ofPuts((puts) => puts) },
   {
     name: "puts 256 B, 100 concurrent, 100,000 keys",
     unit,
@@ -111,10 +102,7 @@ export const rows: readonly Row[] = [
     target: 1,
     run: onServer(async (server) => {
       await fill(server, 10_000);
-      const key = Buffer.from("bench/key/");
-      const rangeEnd = Buffer.from("bench/key0");
-      const message = RangeRequest.encode(RangeRequest.create({ key, rangeEnd }));
-      const load = { path: paths.range, message: () => message, requests: 100, connections: 1, concurrency: 1 };
+      const load = { path: paths.range, message: () => listMessage, requests: 100, connections: 1, concurrency: 1 };
       await runLoad({ ports: [server.port], ...load });
       return measureUsage(server, () => runLoad({ ports: [server.port], ...load }));
     }),
@@ -125,13 +113,6 @@ export const rows: readonly Row[] = [
     better: "less",
     target: 1,
     run: onServer((server) => watchFanOut(server, { watchers: 1_000, puts: 50, put: putMessage })),
-  },
-  {
-    name: "server CPU seconds per 100,000 puts",
-    unit: "s",
-    better: "less",
-    target: 0.5,
-    run: ofPuts((puts) => ({ ...puts, value: puts.cpuSeconds / 2 })),
   },
   {
     name: "RSS after 1,000,000 keys x 256 B",

@@ -4,8 +4,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { cpus, release, totalmem } from "node:os";
 import { applianceVersion } from "../src/platform/base/index.ts";
 import { clusterRows } from "./cluster/rows.ts";
+import { everydayRows } from "./everyday/rows.ts";
 import { rows as manyKeysRows } from "./many-keys.ts";
-import type { Measured } from "./measured.ts";
+import { type Measured, medianOfRuns } from "./measured.ts";
 import { options } from "./options.ts";
 import { rows as proxyRows } from "./proxy.ts";
 import { addResultToPage, formatRow, type Outcome, ratioOf, tableHead } from "./report.ts";
@@ -19,7 +20,7 @@ import { rows as userRows } from "./users.ts";
 const page = new URL("../docs/benchmarks.md", import.meta.url);
 const kinds: readonly ServerKind[] = options.alone ? ["appliance"] : ["upstream", "appliance"];
 const roundsDefault = 3;
-const allRows = [rows, manyKeysRows, tlsRows, userRows, toolRows, proxyRows, clusterRows].flat();
+const allRows = [everydayRows, rows, manyKeysRows, tlsRows, userRows, toolRows, proxyRows, clusterRows].flat();
 
 async function measure(row: Row): Promise<Outcome> {
   const runs: Record<ServerKind, Measured[]> = { upstream: [], appliance: [] };
@@ -28,25 +29,21 @@ async function measure(row: Row): Promise<Outcome> {
   for (let round = 0; round < rounds; round++) {
     for (const kind of kinds) runs[kind].push(await row.run(kind, round));
   }
-  const upstream = options.alone ? undefined : median(runs.upstream);
-  return { row, rounds, upstream, appliance: median(runs.appliance) };
-}
-
-function median(runs: readonly Measured[]): Measured {
-  return runs.toSorted((a, b) => a.value - b.value)[Math.floor(runs.length / 2)]!;
+  const upstream = options.alone ? undefined : medianOfRuns(runs.upstream);
+  return { row, rounds, upstream, appliance: medianOfRuns(runs.appliance) };
 }
 
 function describeMachine(): string {
   const gigabytes = Math.round(totalmem() / 2 ** 30);
   const kernel = release().split("-")[0];
-  return `${cpus().length} x ${cpus()[0]?.model.trim()}, ${gigabytes} GB, Linux ${kernel}`;
+  const day = new Date().toISOString().slice(0, 10);
+  return `${cpus().length} x ${cpus()[0]?.model.trim()}, ${gigabytes} GB, Linux ${kernel}, on ${day}`;
 }
 
 function describeConditions(): string {
-  const day = new Date().toISOString().slice(0, 10);
   const versions = `appliance ${applianceVersion}, upstream etcd ${upstreamVersion()}`;
   const order = options.ascending ? "ascending" : `in random order (seed ${options.seed})`;
-  return `Measured on ${day}: ${versions}, keys ${order}.`;
+  return `Measured with ${versions}, keys ${order}.`;
 }
 
 function describeCommand(): string {

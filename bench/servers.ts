@@ -1,13 +1,14 @@
 // Starts the servers to compare, each with a new data directory and fsync on, and reads their resource usage.
 
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { fileURLToPath } from "node:url";
 import { upstreamDirectory } from "../scripts/upstream/build-upstream.ts";
 import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
+import { noUsage, processUsage, type Usage } from "./usage.ts";
 
 export type ServerKind = "upstream" | "appliance";
 
@@ -21,22 +22,26 @@ const upstreamProgram =
   [join(upstreamDirectory(builtVersion), "etcd")].find((path) => existsSync(path)) ??
   // Path in Debian's packages.
   "/usr/bin/etcd";
-/** Ticks a second of the times in /proc/<pid>/stat: fixed at 100 for user space on Linux. */
-const clockTicks = 100;
 const startTimeoutMs = 600_000;
-
-export interface Usage {
-  readonly cpuSeconds: number;
-  readonly rssBytes: number;
-}
 
 export interface ClusterOptions {
   readonly members: number;
   readonly flags: readonly string[];
   /** They serve clients over TLS too, at `securePort`; `flags` name the files. @default false */
   readonly hasTls?: boolean;
+  /** They use TLS between them; `flags` name the files. @default false */
+  readonly hasPeerTls?: boolean;
+  /** A command that replaces itself with the program that follows it. */
+  readonly launcher?: readonly string[];
   /** Called with every process when it is started, and with the member's number from 0 on. */
   readonly started?: (pid: number, member: number) => void;
+}
+
+interface Place {
+  readonly name: string;
+  /** For clients, members, and clients with TLS. */
+  readonly ports: readonly [number, number, number];
+  readonly hasPeerTls: boolean;
 }
 
 export class Server {
@@ -48,14 +53,15 @@ export class Server {
   readonly #dir: string;
   #clusterFlags: readonly string[] = [];
   #hasTls = false;
+  #launcher: readonly string[] = [];
   #started: (pid: number) => void = () => undefined;
   #child: ChildProcess | undefined;
 
-  private constructor(kind: ServerKind, name: string, ports: readonly [number, number, number]) {
+  private constructor(kind: ServerKind, { name, ports, hasPeerTls }: Place) {
     this.kind = kind;
     this.name = name;
     this.port = ports[0];
-    this.peerUrl = `http://127.0.0.1:${ports[1]}`;
+    this.peerUrl = `${hasPeerTls ? "https" : "http"}://127.0.0.1:${ports[1]}`;
     this.securePort = ports[2];
     this.#dir = mkdtempSync(join(tmpdir(), `etcd-bench-${kind}-`));
   }
@@ -68,19 +74,20 @@ export class Server {
   /** Resolves when all of them are healthy. */
   static async startCluster(
     kind: ServerKind,
-    { members, flags, hasTls = false, started }: ClusterOptions,
+    { members, flags, hasTls = false, hasPeerTls = false, launcher = [], started }: ClusterOptions,
   ): Promise<Server[]> {
     const program = programOf(kind);
     if (!existsSync(program)) throw new Error(`Cannot start the ${kind} server: ${program} is missing`);
     const servers: Server[] = [];
     for (let n = 0; n < members; n++) {
       const ports = [await reservePort(), await reservePort(), await reservePort()] as const;
-      servers.push(new Server(kind, `member-${n}`, ports));
+      servers.push(new Server(kind, { name: `member-${n}`, ports, hasPeerTls }));
     }
     const cluster = servers.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
     for (const [n, server] of servers.entries()) {
       server.#clusterFlags = [`--initial-cluster=${cluster}`, ...flags];
       server.#hasTls = hasTls;
+      server.#launcher = launcher;
       if (started !== undefined) server.#started = (pid) => started(pid, n);
     }
     const starts = await Promise.allSettled(servers.map((server) => server.run()));
@@ -94,9 +101,11 @@ export class Server {
   async run(): Promise<number> {
     const client = `http://127.0.0.1:${this.port}`;
     const startedMs = performance.now();
+    const [program, ...args] = [...this.#launcher, programOf(this.kind)];
     this.#child = spawn(
-      programOf(this.kind),
+      program!,
       [
+        ...args,
         `--name=${this.name}`,
         `--data-dir=${this.#dir}/data`,
         `--listen-client-urls=${client}${this.#hasTls ? `,https://127.0.0.1:${this.securePort}` : ""}`,
@@ -112,7 +121,7 @@ export class Server {
     );
     if (this.#child.pid !== undefined) this.#started(this.#child.pid);
     while (!(await isHealthy(client))) {
-      if (this.#child.exitCode !== null) throw new Error(`The ${this.kind} server exited at its start`);
+      if (!this.#isRunning) throw new Error(`The ${this.kind} server exited at its start`);
       if (performance.now() - startedMs > startTimeoutMs) throw new Error(`The ${this.kind} server did not start`);
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
@@ -121,14 +130,11 @@ export class Server {
 
   /** Zero while the process does not run. */
   usage(): Usage {
-    if (!this.#isRunning) return { cpuSeconds: 0, rssBytes: 0 };
-    return processUsage(this.#child!.pid!);
+    return this.#isRunning ? processUsage(this.pid) : noUsage;
   }
 
-  /** Memory of the running process without pages of mapped files, which the kernel can reclaim at any time. */
-  get ownBytes(): number {
-    const status = readFileSync(`/proc/${this.#child!.pid}/status`, "utf8");
-    return Number(/RssAnon:\s+(\d+)/.exec(status)![1]) * 1024;
+  get pid(): number {
+    return this.#child!.pid!;
   }
 
   stop(): Promise<void> {
@@ -184,14 +190,4 @@ async function isHealthy(url: string): Promise<boolean> {
   } catch {
     return false;
   }
-}
-
-export function processUsage(pid: number): Usage {
-  // After the name in parentheses, which may hold spaces, field 3 comes first: utime is field 14, stime 15.
-  const stat = readFileSync(`/proc/${pid}/stat`, "utf8")
-    .replace(/^.*\) /s, "")
-    .split(" ");
-  const cpuSeconds = (Number(stat[11]) + Number(stat[12])) / clockTicks;
-  const rssKib = /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))![1];
-  return { cpuSeconds, rssBytes: Number(rssKib) * 1024 };
 }

@@ -13,7 +13,7 @@ import type { Measured } from "./measured.ts";
 import { largePutMessage, paths, putMessage } from "./messages.ts";
 import type { Server } from "./servers.ts";
 
-const etcdctl = process.env.ETCDCTL_OFFICIAL ?? "/usr/bin/etcdctl";
+export const upstreamEtcdctl = process.env.ETCDCTL_OFFICIAL ?? "/usr/bin/etcdctl";
 /** Number of values of 10 KB: 1 GB. */
 const largeKeys = 100_000;
 const memoryDirectory = "/dev/shm";
@@ -76,10 +76,10 @@ async function save(
   const files = Array.from({ length: atOnce }, (_, n) => join(directory, `${n}.db`));
   try {
     const before = server.usage();
-    const ownBytesBefore = server.ownBytes;
+    const ownBytesBefore = server.usage().anonymousBytes;
     let ownBytes = ownBytesBefore;
     const looking = setInterval(() => {
-      ownBytes = Math.max(ownBytes, server.ownBytes);
+      ownBytes = Math.max(ownBytes, server.usage().anonymousBytes);
     }, memoryLookMs);
     const startedMs = performance.now();
     const { ratio = Number.NaN, ...puts } = await watch(Promise.all(files.map((file) => saveTo(server, file))));
@@ -102,7 +102,7 @@ async function save(
 
 function saveTo(server: Server, path: string): Promise<unknown> {
   const args = [`--endpoints=127.0.0.1:${server.port}`, "snapshot", "save", path];
-  return promisify(execFile)(etcdctl, args, { env: { ...process.env, ETCDCTL_API: "3" } });
+  return promisify(execFile)(upstreamEtcdctl, args, { env: { ...process.env, ETCDCTL_API: "3" } });
 }
 
 function tmpdirInMemory(): string {

@@ -55,32 +55,39 @@ async function makeFiles(keys: KeyKind): Promise<Files> {
 
 interface Setup {
   readonly kind: ServerKind;
-  readonly keys: KeyKind;
-  readonly isMutual: boolean;
+  /** @default ECDSA P-256 */
+  readonly keys?: KeyKind;
+  /** Clients need certificates. @default false */
+  readonly isMutual?: boolean;
 }
 
-async function withServer(
-  { kind, keys, isMutual }: Setup,
-  run: (server: Server, files: Files) => Promise<Measured>,
+/** Members that use TLS between them, and for the clients of their `securePort`. */
+export async function withTlsCluster(
+  { kind, members, keys = "ECDSA P-256", isMutual = false }: Setup & { readonly members: number },
+  run: (servers: readonly Server[], files: Files) => Promise<Measured>,
 ): Promise<Measured> {
   const files = await makeFiles(keys);
-  const mutual = isMutual ? [`--trusted-ca-file=${files.ca}`, "--client-cert-auth"] : [];
+  const own = [`cert-file=${files.cert}`, `key-file=${files.key}`];
+  const mutual = [...own, `trusted-ca-file=${files.ca}`, "client-cert-auth"];
+  const flags = [...(isMutual ? mutual : own).map((flag) => `--${flag}`), ...mutual.map((flag) => `--peer-${flag}`)];
   try {
-    const flags = [`--cert-file=${files.cert}`, `--key-file=${files.key}`, ...mutual];
-    const [server] = await Server.startCluster(kind, { members: 1, flags, hasTls: true });
-    try {
-      return await run(server!, files);
-    } finally {
-      await server!.remove();
-    }
+    const servers = await Server.startCluster(kind, { members, flags, hasTls: true, hasPeerTls: true });
+    return await run(servers, files).finally(() => Promise.all(servers.map((server) => server.remove())));
   } finally {
     rmSync(files.directory, { recursive: true, force: true });
   }
 }
 
+export function withTlsServer(
+  setup: Setup,
+  run: (server: Server, files: Files) => Promise<Measured>,
+): Promise<Measured> {
+  return withTlsCluster({ ...setup, members: 1 }, ([server], files) => run(server!, files));
+}
+
 function requestsOver(load: { readonly path: string; readonly message: Buffer }): Row["run"] {
   return (kind) =>
-    withServer({ kind, keys: "ECDSA P-256", isMutual: false }, (server) => {
+    withTlsServer({ kind }, (server) => {
       const all = { ports: [server.securePort], isTls: true, connections: 10, concurrency: 100 };
       const run = (requests: number) => runH2load({ ...all, ...load, requests });
       return run(20_000).then(() => measureUsage(server, () => run(200_000)));
@@ -100,7 +107,7 @@ interface Connections {
 /** Clients that connect, present their certificate, make one request and disconnect, in a loop. */
 function newConnections(keys: KeyKind, protocol: "gRPC" | "HTTP/1.1"): Row {
   const run: Row["run"] = (kind) =>
-    withServer({ kind, keys, isMutual: true }, async (server, { directory, ca, cert, key }) => {
+    withTlsServer({ kind, keys, isMutual: true }, async (server, { directory, ca, cert, key }) => {
       const program = join(directory, "connections");
       await execute("go", ["build", "-C", clientSource, "-o", program, "."]);
       const connect = async (seconds: number) => {

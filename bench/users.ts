@@ -47,6 +47,20 @@ async function addUsers(client: LightClient): Promise<void> {
   await client.unary(Auth.RoleGrantPermission, request);
 }
 
+export async function enableAuth({ port }: Server): Promise<void> {
+  const client = new LightClient({ endpoints: [`127.0.0.1:${port}`] });
+  try {
+    await addUsers(client);
+    await client.unary(Auth.AuthEnable, AuthEnableRequest.create());
+  } finally {
+    client.close();
+  }
+}
+
+export const loginMessage: Buffer = AuthenticateRequest.encode(
+  AuthenticateRequest.create({ name: writer.user, password: writer.password }),
+);
+
 async function authenticate(client: LightClient, { user, password }: typeof root): Promise<string> {
   const request = AuthenticateRequest.create({ name: user, password });
   return (await client.unary(Auth.Authenticate, request)).token;
@@ -84,12 +98,9 @@ async function stormOfLogins(ports: readonly number[]): Promise<void> {
       H2Client.open(ports[n % ports.length]!, { path: paths.authenticate }),
     ),
   );
-  const request = AuthenticateRequest.encode(
-    AuthenticateRequest.create({ name: writer.user, password: writer.password }),
-  );
   const endMs = performance.now() + stormMs;
   const logIn = (client: H2Client): void => {
-    if (performance.now() < endMs) client.request(request, () => logIn(client));
+    if (performance.now() < endMs) client.request(loginMessage, () => logIn(client));
   };
   clients.forEach(logIn);
   await new Promise((resolve) => setTimeout(resolve, stormMs));
@@ -100,7 +111,6 @@ async function stormOfLogins(ports: readonly number[]): Promise<void> {
 async function lateHeartbeats(kind: Server["kind"]): Promise<Measured> {
   const servers = await Server.startCluster(kind, { members: 3, flags: [] });
   const ports = servers.map(({ port }) => port);
-  const client = new LightClient({ endpoints: [`127.0.0.1:${ports[0]}`] });
   const late = async (): Promise<number> => {
     const pages = await Promise.all(
       ports.map(async (port) => (await fetch(`http://127.0.0.1:${port}/metrics`)).text()),
@@ -109,13 +119,11 @@ async function lateHeartbeats(kind: Server["kind"]): Promise<Measured> {
     return counts.reduce((sum, found) => sum + Number(found?.[1] ?? 0), 0);
   };
   try {
-    await addUsers(client);
-    await client.unary(Auth.AuthEnable, AuthEnableRequest.create());
+    await enableAuth(servers[0]!);
     const before = await late();
     await stormOfLogins(ports);
     return { value: (await late()) - before, ...servers[0]!.usage() };
   } finally {
-    client.close();
     await Promise.all(servers.map((server) => server.remove()));
   }
 }
@@ -125,8 +133,7 @@ async function delayByLogins(server: Server): Promise<Measured> {
   const ports = [server.port];
   const client = new LightClient({ endpoints: [`127.0.0.1:${server.port}`] });
   try {
-    await addUsers(client);
-    await client.unary(Auth.AuthEnable, AuthEnableRequest.create());
+    await enableAuth(server);
     const token = await authenticate(client, writer);
     const puts = await PacedLoad.start({
       ports,

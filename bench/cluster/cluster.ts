@@ -1,7 +1,8 @@
 import { performance } from "node:perf_hooks";
 import { LightClient } from "../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { type ClusterOptions, Server, type ServerKind, type Usage } from "../servers.ts";
+import { type ClusterOptions, Server, type ServerKind } from "../servers.ts";
+import { sumUsage, type Usage } from "../usage.ts";
 
 const { StatusRequest } = etcdserverpb;
 const { Status } = services["etcdserverpb.Maintenance"];
@@ -49,11 +50,7 @@ export class Cluster {
 
   /** Resource usage of all running members. */
   usage(): Usage {
-    const all = this.servers.map((server) => server.usage());
-    return {
-      cpuSeconds: all.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0),
-      rssBytes: all.reduce((sum, { rssBytes }) => sum + rssBytes, 0),
-    };
+    return sumUsage(this.servers.map((server) => server.usage()));
   }
 
   async remove(): Promise<void> {

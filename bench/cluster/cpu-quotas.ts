@@ -1,10 +1,9 @@
 // Real members have their own machines. Here they share one, unless each has a control group with a fixed CPU quota.
-import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
+import { findOwnGroup } from "../cgroups.ts";
 
-/** Version 1: the usual mount point of its cpu controller. */
-const mount = "/sys/fs/cgroup/cpu";
 /** Short, so that a member that has used up its share waits some milliseconds, not a tenth of a second. */
 const periodUs = 10_000;
 /** Time not distributed to groups, for the kernel's own threads. */
@@ -27,7 +26,7 @@ export class CpuQuotas {
 
   /** @throws {Error} if this process may not create control groups, or they are of version 2. */
   static make(count: number): CpuQuotas {
-    const own = join(mount, ownGroup());
+    const own = findOwnGroup("cpu");
     const groups = Array.from({ length: count }, (_, n) => join(own, `etcd-bench-${process.pid}-${n}`));
     const made = new CpuQuotas(own, groups);
     const quotaUs = Math.round(CpuQuotas.shareOf(count) * periodUs);
@@ -78,13 +77,4 @@ export class CpuQuotas {
 
 function moveTo(pid: number, group: string): void {
   writeFileSync(join(group, "cgroup.procs"), `${pid}`);
-}
-
-/** One line for each hierarchy: its number, its controllers, and the path of this process's group. */
-function ownGroup(): string {
-  for (const line of readFileSync("/proc/self/cgroup", "utf8").split("\n")) {
-    const [, controllers, path] = line.split(":");
-    if (path !== undefined && controllers?.split(",").includes("cpu")) return path;
-  }
-  throw new Error("the cgroup v1 cpu controller is not available");
 }

@@ -1,18 +1,21 @@
 import { performance } from "node:perf_hooks";
-import { H2Client } from "./h2-client.ts";
+import { H2Client, type H2ClientOptions } from "./h2-client.ts";
 
-export interface Load {
+interface Connections extends H2ClientOptions {
   /** Endpoints of the members; connections are distributed evenly. */
   readonly ports: readonly number[];
-  readonly path: string;
-  readonly token?: string;
+  readonly connections: number;
+}
+
+interface Requests {
   /** The message of the n-th request. */
   readonly message: (n: number) => Buffer;
   readonly requests: number;
-  readonly connections: number;
   /** Concurrent requests over all connections. */
   readonly concurrency: number;
 }
+
+export interface Load extends Connections, Requests {}
 
 export interface LoadResult {
   readonly seconds: number;
@@ -22,11 +25,21 @@ export interface LoadResult {
   readonly failed: number;
 }
 
-/** Keeps `concurrency` requests running until `requests` have completed. */
+export function openClients(options: Connections): Promise<H2Client[]> {
+  const { ports, connections } = options;
+  return Promise.all(Array.from({ length: connections }, (_, n) => H2Client.open(ports[n % ports.length]!, options)));
+}
+
+/** Like `runLoadOn`, with new connections. */
 export async function runLoad(load: Load): Promise<LoadResult> {
-  const clients = await Promise.all(
-    Array.from({ length: load.connections }, (_, n) => H2Client.open(load.ports[n % load.ports.length]!, load)),
-  );
+  const clients = await openClients(load);
+  const result = await runLoadOn(clients, load);
+  for (const client of clients) client.close();
+  return result;
+}
+
+/** Keeps `concurrency` requests running until `requests` have completed. */
+export async function runLoadOn(clients: readonly H2Client[], load: Requests): Promise<LoadResult> {
   const latencies = new Float64Array(load.requests);
   let sent = 0;
   let done = 0;
@@ -47,7 +60,6 @@ export async function runLoad(load: Load): Promise<LoadResult> {
     for (let lane = 0; lane < load.concurrency; lane++) next(clients[lane % clients.length]!);
   });
   const seconds = (performance.now() - startMs) / 1000;
-  for (const client of clients) client.close();
   latencies.sort();
   return {
     seconds,

@@ -2,6 +2,7 @@
 // measured. It supports just enough of the protocol: flow control in both directions, and SETTINGS and PING
 // acknowledgements.
 import { connect, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
 
 const frame = { data: 0, headers: 1, rst: 3, settings: 4, ping: 6, goaway: 7, windowUpdate: 8 };
 const flag = { ack: 1, endStream: 1, endHeaders: 4 };
@@ -49,6 +50,8 @@ export interface H2ClientOptions {
   readonly path: string;
   /** The caller's auth token. */
   readonly token?: string | undefined;
+  /** The server's certificate is not checked. @default false */
+  readonly isTls?: boolean;
 }
 
 export interface Exchange {
@@ -90,7 +93,11 @@ export class H2Client {
 
   static open(port: number, options: H2ClientOptions): Promise<H2Client> {
     return new Promise((resolve, reject) => {
-      const socket = connect(port, "127.0.0.1", () => resolve(new H2Client(socket, options)));
+      const address = { host: "127.0.0.1", port };
+      const onConnect = (): void => resolve(new H2Client(socket, options));
+      const socket: Socket = options.isTls
+        ? connectTls({ ...address, ALPNProtocols: ["h2"], rejectUnauthorized: false }, onConnect)
+        : connect(address, onConnect);
       socket.once("error", reject);
     });
   }

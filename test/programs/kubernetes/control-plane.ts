@@ -63,11 +63,11 @@ export class ControlPlane {
 
   /** Stops everything after `work`. @throws {Error} What `work` throws, with the logs. */
   static async with<T>(options: ControlPlaneOptions, work: (plane: ControlPlane) => Promise<T>): Promise<T> {
-    const { bin, directory, kind, route } = options;
+    const { bin, directory, kind } = options;
     const pki = await createPki(bin, directory);
     const etcdPki = join(pki.directory, "etcd");
     const tls = { caFile: `${etcdPki}/ca.crt`, cert: `${etcdPki}/server.crt`, key: `${etcdPki}/server.key` };
-    return EtcdSetup.with({ kind, route, tls, proxyTls: tls, args: memberFlags(pki, kind) }, async (etcd) => {
+    return EtcdSetup.with({ ...options, tls, proxyTls: tls, args: memberFlags(pki, kind) }, async (etcd) => {
       const plane = new ControlPlane(etcd, { bin, pki, address: await freeAddress() });
       try {
         await plane.startApiServer();

@@ -49,7 +49,7 @@ async function enableAuth(etcd: EtcdSetup): Promise<void> {
 
 /** Calls `work` while the nodes bootstrap, then stops everything. @throws {Error} What `work` throws, with the logs. */
 export async function withPatroni<T>(options: PatroniOptions, work: (setup: PatroniSetup) => Promise<T>): Promise<T> {
-  const { kind, route, bin, directory, modes } = options;
+  const { kind, bin, directory, modes } = options;
   const ca = await TestCa.createIn(directory, "CA");
   const hosts = ["localhost", loopbackHost];
   // The CN makes the test's own clients root.
@@ -58,7 +58,7 @@ export async function withPatroni<T>(options: PatroniOptions, work: (setup: Patr
   const nameless = { caFile: ca.caFile, ...(await ca.issue("client", { hosts, subject: [["O", "databases"]] })) };
   const args = modes.includes("etcd") ? ["--enable-v2"] : [];
 
-  return EtcdSetup.with({ kind, route, tls, proxyTls: runsUpstream(kind) ? nameless : tls, args }, async (etcd) => {
+  return EtcdSetup.with({ ...options, tls, proxyTls: runsUpstream(kind) ? nameless : tls, args }, async (etcd) => {
     await enableAuth(etcd);
     const connection = {
       hosts: etcd.urls.map((url) => new URL(url).host),

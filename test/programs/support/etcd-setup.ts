@@ -3,7 +3,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { ProxyProcess } from "../../proxy/reverse/support/proxy-process.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
-import type { MemberKind } from "../../support/cluster/member.ts";
+import type { MemberKind, MemberSpec } from "../../support/cluster/member.ts";
 import type { ClientTls } from "../../support/etcd-client.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { upstreamSnapshotTool } from "../../support/upstream.ts";
@@ -15,6 +15,8 @@ export const routes = ["directly", "through the proxy"] as const;
 export interface Topology {
   readonly kind: MemberKind;
   readonly route: (typeof routes)[number];
+  /** How all members differ from those of tests. */
+  readonly member?: Pick<MemberSpec, "args" | "dataParent" | "peerScheme">;
 }
 
 export interface SetupOptions extends Topology {
@@ -39,7 +41,7 @@ export class EtcdSetup {
   /** Stops everything after `work`. @throws {Error} What `work` throws, with the logs. */
   static with<T>(options: SetupOptions, work: (etcd: EtcdSetup) => Promise<T>): Promise<T> {
     const { kind, route, tls, proxyTls, args } = options;
-    const member = { kind, tls, args };
+    const member = { ...options.member, kind, tls, args: [...args, ...(options.member?.args ?? [])] };
     return Cluster.with({ members: [member, member, member] }, async (cluster) => {
       if (route === "directly") return work(new EtcdSetup(cluster, { proxy: undefined, tls }));
       // Upstream members do not show the others to a proxy without a user.

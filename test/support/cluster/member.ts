@@ -34,6 +34,8 @@ export interface MemberSpec {
   readonly args?: readonly string[];
   /** @default a loopback address */
   readonly place?: MemberPlace;
+  /** Where its data directory is created. @default in memory, if possible */
+  readonly dataParent?: string;
   /** It starts with this file alone, which has the same addresses and name. */
   readonly settingsFile?: string;
   /** Both listeners use TLS, and require certificates. @default plain text */
@@ -97,7 +99,7 @@ export class ClusterMember {
 
   /** Assigns addresses and an empty data directory, and does not start it. */
   static async create(spec: MemberSpec & { readonly name: string }): Promise<ClusterMember> {
-    const dataDir = await mkdtemp(join(fastDataParent, `etcd-cluster-${spec.name}-`));
+    const dataDir = await mkdtemp(join(spec.dataParent ?? fastDataParent, `etcd-cluster-${spec.name}-`));
     return new ClusterMember(spec, { place: spec.place ?? (await loopbackPlace()), dataDir });
   }
 
