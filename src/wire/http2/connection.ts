@@ -366,14 +366,14 @@ export class Http2Connection implements FrameSink, SenderHost {
     if (this.#state === "closed") return;
     const wasCongested = this.#sender.isCongested;
     this.#sender.flush();
-    if (this.#sender.isCongested && !wasCongested) this.#socket.pause();
+    if (this.#sender.isCongested === wasCongested) return;
+    // Any flush may find that the congestion is over, not only that after "drain": the socket sends its writes in turn.
+    if (!wasCongested) this.#socket.pause();
+    else if (!this.#isPaused) this.#socket.resume();
   }
 
   readonly #onDrain = (): void => {
-    const wasCongested = this.#sender.isCongested;
-    this.#sender.flush();
-    const canRead = !this.#sender.isCongested && !this.#isPaused;
-    if (wasCongested && canRead) this.#socket.resume();
+    this.#flush();
     this.#sender.pump();
   };
 
@@ -469,7 +469,7 @@ export class Http2Connection implements FrameSink, SenderHost {
 
   /** Output that the peer does not accept: a socket that does not drain, and streams without a window. */
   #sweepOutput(): void {
-    this.#timeouts.checkOutput(this.#sender);
+    this.#timeouts.checkOutput({ hasBacklog: this.#socket.writableNeedDrain, sentFrames: this.#sender.sentFrames });
     for (const stream of [...this.#sender.waitingStreams()]) {
       stream.stalledSweeps++;
       if (this.#timeouts.isStalled(stream.stalledSweeps)) this.#requests.failStalled(stream);

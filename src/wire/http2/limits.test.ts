@@ -299,35 +299,41 @@ test("a stream whose window stays closed with data pending is reset", async () =
   client.hangUp();
 });
 
-test("if a client does not read, the server stops reading and pulling, then disconnects", async () => {
-  let pulledBytes = 0;
-  const handler = new RecordingHandler(({ stream }) => {
-    stream.sendHeaders([[":status", "200"]]);
-    stream.sendSource({
-      length: 1e9,
-      pull(maxBytes) {
-        pulledBytes += maxBytes;
-        return Buffer.alloc(maxBytes);
-      },
+for (const { stops, turnBytes, requests } of [
+  { stops: "reading and pulling", turnBytes: 300_000, requests: 1 },
+  // Bulk data then stays below the socket's limit.
+  { stops: "pulling", turnBytes: 20_000, requests: 2 },
+]) {
+  test(`if a client does not read, the server stops ${stops}, then disconnects`, async () => {
+    let pulledBytes = 0;
+    const handler = new RecordingHandler(({ stream }) => {
+      stream.sendHeaders([[":status", "200"]]);
+      stream.sendSource({
+        length: 1e9,
+        pull(maxBytes) {
+          pulledBytes += maxBytes;
+          return Buffer.alloc(maxBytes);
+        },
+      });
+      stream.finish();
     });
-    stream.finish();
+    const setup = serveRaw({ limits: { socketBytes: 120_000, turnBytes } }, handler);
+    const { client } = setup;
+    client.stopReading();
+    client.begin([[4, 0x7fff_ffff]]);
+    client.write(frame(FrameType.windowUpdate, 0, 0, uint32Bytes(0x7000_0000)));
+    client.write(client.headersFrame(1, endAll));
+    for (let n = 0; n < 20; n++) await new Promise(setImmediate);
+    assert.ok(pulledBytes < 400_000, `${pulledBytes} bytes pulled`);
+    client.write(client.headersFrame(3, endAll));
+    await new Promise(setImmediate);
+    assert.equal(handler.requests.length, requests);
+    await pass(setup, 301);
+    assert.equal(handler.requests[0]?.reset, ErrorCode.internalError);
+    await pass(setup, 2);
+    assert.equal(client.serverSide.destroyed, true);
   });
-  const setup = serveRaw({ limits: { socketBytes: 100_000, turnBytes: 50_000 } }, handler);
-  const { client } = setup;
-  client.stopReading();
-  client.begin([[4, 0x7fff_ffff]]);
-  client.write(frame(FrameType.windowUpdate, 0, 0, uint32Bytes(0x7000_0000)));
-  client.write(client.headersFrame(1, endAll));
-  for (let n = 0; n < 20; n++) await new Promise(setImmediate);
-  assert.ok(pulledBytes < 400_000, `${pulledBytes} bytes pulled`);
-  client.write(client.headersFrame(3, endAll));
-  await new Promise(setImmediate);
-  assert.equal(handler.requests.length, 1);
-  await pass(setup, 301);
-  assert.equal(handler.requests[0]?.reset, ErrorCode.internalError);
-  await pass(setup, 2);
-  assert.equal(client.serverSide.destroyed, true);
-});
+}
 
 test("a client that does not disconnect after GOAWAY is cut off", async () => {
   const setup = serveRaw();

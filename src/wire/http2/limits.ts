@@ -57,7 +57,7 @@ export interface Http2Limits {
   readonly serverQueuedBytes: number;
   /** Bytes passed to the socket and not yet accepted by the kernel, beyond which reading and pulling stop. */
   readonly socketBytes: number;
-  /** Output produced before yielding to the event loop. */
+  /** Output produced before yielding to the event loop; also about the most bulk data that waits in the socket. */
   readonly turnBytes: number;
   /** Frames read before yielding to the event loop: a client may send thousands of small requests at once. */
   readonly turnFrames: number;

@@ -42,6 +42,9 @@ interface SenderOptions {
  * The sending half of a connection. A message is written directly to the outbox if nothing is queued before it and the
  * windows of stream and connection allow it; otherwise it is queued on its stream, and `pump` serves the streams
  * round-robin, one frame each.
+ *
+ * Messages of less than a frame, such as watch events, overtake bulk data: `pump` serves them first, and bulk data waits
+ * on its streams while the socket has a backlog, as nothing can overtake it there.
  */
 export class Sender {
   readonly #host: SenderHost;
@@ -52,6 +55,8 @@ export class Sender {
   readonly #encoder: HpackEncoder;
   /** Streams with bytes to send and an open window, in round-robin order. */
   readonly #ready = new LazySet<Http2Stream>();
+  /** Streams that had nothing queued before their small message. After one frame they join `#ready`. */
+  readonly #overtaking = new LazySet<Http2Stream>();
   /** Streams with bytes to send whose own window is used up. */
   readonly #blocked = new LazySet<Http2Stream>();
   #windowBytes = initialWindowBytes;
@@ -98,6 +103,7 @@ export class Sender {
   /** Streams that wait for the peer: for their own window, the connection's, or the socket. */
   *waitingStreams(): Iterable<Http2Stream> {
     yield* this.#blocked;
+    yield* this.#overtaking;
     yield* this.#ready;
   }
 
@@ -241,6 +247,7 @@ export class Sender {
 
   /** Drops the queue of a stream that has ended. */
   forget(stream: Http2Stream): void {
+    this.#overtaking.delete(stream);
     this.#ready.delete(stream);
     this.#blocked.delete(stream);
     this.#countQueued(stream, -stream.queuedBytes);
@@ -251,16 +258,39 @@ export class Sender {
 
   /** Sends as much as windows and socket allow, one frame per stream and round. */
   pump(): void {
+    if (this.#overtaking.size > 0) this.#pumpOvertaking();
     // A stream deleted and added again moves to the end of the iteration: that is the round-robin.
     for (const stream of this.#ready) {
-      if (this.#windowBytes <= 0 || this.#isCongested) return;
-      if (this.#outbox.pendingBytes >= this.#limits.turnBytes) {
-        this.#host.schedulePump();
-        return;
-      }
+      if (this.#socket.writableNeedDrain || !this.#canPump()) return;
       this.#ready.delete(stream);
-      if (this.#sendSome(stream)) this.#ready.add(stream);
+      this.#takeTurn(stream);
     }
+  }
+
+  /** They leave half of the window to the others, which a steady flow of small messages would otherwise starve. */
+  #pumpOvertaking(): void {
+    const reservedBytes = this.#windowBytes / 2;
+    for (const stream of this.#overtaking) {
+      if (!this.#canPump()) return;
+      this.#overtaking.delete(stream);
+      if (this.#windowBytes > reservedBytes) this.#takeTurn(stream);
+      else this.#ready.add(stream);
+    }
+  }
+
+  /** If not, something calls `pump` later: a window update, the socket's "drain", or the next tick. */
+  #canPump(): boolean {
+    if (this.#windowBytes <= 0 || this.#isCongested) return false;
+    if (this.#outbox.pendingBytes < this.#limits.turnBytes) return true;
+    this.#host.schedulePump();
+    return false;
+  }
+
+  #takeTurn(stream: Http2Stream): void {
+    if (!this.#sendSome(stream)) return;
+    // Its producer may have sent more from `onDrain`.
+    this.#overtaking.delete(stream);
+    this.#ready.add(stream);
   }
 
   flush(): void {
@@ -272,6 +302,7 @@ export class Sender {
   /** Nothing can be sent any more. */
   clear(): void {
     this.#outbox.clear();
+    this.#overtaking.clear();
     this.#ready.clear();
     this.#blocked.clear();
   }
@@ -313,9 +344,10 @@ export class Sender {
 
   /** Schedules a stream with queued data; sends at once if no other stream is waiting. */
   #serve(stream: Http2Stream): void {
-    if (this.#ready.has(stream) || this.#blocked.has(stream)) return;
-    this.#ready.add(stream);
-    if (this.#ready.size === 1) this.pump();
+    if (this.#ready.has(stream) || this.#overtaking.has(stream) || this.#blocked.has(stream)) return;
+    const isSmall = stream.queuedBytes < defaultFrameBytes && Buffer.isBuffer(stream.queue[0]);
+    (isSmall ? this.#overtaking : this.#ready).add(stream);
+    if (this.#ready.size + this.#overtaking.size === 1) this.pump();
     else this.#host.schedulePump();
   }
 

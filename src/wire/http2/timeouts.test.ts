@@ -68,12 +68,12 @@ test("the timeout for a frame restarts with each completed one", () => {
 test("the timeout for output restarts whenever some of it is accepted", () => {
   const timeouts = new ConnectionTimeouts(limits, keepalive);
   for (let sentFrames = 1; sentFrames < 10; sentFrames++) {
-    timeouts.checkOutput({ isCongested: true, sentFrames });
+    timeouts.checkOutput({ hasBacklog: true, sentFrames });
   }
-  timeouts.checkOutput({ isCongested: true, sentFrames: 9 });
-  const stuck = () => timeouts.checkOutput({ isCongested: true, sentFrames: 9 });
+  timeouts.checkOutput({ hasBacklog: true, sentFrames: 9 });
+  const stuck = () => timeouts.checkOutput({ hasBacklog: true, sentFrames: 9 });
   assert.throws(stuck, /^ConnectionError: timed out writing output$/);
-  assert.doesNotThrow(() => timeouts.checkOutput({ isCongested: false, sentFrames: 9 }));
+  assert.doesNotThrow(() => timeouts.checkOutput({ hasBacklog: false, sentFrames: 9 }));
 });
 
 test("the timeout for a state starts when it is entered", () => {

@@ -76,8 +76,8 @@ export class ConnectionTimeouts {
    * @throws {ConnectionError} if the socket has accepted nothing for too long. The machine may have slept: clients
    * reconnect after NO_ERROR.
    */
-  checkOutput({ isCongested, sentFrames }: { readonly isCongested: boolean; readonly sentFrames: number }): void {
-    const isStuck = isCongested && sentFrames === this.#sentFrames;
+  checkOutput({ hasBacklog, sentFrames }: { readonly hasBacklog: boolean; readonly sentFrames: number }): void {
+    const isStuck = hasBacklog && sentFrames === this.#sentFrames;
     this.#sentFrames = sentFrames;
     this.#stalledSweeps = isStuck ? this.#stalledSweeps + 1 : 0;
     if (!this.isStalled(this.#stalledSweeps)) return;

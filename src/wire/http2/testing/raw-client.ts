@@ -103,6 +103,15 @@ export class RawClient {
     this.#socket.pause();
   }
 
+  /** After `stopReading`: takes what has arrived, so that the server's next write goes through. */
+  readBuffered(): void {
+    this.#socket.read();
+  }
+
+  resumeReading(): void {
+    this.#socket.resume();
+  }
+
   /** Does not close the connection when the server does. */
   keepOpen(): void {
     this.#socket.removeAllListeners("end");
