@@ -6,6 +6,8 @@ import * as limits from "./limits.ts";
 test("limits keep their order", () => {
   assert.ok(3 * limits.linkHeartbeatMs <= limits.silenceMaxMs);
   assert.ok(limits.pooledIdleMaxMs < limits.silenceMaxMs);
+  assert.ok(limits.probeIntervalMs < limits.pooledIdleMaxMs, "each probe would open a connection");
+  assert.ok(limits.pooledIdleMaxMs < limits.requestHeadTimeoutMs);
   assert.ok(limits.dialRetryFirstMs < limits.dialRetryLongestMs);
   assert.ok(limits.dialRetryLongestMs < limits.dialRetryRefusedMs);
   assert.ok(limits.messageBytesMax <= limits.streamQueueBytesMax);

@@ -101,8 +101,9 @@ export const versionTimeoutMs = 2_000;
 export const connectionsPerAddressMax = 8;
 /**
  * Connections unused for this long are closed, before etcd closes them after ConnReadTimeout just as a request starts.
+ * Longer than the pauses between probes, which would otherwise each cost a TLS handshake.
  */
-export const pooledIdleMaxMs = 3_000;
+export const pooledIdleMaxMs = 4_500;
 
 /**
  * Senders that are not members yet, or were not when this member last checked: they get responses but are not dialled.
