@@ -38,7 +38,7 @@ async function serve(port: number): Promise<void> {
   }
 }
 
-/** The most anonymous memory in MB while it serves; Infinity if it is killed or stalls. */
+/** The most anonymous memory in MiB while it serves; Infinity if it is killed or stalls. */
 async function measurePeak(subject: { readonly port: number; usage(): Usage }): Promise<Measured> {
   let peak = noUsage;
   const sampler = setInterval(() => {
@@ -52,7 +52,7 @@ async function measurePeak(subject: { readonly port: number; usage(): Usage }): 
   const hasServed = await Promise.race([served, sleep(stallMs)]);
   clearInterval(sampler);
   const { rssBytes, anonymousBytes } = peak;
-  const value = hasServed ? anonymousBytes / 1e6 : Number.POSITIVE_INFINITY;
+  const value = hasServed ? anonymousBytes / 2 ** 20 : Number.POSITIVE_INFINITY;
   return { value, cpuSeconds: subject.usage().cpuSeconds, rssBytes, anonymousBytes };
 }
 
@@ -76,7 +76,7 @@ async function measureProxy(kind: ServerKind, launcher: readonly string[]): Prom
 function limitedRow(what: string, { mebibytes, measure }: { mebibytes: number; measure: typeof measureMember }): Row {
   return {
     name: `${what} limited to ${mebibytes} MiB, 30 MB of values and snapshots: most anonymous memory`,
-    unit: "MB",
+    unit: "MiB",
     better: "less",
     target: mebibytes,
     targetOf: "appliance",
