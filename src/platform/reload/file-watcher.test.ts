@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { ManualClock } from "../base/testing/manual-clock.ts";
-import { FileWatcher } from "./file-watcher.ts";
+import { FileWatcher, settleMsMax } from "./file-watcher.ts";
 import { changeMode } from "./testing/change-mode.ts";
 
 const pollIntervalMs = 1_000;
@@ -20,9 +20,9 @@ async function watchFile(t: TestContext, retries = 0) {
   let changes = 0;
   watcher.start({ onChange: async () => (++changes <= retries ? "retry" : undefined) });
   /** @returns the number of changes reported so far */
-  async function poll(times: number): Promise<number> {
+  async function poll(times: number, afterMs = pollIntervalMs): Promise<number> {
     for (let n = 0; n < times; n++) {
-      await clock.advance(pollIntervalMs);
+      await clock.advance(afterMs);
       // The next poll is scheduled when this one has finished.
       while (clock.pendingTimers === 0) await clock.yield();
     }
@@ -40,6 +40,17 @@ test("a change is reported once, when two polls in a row agree", async (t) => {
   assert.equal(await poll(1), 0);
   assert.equal(await poll(1), 1);
   assert.equal(await poll(3), 1);
+});
+
+test("only the poll that confirms a change comes early", async (t) => {
+  const { path, clock, poll } = await watchFile(t);
+  const after = t.mock.method(clock, "after");
+  await poll(1);
+  await writeFile(path, "changed");
+  assert.equal(await poll(1), 0);
+  assert.equal(await poll(1, settleMsMax), 1);
+  const pausesMs = after.mock.calls.map((call) => call.arguments[0]);
+  assert.deepEqual(pausesMs, [pollIntervalMs, settleMsMax, pollIntervalMs]);
 });
 
 test("chmod is a change, so that an unreadable file is read again", async (t) => {

@@ -1,6 +1,9 @@
 import type { Clock, Timer } from "../base/index.ts";
 import { readFingerprint } from "./fingerprint.ts";
 
+/** The second poll of a change follows the first after this time at most. */
+export const settleMsMax = 300;
+
 interface FileWatcherOptions {
   readonly clock: Pick<Clock, "after">;
   readonly pollIntervalMs: number;
@@ -25,6 +28,7 @@ export class FileWatcher {
   #read: string | undefined;
   #polled: string | undefined;
   #timer: Timer | undefined;
+  #isSettling = false;
   #isStopped = false;
 
   /** Call this before the first read of the files, so that no change is missed. */
@@ -35,13 +39,14 @@ export class FileWatcher {
   }
 
   private constructor(paths: readonly string[], options: FileWatcherOptions) {
-    this.#paths = paths;
+    this.#paths = [...new Set(paths)];
     this.#options = options;
   }
 
   start(listener: FileListener): void {
     if (this.#isStopped) return;
-    this.#timer = this.#options.clock.after(this.#options.pollIntervalMs, () => {
+    const { clock, pollIntervalMs } = this.#options;
+    this.#timer = clock.after(this.#isSettling ? Math.min(pollIntervalMs, settleMsMax) : pollIntervalMs, () => {
       void this.#poll(listener).finally(() => this.start(listener));
     });
   }
@@ -60,6 +65,7 @@ export class FileWatcher {
     const current = await this.#fingerprint();
     const isStable = current === this.#polled;
     this.#polled = current;
+    this.#isSettling = !isStable && current !== this.#read;
     if (isStable && current !== this.#read) {
       // A change during the read is found by the next poll.
       this.#read = current;

@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { connect } from "node:tls";
 import { ManualClock } from "../base/testing/manual-clock.ts";
-import { pollIntervalMs } from "./limits.ts";
 import { TestCa } from "./testing/test-ca.ts";
 import { revocationList } from "./testing/test-revocations.ts";
 import { LogLines, openReloader, openTlsPort, readGreeting } from "./testing/tls-port.ts";
@@ -95,8 +94,9 @@ test("a revoked client is disconnected within a second and rejected from then on
   const [kept, cut] = [await open(good), await open(bad)];
   const isOver = once(cut, "close");
   await writeFile(revoked, revocationList(testCa, ["05", bad.certificate.serialNumber]));
-  while (clock.monotonicMs() + pollIntervalMs < 1_000) {
-    await clock.advance(pollIntervalMs);
+  const stepMs = 100;
+  while (clock.monotonicMs() + stepMs < 1_000) {
+    await clock.advance(stepMs);
     // The next poll is scheduled when this one has finished.
     while (clock.pendingTimers === 0) await clock.yield();
   }

@@ -1,8 +1,8 @@
 /** Size of a certificate, key or bundle. A distribution's bundle has 250 KB; CRLs can be large. */
 export const fileBytesMax: number = 64 * 1024 * 1024;
 
-/** Interval at which the files are polled for changes. */
-export const pollIntervalMs = 300;
+/** Interval at which the files are polled. With the poll that confirms it, a change is found within a second. */
+export const pollIntervalMs = 600;
 /** Files that do not match for this long are wrong, not just being replaced one after another. */
 export const replacementMaxMs = 30_000;
 

@@ -1,5 +1,5 @@
 /** How often a member looks at its files and the clock. */
-export const pollIntervalMs = 300;
+export const pollIntervalMs = 600;
 
 /** After a failure, the pause before the next attempt doubles between these. */
 export const retryMinMs = 1_000;
