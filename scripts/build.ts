@@ -6,6 +6,7 @@
 //   dist/lib/etcd/grpc-js.cjs          a library for the few commands that need it
 //   dist/lib/etcd/console/             the page of the console
 //   dist/lib/etcd/classic-level.node   LevelDB for this platform
+//   dist/lib/etcd/bcrypt.node          bcrypt for this platform
 //   dist/lib/etcd/node_modules/sd-notify   only if its native module could be compiled
 //   dist/lib/etcd/compile-cache        V8's bytecode of the programs: build/warm-up.ts
 //   dist/lib/etcd/THIRD-PARTY-LICENSES
@@ -27,13 +28,19 @@ const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 const packages = join(root, "node_modules");
 const programs = ["etcd", "etcdctl", "etcdutl"];
 
-/** classic-level looks for its binary next to the code. */
+/** classic-level and bcrypt find their binaries next to the code. */
 const nativeModules: Plugin = {
   name: "native-modules",
   setup({ onLoad, onResolve }) {
     onLoad({ filter: /classic-level\/binding\.js$/ }, () => ({
       contents: 'module.exports = require("./classic-level.node");',
       loader: "js",
+    }));
+    onResolve({ filter: /^node-gyp-build$/ }, ({ importer }) =>
+      importer.endsWith("/bcrypt/bcrypt.js") ? { path: "bcrypt", namespace: "addon" } : undefined,
+    );
+    onLoad({ filter: /^bcrypt$/, namespace: "addon" }, () => ({
+      contents: 'module.exports = () => require("./bcrypt.node");',
     }));
     onResolve({ filter: /\.node$/ }, ({ path }) => ({ path, external: true }));
   },
@@ -52,7 +59,7 @@ const shippedConfInside: Plugin = {
 
 /**
  * Embeds what threads run: `x-code.ts` exports the code of `x-work.ts` as `xCode`. See
- * `server/tokens/password-code.ts`.
+ * `server/limits-file/limits-code.ts`.
  */
 const threadCodeInside: Plugin = {
   name: "thread-code-inside",
@@ -93,6 +100,11 @@ export function prebuiltClassicLevel(arch: string): string {
   return join(packages, "classic-level", "prebuilds", `linux-${arch}`, file);
 }
 
+/** Like `prebuiltClassicLevel`. */
+export function prebuiltBcrypt(arch: string): string {
+  return join(packages, "bcrypt", "prebuilds", `linux-${arch}`, "bcrypt.glibc.node");
+}
+
 /** Whether the shipped Node can load the module, which fails if it was compiled for another one. */
 export function isLoadable(module: string): boolean {
   const script = "process.dlopen({ exports: {} }, process.argv[1])";
@@ -125,6 +137,7 @@ export function compiledSdNotify(root = dirname(packages)): string | undefined {
 async function placeNativeParts(lib: string): Promise<void> {
   await linkOrCopy(shippedNode(), join(lib, "node"));
   await copyFile(prebuiltClassicLevel(process.arch), join(lib, "classic-level.node"));
+  await copyFile(prebuiltBcrypt(process.arch), join(lib, "bcrypt.node"));
   const compiled = compiledSdNotify();
   if (compiled === undefined) {
     console.warn(withoutSdNotify);

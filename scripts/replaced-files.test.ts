@@ -123,7 +123,7 @@ test("a member without its program files serves everything, and stops cleanly", 
     assert.ok(events.length > 0);
     break;
   }
-  for (const command of ["endpoint status", "endpoint hashkv", "defrag", "alarm list", "doctor"])
+  for (const command of ["endpoint status", "endpoint hashkv", "defrag", "alarm list", "doctor", "user add a:b"])
     await ctl(url, ...command.split(" "));
   const file = join(directory, "snapshot.db");
   await ctl(url, "snapshot", "save", file);

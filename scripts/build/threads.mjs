@@ -1,6 +1,5 @@
 // The programs' threads, for every kind of build. Each runs `x-work.ts`, which it finds through `x-code.ts` beside it.
 export const threadSources = {
-  "password-work": "src/server/tokens/password-work.ts",
   "limits-work": "src/server/limits-file/limits-work.ts",
 };
 

@@ -46,7 +46,7 @@ async function programs({ dist, parts, machine }: ContentsOptions): Promise<Entr
   const bin = ["etcd", "etcdctl", "etcdutl"].map((name) =>
     textEntry(`usr/bin/${name}`, launcher(name, `/${libDir}`), 0o755),
   );
-  const replaced = new Set(["node", "classic-level.node", notify, licenses]);
+  const replaced = new Set(["node", "classic-level.node", "bcrypt.node", notify, licenses]);
   const lib = await directoryEntries(
     libDir,
     join(dist, "lib", "etcd"),
@@ -63,6 +63,7 @@ async function programs({ dist, parts, machine }: ContentsOptions): Promise<Entr
     ...lib,
     { path: `${libDir}/node`, mode: 0o755, content: { file: parts.node } },
     { path: `${libDir}/classic-level.node`, mode: 0o644, content: { file: parts.classicLevel } },
+    { path: `${libDir}/bcrypt.node`, mode: 0o644, content: { file: parts.bcrypt } },
     { path: `${libDir}/${notify}`, mode: 0o644, content: { file: parts.sdNotify } },
     textEntry(`${libDir}/${licenses}`, await thirdPartyLicenses({ dist, machine })),
   ];
@@ -203,9 +204,10 @@ License: Apache-2.0
 Files: usr/lib/etcd/node usr/lib/etcd/*.node usr/lib/etcd/*.js usr/lib/etcd/*.code usr/lib/etcd/*.cjs
 Copyright: as told for each in /usr/lib/etcd/THIRD-PARTY-LICENSES
 License: third-party
- The runtime Node.js, the LevelDB and sd-notify modules, and the npm packages
- that are bundled into the programs. The licence of each of them, in full and
- with its copyright notices, is in /usr/lib/etcd/THIRD-PARTY-LICENSES.
+ The runtime Node.js, the LevelDB, bcrypt and sd-notify modules, and the npm
+ packages that are bundled into the programs. The licence of each of them, in
+ full and with its copyright notices, is in
+ /usr/lib/etcd/THIRD-PARTY-LICENSES.
 
 License: Apache-2.0
  On Debian systems the text of the Apache License, version 2.0, is in

@@ -53,6 +53,7 @@ async function collectFiles({ dist, parts }: ExecutableOptions, files: string): 
   const names = (await readdir(lib)).filter((name) => /\.(code|cjs)$/.test(name) || name === "console");
   for (const name of names) await cp(join(lib, name), join(files, name), { recursive: true });
   await cp(parts.classicLevel, join(files, "classic-level.node"));
+  await cp(parts.bcrypt, join(files, "bcrypt.node"));
   await cp(parts.sdNotify, join(files, "node_modules/sd-notify/notify.node"));
 }
 

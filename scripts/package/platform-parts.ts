@@ -1,11 +1,11 @@
-// The platform-dependent parts of a package: Node, LevelDB, and the module that talks to systemd. For this machine npm
-// has already installed them; for another one they come from the same packages at the same versions, checked against
-// package-lock.json, and the module is built by a cross compiler.
+// The platform-dependent parts of a package: Node, LevelDB, bcrypt, and the module that talks to systemd. For this
+// machine npm has already installed them; for another one they come from the same packages at the same versions,
+// checked against package-lock.json, and the module is built by a cross compiler.
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { copyFile, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { compiledSdNotify, prebuiltClassicLevel, sdNotifyInstallHint } from "../build.ts";
+import { compiledSdNotify, prebuiltBcrypt, prebuiltClassicLevel, sdNotifyInstallHint } from "../build.ts";
 import { type Architecture, root } from "./identity.ts";
 import { requireTools, run } from "./tools.ts";
 
@@ -13,6 +13,7 @@ export interface PlatformParts {
   /** Without debug symbols, which are a quarter of it. */
   readonly node: string;
   readonly classicLevel: string;
+  readonly bcrypt: string;
   readonly sdNotify: string;
 }
 
@@ -39,7 +40,7 @@ export async function platformParts(machine: Architecture, work: string): Promis
   if (!existsSync(prebuilt)) throw new Error(`Cannot build packages as ${prebuilt} is missing`);
   const classicLevel = join(work, "classic-level.node");
   await copyFile(prebuilt, classicLevel);
-  return { node, classicLevel, sdNotify };
+  return { node, classicLevel, bcrypt: prebuiltBcrypt(machine.node), sdNotify };
 }
 
 interface LockedPackage {

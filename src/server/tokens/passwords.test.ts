@@ -1,8 +1,22 @@
 import assert from "node:assert/strict";
+import { availableParallelism } from "node:os";
 import { test } from "node:test";
-import { Worker } from "node:worker_threads";
-import type { PasswordJob } from "./password-work.ts";
-import { BcryptPasswords } from "./passwords.ts";
+import bcrypt from "bcrypt";
+import bcryptjs from "bcryptjs";
+import { fc } from "../../platform/base/testing/fast-check.ts";
+import { BcryptPasswords, countHashThreads } from "./passwords.ts";
+
+/** Made by golang.org/x/crypto/bcrypt, which upstream etcd uses. It also accepts each with the other versions. */
+const upstreamHashes = [
+  ["", "$2a$04$12bXG8eTKrftYXGn.PayoufdiJFCwF9NyEFQ8KkAEy93BJ2BHEilS"],
+  ["\0", "$2a$05$rpMClTxsR22N/5lG0.a1RezUqUq.x5i1btd4SQFhmAX52uxas4pb."],
+  ["a\0b", "$2a$06$pLpzXc3KpEMNW7/z0ABBq.44RXrePvuF1d/pCqHFhqmPb1xE4Jaa6"],
+  ["sécret\u{1f511}", "$2a$04$vz5B8uuAnsu8oxM2cg5bA.jmNDKFQXD.MlwTsRJZT3HRSgl46QtWS"],
+  ["\ufffd", "$2a$05$FjSA.4xTInHy6CCzGQe07utzwRYxkrSNk8Tyq1I4OTh1siAUY4XFa"],
+  ["a".repeat(71), "$2a$06$cI5zyJJYpWOGumFXrgI72.N52qtPfyRwVd5rbYOK7H3UZtJmKPWt6"],
+  ["a".repeat(72), "$2a$04$edj25/Z/JyLWWoXXVT.cZ.m07lY1RUVrBTdipBqudZtsSk/qwJDcW"],
+  ["€".repeat(24), "$2a$05$x2pSeMqK7zsrrJqvqhGJguNH7Dw77b9U6DlicaWHu8zhugCddLPF2"],
+] as const;
 
 test("a password matches only its own hash, in Go's form", async () => {
   const passwords = new BcryptPasswords(4);
@@ -20,28 +34,58 @@ test("a hash made by upstream etcd is understood", async () => {
   assert.equal(await passwords.matches("allmines", hash), false);
 });
 
+test("upstream's hashes of unusual passwords match those and no other, with every version", async () => {
+  const passwords = new BcryptPasswords(4);
+  for (const [password, hash] of upstreamHashes) {
+    for (const version of ["$2$", "$2a$", "$2b$", "$2y$"]) {
+      assert.ok(await passwords.matches(password, version + hash.slice(4)), `${version} ${hash}`);
+    }
+    assert.ok(!(await passwords.matches(`x${password}`, hash)), hash);
+  }
+  assert.ok(!(await passwords.matches("a\0c", upstreamHashes[2][1])), "a NUL does not end a password");
+});
+
+test("hashes are exchangeable with those of bcryptjs, which earlier releases have stored", async () => {
+  const passwords = new BcryptPasswords(4);
+  // As the codec of requests decodes them, with U+FFFD for what is not UTF-8.
+  const decoded = fc.uint8Array({ maxLength: 300, size: "max" }).map((bytes) => Buffer.from(bytes).toString());
+  const text = fc.string({ unit: "binary", maxLength: 30, size: "max" });
+  const agrees = fc.asyncProperty(fc.oneof(decoded, text), async (password) => {
+    assert.ok(bcryptjs.compareSync(password, await passwords.hash(password)));
+    assert.ok(await passwords.matches(password, bcryptjs.hashSync(password, 4)));
+  });
+  await fc.assert(agrees, { numRuns: 40 });
+});
+
 test("unknown users and users without a password never match", async () => {
   const passwords = new BcryptPasswords(4);
   assert.equal(await passwords.matches("", undefined), false);
   assert.equal(await passwords.matches("", ""), false);
 });
 
-test("an unknown user costs a comparison with a valid hash of the configured cost", async (t) => {
-  const posted = t.mock.method(Worker.prototype, "postMessage");
+test("an unknown user costs a hash of the configured cost", async (t) => {
+  const hashed = t.mock.method(bcrypt, "hash");
   assert.equal(await new BcryptPasswords(7).matches("y", undefined), false);
-  const [job] = posted.mock.calls.map((call) => call.arguments[0] as PasswordJob);
-  assert.ok(job !== undefined && "hash" in job.against);
-  assert.match(job.against.hash, /^\$2a\$07\$[./A-Za-z0-9]{53}$/);
+  assert.equal(hashed.mock.callCount(), 1);
+  assert.match(String(hashed.mock.calls[0]!.arguments[1]), /^\$2a\$07\$[./A-Za-z0-9]{22}$/);
 });
 
-test("many passwords at once are all compared in threads, and each gets its own result", async (t) => {
+test("many passwords at once take few threads, and each gets its own result", async (t) => {
   const passwords = new BcryptPasswords(4);
   const hash = await passwords.hash("x");
-  const posted = t.mock.method(Worker.prototype, "postMessage");
-  const expected = Array.from({ length: 20 }, (_, n) => n % 2 === 0);
+  const hashed = t.mock.method(bcrypt, "hash");
+  const expected = Array.from({ length: 200 }, (_, n) => n % 2 === 0);
   const results = expected.map((isRight) => passwords.matches(isRight ? "x" : "y", hash));
+  assert.ok(hashed.mock.callCount() <= Math.max(1, availableParallelism() - 1));
   assert.deepEqual(await Promise.all(results), expected);
-  assert.equal(posted.mock.callCount(), expected.length);
+  assert.equal(hashed.mock.callCount(), expected.length);
+});
+
+test("hashes leave a CPU and half of the thread pool to the member", () => {
+  assert.equal(countHashThreads({ cpus: 1, poolThreads: 8 }), 1);
+  assert.equal(countHashThreads({ cpus: 4, poolThreads: 8 }), 3);
+  assert.equal(countHashThreads({ cpus: 64, poolThreads: 8 }), 4);
+  assert.equal(countHashThreads({ cpus: 64, poolThreads: 3 }), 1);
 });
 
 test("malformed and very costly hashes match nothing, and do not affect the passwords queued after them", async () => {
@@ -61,12 +105,12 @@ test("only the first 72 bytes of a password count, however long it is", async ()
   assert.ok(!(await passwords.matches("a".repeat(71), hash)));
 });
 
-test("a job that crashes its thread fails alone", async () => {
-  const hash = await new BcryptPasswords(4).hash("x");
-  // The library throws at a non-numeric cost.
-  const passwords = new BcryptPasswords("4" as unknown as number);
-  const crashing = Array.from({ length: 4 }, () => assert.rejects(passwords.hash("x"), /thread crashed/));
+test("a hash that fails does not affect the passwords queued after it", async (t) => {
+  const passwords = new BcryptPasswords(4);
+  const hash = await passwords.hash("x");
+  t.mock.method(bcrypt, "hash", () => Promise.reject(new Error("failed")), { times: 4 });
+  const failing = Array.from({ length: 4 }, () => assert.rejects(passwords.hash("x"), /failed/));
   const behind = Array.from({ length: 4 }, () => passwords.matches("x", hash));
   assert.deepEqual(await Promise.all(behind), [true, true, true, true]);
-  await Promise.all(crashing);
+  await Promise.all(failing);
 });

@@ -1,107 +1,73 @@
 // Passwords are stored as bcrypt hashes, as in upstream etcd. Hashing one takes about 60 ms of CPU time, so it
-// happens in separate threads, which start with the first password.
+// happens in Node's thread pool.
+//
+//   $2a$10$ + salt (22 characters) + checksum (31)      version 2a, cost 10
+import { timingSafeEqual } from "node:crypto";
 import { availableParallelism } from "node:os";
-import { Worker } from "node:worker_threads";
-import { passwordCode } from "./password-code.ts";
-import type { PasswordJob, PasswordResult } from "./password-work.ts";
+import bcrypt from "bcrypt";
+import { Semaphore } from "../../platform/base/index.ts";
 
-/** One CPU is left for the member. */
-const threadsMax = Math.max(1, Math.min(4, availableParallelism() - 1));
-/** Node itself takes 4 MB, a hash almost nothing. */
-const threadMemoryMb = 32;
-/**
- * bcrypt uses only the first 72 bytes. The rest could exhaust a thread's memory. One more, so that no surrogate pair
- * within them is cut.
- */
-const passwordCharsMax = 73;
+/** bcrypt ignores the rest. */
+const passwordBytesMax = 72;
 /**
  * Clients may store a hash with any cost, and one of 31 would occupy a thread for days. A hash whose cost is above both
  * this, which takes seconds, and `--bcrypt-cost` matches no password.
  */
 const storedCostMax = 16;
-/** The form that the library reads. Its length and cost are known before it is sent to a thread. */
-const hashForm = /^\$2[aby]?\$(\d\d)\$[./A-Za-z0-9]{53}$/;
+const costMin = 4;
+const hashForm = /^\$2[aby]?\$(\d\d)\$([./A-Za-z0-9]{22})([./A-Za-z0-9]{31})$/;
+const checksumChars = 31;
+/** libuv's, without UV_THREADPOOL_SIZE. */
+const poolThreadsDefault = 4;
 
-interface Job {
-  readonly job: PasswordJob;
-  readonly result: PromiseWithResolvers<string | boolean>;
-}
-
-interface Thread {
-  readonly worker: Worker;
-  /** Processed in order. */
-  readonly jobs: Map<number, Job>;
+/** One CPU is left for the member, and half of the pool for the WAL and the backend. */
+export function countHashThreads({
+  cpus,
+  poolThreads,
+}: {
+  readonly cpus: number;
+  readonly poolThreads: number;
+}): number {
+  return Math.max(1, Math.min(cpus - 1, Math.floor(poolThreads / 2)));
 }
 
 export class BcryptPasswords {
   readonly #cost: number;
-  /** Matches no password; used for unknown users. */
-  readonly #dummyHash: string;
-  readonly #threads: Thread[] = [];
-  #nextId = 0;
+  /** Callers limit how many wait. */
+  readonly #threads = new Semaphore(
+    countHashThreads({
+      cpus: availableParallelism(),
+      poolThreads: Number(process.env.UV_THREADPOOL_SIZE) || poolThreadsDefault,
+    }),
+  );
 
   /** @param cost - `--bcrypt-cost`, 4 to 31: each step doubles the time */
   constructor(cost: number) {
     this.#cost = cost;
-    this.#dummyHash = `$2a$${String(cost).padStart(2, "0")}$${".".repeat(53)}`;
   }
 
   async hash(password: string): Promise<string> {
-    return (await this.#run({ password, against: { cost: this.#cost } })) as string;
+    return this.#hashWith(password, this.#newSalt());
   }
 
   /** Takes as long without a hash as with one, so that the time does not reveal which users exist. */
   async matches(password: string, hash: string | undefined): Promise<boolean> {
-    const cost = Number(hashForm.exec(hash ?? "")?.[1]);
-    const isKnown = hash !== undefined && cost >= 4 && cost <= Math.max(this.#cost, storedCostMax);
-    const against = { hash: isKnown ? hash : this.#dummyHash };
-    return (await this.#run({ password, against })) === true && isKnown;
+    const [, cost, salt, checksum = ""] = hashForm.exec(hash ?? "") ?? [];
+    const isKnown = Number(cost) >= costMin && Number(cost) <= Math.max(this.#cost, storedCostMax);
+    // Not the library's comparison, which rejects version 2y and does not take constant time. Upstream computes all
+    // versions alike.
+    const found = await this.#hashWith(password, isKnown ? `$2a$${cost}$${salt}` : this.#newSalt());
+    return isKnown && timingSafeEqual(Buffer.from(found.slice(-checksumChars)), Buffer.from(checksum));
   }
 
-  async #run({ password, against }: Omit<PasswordJob, "id">): Promise<string | boolean> {
-    const job = { id: this.#nextId++, password: password.slice(0, passwordCharsMax), against };
-    const result = Promise.withResolvers<string | boolean>();
-    this.#submit({ job, result });
-    return result.promise;
+  /** With version and cost. Upstream writes version 2a. */
+  #newSalt(): string {
+    return bcrypt.genSaltSync(this.#cost, "a");
   }
 
-  #submit(job: Job): void {
-    const { worker, jobs } = this.#idlest();
-    jobs.set(job.job.id, job);
-    worker.ref();
-    worker.postMessage(job.job);
-  }
-
-  #idlest(): Thread {
-    const idlest = this.#threads.reduce<Thread | undefined>(
-      (best, thread) => (best === undefined || thread.jobs.size < best.jobs.size ? thread : best),
-      undefined,
-    );
-    const isBusy = idlest === undefined || idlest.jobs.size > 0;
-    return !isBusy || this.#threads.length >= threadsMax ? idlest! : this.#start();
-  }
-
-  #start(): Thread {
-    const worker = new Worker(passwordCode, {
-      name: "passwords",
-      eval: typeof passwordCode === "string",
-      resourceLimits: { maxOldGenerationSizeMb: threadMemoryMb, maxYoungGenerationSizeMb: 4 },
-    });
-    const jobs: Thread["jobs"] = new Map();
-    const thread = { worker, jobs };
-    this.#threads.push(thread);
-    worker.on("message", ({ id, result }: PasswordResult) => {
-      jobs.get(id)?.result.resolve(result);
-      jobs.delete(id);
-      if (jobs.size === 0) worker.unref();
-    });
-    worker.on("error", (cause) => {
-      this.#threads.splice(this.#threads.indexOf(thread), 1);
-      // Only the job that was running fails. Those queued after it go to another thread.
-      const [running, ...waiting] = jobs.values();
-      running?.result.reject(new Error("Cannot hash a password: its thread crashed", { cause }));
-      for (const job of waiting) this.#submit(job);
-    });
-    return thread;
+  #hashWith(password: string, salt: string): Promise<string> {
+    // For version 2a, the library takes the length modulo 256. One character more keeps a surrogate pair whole.
+    const bytes = Buffer.from(password.slice(0, passwordBytesMax + 1)).subarray(0, passwordBytesMax);
+    return this.#threads.run(() => bcrypt.hash(bytes, salt));
   }
 }
