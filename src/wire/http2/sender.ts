@@ -43,8 +43,8 @@ interface SenderOptions {
  * windows of stream and connection allow it; otherwise it is queued on its stream, and `pump` serves the streams
  * round-robin, one frame each.
  *
- * Messages of less than a frame, such as watch events, overtake bulk data: `pump` serves them first, and bulk data waits
- * on its streams while the socket has a backlog, as nothing can overtake it there.
+ * Messages of less than a frame, such as watch events, overtake bulk data: `pump` serves them first, and bulk data
+ * waits on its streams while the socket has a backlog, as nothing can overtake it there.
  */
 export class Sender {
   readonly #host: SenderHost;
