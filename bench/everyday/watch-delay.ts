@@ -1,11 +1,10 @@
-// A client such as kube-apiserver has lists and watches on one connection.
+// A client such as kube-apiserver has lists, puts and watches on one connection.
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import { setTimeout as sleep } from "node:timers/promises";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 import { quantile } from "../load/closed-loop.ts";
-import { H2Client } from "../load/h2-client.ts";
 import type { Measured } from "../measured.ts";
 import { keyOf, listMessage, paths, putMessage, withGrpcPrefix } from "../messages.ts";
 import type { Row } from "../row.ts";
@@ -19,6 +18,7 @@ const readers = 10;
 const warmUpMs = 500;
 const measureMs = 2_000;
 const pauseMs = 10;
+const stallMs = 5_000;
 /** The size to which the windows of grpc-go grow under such a load. */
 const windowBytes = 16 * 2 ** 20;
 
@@ -26,7 +26,7 @@ function call(session: ClientHttp2Session, path: string): ClientHttp2Stream {
   return session.request({ ":method": "POST", ":path": path, "content-type": "application/grpc", te: "trailers" });
 }
 
-/** The time from a put on another connection until its event arrives. The requests that it reports are the lists. */
+/** The time from a put until its event arrives. The requests that it reports are the lists. */
 async function measureDelay(server: Server, caFile: string): Promise<Measured> {
   await fill(server.port, { keys: 5_000, bytes: 1_000 });
   const settings = { initialWindowSize: windowBytes };
@@ -34,7 +34,6 @@ async function measureDelay(server: Server, caFile: string): Promise<Measured> {
   const session = connect(`https://127.0.0.1:${server.securePort}`, options);
   await once(session, "connect");
   session.setLocalWindowSize(windowBytes);
-  const writer = await H2Client.open(server.port, { path: paths.put });
   const watch = call(session, paths.watch);
   const createRequest = WatchCreateRequest.create({ key: keyOf(0) });
   watch.write(withGrpcPrefix(WatchRequest.encode(WatchRequest.create({ createRequest }))));
@@ -50,15 +49,14 @@ async function measureDelay(server: Server, caFile: string): Promise<Measured> {
   const delaysMs: number[] = [];
   for (const endMs = performance.now() + measureMs; performance.now() < endMs; await sleep(pauseMs)) {
     const startMs = performance.now();
-    writer.request(putMessage(0), () => {});
-    await once(watch, "data");
-    delaysMs.push(performance.now() - startMs);
+    call(session, paths.put).end(withGrpcPrefix(putMessage(0))).resume();
+    const event = once(watch, "data", { signal: AbortSignal.timeout(stallMs) });
+    delaysMs.push(await event.then(() => performance.now() - startMs, () => Number.POSITIVE_INFINITY));
   }
   const used = { ...usageSince(before.usage, server.usage()), requests: lists - before.lists };
   isOver = true;
-  await Promise.all(listing);
   session.destroy();
-  writer.close();
+  await Promise.allSettled(listing);
   const sorted = Float64Array.from(delaysMs).sort();
   return { ...used, value: sorted.at(-1)!, p50Ms: quantile(sorted, 0.5), p99Ms: quantile(sorted, 0.99) };
 }
