@@ -49,9 +49,16 @@ async function measureDelay(server: Server, caFile: string): Promise<Measured> {
   const delaysMs: number[] = [];
   for (const endMs = performance.now() + measureMs; performance.now() < endMs; await sleep(pauseMs)) {
     const startMs = performance.now();
-    call(session, paths.put).end(withGrpcPrefix(putMessage(0))).resume();
+    call(session, paths.put)
+      .end(withGrpcPrefix(putMessage(0)))
+      .resume();
     const event = once(watch, "data", { signal: AbortSignal.timeout(stallMs) });
-    delaysMs.push(await event.then(() => performance.now() - startMs, () => Number.POSITIVE_INFINITY));
+    delaysMs.push(
+      await event.then(
+        () => performance.now() - startMs,
+        () => Number.POSITIVE_INFINITY,
+      ),
+    );
   }
   const used = { ...usageSince(before.usage, server.usage()), requests: lists - before.lists };
   isOver = true;
