@@ -20,6 +20,12 @@ const spansMax = 256;
 /** Shorter spans do not make a request slow, in milliseconds. */
 const spanMsMin = 5;
 
+/**
+ * Event loop stalls are measured by how late a timer of at most this interval fires. That is raft's ticker, unless its
+ * heartbeats are rarer: a second timer would wake an idle member twice as often.
+ */
+export const stallCheckMsMax = 100;
+
 export class StageTimes {
   readonly #spans: Span[] = [];
   #next = 0;

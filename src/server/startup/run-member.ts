@@ -27,6 +27,7 @@ import {
   RequestedRecovery,
   rejectUntrustedLinks,
   SystemdNotify,
+  stallCheckMsMax,
   tuneV8,
   useHardwareCrc,
   withoutFsync,
@@ -119,7 +120,7 @@ async function serve(
     settings.limitsFile === ""
       ? undefined
       : await watchLimitsFile(settings.limitsFile, { clock, logger: log.logger("bin/user-limits") });
-  watchEventLoop(clock, metrics.stages);
+  if (settings.heartbeatIntervalMs > stallCheckMsMax) watchEventLoop(clock, metrics.stages);
   const fatal = (error: unknown): never => {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
     log.logger("server/member-runtime.ts").fatal("the member stopped on a fatal error", { error: text });

@@ -1,8 +1,5 @@
 import type { Clock } from "../../platform/base/index.ts";
-import type { StageTimes } from "../../platform/host/index.ts";
-
-/** Stalls of this length are detected. A shorter interval wakes an idle member more often. */
-const intervalMs = 100;
+import { stallCheckMsMax as intervalMs, type StageTimes } from "../../platform/host/index.ts";
 
 /** Records event loop stalls, which delay requests. They are measured by how late a timer fires. */
 export function watchEventLoop(clock: Clock, stages: StageTimes): void {

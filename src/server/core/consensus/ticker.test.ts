@@ -51,6 +51,14 @@ test("a slightly late tick does not delay the next ones", () => {
   assert.equal(clock.dueMs, 1_200);
 });
 
+test("each tick reports how late it is", () => {
+  const clock = new LazyClock();
+  const reported: number[] = [];
+  new Ticker(clock, { intervalMs: 100, tick: (lateMs) => void reported.push(lateMs) }).start();
+  for (const lateMs of [0, 30, 0, 450, 0]) clock.fire({ lateMs });
+  assert.deepEqual(reported, [0, 30, 0, 450, 0]);
+});
+
 test("after a stall there is one tick, and the next one an interval later", () => {
   const { clock, ticks } = startTicker();
   clock.fire({ lateMs: 60_000 });

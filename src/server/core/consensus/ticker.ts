@@ -7,14 +7,14 @@ import type { Clock, MonotonicMs, Timer } from "../../../platform/base/index.ts"
 export class Ticker {
   readonly #clock: Clock;
   readonly #intervalMs: number;
-  readonly #tick: () => void;
+  readonly #tick: (lateMs: number) => void;
   #dueMs: MonotonicMs = 0;
   #timer: Timer | undefined;
 
-  constructor(clock: Clock, options: { readonly intervalMs: number; tick(): void }) {
+  constructor(clock: Clock, options: { readonly intervalMs: number; tick(lateMs: number): void }) {
     this.#clock = clock;
     this.#intervalMs = options.intervalMs;
-    this.#tick = () => options.tick();
+    this.#tick = (lateMs) => options.tick(lateMs);
   }
 
   start(): void {
@@ -31,9 +31,10 @@ export class Ticker {
     const nowMs = this.#clock.monotonicMs();
     if (this.#dueMs <= nowMs) this.#dueMs = nowMs + this.#intervalMs;
     this.#timer = this.#clock.after(this.#dueMs - nowMs, () => {
+      const lateMs = this.#clock.monotonicMs() - this.#dueMs;
       this.#dueMs += this.#intervalMs;
       this.#arm();
-      this.#tick();
+      this.#tick(lateMs);
     });
   }
 }

@@ -1,4 +1,5 @@
 import { etcdError } from "../../../platform/base/index.ts";
+import { stallCheckMsMax } from "../../../platform/host/index.ts";
 import { noMember, type RaftNode } from "../../../raft/index.ts";
 import { mayPropose } from "../../../store/apply/index.ts";
 import { createWatchHub, type WatchHub } from "../../../store/watch/index.ts";
@@ -139,7 +140,12 @@ export class MemberRuntime {
       proposer: this.#proposer,
       oldestVersion: this.#oldestVersion,
     });
-    this.#ticker = new Ticker(clock, { intervalMs: options.heartbeatIntervalMs, tick: () => this.#tick() });
+    const intervalMs = options.heartbeatIntervalMs;
+    const tick = (lateMs: number): void => {
+      if (intervalMs <= stallCheckMsMax) metrics.stages.took("queue", lateMs, clock.monotonicMs());
+      this.#tick();
+    };
+    this.#ticker = new Ticker(clock, { intervalMs, tick });
     this.#connect(ownId);
     registerMemberMetrics(metrics.etcd, {
       member: this.#member,
