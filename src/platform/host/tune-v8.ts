@@ -6,7 +6,7 @@ const flags = [
   // Calls until the mid-tier and the top-tier compiler take a function; by default 400 and 3,000. The top tier costs
   // more than it saves below saturation, and a saturated server reaches this number within a second.
   "--invocation-count-for-maglev=100",
-  "--invocation-count-for-turbofan=30000",
+  "--invocation-count-for-turbofan=8000",
   // Otherwise V8 scans its whole heap for every 64 MB of new buffers, however many it already has.
   "--external-memory-accounted-in-global-limit",
 ];
