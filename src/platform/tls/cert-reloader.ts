@@ -59,6 +59,10 @@ export class CertReloader {
     return this.#credentials;
   }
 
+  get protocol(): ProtocolOptions {
+    return this.#options.protocol;
+  }
+
   /** For accepted connections; undefined without a certificate. */
   get server(): ServerContexts | undefined {
     return this.#server;

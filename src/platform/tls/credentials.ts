@@ -101,7 +101,7 @@ export interface ServerContexts {
  * @param requiresClientCert - Clients must present a certificate, signed by a trusted CA.
  */
 export function serverContexts(
-  { identity, caBundle }: Credentials,
+  { identity, caBundle }: Pick<Credentials, "identity" | "caBundle">,
   protocol: ProtocolOptions,
   requiresClientCert: boolean,
 ): ServerContexts | undefined {

@@ -1,5 +1,6 @@
 export { readCertificates, readKey, type TlsFile, TlsFileError } from "../pem/index.ts";
 export { TlsAcceptor } from "./acceptor.ts";
+export { AcceptorCopy, type AcceptorState, type TlsClient } from "./acceptor-copy.ts";
 export type { AllowedNames, NameService } from "./admission.ts";
 export { CertReloader } from "./cert-reloader.ts";
 export { matchesHost, parseSans } from "./certificate-names.ts";
@@ -14,6 +15,7 @@ export {
 } from "./issue-certificate.ts";
 export { isRevocationListOf, issueRevocationList } from "./issue-revocation-list.ts";
 export { protocolOptions } from "./protocol.ts";
+export type { RemoteDescription } from "./remote.ts";
 export { readRevocationList } from "./revocation-list.ts";
 export { provideSelfSigned, renewSelfSigned } from "./self-signed.ts";
 export { warnAboutSharedKeys } from "./shared-keys.ts";

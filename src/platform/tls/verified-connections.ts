@@ -1,4 +1,4 @@
-import type { TLSSocket } from "node:tls";
+import type { Duplex } from "node:stream";
 import type { VerifiedPeer } from "../x509/index.ts";
 import type { CertReloader } from "./cert-reloader.ts";
 import { checkRevoked, listSerials, type PeerSerials } from "./revocation.ts";
@@ -7,9 +7,9 @@ import { checkRevoked, listSerials, type PeerSerials } from "./revocation.ts";
 export class VerifiedConnections {
   readonly #reloader: CertReloader;
   /** Only kept while there is a CRL. */
-  readonly #open = new Map<TLSSocket, PeerSerials>();
+  readonly #open = new Map<Duplex, PeerSerials>();
 
-  constructor(reloader: CertReloader, onRevoked: (socket: TLSSocket, reason: string) => void = () => {}) {
+  constructor(reloader: CertReloader, onRevoked: (socket: Duplex, reason: string) => void = () => {}) {
     this.#reloader = reloader;
     reloader.onChange(({ revoked }) => {
       for (const [socket, serials] of this.#open) {
@@ -22,12 +22,15 @@ export class VerifiedConnections {
   }
 
   /** @returns why the peer is rejected, if it is revoked already */
-  add(socket: TLSSocket, peer: VerifiedPeer): string | undefined {
+  add(socket: Duplex, peer: VerifiedPeer): string | undefined {
     const { revoked, trust } = this.#reloader.current;
-    if (revoked === undefined) return undefined;
-    const serials = listSerials(peer, trust);
+    return revoked && this.addBySerials(socket, listSerials(peer, trust));
+  }
+
+  /** Like `add`, for a peer that another thread has verified. */
+  addBySerials(socket: Duplex, serials: PeerSerials): string | undefined {
     this.#open.set(socket, serials);
     socket.on("close", () => this.#open.delete(socket));
-    return checkRevoked(serials, revoked);
+    return checkRevoked(serials, this.#reloader.current.revoked);
   }
 }

@@ -18,10 +18,15 @@ const commonNames = new WeakMap<object, readonly (string | undefined)[]>();
 
 export function markVerified(socket: TLSSocket, { chains }: VerifiedPeer): void {
   socket.authorized = true;
-  commonNames.set(
+  setVerifiedCommonNames(
     socket,
     chains[0]!.map(({ subject }) => subject.commonName),
   );
+}
+
+/** For a connection whose certificate another thread has verified. */
+export function setVerifiedCommonNames(socket: object, names: readonly (string | undefined)[]): void {
+  commonNames.set(socket, names);
 }
 
 /** The CNs of a client's verified chain, its own first; empty if its certificate has not been verified. */

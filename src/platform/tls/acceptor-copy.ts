@@ -1,0 +1,75 @@
+import type { Socket } from "node:net";
+import type { TLSSocket } from "node:tls";
+import type { Clock } from "../base/index.ts";
+import { findVerifiedCommonNames, TrustStore } from "../x509/index.ts";
+import { type Credentials, serverContexts } from "./credentials.ts";
+import { type CredentialSource, type HandshakeRules, Handshakes } from "./handshakes.ts";
+import type { ProtocolOptions } from "./protocol.ts";
+import { describeRemote, describeSocket, type RemoteDescription } from "./remote.ts";
+import { listSerials, type PeerSerials } from "./revocation.ts";
+
+/** What a copy needs of a `TlsAcceptor`. It can be sent with `postMessage`. */
+export interface AcceptorState extends Pick<Credentials, "identity" | "caBundle"> {
+  /** Never change. */
+  readonly rules: Omit<HandshakeRules, "names">;
+  readonly protocol: ProtocolOptions;
+  readonly trustSource: string;
+  /** Never changes. */
+  readonly hasCrl: boolean;
+}
+
+/** The result of a handshake, for `TlsAcceptor.admit`. Plain data. */
+export interface TlsClient {
+  readonly commonNames: readonly (string | undefined)[];
+  /** undefined without a CRL or a client certificate */
+  readonly revocable: { readonly serials: PeerSerials; readonly remote: RemoteDescription } | undefined;
+}
+
+interface CopyDeps {
+  readonly clock: Clock;
+  /** For `TlsAcceptor.logRejection`. */
+  readonly onRejected: (remote: RemoteDescription, reason: string) => void;
+}
+
+function createCredentials(state: AcceptorState): CredentialSource {
+  const { identity, caBundle, trustSource, protocol, rules } = state;
+  return {
+    current: { identity, trust: caBundle ? TrustStore.of(caBundle, trustSource) : TrustStore.system() },
+    server: serverContexts(state, protocol, rules.requiresClientCert),
+  };
+}
+
+/** Does the handshakes of a `TlsAcceptor` in another thread, with every check but the CRL, which may be large. */
+export class AcceptorCopy {
+  readonly #handshakes: Handshakes;
+  readonly #credentials: CredentialSource;
+  readonly #serials = new WeakMap<TLSSocket, PeerSerials>();
+
+  constructor(state: AcceptorState, deps: CopyDeps) {
+    const credentials = createCredentials(state);
+    this.#credentials = credentials;
+    this.#handshakes = new Handshakes({
+      ...state.rules,
+      ...deps,
+      credentials,
+      checkRevocation: (socket, peer) => {
+        if (state.hasCrl) this.#serials.set(socket, listSerials(peer, credentials.current.trust));
+        return undefined;
+      },
+    });
+  }
+
+  /** Call this when the files have been reloaded. */
+  update(state: AcceptorState): void {
+    Object.assign(this.#credentials, createCredentials(state));
+  }
+
+  /** Like `TlsAcceptor.accept`. The connection must not be served before `TlsAcceptor.admit` has agreed. */
+  accept(raw: Socket, onSocket: (socket: TLSSocket, client: TlsClient) => void): void {
+    this.#handshakes.accept(raw, (socket) => {
+      const serials = this.#serials.get(socket);
+      const revocable = serials && { serials, remote: describeRemote(describeSocket(socket)) };
+      onSocket(socket, { commonNames: findVerifiedCommonNames(socket), revocable });
+    });
+  }
+}
