@@ -74,7 +74,11 @@ const threadCodeInside: Plugin = {
         platform: "node",
         format: "cjs",
         legalComments: "none",
+        // Embedded code has no location. Only code that is dropped as unused may ask for it.
+        define: { "import.meta.url": "missingThreadUrl" },
       });
+      if (outputFiles[0]!.text.includes("missingThreadUrl"))
+        throw new Error(`The thread of ${path} uses import.meta.url`);
       const name = basename(path, "-code.ts");
       const code = JSON.stringify(outputFiles[0]!.text);
       return { contents: `export const ${name}Code = ${code};`, loader: "js" };

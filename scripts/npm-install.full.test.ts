@@ -68,6 +68,7 @@ async function assertWorking(place: Place): Promise<string> {
   const flags = [
     "--limits-file",
     limits,
+    "--io-threads=1",
     "--listen-client-urls",
     client!,
     "--advertise-client-urls",

@@ -1,5 +1,6 @@
 // The programs' threads, for every kind of build. Each runs `x-work.ts`, which it finds through `x-code.ts` beside it.
 export const threadSources = {
+  "io-work": "src/platform/io-threads/io-work.ts",
   "limits-work": "src/server/limits-file/limits-work.ts",
 };
 

@@ -27,6 +27,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
   "platform/x509": [],
   "platform/dial": ["platform/pem", "platform/x509"],
   "platform/tls": ["platform/host", "platform/pem", "platform/reload", "platform/x509", "platform/dial"],
+  "platform/io-threads": ["platform/host", "platform/x509", "platform/tls"],
   "platform/cli": [],
   "wire/protobuf": [],
   "wire/json": ["wire/protobuf"],

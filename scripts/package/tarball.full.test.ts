@@ -93,7 +93,7 @@ test("a member is a normal daemon with all its parts, whatever Node's variables 
   // Large enough to be parsed in a worker thread.
   await writeFile(limits, `${"# comment\n".repeat(10_000)}default:\n  watches: 1000\n`);
   const flags = ["--data-dir", join(directory, "data"), "--limits-file", limits, "--warning-apply-duration=500000µs"];
-  const command = [linkAs("etcd-3.7"), ...loneMemberFlags(client, peer), "--console", ...flags];
+  const command = [linkAs("etcd-3.7"), ...loneMemberFlags(client, peer), "--console", "--io-threads=1", ...flags];
   const env = { NODE_OPTIONS: "--require ./agent.js", NODE_DEBUG: "net", TMPDIR: "/nonexistent" };
   const member = new EtcdProcess(command, { env });
   t.after(() => member.kill());
@@ -106,5 +106,7 @@ test("a member is a normal daemon with all its parts, whatever Node's variables 
   assert.equal(output([...etcdctl, "user", "add", "someone:secret"], env), "User someone created\n");
   const inherited = output([...etcdctl, "lock", "name", "--", "/bin/sh", "-c", "echo $NODE_OPTIONS $NODE_DEBUG"], env);
   assert.equal(inherited, "--require ./agent.js net\n");
+  assert.match(member.log.text, /started an I\/O thread/);
+  assert.doesNotMatch(member.log.text, /I\/O thread crashed/);
   assert.doesNotMatch(member.log.text, /^(NET \d+|Debugger)/m);
 });

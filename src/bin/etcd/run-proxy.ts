@@ -243,13 +243,14 @@ async function listen(
   return listeners;
 }
 
-/** Settings about data, consensus and users, which a proxy leaves to the members. */
+/** Settings that only members have, most of them about data, consensus and users. */
 const memberOnly = [
   "auditLog",
   "authToken",
   "authTokenTtlSeconds",
   "bcryptCost",
   "limitsFile",
+  "ioThreads",
   "autoCompactionMode",
   "autoCompactionRetention",
   "compactionBatchLimit",

@@ -69,6 +69,8 @@ export interface ListenOptions {
   readonly reusePort?: boolean;
   /** A client that has half-closed its connection can still be sent data. Default false. */
   readonly allowHalfOpen?: boolean;
+  /** Nothing is read from a connection until `startReading`, so that it can still move to a thread. Default false. */
+  readonly pauseOnConnect?: boolean;
 }
 
 /** An open listener. Closing it only stops accepting; connections stay open until their owner closes them. */
@@ -146,6 +148,12 @@ async function bind(server: Server, target: ListenTarget, reusePort: boolean): P
   }
 }
 
+/** Undoes `pauseOnConnect`. Unlike after `resume`, data is kept until the socket has a reader. */
+export function startReading(socket: Socket): void {
+  socket.readableFlowing = null;
+  socket.read(0);
+}
+
 /**
  * Opens a listener for a URL that `parseListenUrl` accepts.
  * @throws {RangeError} If the URL is not a valid listen URL.
@@ -159,6 +167,7 @@ export async function openListener(url: string, options: ListenOptions): Promise
       keepAlive: true,
       keepAliveInitialDelay: keepAliveIdleMs,
       allowHalfOpen: options.allowHalfOpen ?? false,
+      pauseOnConnect: options.pauseOnConnect ?? false,
     },
     options.onConnection,
   );

@@ -1,5 +1,5 @@
 export { configErrorExitCode, FailedStarts, startServer } from "./failed-starts.ts";
-export { type Accept, acceptAt, groupByAddress, type ListenAddress } from "./listen-addresses.ts";
+export { type Accept, acceptAt, findTransport, groupByAddress, type ListenAddress } from "./listen-addresses.ts";
 export {
   isTls,
   type MemberTls,

@@ -26,9 +26,16 @@ interface Serving {
   readonly clock: Clock;
 }
 
+/** Whether the connections at an address use TLS; "either" if their first byte decides. */
+export function findTransport(address: ListenAddress): "plain" | "tls" | "either" {
+  if (address.every(isTls)) return "tls";
+  return address.some(isTls) ? "either" : "plain";
+}
+
 export function acceptAt(address: ListenAddress, socket: Socket, { accept, tls, clock }: Serving): void {
   const secure = (raw: Socket): void => tls?.accept(raw, accept);
-  if (address.every(isTls)) secure(socket);
-  else if (address.some(isTls)) acceptPlainOrTls(socket, { clock, plain: accept, secure });
+  const transport = findTransport(address);
+  if (transport === "tls") secure(socket);
+  else if (transport === "either") acceptPlainOrTls(socket, { clock, plain: accept, secure });
   else accept(socket);
 }

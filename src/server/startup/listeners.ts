@@ -1,7 +1,17 @@
 import type { Socket } from "node:net";
+import { availableParallelism } from "node:os";
+import type { Duplex } from "node:stream";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import { type EtcdUrl, etcdVersion, type Settings } from "../../platform/config/index.ts";
-import { internalErrorReporter, type Listener, type Metrics, openListener } from "../../platform/host/index.ts";
+import {
+  internalErrorReporter,
+  type Listener,
+  type Metrics,
+  memoryLimitBytes,
+  openListener,
+  startReading,
+} from "../../platform/host/index.ts";
+import { IoThreads, planThreads } from "../../platform/io-threads/index.ts";
 import { type HttpHandler, http1Server, profileEndpoints } from "../../wire/http/index.ts";
 import type { Profiler } from "../../wire/pprof/index.ts";
 import {
@@ -14,7 +24,15 @@ import {
 import { type AuditOutput, createClientServer, UserLimits } from "../api/index.ts";
 import { grpcOverheadBytes, type Member } from "../core/index.ts";
 import type { WatchedLimits } from "../limits-file/index.ts";
-import { type Accept, acceptAt, groupByAddress, isTls, type ListenAddress, type MemberTls } from "../service/index.ts";
+import {
+  type Accept,
+  acceptAt,
+  findTransport,
+  groupByAddress,
+  isTls,
+  type ListenAddress,
+  type MemberTls,
+} from "../service/index.ts";
 import type { Tracing } from "../tracing/index.ts";
 import { debugVars } from "./debug-vars.ts";
 
@@ -38,7 +56,7 @@ interface ListenersDeps {
   readonly console: ((gateway: HttpHandler) => HttpHandler) | undefined;
 }
 
-type Serving = Parameters<typeof acceptAt>[2];
+type Serving = Parameters<typeof acceptAt>[2] & { readonly threads?: IoThreads };
 
 /** Accepts the connections of one kind of listener. Until the member serves them, they wait unread. */
 class PendingListener {
@@ -51,16 +69,23 @@ class PendingListener {
   }
 
   accept(address: ListenAddress, socket: Socket): void {
-    if (this.#serving !== undefined) acceptAt(address, socket, this.#serving);
+    if (this.#serving !== undefined) dispatch(address, socket, this.#serving);
     else if (this.#waiting.length < waitingSocketsMax) this.#waiting.push([address, socket]);
     else socket.destroy();
   }
 
   open(serving: Serving): void {
     this.#serving = serving;
-    for (const [address, socket] of this.#waiting) acceptAt(address, socket, serving);
+    for (const [address, socket] of this.#waiting) dispatch(address, socket, serving);
     this.#waiting = [];
   }
+}
+
+function dispatch(address: ListenAddress, socket: Socket, serving: Serving): void {
+  // Node cannot move a unix socket to another thread.
+  if (address[0].kind === "tcp" && serving.threads?.take(socket, findTransport(address))) return;
+  startReading(socket);
+  acceptAt(address, socket, serving);
 }
 
 /** Connections that may wait while the member is loading; further ones are closed. */
@@ -96,7 +121,12 @@ export class Listeners {
     for (const { urls, pending, setting = pending.setting } of wanted) {
       for (const address of groupByAddress(urls)) {
         const onConnection = (socket: Socket) => pending.accept(address, socket);
-        const listener = await openListener(address[0].href, { setting, onConnection, reusePort });
+        const listener = await openListener(address[0].href, {
+          setting,
+          onConnection,
+          reusePort,
+          pauseOnConnect: true,
+        });
         (pending === bound.#peers ? bound.#peerListeners : bound.#listeners).push({ listener, address });
       }
     }
@@ -146,11 +176,15 @@ export class Listeners {
       },
     });
     const metrics = http1Server(metricsEndpoints(source), logger, { onInternalError });
-    this.#clients.open({ accept: (socket) => clients.accept(socket), tls: tls.clients, clock });
+    const serving = { accept: (socket: Duplex) => clients.accept(socket), tls: tls.clients, clock };
+    const plan = planThreads(settings.ioThreads, { cores: availableParallelism(), memoryBytes: memoryLimitBytes() });
+    const threads = new IoThreads({ ...serving, plan, logger, onInternalError });
+    this.#clients.open({ ...serving, threads });
     this.#metrics.open({ accept: (socket) => void metrics.emit("connection", socket), tls: tls.clients, clock });
     this.#close = async (graceMs) => {
       await clients.stop(graceMs);
       metrics.closeAllConnections();
+      await threads.stop();
     };
     for (const { listener, address } of this.#listeners) {
       for (const scheme of new Set(address.map((url) => url.scheme))) {

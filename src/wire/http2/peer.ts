@@ -1,4 +1,4 @@
-import { Socket } from "node:net";
+import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { findVerifiedCommonNames } from "../../platform/x509/index.ts";
 
@@ -27,10 +27,11 @@ class SocketPeer implements Peer {
   readonly commonNames: Peer["commonNames"];
 
   constructor(socket: Duplex) {
-    const net = socket instanceof Socket ? socket : undefined;
-    const localAddress = joinAddress(net?.localAddress, net?.localPort);
+    // The connections of I/O threads have addresses too; other streams have none.
+    const net: Partial<Socket> = socket as Socket;
+    const localAddress = joinAddress(net.localAddress, net.localPort);
     if (localAddress !== lastLocalAddress) lastLocalAddress = localAddress;
-    this.remoteAddress = joinAddress(net?.remoteAddress, net?.remotePort);
+    this.remoteAddress = joinAddress(net.remoteAddress, net.remotePort);
     this.localAddress = lastLocalAddress;
     // `instanceof` would load node:tls, which takes longer than anything else in a start.
     this.isEncrypted = "encrypted" in socket;

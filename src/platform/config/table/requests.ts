@@ -1,5 +1,5 @@
 import { durationMs } from "../values/duration.ts";
-import { int, uint, uint32 } from "../values/numbers.ts";
+import { int, threadCount, uint, uint32 } from "../values/numbers.ts";
 import { bool, choice, text } from "../values/texts.ts";
 import { setting } from "./setting.ts";
 
@@ -46,6 +46,13 @@ export const requestSettings = {
     default: "20s",
     group: "client",
     help: "Time to wait for the response to a ping before the connection is closed; 0 for no timeout",
+  }),
+  ioThreads: setting({
+    flag: "io-threads",
+    kind: threadCount,
+    default: "auto",
+    group: "client",
+    help: "Threads for the sockets and TLS of client connections; 0 for none. With auto, a member with at least 4 cores and 1 GiB uses up to 4 for the connections beyond its first 128",
   }),
   socketReusePort: setting({
     flag: "socket-reuse-port",

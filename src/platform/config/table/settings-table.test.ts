@@ -34,7 +34,7 @@ test("every flag of etcd 3.4, 3.5 and 3.6 is in the table", () => {
 
 /**
  * Upstream etcd does not import another program's data, checks its settings only when it starts, has no console, no
- * audit log, no limits and no CA, and its v2 proxy knows members by their peer URLs only.
+ * audit log, no limits, no I/O threads and no CA, and its v2 proxy knows members by their peer URLs only.
  */
 const ownFlags = [
   "audit-log",
@@ -43,6 +43,7 @@ const ownFlags = [
   "console",
   "import-official-data",
   "import-upstream-data",
+  "io-threads",
   "limits-file",
   "proxy-endpoints",
 ];

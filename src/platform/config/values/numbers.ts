@@ -55,6 +55,15 @@ export const int: Kind<number> = integerKind("integer", "an integer", {
   max: int64Max,
 });
 
+const threadsMax = 64n;
+
+export const threadCount: Kind<number | "auto"> = {
+  name: "auto or a number",
+  allowed: `auto, or an integer from 0 to ${threadsMax}`,
+  parse: (text) => (text === "auto" ? text : parseInteger(text, { min: 0n, max: threadsMax })),
+  format: String,
+};
+
 /** A number of milliseconds without a unit, as in etcd's oldest settings. */
 export const milliseconds: Kind<number> = integerKind("milliseconds", "a positive integer (milliseconds)", {
   min: 0n,

@@ -1,0 +1,2 @@
+export { IoThreads } from "./io-threads.ts";
+export { planThreads } from "./plan.ts";

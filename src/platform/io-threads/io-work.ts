@@ -1,0 +1,62 @@
+// Runs in I/O threads, which own the sockets of clients and their TLS. `io-thread.ts` starts them.
+import type { Socket } from "node:net";
+import { serialize } from "node:v8";
+import { parentPort, workerData } from "node:worker_threads";
+import { RealClock } from "../host/index.ts";
+import { AcceptorCopy, type AcceptorState, acceptPlainOrTls, type TlsClient } from "../tls/index.ts";
+import { Channel, type ChannelEnd } from "./channel.ts";
+import { type Opened, type Posted, type Rejected, ToMain, ToThread } from "./messages.ts";
+import { Relay } from "./relay.ts";
+
+const clock = new RealClock();
+const relays = new Map<number, Relay>();
+let acceptor: AcceptorCopy | undefined;
+
+const channel = new Channel(workerData as ChannelEnd, {
+  onMessage(kind, id, payload) {
+    // Ends only this thread, and closes its sockets. Output that preceded the message is written before.
+    if (kind === ToThread.exit) clock.soon(() => clock.soon(() => process.exit(0)));
+    else relays.get(id)?.receive(kind, payload);
+  },
+  // After all sockets that were readable in this tick.
+  afterBatch: setImmediate,
+});
+
+function useTls(state: AcceptorState): void {
+  acceptor?.update(state);
+  acceptor ??= new AcceptorCopy(state, {
+    clock,
+    onRejected: (remote, reason) => channel.send(ToMain.rejected, 0, serialize({ remote, reason } satisfies Rejected)),
+  });
+}
+
+function accept({ id, socket: raw, transport }: Extract<Posted, { kind: "socket" }>): void {
+  const open = (socket: Socket, client?: TlsClient): void => {
+    const { localAddress, localPort, remoteAddress, remotePort } = socket;
+    const opened: Opened = { addresses: { localAddress, localPort, remoteAddress, remotePort }, client };
+    channel.send(ToMain.opened, id, serialize(opened));
+    relays.set(id, new Relay(socket, { id, channel, clock }));
+    if (socket === raw) return;
+    // A TLS socket may still emit events after the one below it has closed.
+    raw.off("close", onClose);
+    socket.on("close", onClose);
+  };
+  const onClose = (): void => {
+    relays.delete(id);
+    channel.send(ToMain.closed, id);
+  };
+  const secure = (socket: Socket): void => acceptor!.accept(socket, open);
+  raw.on("close", onClose);
+  if (transport === "plain") open(raw);
+  else if (transport === "tls") secure(raw);
+  else acceptPlainOrTls(raw, { clock, plain: open, secure });
+}
+
+parentPort?.on("message", (posted: Posted) => {
+  if (posted.kind === "tls") useTls(posted.state);
+  else accept(posted);
+});
+// Ignoring it could leave a replaced CA trusted.
+parentPort?.on("messageerror", (error) => {
+  throw error;
+});

@@ -1,0 +1,30 @@
+/** How many threads a member may start, and when. */
+export interface ThreadPlan {
+  readonly threadsMax: number;
+  /** A connection goes to a thread only while the main thread has this many. */
+  readonly mainConnections: number;
+  /** Another thread starts when each running one has this many connections. */
+  readonly threadConnections: number;
+}
+
+interface Machine {
+  /** Within the CPU affinity and the cgroup's quota. */
+  readonly cores: number;
+  readonly memoryBytes: number;
+}
+
+/** The main thread, the garbage collector and the disk's threads can use two or three. */
+const coresMin = 4;
+const memoryBytesMin = 2 ** 30;
+/** Two threads keep the main thread busy with requests; further ones help with handshakes. */
+const autoThreadsMax = 4;
+/** A few busy connections send requests in batches, and a thread would only add latency and memory. */
+const autoConnections = 128;
+
+/** @param setting - `--io-threads`. With a number, the threads get every connection. */
+export function planThreads(setting: number | "auto", { cores, memoryBytes }: Machine): ThreadPlan {
+  if (setting !== "auto") return { threadsMax: setting, mainConnections: 0, threadConnections: 1 };
+  const isSmall = cores < coresMin || memoryBytes < memoryBytesMin;
+  const threadsMax = isSmall ? 0 : Math.min(autoThreadsMax, Math.floor(cores / 2));
+  return { threadsMax, mainConnections: autoConnections, threadConnections: autoConnections };
+}
