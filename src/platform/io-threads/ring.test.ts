@@ -7,9 +7,9 @@ import { createRingMemory, Ring } from "./ring.ts";
 type Entry = [kind: number, id: number, payload: Buffer];
 
 function readNext(ring: Ring): Entry | undefined {
-  let next: Entry | undefined;
-  while (next === undefined && ring.read((...entry) => void (next = entry)) > 0);
-  return next;
+  const found: Entry[] = [];
+  while (found.length === 0 && ring.read((...entry) => found.push(entry)) > 0);
+  return found[0];
 }
 
 test("a ring is a queue that never rejects a record while it is empty, also where its counters wrap around", () => {

@@ -159,12 +159,22 @@ test("after the client's end, output continues only if half-open connections are
   halfOpen.socket.allowHalfOpen = true;
   usual.wire.push(null);
   halfOpen.wire.push(null);
+  await Promise.all([once(usual.socket, "close"), once(halfOpen.socket, "end")]);
   await settle();
   assert.deepEqual([usual.socket.closed, usual.wire.closed, usual.wire.writableFinished], [true, true, true]);
   assert.deepEqual([halfOpen.socket.readableEnded, halfOpen.wire.writableEnded], [true, false]);
   halfOpen.socket.end("late");
   await once(halfOpen.socket, "close");
   assert.equal(Buffer.concat(halfOpen.wire.accepted).toString(), "late");
+});
+
+test("a response in the tick of the request precedes the client's end", async (t) => {
+  const { socket, wire } = openChannel(t).connect();
+  socket.on("data", () => queueMicrotask(() => setImmediate(() => socket.write("response"))));
+  wire.push("request");
+  wire.push(null);
+  await once(socket, "close");
+  assert.equal(Buffer.concat(wire.accepted).toString(), "response");
 });
 
 test("input that precedes an orderly close can be read after it", async (t) => {

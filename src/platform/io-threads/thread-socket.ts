@@ -84,9 +84,8 @@ export class ThreadSocket extends Duplex {
         break;
       case ToMain.end:
         this.#hasInputEnded = true;
-        this.push(null);
-        // Emits "end" even if nobody reads.
-        this.read(0);
+        // A socket ends a whole tick after its last data, in which Node's HTTP server can still respond.
+        setImmediate(() => setImmediate(() => this.#endInput()));
         break;
       case ToMain.finished:
         // A client that ends right after its handshake may have made the thread's socket end by itself.
@@ -128,6 +127,13 @@ export class ThreadSocket extends Duplex {
     this.#write = undefined;
     write?.callback(error ?? new Error("the connection was closed during a write"));
     callback(error);
+  }
+
+  #endInput(): void {
+    if (this.destroyed) return;
+    this.push(null);
+    // Emits "end" even if nobody reads.
+    this.read(0);
   }
 
   #begin(chunks: readonly Buffer[], callback: Callback): void {

@@ -1,0 +1,11 @@
+import "./enable.ts";
+import "../compatibility.quick.test.ts";
+import "../differential.test.ts";
+import "../limits.test.ts";
+import "../lock-election.test.ts";
+import "../quota.test.ts";
+import "../range-stream.test.ts";
+import "../served-rpcs.test.ts";
+import "../slow-calls.test.ts";
+import "../client-snapshot.test.ts";
+import "../metric-values.test.ts";
