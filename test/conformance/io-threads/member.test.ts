@@ -31,7 +31,7 @@ test("clients that wait for a member's start go to a thread, and a stop closes t
     return member;
   };
   const first = start(0);
-  assert.ok(await first.log.shows(/serving peer traffic/, { withinMs }), first.log.tail);
+  assert.ok(await first.log.shows(/serving peer traffic/, { from: 0, withinMs }), first.log.tail);
   const { hostname, port } = new URL(`http://${clients[0]}`);
   const [waiting, impatient] = [connect(Number(port), hostname), connect(Number(port), hostname)];
   await Promise.all([once(waiting, "connect"), once(impatient, "connect")]);
@@ -43,7 +43,7 @@ test("clients that wait for a member's start go to a thread, and a stop closes t
   assert.match(String(await once(waiting, "data")), /^HTTP\/1.1 200 OK/);
   const [exit] = await Promise.all([first.stop(withinMs), once(waiting.resume(), "close")]);
   assert.equal(exit?.signal, "SIGTERM");
-  assert.ok(await first.log.shows(/closed etcd server/, { withinMs }), first.log.tail);
+  assert.ok(await first.log.shows(/closed etcd server/, { from: 0, withinMs }), first.log.tail);
   assert.match(first.log.text, /started an I\/O thread/);
   assert.doesNotMatch(first.log.text, /cannot pass a connection|internal error/);
 });
