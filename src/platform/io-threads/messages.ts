@@ -40,7 +40,13 @@ export const ToMain = {
 } as const;
 
 export interface Opened {
-  readonly addresses: Pick<Socket, "localAddress" | "localPort" | "remoteAddress" | "remotePort">;
+  /** A socket that was reset no longer knows them. */
+  readonly addresses: {
+    readonly localAddress: string | undefined;
+    readonly localPort: number | undefined;
+    readonly remoteAddress: string | undefined;
+    readonly remotePort: number | undefined;
+  };
   /** undefined without TLS */
   readonly client: TlsClient | undefined;
 }

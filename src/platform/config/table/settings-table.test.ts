@@ -118,6 +118,12 @@ test("a row is complete: its default is valid, its group exists, its sentence ha
   }
 });
 
+test("io-threads is auto or a small number", () => {
+  const { kind } = rowOf("ioThreads");
+  assert.deepEqual(["auto", "0", "64"].map(kind.parse), ["auto", 0, 64]);
+  for (const text of ["", "-1", "65", "many"]) assert.throws(() => kind.parse(text), { name: "ValueError" }, text);
+});
+
 test("a variable is the flag in capitals", () => {
   assert.equal(toVariableName("listen-client-urls"), "ETCD_LISTEN_CLIENT_URLS");
 });
