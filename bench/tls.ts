@@ -54,6 +54,8 @@ async function makeFiles(keys: KeyKind): Promise<Files> {
 }
 
 interface Setup {
+  /** `--io-threads` of an appliance. */
+  readonly ioThreads?: number;
   readonly kind: ServerKind;
   /** @default ECDSA P-256 */
   readonly keys?: KeyKind;
@@ -63,13 +65,14 @@ interface Setup {
 
 /** Members that use TLS between them, and for the clients of their `securePort`. */
 export async function withTlsCluster(
-  { kind, members, keys = "ECDSA P-256", isMutual = false }: Setup & { readonly members: number },
+  { kind, ioThreads, members, keys = "ECDSA P-256", isMutual = false }: Setup & { readonly members: number },
   run: (servers: readonly Server[], files: Files) => Promise<Measured>,
 ): Promise<Measured> {
   const files = await makeFiles(keys);
   const own = [`cert-file=${files.cert}`, `key-file=${files.key}`];
   const mutual = [...own, `trusted-ca-file=${files.ca}`, "client-cert-auth"];
   const flags = [...(isMutual ? mutual : own).map((flag) => `--${flag}`), ...mutual.map((flag) => `--peer-${flag}`)];
+  if (kind === "appliance" && ioThreads !== undefined) flags.push(`--io-threads=${ioThreads}`);
   try {
     const servers = await Server.startCluster(kind, { members, flags, hasTls: true, hasPeerTls: true });
     return await run(servers, files).finally(() => Promise.all(servers.map((server) => server.remove())));

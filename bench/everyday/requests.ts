@@ -90,6 +90,11 @@ export const rows: readonly Row[] = [
   },
   {
     ...rate,
+    name: "puts 256 B on 1,000 TLS connections, with an I/O thread",
+    run: (kind) => withTlsServer({ kind, ioThreads: 1 }, (server) => putsOnManyConnections(server, { isTls: true })),
+  },
+  {
+    ...rate,
     name: "puts 8 KB, 100 concurrent",
     run: putsByH2load({ bytes: 8 * 1024, requests: 12_000, concurrency: 100 }),
   },
