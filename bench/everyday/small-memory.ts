@@ -49,7 +49,7 @@ async function measurePeak(subject: { readonly port: number; usage(): Usage }): 
     () => true,
     (error: Error) => console.error(error.message),
   );
-  const hasServed = await Promise.race([served, sleep(stallMs)]);
+  const hasServed = await Promise.race([served, sleep(stallMs, false, { ref: false })]);
   clearInterval(sampler);
   const { rssBytes, anonymousBytes } = peak;
   const value = hasServed ? anonymousBytes / 2 ** 20 : Number.POSITIVE_INFINITY;
