@@ -3,8 +3,8 @@ import { memoryLimitBytes } from "./memory.ts";
 
 /** docs/decisions/0038-everyday-cost.md has the measurements. */
 const flags = [
-  // Calls until the mid-tier and the top-tier compiler take a function; by default 400 and 3,000. The top tier costs
-  // more than it saves below saturation, and a saturated server reaches this number within a second.
+  // Calls until the mid-tier and the top-tier compiler take a function; by default 400 and about 16,000. Sooner than
+  // this, the top tier costs more than it saves below saturation.
   "--invocation-count-for-maglev=100",
   "--invocation-count-for-turbofan=8000",
   // Otherwise V8 scans its whole heap for every 64 MB of new buffers, however many it already has.

@@ -7,7 +7,7 @@ const status: (of: unknown) => number = runInThisContext("(of) => %GetOptimizati
 
 /** Values from V8's runtime.h. */
 const bits = { maglev: 1 << 4, turbofan: 1 << 5 };
-const callsMax = 200_000;
+const callsMax = 20_000;
 
 function callsUntilCompiled(source: string): { maglev: number; turbofan: number } {
   const compiled = runInThisContext(source) as (n: number) => number;
