@@ -14,6 +14,8 @@ function stopTime(): void {
     setInterval: (run: () => void) => setInterval(run, neverMs),
   });
   performance.now = () => 0;
+  // A member's request IDs contain the time, and bytecode records whether their halves were small integers.
+  if (process.env.APPLIANCE_PROGRAM === "etcd") Date.now = () => Date.UTC(2026, 0, 1);
 }
 
 stopTime();
