@@ -4,12 +4,14 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { tryLock } from "../../platform/host/index.ts";
 import { parseSans } from "../../platform/tls/index.ts";
 import { findAdminAccess } from "../certs/admin-access.ts";
 import { Ca } from "../certs/ca.ts";
+import { caLockName } from "../certs/ca-file.ts";
 import { locateCa } from "../certs/paths.ts";
 import { changeSettings } from "./local-member.ts";
-import { issueForMachines } from "./machine-certificates.ts";
+import { installCertificates, issueForMachines } from "./machine-certificates.ts";
 
 /** A machine with the CA, whose member has never started. Nothing listens at port 1. */
 async function createMachine(t: TestContext) {
@@ -56,6 +58,22 @@ test("a member that moves keeps its old address in its certificate, and a new ma
   assert.match(await readFile(options.settingsFile, "latin1"), /^# gr\xfcn\n/);
   await issueForMachines(options, [], true);
   assert.deepEqual(addressesOf(await readFile(join(directory, "pki/m1.crt"))), ["127.0.0.8", "127.0.0.9"]);
+});
+
+test("a running member cannot renew its certificate while those of a join file are installed", async (t) => {
+  const { directory } = await locateCa((await createMachine(t)).options);
+  const isLocked = (): boolean => {
+    const lock = tryLock(join(directory, caLockName));
+    lock?.release();
+    return lock === undefined;
+  };
+  await installCertificates(directory, {
+    get "m1.crt"() {
+      return btoa(`locked: ${isLocked()}`);
+    },
+  });
+  assert.equal(await readFile(join(directory, "m1.crt"), "utf8"), "locked: true");
+  assert.equal(isLocked(), false);
 });
 
 test("the admin identity is for the members, with TLS, and for no other server", async (t) => {

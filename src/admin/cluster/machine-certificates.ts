@@ -3,6 +3,7 @@
 import { basename, join } from "node:path";
 import { readTrusted } from "../../platform/host/index.ts";
 import { Ca } from "../certs/ca.ts";
+import { CaFile } from "../certs/ca-file.ts";
 import { Distributor, type Recipient } from "../certs/distributor.ts";
 import { ensureCertificate } from "../certs/ensure-certificate.ts";
 import { FileWriter } from "../certs/file-writer.ts";
@@ -76,8 +77,16 @@ async function embed(paths: readonly string[]): Promise<EmbeddedFiles> {
 export async function installCertificates(directory: string, files: EmbeddedFiles): Promise<undefined> {
   const writer = await FileWriter.forService();
   await writer.makeDirectory(directory, { isHandedOver: true });
-  for (const [name, base64] of Object.entries(files)) {
-    await writer.write(join(directory, name), Buffer.from(base64, "base64"), /\.(key|pem)$/.test(name) ? 0o600 : 0o644);
+  // A running member renews its files under this lock. Between two writes, it would take the pair to be damaged.
+  const caFile = new CaFile({ directory, isShared: true, writer });
+  if (await hasCaIn(directory)) await caFile.lock();
+  try {
+    for (const [name, base64] of Object.entries(files)) {
+      const mode = /\.(key|pem)$/.test(name) ? 0o600 : 0o644;
+      await writer.write(join(directory, name), Buffer.from(base64, "base64"), mode);
+    }
+  } finally {
+    caFile.unlock();
   }
   recordChange(`the files in ${directory} are written`);
 }
