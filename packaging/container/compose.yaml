@@ -4,7 +4,7 @@
 #   docker compose --file packaging/container/compose.yaml up --detach
 #   docker compose --file packaging/container/compose.yaml exec etcd1 etcdctl put greeting hello
 #
-# etcd1 listens on host port 2379. Anyone who can reach that port has full access: see docs/container.md.
+# etcd1 listens on host port 2379. Anyone who can reach that port has full access: see docs/how-to/container.md.
 name: etcd
 
 x-member: &member

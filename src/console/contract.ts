@@ -1,7 +1,7 @@
 // What the console's page and its host agree on. Both import this file.
 //
 // Paths, relative to the page at `/console/`:
-//   ../v3/...                     the API as JSON (docs/json-gateway.md). For long streams use a websocket at the
+//   ../v3/...                     the API as JSON (docs/reference/json-gateway.md). For long streams use a websocket at the
 //                                 same path: browsers open only six other connections to a host.
 //   api/host                      GET   ConsoleHost
 //   api/members                   GET   ConsoleMembers

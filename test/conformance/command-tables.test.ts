@@ -166,7 +166,7 @@ test("commands that only explain themselves, and the appliance's additions, exis
 });
 
 test("the page on compatibility names every command, and those that are refused", () => {
-  const page = readFileSync(new URL("../../docs/compatibility.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../docs/reference/compatibility.md", import.meta.url), "utf8");
   for (const program of ["etcdctl", "etcdutl"] as const) {
     for (const { name } of upstream[program].commands) {
       const words = `${program} ${name}`;

@@ -5,12 +5,12 @@ import { test } from "node:test";
 import { services } from "../../src/wire/protobuf/index.ts";
 
 const root = join(import.meta.dirname, "../..");
-const page = readFileSync(join(root, "docs", "compatibility.md"), "utf8");
+const page = readFileSync(join(root, "docs/reference/compatibility.md"), "utf8");
 
 /** Rows of all tables of a section, cells trimmed, without header and separator rows. */
 function tableOf(heading: string): string[][] {
   const section = page.split(/^## /m).find((part) => part.startsWith(`${heading}\n`));
-  assert.ok(section !== undefined, `docs/compatibility.md has a section ${heading}`);
+  assert.ok(section !== undefined, `docs/reference/compatibility.md has a section ${heading}`);
   const rows = section.split("\n").filter((line) => line.startsWith("|"));
   return rows.slice(2).map((row) =>
     row
@@ -22,7 +22,7 @@ function tableOf(heading: string): string[][] {
 
 const marks = /^(works|refused|not yet)\b/;
 
-test("docs/compatibility.md lists every RPC of the method table, in its order", () => {
+test("docs/reference/compatibility.md lists every RPC of the method table, in its order", () => {
   const served = Object.entries(services).flatMap(([service, methods]) =>
     Object.keys(methods).map((method) => `\`${service}/${method}\``),
   );

@@ -1,4 +1,4 @@
-// Goal: docs/compatibility.md is right about every RPC. Method: each is called on a running member; exactly those that
+// Goal: docs/reference/compatibility.md is right about every RPC. Method: each is called on a running member; exactly those that
 // the page does not call "works" must respond with Unimplemented.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -7,7 +7,7 @@ import { methods } from "../../src/wire/protobuf/index.ts";
 import { GrpcClient } from "../support/grpc-client.ts";
 import { TestServer } from "../support/server.ts";
 
-const page = readFileSync(new URL("../../docs/compatibility.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../../docs/reference/compatibility.md", import.meta.url), "utf8");
 const unimplemented = 12;
 
 let server: TestServer | undefined;
@@ -18,11 +18,11 @@ after(() => server?.stop());
 
 function statusOf(path: string): string {
   const row = page.split("\n").find((line) => line.startsWith(`| \`${path.slice(1)}\` `));
-  assert.ok(row !== undefined, `docs/compatibility.md lists ${path}`);
+  assert.ok(row !== undefined, `docs/reference/compatibility.md lists ${path}`);
   return row.split("|")[3]!.trim();
 }
 
-test("docs/compatibility.md is right about which RPCs work", async () => {
+test("docs/reference/compatibility.md is right about which RPCs work", async () => {
   const client = new GrpcClient(server!.endpoint);
   for (const method of methods) {
     const works = statusOf(method.path) === "works";

@@ -1,4 +1,4 @@
-// What an operator does to a site, or what happens to it, each as docs/operations.md and docs/tls.md describe it.
+// What an operator does to a site, or what happens to it, each as docs/how-to describes it.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import type { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";

@@ -1,4 +1,4 @@
-// Finds the user who created a revision in audit logs (docs/audit.md).
+// Finds the user who created a revision in audit logs (docs/how-to/audit.md).
 import { createReadStream } from "node:fs";
 
 /** A change of the key. */

@@ -1,4 +1,4 @@
-// `etcd-appliance/client`: these exports are stable across releases. See docs/client.md.
+// `etcd-appliance/client`: these exports are stable across releases. See docs/reference/client.md.
 export type * from "./admin-types.ts";
 export { Client } from "./client.ts";
 export type * from "./client-options.ts";

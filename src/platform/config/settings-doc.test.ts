@@ -4,9 +4,9 @@ import { test } from "node:test";
 import { settingsMarkdown } from "./settings-doc.ts";
 import { flagsOf, ignoredFlags, settingNames } from "./table/settings-table.ts";
 
-const document = new URL("../../../docs/settings.md", import.meta.url);
+const document = new URL("../../../docs/reference/settings.md", import.meta.url);
 
-test("docs/settings.md matches the table", () => {
+test("docs/reference/settings.md matches the table", () => {
   if (process.env.REWRITE_DOCS === "1") writeFileSync(document, settingsMarkdown());
   assert.equal(readFileSync(document, "utf8"), settingsMarkdown());
 });

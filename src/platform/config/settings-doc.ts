@@ -1,4 +1,4 @@
-// docs/settings.md, made from the table.
+// docs/reference/settings.md, made from the table.
 import { formatNotes } from "./help.ts";
 import { type Group, groups, toVariableName } from "./table/setting.ts";
 import { flagsOf, ignoredFlags, rowOf, type SettingName, settingNames } from "./table/settings-table.ts";

@@ -59,7 +59,7 @@ test("an error contains the line and what is allowed", () => {
 });
 
 test("the example in the docs is valid", () => {
-  const page = readFileSync(new URL("../../../docs/user-limits.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../../docs/how-to/user-limits.md", import.meta.url), "utf8");
   const [, example = ""] = /```yaml\n(.*?)```/s.exec(page)!;
   assert.ok(read(example).users.size > 0);
 });

@@ -1,4 +1,4 @@
-// The examples in docs/client.md compile, run, and print what the comments beside them say.
+// The examples in docs/reference/client.md compile, run, and print what the comments beside them say.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
@@ -37,7 +37,7 @@ test("the examples of the manual", async (t) => {
   const own = { client: await freeAddress(), peer: await freeAddress() };
   const server = await TestServer.start("appliance", [], { listen: own, advertised: own });
   t.after(() => server.stop());
-  const page = await readFile(join(root, "docs/client.md"), "utf8");
+  const page = await readFile(join(root, "docs/reference/client.md"), "utf8");
   const { printed, text } = programOf(page);
   assert.ok(printed.length > 8);
   const directory = await temporaryDirectory(t);
