@@ -1,5 +1,5 @@
 // Compares the commands and flags of upstream etcdctl and etcdutl 3.4 to 3.6 with the tables from which the appliance's
-// programs, their help and their completions are made.
+// programs, their help and their completions are made. `inventory` covers what 3.7 adds.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
@@ -165,13 +165,11 @@ test("commands that only explain themselves, and the appliance's additions, exis
   for (const text of [...Object.keys(refused), ...additional]) assert.ok(isThere(text), text);
 });
 
-test("the page on compatibility names every command, and those that are refused", () => {
-  const page = readFileSync(new URL("../../docs/reference/compatibility.md", import.meta.url), "utf8");
-  for (const program of ["etcdctl", "etcdutl"] as const) {
-    for (const { name } of upstream[program].commands) {
-      const words = `${program} ${name}`;
-      const status = new RegExp(`^\\| \`${words}\` \\| (\\w+)`, "m").exec(page)?.[1];
-      assert.equal(status, words in refused ? "refused" : "works", words);
-    }
-  }
+test("the page on compatibility lists exactly the commands that are rejected", () => {
+  const page = readFileSync(new URL("../../docs/reference/compatibility-tools.md", import.meta.url), "utf8");
+  const section = page.split(/^## /m).find((part) => part.startsWith("Unsupported commands\n"));
+  assert.ok(section !== undefined, "the page has a section Unsupported commands");
+  const listed = [...section.matchAll(/^\| `([^`]+)` \|/gm)].map(([, words]) => words!);
+  const commands = listed.filter((words) => !words.includes(" --"));
+  assert.deepEqual(commands.toSorted(), Object.keys(refused).toSorted());
 });
