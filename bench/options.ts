@@ -1,9 +1,10 @@
 import { parseArgs } from "node:util";
 
-const { values } = parseArgs({
+const { values, tokens } = parseArgs({
+  tokens: true,
   options: {
     json: { type: "string" },
-    /** Puts the results into docs/benchmarks.md. */
+    /** Measures the published rows, and puts the results into docs/benchmarks.md and the README. */
     write: { type: "boolean", default: false },
     /** Only rows with one of these texts in their names. */
     only: { type: "string", multiple: true, default: [""] },
@@ -22,8 +23,18 @@ const { values } = parseArgs({
   },
 });
 
+const other = tokens.find((token) => token.kind === "option" && token.name !== "write" && token.name !== "json");
+if (values.write && other?.kind === "option") {
+  console.error(`--write always measures the same rows in the same way; run it without ${other.rawName}`);
+  process.exit(2);
+}
+
+const publishedRounds = 3;
+const rounds = values.rounds === undefined ? undefined : Number(values.rounds);
+
 export const options = {
   ...values,
-  rounds: values.rounds === undefined ? undefined : Number(values.rounds),
+  brief: values.brief || values.write,
+  rounds: values.write ? publishedRounds : rounds,
   seed: Number(values.seed),
 };

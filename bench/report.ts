@@ -1,4 +1,4 @@
-// The table of results in Markdown, for the terminal and for docs/benchmarks.md.
+// The detailed results that the benchmark prints, as a Markdown table.
 import type { Measured } from "./measured.ts";
 import type { Row } from "./row.ts";
 
@@ -28,7 +28,6 @@ const columns = [
   "RSS / anonymous MB upstream",
   "appliance",
   "runs",
-  "machine",
 ];
 
 export const tableHead: string = `${tableLine(columns)}\n${tableLine(columns.map(() => "---"))}`;
@@ -38,8 +37,7 @@ export function ratioOf({ upstream, appliance }: Outcome): number {
   return appliance.value / (upstream?.value ?? Number.NaN);
 }
 
-/** @param machine - Its number on the page. */
-export function formatRow(outcome: Outcome, machine = 1): string {
+export function formatRow(outcome: Outcome): string {
   const { row, rounds, upstream, appliance } = outcome;
   const both = (cell: (measured: Measured) => string): string[] => [
     upstream === undefined ? "-" : cell(upstream),
@@ -60,7 +58,6 @@ export function formatRow(outcome: Outcome, machine = 1): string {
     formatCpuRatio(outcome, "mainThreadSeconds"),
     ...both(formatMemory),
     String(rounds),
-    String(machine),
   ]);
 }
 
@@ -97,39 +94,4 @@ function quantiles({ p50Ms, p99Ms }: Measured): string {
 
 function tableLine(cells: readonly string[]): string {
   return `| ${cells.map((cell) => cell.trim()).join(" | ")} |`;
-}
-
-export const resultsMark = "<!-- The rest of this page is written by the benchmark. -->";
-
-interface Result {
-  /** Versions, in one line. */
-  readonly conditions: string;
-  /** With the day. */
-  readonly machine: string;
-  readonly command: string;
-  /** The names of all rows. */
-  readonly order: readonly string[];
-  readonly outcome: Outcome;
-}
-
-/** The machines of a page in the order of their numbers, each with the commands that ran on it. */
-function parseMachines(results: string): Map<string, Set<string>> {
-  const blocks = results.matchAll(/^Machine \d+: (.*)\n\n((?: {4}.*\n)+)/gm);
-  return new Map(blocks.map(([, machine, commands]) => [machine!, new Set(commands!.trimEnd().split("\n"))]));
-}
-
-/** The page with one more result. Its other rows stay only if they were measured under the same conditions. */
-export function addResultToPage(page: string, result: Result): string {
-  const { conditions, machine, command, order, outcome } = result;
-  const [prose, results = ""] = page.split(resultsMark);
-  const kept = results.includes(conditions) ? results : "";
-  const machines = parseMachines(kept);
-  machines.getOrInsert(machine, new Set()).add(`    ${command}`);
-  const lines = [formatRow(outcome, [...machines.keys()].indexOf(machine) + 1), ...kept.split("\n")];
-  const rows = order.flatMap((name) => lines.find((line) => line.startsWith(`| ${name} |`)) ?? []);
-  const blocks = [...machines].map(
-    ([name, commands], place) => `Machine ${place + 1}: ${name}\n\n${[...commands].join("\n")}`,
-  );
-  const table = [tableHead, ...rows, ""].join("\n");
-  return [prose + resultsMark, conditions, ...blocks, table].join("\n\n");
 }

@@ -1,26 +1,20 @@
 // `npm run bench`: the appliance beside upstream etcd in one run, on the same machine, with the same load and fsync on.
 // Prints each row as soon as it is measured. docs/benchmarks.md explains the options.
-import { readFileSync, writeFileSync } from "node:fs";
-import { cpus, release, totalmem } from "node:os";
+import { writeFileSync } from "node:fs";
+import { cpus, totalmem } from "node:os";
+import { join } from "node:path";
 import { applianceVersion } from "../src/platform/base/index.ts";
-import { clusterRows } from "./cluster/rows.ts";
-import { everydayRows } from "./everyday/rows.ts";
-import { rows as manyKeysRows } from "./many-keys.ts";
+import { allRows } from "./all-rows.ts";
 import { type Measured, medianOfRuns } from "./measured.ts";
 import { options } from "./options.ts";
-import { rows as proxyRows } from "./proxy.ts";
-import { addResultToPage, formatRow, type Outcome, ratioOf, tableHead } from "./report.ts";
+import { publishedGroups } from "./publish/selection.ts";
+import { writeResults } from "./publish/write.ts";
+import { formatRow, type Outcome, ratioOf, tableHead } from "./report.ts";
 import type { Row } from "./row.ts";
-import { rows } from "./rows.ts";
 import { type ServerKind, upstreamVersion } from "./servers.ts";
-import { rows as tlsRows } from "./tls.ts";
-import { rows as toolRows } from "./tools.ts";
-import { rows as userRows } from "./users.ts";
 
-const page = new URL("../docs/benchmarks.md", import.meta.url);
 const kinds: readonly ServerKind[] = options.alone ? ["appliance"] : ["upstream", "appliance"];
 const roundsDefault = 3;
-const allRows = [everydayRows, rows, manyKeysRows, tlsRows, userRows, toolRows, proxyRows, clusterRows].flat();
 
 async function measure(row: Row): Promise<Outcome> {
   const runs: Record<ServerKind, Measured[]> = { upstream: [], appliance: [] };
@@ -33,22 +27,11 @@ async function measure(row: Row): Promise<Outcome> {
   return { row, rounds, upstream, appliance: medianOfRuns(runs.appliance) };
 }
 
-function describeMachine(): string {
-  const gigabytes = Math.round(totalmem() / 2 ** 30);
-  const kernel = release().split("-")[0];
-  const day = new Date().toISOString().slice(0, 10);
-  return `${cpus().length} x ${cpus()[0]?.model.trim()}, ${gigabytes} GB, Linux ${kernel}, on ${day}`;
-}
-
 function describeConditions(): string {
-  const versions = `appliance ${applianceVersion}, upstream etcd ${upstreamVersion()}`;
-  const order = options.ascending ? "ascending" : `in random order (seed ${options.seed})`;
-  return `Measured with ${versions}, keys ${order}.`;
-}
-
-function describeCommand(): string {
-  const words = process.argv.slice(2).map((word) => (/^[\w./=-]+$/.test(word) ? word : `"${word}"`));
-  return ["npm run bench --", ...words].join(" ");
+  const versions = `Appliance ${applianceVersion} and upstream etcd ${upstreamVersion()}`;
+  const gibibytes = Math.round(totalmem() / 2 ** 30);
+  const day = new Date().toISOString().slice(0, 10);
+  return `${versions}, measured on ${day}.\nMachine: ${cpus().length} cores of ${cpus()[0]?.model.trim()}, ${gibibytes} GiB.`;
 }
 
 function figuresOf(outcome: Outcome): object {
@@ -57,15 +40,21 @@ function figuresOf(outcome: Outcome): object {
   return { name, unit, target, ratio: ratioOf(outcome), upstream, appliance };
 }
 
-const order = allRows.map(({ name }) => name);
-const chosen = allRows.filter(({ name, isLeftOut }) => !isLeftOut && options.only.some((text) => name.includes(text)));
+function isChosen({ name, isLeftOut }: Row): boolean {
+  if (options.write) return publishedGroups.some(({ entries }) => entries.some((entry) => entry.name === name));
+  return !isLeftOut && options.only.some((text) => name.includes(text));
+}
+
+const chosen = allRows.filter(isChosen);
 if (chosen.length === 0) {
-  console.error(`--only matches no row. Those of ten million keys need --large. The rows are:\n${order.join("\n")}`);
+  const names = allRows.map(({ name }) => name).join("\n");
+  console.error(`--only matches no row. Those of ten million keys need --large. The rows are:\n${names}`);
   process.exit(2);
 }
-const run = { conditions: describeConditions(), machine: describeMachine(), command: describeCommand(), order };
-console.log(`${run.conditions}\nMachine 1: ${run.machine}\n${run.command}\n\n${tableHead}`);
-const figures: object[] = [];
+const conditions = describeConditions();
+const keyOrder = options.ascending ? "ascending" : `random (seed ${options.seed})`;
+console.log(`${conditions}\nKey order: ${keyOrder}.\n\n${tableHead}`);
+const outcomes: Outcome[] = [];
 for (const row of chosen) {
   const unavailable = row.unavailable?.();
   if (unavailable !== undefined) {
@@ -79,9 +68,9 @@ for (const row of chosen) {
   });
   if (outcome === undefined) continue;
   console.log(formatRow(outcome));
-  figures.push(figuresOf(outcome));
-  if (options.write) writeFileSync(page, addResultToPage(readFileSync(page, "utf8"), { ...run, outcome }));
-  if (options.json !== undefined) writeFileSync(options.json, JSON.stringify(figures, null, 2));
+  outcomes.push(outcome);
+  if (options.json !== undefined) writeFileSync(options.json, JSON.stringify(outcomes.map(figuresOf), null, 2));
 }
+if (options.write) writeResults(outcomes, { root: join(import.meta.dirname, ".."), conditions });
 // The clients of a row that failed may still be connecting.
 process.exit();

@@ -1,4 +1,4 @@
-// Duration of an etcdctl run from start to end, as a multiple of `node -e 0` with the same Node, run in turn with it.
+// Duration of an etcdctl run from start to end. Upstream's is that of Debian.
 import { spawnSync } from "node:child_process";
 import { performance } from "node:perf_hooks";
 import { fileURLToPath } from "node:url";
@@ -8,7 +8,6 @@ import { onServer, type ServerKind } from "./servers.ts";
 const runs = 20;
 /** The first runs warm the system's caches. */
 const warmUpRuns = 3;
-const node = fileURLToPath(new URL("../dist/lib/etcd/node", import.meta.url));
 const etcdctl: Readonly<Record<ServerKind, string>> = {
   upstream: "/usr/bin/etcdctl",
   appliance: fileURLToPath(new URL("../dist/bin/etcdctl", import.meta.url)),
@@ -21,20 +20,9 @@ function timed(program: string, args: readonly string[]): number {
   return performance.now() - startMs;
 }
 
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)]!;
-}
-
-function multipleOfNode(kind: ServerKind, args: readonly string[]): number {
-  const floor: number[] = [];
-  const tool: number[] = [];
-  for (let n = -warmUpRuns; n < runs; n += 1) {
-    const pair = [timed(node, ["-e", "0"]), timed(etcdctl[kind], args)] as const;
-    if (n < 0) continue;
-    floor.push(pair[0]);
-    tool.push(pair[1]);
-  }
-  return median(tool) / median(floor);
+function measureMedianMs(kind: ServerKind, args: readonly string[]): number {
+  const durations = Float64Array.from({ length: warmUpRuns + runs }, () => timed(etcdctl[kind], args));
+  return durations.subarray(warmUpRuns).sort()[runs / 2]!;
 }
 
 interface ToolRow extends Omit<Row, "run" | "unit" | "better" | "targetOf"> {
@@ -42,17 +30,16 @@ interface ToolRow extends Omit<Row, "run" | "unit" | "better" | "targetOf"> {
 }
 
 const toolRows: readonly ToolRow[] = [
-  { name: "etcdctl version, start to end", target: 1.5, args: () => ["version"] },
-  { name: "etcdctl get, start to end", target: 2.5, args: (endpoint) => ["get", "key", "--endpoints", endpoint] },
+  { name: "etcdctl version, start to end", target: 4, args: () => ["version"] },
+  { name: "etcdctl get, start to end", target: 6, args: (endpoint) => ["get", "key", "--endpoints", endpoint] },
 ];
 
 export const rows: readonly Row[] = toolRows.map(({ args, ...row }) => ({
   ...row,
-  unit: "x node -e 0",
+  unit: "ms",
   better: "less",
-  targetOf: "appliance",
   run: onServer(async (server) => {
-    const value = multipleOfNode(server.kind, args(`127.0.0.1:${server.port}`));
+    const value = measureMedianMs(server.kind, args(`127.0.0.1:${server.port}`));
     return { value, ...server.usage() };
   }),
 }));

@@ -1,0 +1,20 @@
+import { clusterRows } from "./cluster/rows.ts";
+import { everydayRows } from "./everyday/rows.ts";
+import { rows as manyKeysRows } from "./many-keys.ts";
+import { rows as proxyRows } from "./proxy.ts";
+import type { Row } from "./row.ts";
+import { rows as memberRows } from "./rows.ts";
+import { rows as tlsRows } from "./tls.ts";
+import { rows as toolRows } from "./tools.ts";
+import { rows as userRows } from "./users.ts";
+
+export const allRows: readonly Row[] = [
+  everydayRows,
+  memberRows,
+  manyKeysRows,
+  tlsRows,
+  userRows,
+  toolRows,
+  proxyRows,
+  clusterRows,
+].flat();
