@@ -119,9 +119,9 @@ export function isLoadable(module: string): boolean {
 export const sdNotifyInstallHint =
   'install libsystemd-dev and a C++ compiler, remove node_modules, and run "npm run build"';
 
-const withoutSdNotify = `built without sd-notify, which cannot be compiled here. Missing is, for services of Type=notify as in systemd/: the
-word that etcd is ready, so that systemd stops it again, the watchdog and the status. Whoever runs etcd otherwise misses nothing.
-To have it: ${sdNotifyInstallHint}`;
+const withoutSdNotify = `built without sd-notify, which cannot be compiled here. This matters only for systemd units with Type=notify:
+etcd cannot report readiness, status or watchdog messages, so their start times out.
+To get it, ${sdNotifyInstallHint}`;
 
 /**
  * The module that talks to systemd; undefined if it cannot be compiled. If the dependencies were installed with another

@@ -1,8 +1,8 @@
 // What the console's page and its host agree on. Both import this file.
 //
 // Paths, relative to the page at `/console/`:
-//   ../v3/...                     the API as JSON (docs/reference/json-gateway.md). For long streams use a websocket at the
-//                                 same path: browsers open only six other connections to a host.
+//   ../v3/...                     the API as JSON (docs/reference/json-gateway.md). For long streams use a websocket
+//                                 at the same path: browsers open only six other connections to a host.
 //   api/host                      GET   ConsoleHost
 //   api/members                   GET   ConsoleMembers
 //   api/member/<id>/<path>        POST  like ../v3/<path>, but handled by this member: for maintenance/status,

@@ -243,7 +243,7 @@ export class CertManager {
 }
 
 export function describeKeyRisk(name: string): string {
-  return `The disk of ${name} has the CA's key. If it may be in the wrong hands, run etcdctl certs rotate-ca`;
+  return `The disk of ${name} has the CA's key. If it may be compromised, run etcdctl certs rotate-ca`;
 }
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9._@-]*$/;

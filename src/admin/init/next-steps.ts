@@ -31,7 +31,7 @@ export function nextSteps(written: Written): string[] {
       const own = plan.hosts.find(({ name }) => name === plan.name)!;
       return [
         ...otherHosts(plan, written),
-        `${start}    (on every machine; the cluster is ready once a quorum is running)`,
+        `${start}    # on every machine; the cluster is ready once a quorum is running`,
         ...login,
         `${see(own.address)} --cluster`,
       ];
@@ -44,7 +44,7 @@ export function nextSteps(written: Written): string[] {
         ...login,
         ...(written.memberId === undefined ? [`${at} member add ${plan.name} --peer-urls ${peer}${learner}`] : []),
         start,
-        ...(plan.learner ? [`${at} member promote ${written.memberId ?? "<its id>"}    (when it has caught up)`] : []),
+        ...(plan.learner ? [`${at} member promote ${written.memberId ?? "<its id>"}    # when it has caught up`] : []),
         see(plan.address),
       ];
     }

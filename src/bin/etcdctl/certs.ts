@@ -161,7 +161,7 @@ export async function rotateCa(invocation: CliInvocation): Promise<void> {
     const endpoints = findGivenEndpoints(flags);
     const state = await manager.rotateCa({ days: flags.number("days"), force: flags.bool("force"), endpoints });
     if (state === "finished") return [];
-    const when = manager.pendingCopies().length === 0 ? "" : "    (when the files are in place everywhere)";
+    const when = manager.pendingCopies().length === 0 ? "" : "    # when the files are in place everywhere";
     return [`${commandPrefix(flags)} rotate-ca${when}`];
   });
 }

@@ -76,7 +76,7 @@ function writeBlockers(member: StatusSource["member"]): string[] {
   return alarms.active().map(({ alarm, memberId }) => {
     const on = `member ${findName(member, memberId)}`;
     return alarm === AlarmType.NOSPACE
-      ? `REFUSING WRITES: the store of ${on} has reached its quota`
+      ? `REFUSING WRITES: the database of ${on} has reached its quota`
       : `REFUSING WRITES: ${on} has damaged data`;
   });
 }

@@ -249,7 +249,7 @@ const proxySettings = {
     kind: millisecondsOrOff,
     default: "0",
     group: "proxy",
-    help: "Timeout in milliseconds for a stalled read from a member during a request; 0 for no timeout",
+    help: "Timeout in milliseconds for a stalled read from a member during a request; 0 means 5 s for gRPC, else none",
   }),
 };
 
