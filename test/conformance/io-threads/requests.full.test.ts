@@ -1,5 +1,4 @@
 import "./enable.ts";
-import "../compatibility.quick.test.ts";
 import "../differential.test.ts";
 import "../limits.test.ts";
 import "../lock-election.test.ts";

@@ -1,0 +1,101 @@
+// The pages of docs/reference on the commands and flags of the appliance's tools that no upstream release has.
+import { readFileSync } from "node:fs";
+import { etcdctl } from "../../src/bin/etcdctl/commands.ts";
+import { etcdutl } from "../../src/bin/etcdutl/commands.ts";
+import { type Command, commandPath, flagsOf } from "../../src/platform/cli/command.ts";
+import { type Flag, formatDefault } from "../../src/platform/cli/flag.ts";
+import { inventoryFile, inventoryVersions } from "../conformance/inventory/lines.ts";
+
+type Path = readonly Command[];
+
+/** `etcdctl member add` and `etcdctl member add --learner` */
+const upstream = new Set(
+  inventoryVersions.flatMap((version) => {
+    const lines = readFileSync(inventoryFile(version), "utf8").matchAll(/^(?:command (.*)|flag (.*? --\S+))/gm);
+    return [...lines].map(([, command, flag]) => command ?? flag);
+  }),
+);
+
+const generated = `<!-- Generated from the command tables; do not edit. To regenerate:
+REWRITE_DOCS=1 npm test -- test/manual/command-reference.quick.test.ts -->`;
+
+function listPaths(path: Path): Path[] {
+  const below = (path.at(-1)!.commands ?? []).filter(({ hidden, name }) => !hidden && name !== "help");
+  return [path, ...below.flatMap((command) => listPaths([...path, command]))];
+}
+
+/** Without `--help` and the program's global flags. */
+function listFlags(path: Path): Flag[] {
+  const shared = path.slice(1, -1).flatMap(({ sharedFlags = [] }) => sharedFlags);
+  return [...flagsOf(path).own, ...shared].filter(({ name, hidden }) => name !== "help" && !hidden);
+}
+
+function escapeText(text: string): string {
+  return text.replace(/[<*|]/g, "\\$&");
+}
+
+function formatFlag(flag: Flag, label = `--${flag.name}`): string {
+  const initial = flag.initial === undefined ? "" : `\`${formatDefault(flag)}\``;
+  const help = escapeText(flag.help);
+  return `| \`${label}${flag.kind === "bool" ? "" : ` ${flag.kind}`}\` | ${initial} | ${help} |`;
+}
+
+function formatFlagTable(rows: readonly string[]): string[] {
+  return rows.length === 0 ? [] : [["| Flag | Default | Meaning |", "|---|---|---|", ...rows].join("\n")];
+}
+
+function formatCommand(path: Path): string[] {
+  const { short, long, operands } = path.at(-1)!;
+  return [
+    `## ${commandPath(path)}`,
+    `\`${[commandPath(path), operands ?? ""].join(" ").trimEnd()}\``,
+    `${escapeText(short)}.`,
+    ...(long === undefined ? [] : [escapeText(long.trimEnd())]),
+    ...formatFlagTable(listFlags(path).map((flag) => formatFlag(flag))),
+  ];
+}
+
+function formatAddedFlags(paths: readonly Path[]): string[] {
+  const rows = paths.flatMap((path) =>
+    listFlags(path)
+      .filter(({ name }) => !upstream.has(`${commandPath(path)} --${name}`))
+      .map((flag) => formatFlag(flag, `${commandPath(path.slice(1))} --${flag.name}`)),
+  );
+  return rows.length === 0 ? [] : ["## Flags added to upstream's commands", ...formatFlagTable(rows)];
+}
+
+function formatPage(opening: string, paths: readonly Path[]): string {
+  const runnable = paths.filter((path) => path.at(-1)!.load !== undefined);
+  const isAdded = (path: Path): boolean => !upstream.has(commandPath(path));
+  const commands = runnable.filter(isAdded).flatMap(formatCommand);
+  const flags = formatAddedFlags(runnable.filter((path) => !isAdded(path)));
+  return `${[opening, generated, ...commands, ...flags].join("\n\n")}\n`;
+}
+
+const etcdctlOpening = `# Added etcdctl commands
+
+The appliance's \`etcdctl\` has the commands and global flags of upstream, which \`etcdctl --help\` lists. This page covers
+its additions for backups and inspection. See also the [cluster and certificate commands](etcdctl-cluster.md) and
+[etcdutl](etcdutl.md).`;
+
+const clusterOpening = `# Added etcdctl commands for clusters and certificates
+
+These commands set up machines, change a cluster's members and manage its certificates. The
+[other added commands](etcdctl.md) have their own page.`;
+
+const etcdutlOpening = `# Added etcdutl commands
+
+\`etcdutl\` works on snapshots and on the data directories of stopped members. This page covers what the appliance adds to
+upstream's commands, which \`etcdutl --help\` lists.`;
+
+/** Pages by their file names. */
+export function formatReference(): Record<string, string> {
+  const paths = listPaths([etcdctl]);
+  const isForClusters = (path: Path): boolean => ["init", "cluster", "certs"].includes(path[1]?.name ?? "");
+  const [forClusters, others] = [paths.filter(isForClusters), paths.filter((path) => !isForClusters(path))];
+  return {
+    "etcdctl.md": formatPage(etcdctlOpening, others),
+    "etcdctl-cluster.md": formatPage(clusterOpening, forClusters),
+    "etcdutl.md": formatPage(etcdutlOpening, listPaths([etcdutl])),
+  };
+}
