@@ -7,10 +7,11 @@ import { etcdutl } from "../../src/bin/etcdutl/commands.ts";
 import { completionScript, type Shell } from "../../src/platform/cli/completion/completion-script.ts";
 import { launcher } from "../build/launcher.ts";
 import { directoryEntries, type Entry, fileEntry, textEntry } from "./entries.ts";
-import { type Architecture, identity, root } from "./identity.ts";
+import { type Architecture, findMaintainer, identity, root } from "./identity.ts";
 import { backupPage } from "./man/backup-page.ts";
 import { commandPage } from "./man/command-page.ts";
 import { confPage, etcdPage, type PageDate } from "./man/settings-pages.ts";
+import { manualFiles } from "./manual.ts";
 import type { PlatformParts } from "./platform-parts.ts";
 
 export type Format = "deb" | "rpm";
@@ -159,37 +160,17 @@ function monitoring(): Promise<Entry[]> {
 async function documents({ format, epoch }: ContentsOptions): Promise<Entry[]> {
   const changes = await readFile(join(root, "CHANGELOG.md"), "utf8");
   const license = await readFile(join(root, "LICENSE"), "utf8");
-  const guides = [
-    "operations.md",
-    "tls.md",
-    "users.md",
-    "audit.md",
-    "user-limits.md",
-    "json-gateway.md",
-    "console.md",
-    "proxy.md",
-    "grpc-proxy.md",
-    "gateway.md",
-    "v2-api.md",
-    "compatibility.md",
-    "settings.md",
-  ];
-  const texts = guides.map(async (name) => [name, await readFile(join(root, "docs", name), "utf8")] as const);
-  if (format === "rpm") {
-    const doc = `usr/share/doc/${identity.rpmName}`;
-    return [
-      textEntry(`usr/share/licenses/${identity.rpmName}/LICENSE`, license),
-      textEntry(`${doc}/CHANGELOG.md`, changes),
-      ...(await Promise.all(texts)).map(([name, text]) => textEntry(`${doc}/${name}`, text)),
-    ];
-  }
-  const doc = `usr/share/doc/${identity.debName}`;
+  const doc = `usr/share/doc/${format === "rpm" ? identity.rpmName : identity.debName}`;
+  const manual = [...(await manualFiles())].map(([name, content]): Entry => {
+    return { path: `${doc}/${name}`, mode: 0o644, content };
+  });
+  if (format === "rpm") return [textEntry(`usr/share/licenses/${identity.rpmName}/LICENSE`, license), ...manual];
   const overrides = join(root, "packaging/deb/lintian-overrides");
   return [
     textEntry(`${doc}/copyright`, copyright),
     zipped(`${doc}/changelog`, changes),
     zipped(`${doc}/changelog.Debian`, debianChangelog(epoch)),
-    ...(await Promise.all(texts)).map(([name, text]) => zipped(`${doc}/${name}`, text)),
+    ...manual,
     await fileEntry(`usr/share/lintian/overrides/${identity.debName}`, overrides),
   ];
 }
@@ -202,7 +183,7 @@ Copyright: 2026 The etcd-appliance authors
 License: Apache-2.0
 
 Files: usr/lib/etcd/node usr/lib/etcd/*.node usr/lib/etcd/*.js usr/lib/etcd/*.code usr/lib/etcd/*.cjs
-Copyright: as told for each in /usr/lib/etcd/THIRD-PARTY-LICENSES
+Copyright: as stated for each in /usr/lib/etcd/THIRD-PARTY-LICENSES
 License: third-party
  The runtime Node.js, the LevelDB, bcrypt and sd-notify modules, and the npm
  packages that are bundled into the programs. The licence of each of them, in
@@ -215,12 +196,12 @@ License: Apache-2.0
 `;
 
 function debianChangelog(epoch: number): string {
-  const { debName, epoch: versionEpoch, version, release, maintainer } = identity;
+  const { debName, epoch: versionEpoch, version, release } = identity;
   const date = new Date(epoch * 1000).toUTCString().replace("GMT", "+0000");
   return `${debName} (${versionEpoch}:${version}-${release}) unstable; urgency=medium
 
   * Version ${version}; see changelog.gz for the changes.
 
- -- ${maintainer}  ${date}
+ -- ${findMaintainer()}  ${date}
 `;
 }

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { chmod, copyFile, mkdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Entry, writeTree } from "./entries.ts";
-import { type Architecture, identity, root } from "./identity.ts";
+import { type Architecture, findMaintainer, identity, root } from "./identity.ts";
 import { requireTools, run } from "./tools.ts";
 
 /** `none` is for tests: xz takes most of the time, and everything else is as in published packages. */
@@ -40,13 +40,13 @@ const depends = [
 
 /** @param installedKiB size of all files, rounded up */
 export function debControl(machine: Architecture, installedKiB: number): string {
-  const { debName, epoch, version, release, maintainer, summary, description } = identity;
+  const { debName, epoch, version, release, summary, description } = identity;
   const fullVersion = `${epoch}:${version}-${release}`;
   const lines = [
     `Package: ${debName}`,
     `Version: ${fullVersion}`,
     `Architecture: ${machine.deb}`,
-    `Maintainer: ${maintainer}`,
+    `Maintainer: ${findMaintainer()}`,
     `Installed-Size: ${installedKiB}`,
     "Pre-Depends: dpkg (>= 1.17.14)",
     `Depends: ${depends.join(", ")}`,

@@ -16,7 +16,6 @@ export const identity = {
   epoch: 1,
   version: manifest.version,
   release: 1,
-  maintainer: "etcd-appliance <packages@etcd-appliance.dev>",
   summary: "highly available key-value store, with its client tools",
   description: [
     "A server that is wire-compatible with upstream etcd: its clients, members and",
@@ -25,6 +24,20 @@ export const identity = {
     "systemd, alert rules for Prometheus and a dashboard for Grafana.",
   ],
 } as const;
+
+/**
+ * The Maintainer of a deb and the Packager of an rpm, from Debian's usual variables. The default address is in a domain
+ * that cannot exist (RFC 2606).
+ * @throws {Error} if the result is not `Name <address>`
+ */
+export function findMaintainer({ DEBFULLNAME, DEBEMAIL }: NodeJS.ProcessEnv = process.env): string {
+  // Debian's tools also accept a name in DEBEMAIL.
+  const [, name, address = DEBEMAIL] = /^(.+?) *<(.*)>$/.exec(DEBEMAIL ?? "") ?? [];
+  const maintainer = `${DEBFULLNAME || name || "etcd-appliance"} <${address || "maintainer@unset.invalid"}>`;
+  if (/^[^<>%\n]+ <[^<>%@\s]+@[^<>%@\s]+>$/.test(maintainer)) return maintainer;
+  const remedy = "set DEBFULLNAME to a name and DEBEMAIL to an address";
+  throw new Error(`Cannot use ${JSON.stringify(maintainer)} as the maintainer of the packages: ${remedy}`);
+}
 
 /** One CPU architecture, under all its names. */
 export interface Architecture {

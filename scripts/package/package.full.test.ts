@@ -139,6 +139,7 @@ test("a deb has every file with its owner and mode, and a common date", async (t
     "usr/share/zsh/vendor-completions/_etcdctl",
     "usr/share/fish/vendor_completions.d/etcdctl.fish",
     "usr/share/doc/etcd-server/copyright",
+    "usr/share/doc/etcd-server/docs/how-to/tls.md",
   ];
   for (const name of others) assert.match(files.get(`/${name}`) ?? "", /^-rw-r--r--/, name);
   assert.ok(
@@ -182,6 +183,7 @@ test("an rpm has the same programs, and requires their libraries", async (t) => 
     "/usr/share/zsh/site-functions/_etcdctl -rw-r--r-- root",
     "/usr/lib/etcd drwxr-xr-x root",
     "/usr/share/licenses/etcd/LICENSE -rw-r--r-- root",
+    "/usr/share/doc/etcd/docs/how-to/tls.md -rw-r--r-- root",
   ]) {
     assert.ok(lines.includes(line), line);
   }

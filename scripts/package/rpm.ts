@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { PackageOptions } from "./deb.ts";
 import { type Entry, writeTree } from "./entries.ts";
-import { identity, root } from "./identity.ts";
+import { findMaintainer, identity, root } from "./identity.ts";
 import { requireTools, run } from "./tools.ts";
 
 const payloads = { xz: "w6.xzdio", none: "w.ufdio" } as const;
@@ -44,7 +44,8 @@ function directoryLines(entries: readonly Entry[]): string[] {
 
 /** @param recipe packaging/rpm/etcd.spec.in */
 function rpmSpec(recipe: string, entries: readonly Entry[], epoch: number): string {
-  const { rpmName, epoch: versionEpoch, version, release, maintainer, summary, description } = identity;
+  const { rpmName, epoch: versionEpoch, version, release, summary, description } = identity;
+  const maintainer = findMaintainer();
   const date = new Date(epoch * 1000).toUTCString().replace(/^(\w+), (\d+) (\w+) (\d+).*$/, "$1 $3 $2 $4");
   const values: Readonly<Record<string, string>> = {
     name: rpmName,

@@ -50,8 +50,10 @@ before(async () => {
 after(() => rmSync(directory, { recursive: true, force: true }));
 
 test("the tarball has upstream's layout, with one executable", async () => {
-  const names = ["LICENSE", "README.md", "THIRD-PARTY-LICENSES", "etcd", "etcdctl", "etcdutl"];
-  assert.deepEqual(readdirSync(top).sort(), names);
+  const manual = ["CHANGELOG.md", "CONTRIBUTING.md", "README.md", "SECURITY.md", "docs", "examples", "packaging"];
+  const names = ["LICENSE", "THIRD-PARTY-LICENSES", "etcd", "etcdctl", "etcdutl", ...manual];
+  assert.deepEqual(readdirSync(top).sort(), names.sort());
+  assert.match(readFileSync(join(top, "docs/how-to/tls.md"), "utf8"), /^#/);
   const { nlink, mode } = await stat(join(top, "etcdctl"));
   assert.deepEqual({ nlink, mode: mode & 0o777 }, { nlink: 3, mode: 0o755 });
 });

@@ -6,6 +6,7 @@ import { gzipSync } from "node:zlib";
 import { thirdPartyLicenses } from "./contents.ts";
 import { buildExecutable, type ExecutableOptions } from "./executable.ts";
 import { identity, root } from "./identity.ts";
+import { manualFiles } from "./manual.ts";
 import { createTar, type TarEntry } from "./tar.ts";
 
 interface TarballOptions extends ExecutableOptions {
@@ -31,7 +32,7 @@ export async function buildTarball(options: TarballOptions): Promise<string> {
     { kind: "hard link", path: `${top}/etcdctl`, mode: 0o755, target: `${top}/etcd` },
     { kind: "hard link", path: `${top}/etcdutl`, mode: 0o755, target: `${top}/etcd` },
     file("LICENSE", await readFile(join(root, "LICENSE"))),
-    file("README.md", await readFile(join(root, "README.md"))),
+    ...[...(await manualFiles())].map(([name, content]) => file(name, content)),
     file("THIRD-PARTY-LICENSES", Buffer.from(await thirdPartyLicenses(options))),
   ];
   const path = join(outDir, `${top}.tar.gz`);

@@ -89,6 +89,10 @@ export function etcdPage(dated: PageDate): string {
     paragraph(
       "Removing the package keeps all data. Purging it renames /var/lib/etcd, with the date in the new name, and deletes nothing.",
     ),
+    item(
+      italic("/usr/share/doc/etcd-server/docs/README.md"),
+      "The index of the manual. The rpm installs it in /usr/share/doc/etcd/docs.",
+    ),
     section("See also"),
     `${bold("etcd.conf")}(5), ${bold("etcdctl")}(1), ${bold("etcdutl")}(1), ${bold("systemctl")}(1)\n`,
   ];

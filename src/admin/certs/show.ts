@@ -113,7 +113,7 @@ async function examineHost(
 ): Promise<Finding[]> {
   if (!isSecure) {
     const text = `${file} configures no certificate: connections are not encrypted`;
-    const remedy = "use etcdctl init for a new cluster, or see tls.md for a running one";
+    const remedy = "use etcdctl init for a new cluster, or see the manual's how-to/tls.md for a running one";
     return [createFinding("note", name, { text, remedy })];
   }
   const args = file === serviceFiles[0] ? [] : ["--config-file", file];

@@ -33,7 +33,8 @@ export function revokeStep(options: LocalOptions, { names, machineId }: Revocati
         },
       }).catch(() => undefined);
       if (place === undefined) {
-        reporter.warn("No member has sent the CA, so nothing is revoked: see tls.md for a CA that is lost or offline");
+        const remedy = "see the manual's how-to/tls.md for a CA that is lost or offline";
+        reporter.warn(`No member has sent the CA, so nothing is revoked: ${remedy}`);
         return undefined;
       }
       const ca = await Ca.open(place, { now: options.now() });

@@ -91,7 +91,7 @@ export async function issueMembers(invocation: CliInvocation): Promise<void> {
     const isUsed = host === undefined || host.isSecure || !members.some((m) => m.name === host.name);
     if (isUsed) return [];
     const lines = tlsSettings(host.files, manager.ca.place.isShared).map(([variable, value]) => `${variable}=${value}`);
-    const where = `set these in ${flags.text("file")}, and use https:// in its URLs (see tls.md for a running cluster). Do the same on the other machines, with their own names:`;
+    const where = `set these in ${flags.text("file")}, and use https:// in its URLs (see the manual's how-to/tls.md for a running cluster). Do the same on the other machines, with their own names:`;
     return [[where, ...lines].join("\n      ")];
   });
 }
