@@ -77,6 +77,7 @@ test("a store with a bumped revision continues above it, and has the same hash a
   const again = await openStore({ backend, clock: new EagerClock() });
   assert.deepEqual([again.currentRevision, again.compactRevision], [1_000, 1_000]);
   assert.equal(again.isCompactionPending, true);
+  assert.equal(again.keyCount, 1, "the blank record is not a key");
   assert.deepEqual(await hashRevisionEntries(await pairsIn(backend), 0), await again.hashKv(0));
   await again.runCompaction();
   assert.deepEqual(again.state("k"), { createRevision: 2, modRevision: 2, version: 1 });
@@ -93,5 +94,5 @@ test("a store with a bumped revision continues above it, and has the same hash a
   await again.close();
   const reopened = await openStore({ backend, clock: new EagerClock() });
   assert.equal((await reopened.hashKv(0)).hash, hash);
-  assert.equal(reopened.currentRevision, 1_002);
+  assert.deepEqual([reopened.currentRevision, reopened.keyCount], [1_002, 1]);
 });

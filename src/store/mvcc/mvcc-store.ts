@@ -104,9 +104,12 @@ class MvccStore implements Store {
   #hashes: KeyValueHash[] = [];
   #isClosed = false;
   readonly #space: SpaceReclaimer;
+  /** 1 if the index has the empty key of `isBlank`, which no request can create or delete. */
+  readonly #blankKeys: number;
 
   constructor(parts: StoreParts, loaded: Loaded) {
     this.#parts = parts;
+    this.#blankKeys = parts.index.state("") === undefined ? 0 : 1;
     this.#currentRevision = loaded.currentRevision;
     this.#compactions = new CompactionQueue(loaded.compactRevision, loaded.finishedRevision);
     this.#writeTarget = {
@@ -146,7 +149,7 @@ class MvccStore implements Store {
   }
 
   get keyCount(): number {
-    return this.#parts.index.alive;
+    return this.#parts.index.alive - this.#blankKeys;
   }
 
   get isCompactionPending(): boolean {
