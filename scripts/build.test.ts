@@ -130,9 +130,14 @@ test("bytecode is cached at build time, and a read-only installation works", () 
   chmodSync(moved, 0o700);
 });
 
+test("a build embeds the commit of its tree", () => {
+  const printed = run(join(outDir, "bin", "etcdctl"), ["version"]);
+  assert.match(printed, /\nGit SHA: ([0-9a-f]{12}(-modified)?|unknown)$/);
+});
+
 test("a program is one file, with libraries beside it for the few commands that need them", () => {
   const etcdctl = join(outDir, "bin", "etcdctl");
-  assert.match(run(etcdctl, ["version"]), /^etcdctl version: 3\.\d+\.\d+\nAPI version: 3\.\d+$/);
+  assert.match(run(etcdctl, ["version"]), /^etcdctl version: 3\.\d+\.\d+\nAPI version: 3\.\d+\nAppliance Version: /);
   const lib = readdirSync(join(outDir, "lib", "etcd"));
   assert.deepEqual(
     lib.filter((name) => name.endsWith(".cjs")),

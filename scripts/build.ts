@@ -1,4 +1,5 @@
-// `npm run build [-- --out <dir>]`: programs that run from any directory without npm, as packages install them.
+// `npm run build [-- --out <dir>] [-- --commit <label>]`: programs that run from any directory without npm, as packages
+// install them. They report the commit of the tree, unless --commit gives another label.
 //
 //   dist/bin/etcd                      execs the program (same process id): build/launcher.ts
 //   dist/lib/etcd/node                 the Node that this was built and tested with
@@ -12,12 +13,14 @@
 //   dist/lib/etcd/THIRD-PARTY-LICENSES
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { chmod, copyFile, link, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { chmod, copyFile, link, mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { build as bundle, type Metafile, type Plugin } from "esbuild";
 import { bundlePrograms } from "./build/bundle-programs.ts";
+import { findBundledPackages, writeLicenses } from "./build/bundled-packages.mjs";
+import { commitInside, findCommit, formatCommit } from "./build/commit.mjs";
 import { bundleConsolePage } from "./build/console-page.mjs";
 import { crcLibraryInside } from "./build/crc-library.ts";
 import { launcher } from "./build/launcher.ts";
@@ -60,12 +63,13 @@ const shippedConfInside: Plugin = {
 /**
  * Embeds what threads run: `x-code.ts` exports the code of `x-work.ts` as `xCode`. See
  * `server/limits-file/limits-code.ts`.
+ * @param metafiles receives one for each thread
  */
-const threadCodeInside: Plugin = {
+const threadCodeInside = (metafiles: Metafile[], plugins: Plugin[]): Plugin => ({
   name: "thread-code-inside",
   setup({ onLoad }) {
     onLoad({ filter: threadCodeFiles }, async ({ path }) => {
-      const { outputFiles } = await bundle({
+      const { outputFiles, metafile } = await bundle({
         absWorkingDir: root,
         entryPoints: [path.replace(/-code\.ts$/, "-work.ts")],
         bundle: true,
@@ -74,19 +78,20 @@ const threadCodeInside: Plugin = {
         platform: "node",
         format: "cjs",
         legalComments: "none",
+        metafile: true,
+        plugins,
         // Embedded code has no location. Only code that is dropped as unused may ask for it.
         define: { "import.meta.url": "missingThreadUrl" },
       });
       if (outputFiles[0]!.text.includes("missingThreadUrl"))
         throw new Error(`The thread of ${path} uses import.meta.url`);
+      metafiles.push(metafile);
       const name = basename(path, "-code.ts");
       const code = JSON.stringify(outputFiles[0]!.text);
       return { contents: `export const ${name}Code = ${code};`, loader: "js" };
     });
   },
-};
-
-const plugins = [nativeModules, shippedConfInside, threadCodeInside, crcLibraryInside];
+});
 
 /** Hard links where possible: the binary has 150 MB. */
 async function linkOrCopy(from: string, to: string): Promise<void> {
@@ -154,42 +159,20 @@ async function placeNativeParts(lib: string): Promise<void> {
   await writeFile(join(target, "package.json"), `${JSON.stringify(manifest)}\n`);
 }
 
-/** Names of the packages with files in the bundle. */
-function bundledPackages(metafiles: readonly Metafile[]): string[] {
-  const found = new Set<string>();
-  for (const input of metafiles.flatMap(({ inputs }) => Object.keys(inputs))) {
-    const match = /^(?:.*\/)?node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(input);
-    if (match !== null) found.add(match[1]!);
-  }
-  return [...found].sort();
-}
-
-/** The licences of bundled code require their text to be included. */
-async function writeLicenses(lib: string, names: readonly string[]): Promise<void> {
-  const parts: string[] = [];
-  for (const name of names) {
-    const directory = join(packages, name);
-    if (!existsSync(directory)) continue;
-    const manifest = JSON.parse(await readFile(join(directory, "package.json"), "utf8")) as {
-      version: string;
-      license?: string;
-    };
-    const file = (await readdir(directory)).find((entry) => /^licen[cs]e/i.test(entry));
-    const text = file === undefined ? "" : await readFile(join(directory, file), "utf8");
-    parts.push(`${name} ${manifest.version} (${manifest.license ?? "see text"})\n\n${text.trim()}`);
-  }
-  await writeFile(join(lib, "THIRD-PARTY-LICENSES"), `${parts.join(`\n\n${"-".repeat(80)}\n\n`)}\n`);
-}
-
 export interface BuildOptions {
   /** Its `bin` and `lib` are replaced; anything else in it, such as packages, is kept. */
   readonly outDir: string;
   /** Program name to source file. */
   readonly entryPoints: Readonly<Record<string, string>>;
+  /** What the programs report as their commit. @default that of the tree */
+  readonly commit?: string | undefined;
 }
 
-/** Builds next to the target and swaps at the end, so that a failed build keeps the last good one. */
-export async function buildPrograms(options: BuildOptions): Promise<void> {
+/**
+ * Builds next to the target and swaps at the end, so that a failed build keeps the last good one.
+ * @returns the bundled npm packages, by their keys in package-lock.json
+ */
+export async function buildPrograms(options: BuildOptions): Promise<string[]> {
   const outDir = resolve(options.outDir);
   const staging = `${outDir}.new`;
   await rm(staging, { recursive: true, force: true });
@@ -197,14 +180,23 @@ export async function buildPrograms(options: BuildOptions): Promise<void> {
   const bin = join(staging, "bin");
   await mkdir(lib, { recursive: true });
   await mkdir(bin);
-  const { entryPoints } = options;
+  const { entryPoints, commit = formatCommit(findCommit(root)) } = options;
+  const threads: Metafile[] = [];
+  const ownCommit = commitInside(commit);
+  const plugins = [
+    nativeModules,
+    shippedConfInside,
+    threadCodeInside(threads, [ownCommit]),
+    crcLibraryInside,
+    ownCommit,
+  ];
   const metafiles = [
     ...(await bundlePrograms({ root, entryPoints, outDir: lib, plugins })),
     await bundleConsolePage(join(lib, "console")),
   ];
   await placeNativeParts(lib);
-  const names = [...bundledPackages(metafiles), "sd-notify", `node-linux-${process.arch}`];
-  await writeLicenses(lib, names);
+  const bundled = findBundledPackages([...metafiles, ...threads]);
+  await writeLicenses(lib, [...bundled, "node_modules/sd-notify", `node_modules/node-linux-${process.arch}`]);
   await writeFile(join(lib, "package.json"), '{ "type": "commonjs" }\n');
   for (const program of Object.keys(entryPoints)) {
     await writeFile(join(bin, program), launcher(program, join(outDir, "lib", "etcd")));
@@ -219,21 +211,27 @@ export async function buildPrograms(options: BuildOptions): Promise<void> {
   for (const program of Object.keys(entryPoints)) {
     await warmUp(program, throughLauncher(join(outDir, "bin", program)));
   }
+  return bundled;
 }
 
-/** Builds all programs of this repository. @returns their names */
-export async function buildFromSource(outDir: string): Promise<string[]> {
+/** Builds all programs of this repository. @returns their names, and the result of `buildPrograms` */
+export async function buildFromSource(
+  outDir: string,
+  commit?: string,
+): Promise<{ names: string[]; bundled: string[] }> {
   const sources = programs.map((name) => [name, join(root, "src", "bin", `${name}.ts`)] as const);
   const entryPoints = Object.fromEntries(sources.filter(([, source]) => existsSync(source)));
   if (entryPoints.etcd === undefined) throw new Error("Cannot build: src/bin/etcd.ts is missing");
-  await buildPrograms({ outDir, entryPoints });
+  const bundled = await buildPrograms({ outDir, entryPoints, commit });
   await warmUpMember(throughLauncher(join(resolve(outDir), "bin", "etcd")));
-  return Object.keys(entryPoints);
+  return { names: Object.keys(entryPoints), bundled };
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({ options: { out: { type: "string", default: join(root, "dist") } } });
-  const names = await buildFromSource(values.out);
+  const { values } = parseArgs({
+    options: { out: { type: "string", default: join(root, "dist") }, commit: { type: "string" } },
+  });
+  const { names } = await buildFromSource(values.out, values.commit);
   const built = names.map((name) => relative(root, join(values.out, "bin", name)));
   console.log(`built ${built.join(", ")}`);
 }

@@ -123,6 +123,7 @@ test("a tarball contains the programs, which run on the machine's own Node, and 
     [
       "LICENSE",
       "README.md",
+      "THIRD-PARTY-LICENSES",
       "etcd.conf",
       "package.json",
       "member.cjs",
@@ -156,6 +157,8 @@ test("an installation from git builds the programs, and brings a Node if the mac
   await git("commit", "--quiet", "--message", "all");
   const cwd = await cleanDirectory(parent, "project");
   await run({ cwd }, "npm", "install", ...quick, `git+file://${source}`);
+  const commit = (await git("rev-parse", "HEAD")).slice(0, 12);
+  assert.match(await run({ cwd }, "node_modules/.bin/etcd", "--version"), new RegExp(`^Git SHA: ${commit}$`, "m"));
   const shipped = manifest.optionalDependencies[`node-linux-${process.arch}`];
   assert.equal(await assertWorking({ cwd, path: await oldNode(parent) }), `v${shipped}`);
   // The machine's own, which may be too old for the server and not for the library.

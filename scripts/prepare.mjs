@@ -1,9 +1,11 @@
 // Builds what npm installs of this repository, from a tarball or from git: dist/npm, in JavaScript, as Node runs no
 // TypeScript from an installed package. npm runs this after every installation here and before packing (script
 // `prepare`), on any Node >= 20.
-import { chmod, copyFile, mkdir, rm } from "node:fs/promises";
+import { chmod, copyFile, mkdir, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { findBundledPackages, writeLicenses } from "./build/bundled-packages.mjs";
+import { commitInside, findCommit, formatCommit } from "./build/commit.mjs";
 import { threadCodeFiles, threadSources } from "./build/threads.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
@@ -28,6 +30,8 @@ const threadCodeBeside = {
   },
 };
 
+const plugins = [threadCodeBeside, commitInside(formatCommit(findCommit(root)))];
+
 await rm(target, { recursive: true, force: true });
 await build({
   absWorkingDir: root,
@@ -42,15 +46,19 @@ await build({
   platform: "node",
   target: "node26",
   chunkNames: "chunk-[hash]",
-  plugins: [threadCodeBeside],
+  plugins,
   logLevel: "warning",
 });
 const { bundleConsolePage } = await import("./build/console-page.mjs");
-await bundleConsolePage(join(target, "lib", "console"));
+const page = await bundleConsolePage(join(target, "lib", "console"));
 const { buildLibrary } = await import("./build/library.mjs");
 await buildLibrary({ root, target });
 const { buildTestMember } = await import("./build/test-member.mjs");
-await buildTestMember({ root, target, plugins: [threadCodeBeside] });
+const member = await buildTestMember({ root, target, plugins });
+const bundled = findBundledPackages([page, member]);
+await writeLicenses(join(target, "lib"), bundled);
+// Not packed: `npm run release` reads it for the SBOM.
+await writeFile(join(target, "bundled-packages.json"), JSON.stringify(bundled));
 await mkdir(join(target, "bin"));
 for (const name of programs) {
   const launcher = join(target, "bin", name);

@@ -29,9 +29,9 @@ const memberAlone = {
   },
 };
 
-/** `plugins`: those of the other programs. */
+/** `plugins`: those of the other programs. @returns esbuild's list of what is inside */
 export async function buildTestMember({ root, target, plugins }) {
-  await build({
+  const { metafile } = await build({
     absWorkingDir: root,
     stdin: {
       contents: `import "./src/client/test-member/guard.ts";
@@ -51,10 +51,12 @@ export async function buildTestMember({ root, target, plugins }) {
     banner: { js: 'const ownUrl = require("node:url").pathToFileURL(__filename).href;' },
     plugins: [memberAlone, ...plugins],
     lineLimit: 200,
+    metafile: true,
     logLevel: "warning",
   });
   const starter = join(root, "packaging", "start-program.cjs");
   await copyFile(starter, join(target, "lib", "member.cjs"));
   const saver = join(root, "packaging", "save-bytecode.mjs");
   await copyFile(saver, join(target, "lib", "save-bytecode.mjs"));
+  return metafile;
 }

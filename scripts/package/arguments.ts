@@ -1,11 +1,11 @@
 // Arguments of the commands that build packages and images.
-import { execFileSync } from "node:child_process";
+import { findCommit } from "../build/commit.mjs";
 import { root } from "./identity.ts";
 
 /** SOURCE_DATE_EPOCH, or the time of the commit. */
 export function sourceEpoch(): number {
-  const given = process.env.SOURCE_DATE_EPOCH;
-  const text = given ?? execFileSync("git", ["log", "-1", "--format=%ct"], { cwd: root, encoding: "utf8" });
+  const text = process.env.SOURCE_DATE_EPOCH ?? findCommit(root)?.epoch.toString();
+  if (text === undefined) throw new Error("Cannot find the time of the commit: set SOURCE_DATE_EPOCH");
   if (!/^\d+\s*$/.test(text)) {
     throw new Error(`Cannot read SOURCE_DATE_EPOCH ${JSON.stringify(text)}: expected seconds since 1970`);
   }

@@ -9,6 +9,7 @@ const buildInputs = [
   "etc",
   "scripts/build",
   "scripts/build.ts",
+  "package.json",
   "package-lock.json",
   "node_modules/.installed-lock-sha256",
 ];
@@ -32,7 +33,8 @@ function isCurrent(root: string, build: string): boolean {
 export function buildForTests(root: string): string {
   const build = join(root, "dist/test");
   if (!isCurrent(root, build)) {
-    const args = ["scripts/build.ts", "--out", build];
+    // The build is reused across commits, so a real one would become wrong.
+    const args = ["scripts/build.ts", "--out", build, "--commit", "test"];
     execFileSync(process.execPath, args, { cwd: root, stdio: "inherit" });
   }
   return build;

@@ -29,6 +29,14 @@ const sizes: Mask = (text) =>
 /** Fields that 3.4 lacks. */
 const laterFields: Mask = replacing(/,"(?:storageVersion":"[^"]*"|dbSizeQuota":\d+|downgradeInfo":\{[^}]*\})/g, "");
 
+/** Only the appliance reports its release and commit; test/conformance/appliance-version.test.ts checks them. */
+const applianceBuild: Mask = (text) => {
+  const lastTwoColumns = /(?<=[|+])([^|+\n]*[|+]){2}$/gm;
+  return (text.includes("APPLIANCE COMMIT") ? text.replace(lastTwoColumns, "") : text)
+    .replace(/^(Appliance Version: |Git SHA: |"Appliance(Version|Commit)" : ).*\n/gm, "")
+    .replace(/,"appliance":\{[^}]*\}/g, "");
+};
+
 /** A starting leader of 3.4 sets the cluster version once or twice, each time with a log entry. */
 const raftIndexes: Mask = (text) =>
   text
@@ -75,5 +83,5 @@ const masksByCommand: readonly (readonly [start: string, masks: readonly Mask[]]
 /** Masks what may differ in the output of this etcdctl command. */
 export function maskOutput(commandLine: string, text: string): string {
   const masks = masksByCommand.flatMap(([start, those]) => (commandLine.startsWith(start) ? those : []));
-  return [clientLog, ...masks].reduce((masked, mask) => mask(masked), text);
+  return [clientLog, applianceBuild, ...masks].reduce((masked, mask) => mask(masked), text);
 }

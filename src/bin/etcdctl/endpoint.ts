@@ -14,7 +14,7 @@ import {
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { asCliError, type CommandConfig, checkCredentials, clusterEndpoints, loadCommandConfig } from "./connection.ts";
 import { headerFields, messageJson, type Output, printReport } from "./print.ts";
-import { type EndpointStatus, statusColumns } from "./status-columns.ts";
+import { applianceColumns, type EndpointStatus, statusColumns } from "./status-columns.ts";
 
 const {
   AlarmAction,
@@ -148,19 +148,22 @@ export async function status(invocation: CliInvocation): Promise<void> {
     setting,
     io,
     what: "status",
-    query: (caller) => caller.unary(Status, StatusRequest.create(), setting.options),
+    query: (caller) => caller.unary(Status, StatusRequest.create({ withAppliance: true }), setting.options),
   });
   const columns = statusColumns.filter(({ isWide }) => !isWide || flags.bool("wide"));
-  const titles = columns.map(({ title }) => title);
-  const statusRow = (response: EndpointStatus): string[] => columns.map(({ format }) => format(response));
+  // Scripts split the simple format by position, and it ends with a list of errors, so it gets no further columns.
+  const hasAppliance = responses.some(({ response }) => response.appliance !== undefined);
+  const tableColumns = hasAppliance ? [...columns, ...applianceColumns] : columns;
+  const titles = tableColumns.map(({ title }) => title);
+  const tableRow = (response: EndpointStatus): string[] => tableColumns.map(({ format }) => format(response));
   printReport(setting.output, {
     simple(text) {
-      for (const response of responses) text.line(statusRow(response).join(", "));
+      for (const response of responses) text.line(columns.map(({ format }) => format(response)).join(", "));
     },
     fields(text) {
       for (const response of responses) statusLines(text, response);
     },
-    table: () => asciiTable(titles, responses.map(statusRow)),
+    table: () => asciiTable(titles, responses.map(tableRow)),
     json: () => `[${responses.map(statusJson).join(",")}]`,
   });
   if (lastError !== undefined) throw new QuietExit(exitCodes.error);
@@ -176,6 +179,10 @@ function statusLines(text: TextOutput, { endpoint, response }: EndpointStatus): 
   text.line(`"RaftAppliedIndex" : ${response.raftAppliedIndex}`);
   text.line(`"Errors" : [${response.errors.join(" ")}]`);
   text.line(`"Endpoint" : ${goQuoteText(endpoint)}`);
+  if (response.appliance !== undefined) {
+    text.line(`"ApplianceVersion" : ${goQuoteText(response.appliance.version)}`);
+    text.line(`"ApplianceCommit" : ${goQuoteText(response.appliance.commit)}`);
+  }
   text.line();
 }
 

@@ -42,6 +42,12 @@ export const statusColumns: readonly StatusColumn[] = [
   },
 ];
 
+/** Appended to a table that includes an appliance member. Empty for upstream members. */
+export const applianceColumns: readonly StatusColumn[] = [
+  { title: "appliance version", format: ({ response }) => response.appliance?.version ?? "" },
+  { title: "appliance commit", format: ({ response }) => response.appliance?.commit ?? "" },
+];
+
 function formatUnusedShare({ dbSize, dbSizeInUse }: etcdserverpb.StatusResponse): string {
   return `${dbSize > 0 ? 100 - Math.floor((Number(dbSizeInUse) * 100) / Number(dbSize)) : 0}%`;
 }

@@ -1,4 +1,5 @@
 export * from "./assert.ts";
+export * from "./commit.ts";
 export * from "./crc32c.ts";
 export * from "./errors.ts";
 export * from "./finding.ts";

@@ -1,4 +1,5 @@
 // Commands that every program has.
+import { applianceCommit, applianceVersion } from "../base/index.ts";
 import type { CliInvocation, Command } from "./command.ts";
 
 export function helpCommand(program: string): Command {
@@ -73,4 +74,6 @@ export function versionCommand(program: string): Command {
 async function printVersion({ io, program }: CliInvocation): Promise<void> {
   const { root, version, apiVersion } = program;
   io.stdout.write(`${root.name} version: ${version}\nAPI version: ${apiVersion}\n`);
+  // With a capital V, so that `grep version` still finds only upstream's lines.
+  io.stdout.write(`Appliance Version: ${applianceVersion}\nGit SHA: ${applianceCommit}\n`);
 }

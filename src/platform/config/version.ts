@@ -1,6 +1,6 @@
 // The only file of this module that reads the running process.
 import { arch, platform, version } from "node:process";
-import { applianceVersion, etcdVersion } from "../base/index.ts";
+import { applianceCommit, applianceVersion, etcdVersion } from "../base/index.ts";
 
 export { etcdVersion };
 
@@ -11,7 +11,7 @@ const archNames: Readonly<Record<string, string>> = { x64: "amd64", ia32: "386" 
 export function versionText(): string {
   return [
     `etcd Version: ${etcdVersion}`,
-    "Git SHA: Not provided",
+    `Git SHA: ${applianceCommit}`,
     `Node Version: ${version}`,
     `Node OS/Arch: ${platform}/${archNames[arch] ?? arch}`,
     `Appliance Version: ${applianceVersion}`,

@@ -1,4 +1,4 @@
-import { etcdError } from "../../platform/base/index.ts";
+import { applianceCommit, applianceVersion, etcdError } from "../../platform/base/index.ts";
 import { enumName, etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { type Method, unary } from "./method.ts";
@@ -7,6 +7,7 @@ const {
   AlarmAction,
   AlarmResponse,
   AlarmType,
+  ApplianceBuild,
   DefragmentResponse,
   DowngradeInfo,
   DowngradeResponse,
@@ -27,7 +28,7 @@ export function maintenanceService(member: Member, version: string): readonly Me
       const alarms = await member.alarms.request(request);
       return AlarmResponse.create({ header: member.header(), alarms });
     }),
-    unary(shapes.Status, () => status(member, version)),
+    unary(shapes.Status, (request) => status(member, { ...request, version })),
     unary(shapes.Defragment, async () => {
       await member.defragment();
       return DefragmentResponse.create();
@@ -64,7 +65,10 @@ function downgrade({ downgrades }: Member, { action, version }: etcdserverpb.Dow
   }
 }
 
-function status(member: Member, version: string): etcdserverpb.StatusResponse {
+function status(
+  member: Member,
+  { version, withAppliance }: etcdserverpb.StatusRequest & { readonly version: string },
+): etcdserverpb.StatusResponse {
   const { raft, downgrade } = member;
   return StatusResponse.create({
     header: member.header(),
@@ -80,6 +84,9 @@ function status(member: Member, version: string): etcdserverpb.StatusResponse {
     errors: statusErrors(member),
     storageVersion: member.storageVersion ?? "",
     downgradeInfo: DowngradeInfo.create(downgrade),
+    appliance: withAppliance
+      ? ApplianceBuild.create({ version: applianceVersion, commit: applianceCommit })
+      : undefined,
   });
 }
 

@@ -1,5 +1,5 @@
 // The log of a member or proxy, and its first lines.
-import { applianceVersion, type Clock, type Logger } from "../../platform/base/index.ts";
+import { applianceCommit, applianceVersion, type Clock, type Logger } from "../../platform/base/index.ts";
 import {
   effectiveSettingsFields,
   effectiveSettingsMessage,
@@ -36,6 +36,7 @@ export function describeStart(resolution: RunResolution, logger: Logger): void {
   logger.info("starting an etcd server", {
     "etcd-version": etcdVersion,
     "appliance-version": applianceVersion,
+    "git-sha": applianceCommit,
     "node-version": process.version,
     arch: process.arch,
   });

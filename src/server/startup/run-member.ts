@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { applianceVersion, type Clock, type Logger } from "../../platform/base/index.ts";
+import { applianceCommit, applianceVersion, type Clock, type Logger } from "../../platform/base/index.ts";
 import {
   ignoredLineWarnings,
   listFeatures,
@@ -112,6 +112,7 @@ async function serve(
   const metrics = new Metrics({ extensive: settings.metrics === "extensive" });
   metrics.etcd.etcd_server_go_version.labels(process.version).set(1);
   metrics.etcd.etcd_server_appliance_version.labels(applianceVersion).set(1);
+  metrics.etcd.etcd_server_appliance_build_info.labels(applianceVersion, applianceCommit).set(1);
   for (const { name, stage, isEnabled } of listFeatures(settings)) {
     metrics.etcd.etcd_server_feature_enabled.labels(name, stage).set(isEnabled ? 1 : 0);
   }

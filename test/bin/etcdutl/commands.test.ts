@@ -163,7 +163,7 @@ test("there are completions for four shells, a version and help", async () => {
     const said = words[0] === "tcsh" ? 'invalid argument "tcsh" for' : "accepts 1 arg(s), received";
     assert.deepEqual([exit, stderr.startsWith(`Error: ${said}`)], [1, true], stderr);
   }
-  const version = /^etcdutl version: 3\.\d+\.\d+\nAPI version: 3\.\d+\n$/;
+  const version = /^etcdutl version: 3\.\d+\.\d+\nAPI version: 3\.\d+\nAppliance Version: \S+\nGit SHA: \S+\n$/;
   for (const form of ["simple", "json"]) assert.match(await etcdutlOutput("version", "-w", form), version);
   assert.match(await etcdutlOutput("help", "import"), /etcdutl import <directory>/);
 });

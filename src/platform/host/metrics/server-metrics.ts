@@ -45,6 +45,11 @@ export const serverMetrics = {
     help: "Constant 1; label has the release of the appliance.",
     labels: ["appliance_version"],
   },
+  etcd_server_appliance_build_info: {
+    type: "gauge",
+    help: "Constant 1; labels have the release of the appliance and the commit that it was built from.",
+    labels: ["appliance_version", "appliance_commit"],
+  },
   etcd_server_go_version: {
     type: "gauge",
     help: "Constant 1; label has the version of Node.js.",

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
+import { applianceVersion } from "../../../platform/base/index.ts";
 import type { HttpRequest } from "../../../wire/http/index.ts";
 import { clientEndpoints, type EndpointSource } from "./client-endpoints.ts";
 import type { HealthSource } from "./health.ts";
@@ -55,9 +56,10 @@ function get(url: string, more: Partial<HttpRequest> = {}): HttpRequest {
   };
 }
 
-test("/version names server, cluster and the layout of the store", async () => {
+test("/version has the versions of server, cluster and storage, then the appliance's release", async () => {
   const response = await clientEndpoints(source(), openRules).handle(get("/version"));
-  assert.equal(response.body, '{"etcdserver":"3.5.17","etcdcluster":"3.5.0","storage":"3.5.0"}');
+  const own = `"applianceVersion":"${applianceVersion}","applianceCommit":"source"`;
+  assert.equal(response.body, `{"etcdserver":"3.5.17","etcdcluster":"3.5.0","storage":"3.5.0",${own}}`);
   assert.equal(response.headers["Access-Control-Allow-Origin"], "*");
 });
 

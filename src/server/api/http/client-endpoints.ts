@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { applianceCommit, applianceVersion } from "../../../platform/base/index.ts";
 import {
   type AccessRules,
   type ClusterReport,
@@ -64,6 +65,8 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
             etcdserver: source.serverVersion,
             etcdcluster: source.clusterVersion(),
             storage: source.storageVersion(),
+            applianceVersion,
+            applianceCommit,
           })
         : methodNotAllowed("GET"),
   });

@@ -4471,33 +4471,49 @@ export const DowngradeVersionTestRequest: Codec<DowngradeVersionTestRequest> = d
 });
 
 /** Asks a member about itself. */
-export interface StatusRequest extends AnyMessage {}
+export interface StatusRequest extends AnyMessage {
+  /** Only for the appliance: also return `appliance`. Upstream members skip this field, and clients that do not set it get no field that upstream lacks. */
+  readonly withAppliance: boolean;
+}
 
 export const StatusRequest: Codec<StatusRequest> = defineCodec({
   name: "etcdserverpb.StatusRequest",
-  fields: [],
+  fields: [{ protoName: "with_appliance", name: "withAppliance", number: 19001, type: "bool", repeated: false, presence: "implicit" }],
   create(fields: Partial<StatusRequest> = {}): StatusRequest {
     return {
+      withAppliance: fields.withAppliance ?? false,
       unknown: fields.unknown,
     };
   },
   size(message: StatusRequest): number {
     let size = message.unknown === undefined ? 0 : message.unknown.length;
-
+    if (message.withAppliance) size += 4;
     return size;
   },
   writeBefore(message: StatusRequest, into: Buffer, at: number): number {
     if (message.unknown !== undefined) at = writeRawBefore(message.unknown, into, at);
-
+    if (message.withAppliance) {
+      into[--at] = 1;
+      into[--at] = 9;
+      into[--at] = 163;
+      into[--at] = 200;
+    }
     return at;
   },
   read(reader: Reader): StatusRequest {
+    let withAppliance = false;
     let runs: UnknownRuns | undefined;
     while (reader.at < reader.end) {
       const tag = reader.tag("etcdserverpb.StatusRequest");
-      runs = reader.skip(tag, runs, StatusRequest);
+      switch (tag) {
+        case 152008:
+          withAppliance = reader.bool("etcdserverpb.StatusRequest.with_appliance");
+          break;
+        default:
+          runs = reader.skip(tag, runs, StatusRequest);
+      }
     }
-    return { unknown: reader.unknown(runs) };
+    return { withAppliance, unknown: reader.unknown(runs) };
   },
 });
 
@@ -4521,6 +4537,8 @@ export interface StatusResponse extends AnyMessage {
   /** Bytes (since 3.6). */
   readonly dbSizeQuota: number;
   readonly downgradeInfo: DowngradeInfo | undefined;
+  /** Only from the appliance, and only for a request with `with_appliance`. */
+  readonly appliance: ApplianceBuild | undefined;
 }
 
 export const StatusResponse: Codec<StatusResponse> = defineCodec({
@@ -4547,6 +4565,7 @@ export const StatusResponse: Codec<StatusResponse> = defineCodec({
       repeated: false,
       presence: "explicit",
     },
+    { protoName: "appliance", name: "appliance", number: 19001, type: "message", codec: () => ApplianceBuild, repeated: false, presence: "explicit" },
   ],
   create(fields: Partial<StatusResponse> = {}): StatusResponse {
     return {
@@ -4563,6 +4582,7 @@ export const StatusResponse: Codec<StatusResponse> = defineCodec({
       storageVersion: fields.storageVersion ?? "",
       dbSizeQuota: fields.dbSizeQuota ?? 0,
       downgradeInfo: fields.downgradeInfo,
+      appliance: fields.appliance,
       unknown: fields.unknown,
     };
   },
@@ -4581,10 +4601,19 @@ export const StatusResponse: Codec<StatusResponse> = defineCodec({
     if (message.storageVersion !== "") size += 1 + sizeDelimited(sizeText(message.storageVersion));
     if (message.dbSizeQuota !== 0) size += 1 + sizeVarint(message.dbSizeQuota);
     if (message.downgradeInfo !== undefined) size += 1 + sizeDelimited(DowngradeInfo.size(message.downgradeInfo));
+    if (message.appliance !== undefined) size += 3 + sizeDelimited(ApplianceBuild.size(message.appliance));
     return size;
   },
   writeBefore(message: StatusResponse, into: Buffer, at: number): number {
     if (message.unknown !== undefined) at = writeRawBefore(message.unknown, into, at);
+    if (message.appliance !== undefined) {
+      const end = at;
+      at = ApplianceBuild.writeBefore(message.appliance, into, end);
+      at = writeVarintBefore(end - at, into, at);
+      into[--at] = 9;
+      into[--at] = 163;
+      into[--at] = 202;
+    }
     if (message.downgradeInfo !== undefined) {
       const end = at;
       at = DowngradeInfo.writeBefore(message.downgradeInfo, into, end);
@@ -4657,6 +4686,7 @@ export const StatusResponse: Codec<StatusResponse> = defineCodec({
     let storageVersion = "";
     let dbSizeQuota = 0;
     let downgradeInfo: DowngradeInfo | undefined;
+    let appliance: ApplianceBuild | undefined;
     let runs: UnknownRuns | undefined;
     while (reader.at < reader.end) {
       const tag = reader.tag("etcdserverpb.StatusResponse");
@@ -4706,6 +4736,12 @@ export const StatusResponse: Codec<StatusResponse> = defineCodec({
           reader.leave(outer);
           break;
         }
+        case 152010: {
+          const outer = reader.enter("etcdserverpb.StatusResponse.appliance");
+          appliance = ApplianceBuild.read(reader);
+          reader.leave(outer);
+          break;
+        }
         default:
           runs = reader.skip(tag, runs, StatusResponse);
       }
@@ -4724,8 +4760,67 @@ export const StatusResponse: Codec<StatusResponse> = defineCodec({
       storageVersion,
       dbSizeQuota,
       downgradeInfo,
+      appliance,
       unknown: reader.unknown(runs),
     };
+  },
+});
+
+/** A release of the appliance, and the commit that it was built from. */
+export interface ApplianceBuild extends AnyMessage {
+  readonly version: string;
+  readonly commit: string;
+}
+
+export const ApplianceBuild: Codec<ApplianceBuild> = defineCodec({
+  name: "etcdserverpb.ApplianceBuild",
+  fields: [
+    { protoName: "version", name: "version", number: 1, type: "string", repeated: false, presence: "implicit" },
+    { protoName: "commit", name: "commit", number: 2, type: "string", repeated: false, presence: "implicit" },
+  ],
+  create(fields: Partial<ApplianceBuild> = {}): ApplianceBuild {
+    return {
+      version: fields.version ?? "",
+      commit: fields.commit ?? "",
+      unknown: fields.unknown,
+    };
+  },
+  size(message: ApplianceBuild): number {
+    let size = message.unknown === undefined ? 0 : message.unknown.length;
+    if (message.version !== "") size += 1 + sizeDelimited(sizeText(message.version));
+    if (message.commit !== "") size += 1 + sizeDelimited(sizeText(message.commit));
+    return size;
+  },
+  writeBefore(message: ApplianceBuild, into: Buffer, at: number): number {
+    if (message.unknown !== undefined) at = writeRawBefore(message.unknown, into, at);
+    if (message.commit !== "") {
+      at = writeTextBefore(message.commit, into, at);
+      into[--at] = 18;
+    }
+    if (message.version !== "") {
+      at = writeTextBefore(message.version, into, at);
+      into[--at] = 10;
+    }
+    return at;
+  },
+  read(reader: Reader): ApplianceBuild {
+    let version = "";
+    let commit = "";
+    let runs: UnknownRuns | undefined;
+    while (reader.at < reader.end) {
+      const tag = reader.tag("etcdserverpb.ApplianceBuild");
+      switch (tag) {
+        case 10:
+          version = reader.string("etcdserverpb.ApplianceBuild.version");
+          break;
+        case 18:
+          commit = reader.string("etcdserverpb.ApplianceBuild.commit");
+          break;
+        default:
+          runs = reader.skip(tag, runs, ApplianceBuild);
+      }
+    }
+    return { version, commit, unknown: reader.unknown(runs) };
   },
 });
 
@@ -7973,6 +8068,7 @@ export const messages: readonly AnyCodec[] = [
   DowngradeVersionTestRequest,
   StatusRequest,
   StatusResponse,
+  ApplianceBuild,
   DowngradeInfo,
   AuthEnableRequest,
   AuthDisableRequest,
