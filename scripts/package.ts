@@ -6,14 +6,10 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { buildFromSource } from "./build.ts";
 import { selectValues, sourceEpoch } from "./package/arguments.ts";
-import { type Format, packageContents } from "./package/contents.ts";
-import { buildDeb, compressions } from "./package/deb.ts";
+import { buildPackage, packageFormats } from "./package/build-package.ts";
+import { compressions } from "./package/deb.ts";
 import { architectures, root } from "./package/identity.ts";
 import { platformParts } from "./package/platform-parts.ts";
-import { buildRpm } from "./package/rpm.ts";
-import { buildTarball } from "./package/tarball.ts";
-
-const packers = { deb: buildDeb, rpm: buildRpm } as const;
 
 async function main(): Promise<void> {
   const { values } = parseArgs({
@@ -26,7 +22,7 @@ async function main(): Promise<void> {
   });
   const names = architectures.map(({ deb }) => deb);
   const archs = selectValues("architecture", values.arch, names);
-  const formats = selectValues<Format | "tar">("format", values.format, ["deb", "rpm", "tar"]);
+  const formats = selectValues("format", values.format, packageFormats);
   const compression = selectValues("compression", values.compression, compressions)[0]!;
   const outDir = resolve(values.out ?? join(root, "dist", "packages"));
   const work = `${outDir}.work`;
@@ -38,10 +34,7 @@ async function main(): Promise<void> {
   for (const machine of architectures.filter(({ deb }) => archs.includes(deb))) {
     const parts = await platformParts(machine, join(work, machine.node));
     for (const format of formats) {
-      const common = { machine, dist, parts, epoch, outDir, work: join(work, `${format}-${machine.node}`) };
-      const made = await (format === "tar"
-        ? buildTarball({ ...common, isCompressed: compression !== "none" })
-        : packers[format]({ ...common, compression, entries: await packageContents({ ...common, format }) }));
+      const made = await buildPackage(format, { machine, dist, parts, epoch, outDir, work, compression });
       const { size } = await stat(made);
       console.log(`${relative(root, made)}  ${(size / 1e6).toFixed(1)} MB`);
     }

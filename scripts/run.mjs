@@ -100,6 +100,9 @@ switch (task) {
   case "image":
     step(node, ["scripts/image.ts", ...args]);
     break;
+  case "release":
+    step(node, ["scripts/release.ts", ...args]);
+    break;
   case "bench":
     step(node, ["scripts/build.ts"]);
     step(node, ["bench/run.ts", ...args]);
@@ -135,6 +138,6 @@ switch (task) {
     break;
   default:
     fail(
-      `Unknown task ${JSON.stringify(task)}: allowed are start, test, test:gate, test:all, lint, format, build, package, image, bench, fuzz, sim, sim:replicas, sim:mutants, crash-states, upstream, mixed-versions, record, codegen`,
+      `Unknown task ${JSON.stringify(task)}: allowed are start, test, test:gate, test:all, lint, format, build, package, image, release, bench, fuzz, sim, sim:replicas, sim:mutants, crash-states, upstream, mixed-versions, record, codegen`,
     );
 }

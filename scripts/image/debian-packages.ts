@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Architecture } from "../package/identity.ts";
 import { requireTools, run } from "../package/tools.ts";
 
-const release = "bookworm";
+export const debianRelease = "bookworm";
 const keyring = "/usr/share/keyrings/debian-archive-keyring.gpg";
 
 /**
@@ -16,7 +16,9 @@ async function debianSources(): Promise<string[]> {
   const format = "$(REPO_URI) $(RELEASE) $(COMPONENT)";
   const targets = ["indextargets", "--format", format, "Created-By: Packages"];
   const found = (await run("apt-get", targets)).matchAll(/^(\S+) [a-z]+(-updates|-security|) main$/gm);
-  const lines = [...found].map(([, mirror, suite]) => `deb [signed-by=${keyring}] ${mirror} ${release}${suite} main\n`);
+  const lines = [...found].map(
+    ([, mirror, suite]) => `deb [signed-by=${keyring}] ${mirror} ${debianRelease}${suite} main\n`,
+  );
   if (lines.length > 0) return [...new Set(lines)];
   throw new Error("Cannot find Debian's archive among the sources of apt: run this on a Debian machine");
 }

@@ -14,7 +14,7 @@ import { confPage, etcdPage, type PageDate } from "./man/settings-pages.ts";
 import { manualFiles } from "./manual.ts";
 import type { PlatformParts } from "./platform-parts.ts";
 
-export type Format = "deb" | "rpm";
+type Format = "deb" | "rpm";
 
 export interface ContentsOptions {
   readonly format: Format;

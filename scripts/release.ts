@@ -1,0 +1,101 @@
+// `npm run release [-- --out <dir>]`: creates dist/release/<version> with the deb, rpm, tarball and image of each
+// architecture, the npm package, an SBOM and SHA256SUMS. See "Releases" in CONTRIBUTING.md.
+import { readFile, writeFile } from "node:fs/promises";
+import { basename, join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { formatCommit } from "./build/commit.mjs";
+import { buildFromSource } from "./build.ts";
+import { buildImage } from "./image/build-image.ts";
+import { buildPackage, packageFormats } from "./package/build-package.ts";
+import { type Architecture, architectures, findMaintainer, identity, root } from "./package/identity.ts";
+import { platformParts } from "./package/platform-parts.ts";
+import { requireTools, run } from "./package/tools.ts";
+import { checkTree } from "./release/check-tree.ts";
+import {
+  bundledComponent,
+  type Component,
+  debianComponent,
+  levelDbComponents,
+  nodeComponents,
+} from "./release/components.ts";
+import { type Staging, writeRelease } from "./release/release-directory.ts";
+import { type Artefact, formatSbom } from "./release/sbom.ts";
+
+interface Build extends Staging {
+  /** The output of `npm run build`. */
+  readonly dist: string;
+  /** What its programs contain. */
+  readonly bundled: readonly Component[];
+  readonly epoch: number;
+}
+
+/** Checked first, so that a missing tool does not fail the release after minutes. */
+function requireAllTools(): void {
+  const others = architectures.filter(({ node }) => node !== process.arch);
+  const cross = others.flatMap(({ gnu, rpm }) => [`${gnu}-g++`, `${gnu}-strip`, `qemu-${rpm}-static`]);
+  requireTools(["apt-get", "dpkg-deb", "rpmbuild", "strip", "npm", "tar", ...cross]);
+}
+
+function announce(artefact: Artefact): Artefact {
+  console.log(`built ${basename(artefact.path)}`);
+  return artefact;
+}
+
+async function buildArchitecture(machine: Architecture, build: Build): Promise<Artefact[]> {
+  const work = join(build.work, machine.deb);
+  const common = { ...build, machine, work, parts: await platformParts(machine, join(work, "parts")) };
+  const programs = [...build.bundled, ...levelDbComponents(), ...nodeComponents(machine)];
+  const image = await buildImage({ ...common, work: join(work, "image"), compression: "gzip" });
+  const inImage = [...programs, ...image.packages.map(debianComponent)];
+  const artefacts = [announce({ path: image.path, type: "container", contents: inImage })];
+  const contents = [...programs, bundledComponent("node_modules/sd-notify")];
+  for (const format of packageFormats) {
+    const path = await buildPackage(format, { ...common, compression: "xz" });
+    artefacts.push(announce({ path, type: "file", contents }));
+  }
+  return artefacts;
+}
+
+/** Its contents leave out the dependencies that npm installs beside it. */
+async function buildNpmPackage({ outDir }: Staging): Promise<Artefact> {
+  // Without scripts, npm would pack whatever an earlier build has left in dist/npm.
+  await run("npm", ["pack", "--ignore-scripts=false", "--pack-destination", outDir], { cwd: root });
+  const bundled = JSON.parse(await readFile(join(root, "dist/npm/bundled-packages.json"), "utf8")) as string[];
+  const path = join(outDir, `etcd-appliance-${identity.version}.tgz`);
+  return announce({ path, type: "file", contents: bundled.map(bundledComponent) });
+}
+
+async function main(): Promise<void> {
+  const { version } = identity;
+  const { values } = parseArgs({ options: { out: { type: "string" } } });
+  const target = resolve(values.out ?? join(root, "dist", "release", version));
+  const commit = checkTree(root, version);
+  const checkUnchanged = (): void => {
+    if (checkTree(root, version).hash === commit.hash) return;
+    throw new Error(`Cannot release ${version}: HEAD moved during the build; run the command again`);
+  };
+  const maintainer = findMaintainer();
+  requireAllTools();
+  await writeRelease({ root, target }, async (staging) => {
+    console.log(`releasing ${version}, commit ${formatCommit(commit)}, maintainer ${maintainer}`);
+    const dist = join(staging.work, "programs");
+    const { bundled } = await buildFromSource(dist, formatCommit(commit));
+    // Fails early if the output is inside the tree and not ignored.
+    checkUnchanged();
+    const build = { ...staging, dist, bundled: bundled.map(bundledComponent), epoch: commit.epoch };
+    const artefacts = [await buildNpmPackage(staging)];
+    // All must have ended before a failure removes their directory.
+    for (const result of await Promise.allSettled(architectures.map((machine) => buildArchitecture(machine, build)))) {
+      if (result.status === "rejected") throw result.reason;
+      artefacts.push(...result.value);
+    }
+    await writeFile(join(staging.outDir, `etcd-appliance-${version}.cdx.json`), await formatSbom(artefacts, commit));
+    checkUnchanged();
+  });
+  console.log(`release ${version} is in ${target}`);
+}
+
+await main().catch((error: Error) => {
+  console.error(error.message);
+  process.exitCode = 1;
+});
