@@ -28,7 +28,7 @@ const readJson = <T>(path: string): T => JSON.parse(readFileSync(join(root, path
 const lock = readJson<{ readonly packages: Readonly<Record<string, LockedPackage>> }>("package-lock.json");
 
 /** @param path its key in package-lock.json. The hash is that of the package's archive. */
-export function npmComponent(path: string): Component {
+function npmComponent(path: string): Component {
   const locked = lock.packages[path];
   if (locked === undefined) throw new Error(`Cannot find ${path} in package-lock.json: run "npm ci"`);
   const { version, license, integrity } = locked;
