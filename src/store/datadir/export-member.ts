@@ -3,7 +3,14 @@ import { join } from "node:path";
 import { etcdVersion } from "../../platform/base/index.ts";
 import { memberPaths } from "../../platform/host/index.ts";
 import { type Backend, openLevelBackend } from "../backend/index.ts";
-import { encodeV2Cluster, encodeV2State, isNewer, loadMembership, type MembershipStore } from "../membership/index.ts";
+import {
+  encodeV2Cluster,
+  encodeV2State,
+  hasV34Members,
+  isNewer,
+  loadMembership,
+  type MembershipStore,
+} from "../membership/index.ts";
 import { planStoreImage, serializeV2State } from "../snapshot/index.ts";
 import { hasV2Keys } from "../v2store/index.ts";
 import { adaptLog, confStateOf, copyLog, lowerVersion, startLogAtStoreIndex } from "./copied-log.ts";
@@ -51,6 +58,8 @@ export async function exportMember(
         const program = targetVersion ?? membership.clusterVersion ?? etcdVersion;
         await adaptLog({ wal: target.wal, log, place, program, isUpstream: true }, tools);
         const isLowered = targetVersion !== undefined && lowerVersion(membership, targetVersion, tools);
+        // Upstream does not start during a downgrade to another version than its own, and 3.4 cannot end one.
+        if (isLowered || hasV34Members(membership.clusterVersion)) membership.forgetDowngrade();
         const v2State = await v2StateFor(program, { backend, membership }, tools);
         if (isLowered || v2State !== undefined) {
           await startLogAtStoreIndex({ ...target, log, membership, place, v2State }, tools);

@@ -135,6 +135,12 @@ export class MembershipStore implements MembershipView {
     }
   }
 
+  /** For data that leaves the cluster; not a replicated change. */
+  forgetDowngrade(): void {
+    this.#downgrade = { enabled: false, targetVersion: "" };
+    this.#backend.delete("cluster", downgradeKey);
+  }
+
   /** A lowered version rises again: this ends the downgrade, see `Downgrades.cancel`. */
   #risesAboveTarget(version: string): boolean {
     const { enabled, targetVersion } = this.#downgrade;

@@ -14,7 +14,7 @@ import { type Clock, freeBuffer } from "../../platform/base/index.ts";
 import type { ConfState } from "../../raft/index.ts";
 import { type BoltBucket, planBolt } from "../backend/bolt/index.ts";
 import { type BackendSnapshot, type Bucket, type BucketEntry, buckets, storedBuckets } from "../backend/index.ts";
-import { isNewer, storageVersionOf } from "../membership/index.ts";
+import { hasV34Members, isNewer, storageVersionOf } from "../membership/index.ts";
 import { revisionEntries, revisionEntrySizes } from "../mvcc/index.ts";
 import { hasV2Keys } from "../v2store/index.ts";
 import { bigEndian, v2PositionKey } from "./file-meta.ts";
@@ -32,6 +32,8 @@ interface StoreImageParts {
    * @default never
    */
   readonly v2Store?: "always" | "with keys" | undefined;
+  /** Only an appliance member reads it. @default false */
+  readonly isForAppliance?: boolean;
   /** See `BoltOptions`. */
   readonly sliceMs?: number;
 }
@@ -72,7 +74,7 @@ export async function planStoreImage(parts: StoreImageParts): Promise<StoreImage
   }
 }
 
-function boltBucket(name: Bucket, { snapshot, confState }: StoreImageParts): BoltBucket {
+function boltBucket(name: Bucket, { snapshot, confState, isForAppliance }: StoreImageParts): BoltBucket {
   const pairs = () => snapshot.entries(name);
   if (name === "key") {
     return {
@@ -82,6 +84,7 @@ function boltBucket(name: Bucket, { snapshot, confState }: StoreImageParts): Bol
     };
   }
   if (name === "auth") return { name, pairs: () => authPairs(pairs()) };
+  if (name === "cluster" && !isForAppliance) return { name, pairs: () => clusterPairs(pairs()) };
   if (name === "meta") return { name, pairs: () => metaPairs(snapshot, confState) };
   if (name === "v2store") return { name, pairs: () => v2Pairs(snapshot) };
   return { name, pairs };
@@ -98,6 +101,7 @@ async function* freedAfterUse(pages: Pairs): AsyncGenerator<readonly BucketEntry
 const confStateKey = Buffer.from("confState");
 const storageVersionKey = Buffer.from("storageVersion");
 const clusterVersionKey = Buffer.from("clusterVersion");
+const downgradeKey = Buffer.from("downgrade");
 /** The first version whose stores contain their storage version. */
 const firstStorageVersion = "3.6.0";
 const authRevisionKey = Buffer.from("authRevision");
@@ -123,6 +127,17 @@ async function* metaPairs(snapshot: BackendSnapshot, confState: ConfState): Asyn
     ({ key }) => !key.equals(confStateKey) && !key.equals(storageVersionKey),
   );
   yield inOrder([...others, ...own]);
+}
+
+/**
+ * Omits the downgrade once the cluster has version 3.4. Upstream 3.4 would keep it enabled for ever, and 3.5 does not
+ * start on such data.
+ */
+async function* clusterPairs(stored: Pairs): AsyncGenerator<readonly BucketEntry[]> {
+  const pairs = await gather(stored);
+  const version = pairs.find(({ key }) => key.equals(clusterVersionKey))?.value.toString();
+  const kept = hasV34Members(version) ? pairs.filter(({ key }) => !key.equals(downgradeKey)) : pairs;
+  if (kept.length > 0) yield kept;
 }
 
 /** A handful of key-values. */

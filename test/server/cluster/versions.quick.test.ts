@@ -2,6 +2,8 @@
 // added and removed; their responses at /version are compared, and the data at the end.
 // @mixed-versions
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
@@ -89,6 +91,12 @@ async function downgradeAndReplace(): Promise<void> {
     await cluster.ready();
     await replaceAllMembers(cluster, "upstream");
     await waitForClusterVersion(cluster, upstreamCluster);
+    if (minor > 4) return;
+    // 3.4 cannot end a downgrade, and 3.5 would not start on data that has one.
+    for (const { dataDir } of cluster.running) {
+      const store = await readFile(join(dataDir, "member/snap/db"));
+      assert.deepEqual([store.includes("clusterVersion"), store.includes("target-version")], [true, false]);
+    }
   });
 }
 

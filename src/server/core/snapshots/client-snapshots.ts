@@ -92,6 +92,7 @@ class OpenSnapshot implements ClientSnapshot {
         clock,
         sliceMs: clientSnapshotSliceMs,
         v2Store: this.#withV2 ? "always" : "with keys",
+        isForAppliance: this.#withV2,
       });
       if (this.#isClosed) {
         image.close();

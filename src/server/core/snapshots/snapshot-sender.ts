@@ -97,9 +97,10 @@ export class SnapshotSender {
 
   async #asBolt(message: Message): Promise<Outgoing> {
     const { state, clock, takesFiles } = this.#deps;
+    const isForAppliance = takesFiles(message.to);
     let captured: CapturedState | undefined;
     const store = await state.backend.snapshot(() => {
-      captured = this.#capture(takesFiles(message.to));
+      captured = this.#capture(isForAppliance);
     });
     try {
       const clusterNode = captured!.v2Cluster;
@@ -107,7 +108,7 @@ export class SnapshotSender {
         clusterNode === undefined ? captured!.v2State : await serializeV2State(store, { clusterNode, clock });
       const snapshot = this.#buildSnapshot(message, store.consistentIndex, { ...captured!, v2State });
       const { confState } = snapshot.metadata;
-      return { snapshot, body: await planStoreImage({ snapshot: store, confState, clock }) };
+      return { snapshot, body: await planStoreImage({ snapshot: store, confState, clock, isForAppliance }) };
     } catch (error) {
       await store.close();
       throw error;
