@@ -164,7 +164,11 @@ export class CertManager {
       case "replaced": {
         // An interrupted step is completed first.
         const { serialNumber } = ca.certificate;
-        const left = this.#dependents.filter(({ issuer, isPending }) => issuer !== serialNumber || isPending === true);
+        // If step 2 ran on another machine, the member here is about to renew itself, and the check waits for that.
+        const isAwaited = (holder: HolderRecord): boolean => !options.force && this.#renewsItself(holder);
+        const left = this.#dependents.filter(
+          (holder) => holder.isPending === true || (holder.issuer !== serialNumber && !isAwaited(holder)),
+        );
         if (left.length > 0) {
           this.#reporter.info("Step 2 of 3, continued: some certificates were not replaced yet");
           for (const holder of left) await this.#renew(holder, options.days);

@@ -5,6 +5,7 @@ import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { reservePort } from "../../platform/base/testing/reserve-port.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
 import { parseSans, readCertificates, readRevocationList } from "../../platform/tls/index.ts";
 import { TestCa } from "../../platform/tls/testing/test-ca.ts";
@@ -241,4 +242,21 @@ test("errors state what is allowed", async (t) => {
       await certs("issue", "member");
     }
   }
+});
+
+test("step 3 of a rotation waits for this machine's member to renew itself, and does not repeat step 2", async (t) => {
+  const { at, certs, run } = await machine(t);
+  await certs("init");
+  await certs("issue", "member");
+  await certs("rotate-ca");
+  const readState = async () => JSON.parse(await readFile(at("pki/authority.json"), "utf8"));
+  const { issued } = await readState();
+  await certs("rotate-ca", "--force");
+  // As if step 2 had run elsewhere a moment ago: no member has renewed yet.
+  const notRenewed = issued.map((record: object) => ({ ...record, confirmedStep: 1 }));
+  await writeFile(at("pki/authority.json"), JSON.stringify({ ...(await readState()), issued: notRenewed }));
+  const checked = await run("rotate-ca", "--endpoints", `https://127.0.0.1:${await reservePort()}`);
+  assert.deepEqual([checked.exitCode, checked.stdout], [1, ""]);
+  assert.match(checked.stderr, /not all members are ready/);
+  assert.match(await certs("rotate-ca", "--force"), /^Step 2 of 3, continued.*\nIssued a certificate for m1/);
 });
