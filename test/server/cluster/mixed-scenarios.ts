@@ -1,5 +1,6 @@
 // Scenarios for a cluster of both kinds, whoever leads it. Each leaves the cluster healthy.
 import assert from "node:assert/strict";
+import { logHeldAfterSnapshotMs } from "../../../src/server/core/snapshots/limits.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import type { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
@@ -160,6 +161,19 @@ async function snapshotsReceived(member: ClusterMember): Promise<number> {
 }
 
 /**
+ * A leader that has sent a snapshot keeps its whole log for a while. An appliance may have sent one when the cluster
+ * started: it cuts its log if an upstream member publishes itself before the cluster has a version.
+ */
+async function fillUntilLogIsCompacted(leader: ClusterMember): Promise<void> {
+  const from = leader.log.length;
+  const probe = async (): Promise<boolean> => {
+    await fill(leader, { puts: 2 * snapshotCount, prefix: "away/late/" });
+    return leader.isUpstream || leader.log.includes("compacted Raft logs", from);
+  };
+  await eventually("the leader compacts its raft log", probe, { withinMs: 2 * logHeldAfterSnapshotMs, everyMs: 200 });
+}
+
+/**
  * While the member is away, the log grows so far that it needs a snapshot to return. Between members of the appliance
  * the snapshot comes as files, otherwise as a bbolt file.
  */
@@ -178,7 +192,7 @@ export async function awayUntilSnapshot(cluster: Cluster, away: ClusterMember): 
   const revision = await put(leader, [`lease/away/${away.name}`, "x"], { lease });
   await remove(leader, "kv/");
   await compact(leader, revision);
-  await fill(leader, { puts: 2 * snapshotCount, prefix: "away/late/" });
+  await fillUntilLogIsCompacted(leader);
   away.start();
   await cluster.hasCaughtUp(away);
   await cluster.ready();
