@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const shippedNode = join(root, "node_modules", `node-linux-${process.arch}`);
+const shippedBinary = join(shippedNode, "bin", "node");
 const installedMark = join(root, "node_modules", ".installed-lock-sha256");
 
 function fail(message) {
@@ -22,6 +23,13 @@ function lockDigest() {
     .digest("hex");
 }
 
+/** Node 26 links to libatomic, which earlier versions do not need and minimal systems lack. */
+function checkShippedNode() {
+  const { status, stderr } = spawnSync(shippedBinary, ["--version"], { encoding: "utf8" });
+  if (status === 0 || !stderr?.includes("libatomic")) return;
+  fail('Cannot run Node 26: libatomic.so.1 is missing; run "apt install libatomic1" or "dnf install libatomic"');
+}
+
 function install() {
   const digest = lockDigest();
   if (existsSync(installedMark) && readFileSync(installedMark, "utf8") === digest) return;
@@ -32,13 +40,13 @@ function install() {
     // Native modules compile against the shipped Node's headers, not those of the Node that runs npm.
     env: { ...process.env, npm_config_nodedir: shippedNode },
   });
+  checkShippedNode();
   if (result.status !== 0) fail("Cannot install dependencies: npm install failed, see above");
   writeFileSync(installedMark, digest);
 }
 
 function nodeBinary() {
-  const shipped = join(shippedNode, "bin", "node");
-  if (existsSync(shipped)) return shipped;
+  if (existsSync(shippedBinary)) return shippedBinary;
   if (Number(process.versions.node.split(".")[0]) >= 26) return process.execPath;
   return fail(
     `Cannot find Node 26: package node-linux-${process.arch} is not installed and this Node is ${process.version}`,
