@@ -7,12 +7,13 @@ import { skipOutsideCi } from "../test/support/skip.ts";
 import { root } from "./package/identity.ts";
 import { isInstalled } from "./package/tools.ts";
 
-test("shellcheck finds no errors in the test of the packages", (t) => {
+test("shellcheck finds no errors in the tests that run on a Debian root", (t) => {
   if (!isInstalled("shellcheck")) return skipOutsideCi(t, "shellcheck is missing: apt-get install shellcheck");
   const appliance = join(root, "test/appliance");
   const sections = readdirSync(join(appliance, "sections")).map((name) => `sections/${name}`);
   const files = ["boot-machine", "checks", "host", "in-container", "load", "machines", "run-section", ...sections];
-  const paths = [join(root, "scripts/test-appliance"), ...files.map((name) => join(appliance, name))];
+  const scripts = ["test-appliance", "test-new-machine"].map((name) => join(root, "scripts", name));
+  const paths = [...scripts, ...files.map((name) => join(appliance, name))];
   const { stdout, status } = spawnSync("shellcheck", ["--external-sources", ...paths], { cwd: root, encoding: "utf8" });
   assert.equal(status, 0, stdout);
 });

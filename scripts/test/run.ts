@@ -62,6 +62,7 @@ async function full(steps: Steps): Promise<void> {
   await steps.run("mixed versions", () => succeeds(process.execPath, ["scripts/mixed-versions.ts"]));
   await steps.run("packages under systemd (all)", testPackages);
   await steps.run("mutants in the simulator", mutants);
+  await steps.run("README on a new machine", () => succeeds(join(root, "scripts/test-new-machine"), []));
   await steps.run("timing tests", () => runFiles(filesOf("timing")));
 }
 
