@@ -8,7 +8,7 @@ import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { etcdctlOf } from "../bin/etcdctl/session.ts";
 import { EtcdClient } from "../support/etcd-client.ts";
 import { type ServerKind, TestServer } from "../support/server.ts";
-import { upstreamMinor } from "../support/upstream.ts";
+import { requireUpstreamMinor } from "../support/upstream.ts";
 
 const { Compact, Put, Range, RangeStream, Txn } = services["etcdserverpb.KV"];
 const { CompactionRequest, PutRequest, RangeRequest, RangeResponse } = etcdserverpb;
@@ -86,8 +86,10 @@ test("a streamed range is the response of Range in parts, and is rejected in the
   const client = await startFilled(t, "appliance");
   const appliance = await collectResponses(client);
   assert.deepEqual(appliance.descending, { code: 12, details: "RangeStream does not support custom sort orders" });
-  if (upstreamMinor() < 7) return;
-  assert.deepEqual(appliance, await collectResponses(await startFilled(t, "upstream")));
+  await t.test("as upstream", async (t) => {
+    if (!requireUpstreamMinor(t, { min: 7 })) return;
+    assert.deepEqual(appliance, await collectResponses(await startFilled(t, "upstream")));
+  });
 });
 
 // Upstream sorts each chunk by itself, so it cannot be compared beyond ten keys.

@@ -12,6 +12,7 @@ import type { TestContext } from "node:test";
 import { freeAddress } from "./addresses.ts";
 import { EtcdProcess } from "./etcd-process.ts";
 import { getText } from "./get-text.ts";
+import { skipOutsideCi } from "./skip.ts";
 
 interface UpstreamProgram {
   readonly path: string;
@@ -33,6 +34,7 @@ const programs = {
   "python3-etcd3": { path: "/usr/bin/python3", debianPackage: "python3-etcd3", probe: ["-c", "import etcd3"] },
   python3: { path: "/usr/bin/python3", debianPackage: "python3" },
   "python3-venv": { path: "/usr/bin/python3", debianPackage: "python3-venv", probe: ["-c", "import ensurepip"] },
+  openssl: { path: "/usr/bin/openssl", debianPackage: "openssl" },
   h2load: { path: "/usr/bin/h2load", debianPackage: "nghttp2-client" },
 } as const satisfies Record<string, UpstreamProgram>;
 
@@ -61,9 +63,7 @@ function isInstalled(name: UpstreamName): boolean {
 export function requireUpstream(t: TestContext, name: UpstreamName): string | undefined {
   const { path, debianPackage } = programs[name];
   if (isInstalled(name)) return path;
-  const missing = `official ${name} is missing at ${path}: apt-get install ${debianPackage}`;
-  if (process.env.CI) throw new Error(missing);
-  t.skip(missing);
+  skipOutsideCi(t, `${name} is missing at ${path}: apt-get install ${debianPackage}`);
   return undefined;
 }
 
@@ -83,6 +83,24 @@ export function upstreamVersion(): string {
 /** The `5` of 3.5.35: for features that a version added or removed. */
 export function upstreamMinor(): number {
   return Number(upstreamVersion().split(".")[1]);
+}
+
+interface MinorRange {
+  readonly min?: number;
+  readonly max?: number;
+}
+
+/**
+ * Whether upstream etcd is installed with a minor version in this range. If not, the test is marked as skipped and the
+ * caller returns. Another version is no failure in CI: `npm run mixed-versions` runs the same files with each.
+ */
+export function requireUpstreamMinor(t: TestContext, { min = 0, max = Number.POSITIVE_INFINITY }: MinorRange): boolean {
+  if (requireUpstream(t, "etcd") === undefined) return false;
+  const minor = upstreamMinor();
+  if (min <= minor && minor <= max) return true;
+  const needed = minor < min ? `3.${min} or later` : `3.${max} or earlier`;
+  t.skip(`needs upstream etcd ${needed}, not ${upstreamVersion()}: set ETCD_UPSTREAM`);
+  return false;
 }
 
 export interface UpstreamEtcd {

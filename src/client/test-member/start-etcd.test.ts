@@ -6,8 +6,8 @@ import { existsSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { connect } from "node:net";
 import { dirname } from "node:path";
-import { createInterface } from "node:readline";
 import { test } from "node:test";
+import { nextOutput } from "../../../test/support/child-process.ts";
 import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { Client } from "../library/index.ts";
 import { startEtcd } from "./index.ts";
@@ -60,7 +60,7 @@ test("a member exits with the process that started it, even if that was killed",
   const args = ["--input-type=module", "--eval", script];
   const env = { ...process.env, TMPDIR: temporary };
   const parent = spawn(process.execPath, args, { env, stdio: ["ignore", "pipe", "inherit"] });
-  const [endpoint] = (await once(createInterface(parent.stdout), "line")) as [string];
+  const endpoint = (await nextOutput(parent.stdout)).trim();
   assert.ok(await isServed(endpoint));
   assert.equal((await readdir(temporary)).length, 1);
   parent.kill("SIGKILL");

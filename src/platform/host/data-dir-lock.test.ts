@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { nextOutput } from "../../../test/support/child-process.ts";
 import type { Logger } from "../base/index.ts";
 import { ManualClock } from "../base/testing/manual-clock.ts";
 import { RealClock } from "./clock.ts";
@@ -33,7 +34,7 @@ async function holder(dataDir: string): Promise<ChildProcess> {
   const child = spawn(process.execPath, ["--input-type=module", "-e", script, dataDir], {
     stdio: ["ignore", "pipe", "inherit"],
   });
-  await new Promise((resolve) => child.stdout!.once("data", resolve));
+  await nextOutput(child.stdout!);
   return child;
 }
 

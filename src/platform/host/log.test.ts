@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { gunzipSync } from "node:zlib";
+import { nextOutput } from "../../../test/support/child-process.ts";
 import { ManualClock } from "../base/testing/manual-clock.ts";
 import { Log } from "./log.ts";
 import { parseLogRotation } from "./log-file.ts";
@@ -197,8 +198,8 @@ test("an unread standard error neither blocks the process nor keeps a signal fro
   `;
   const child = spawn(process.execPath, ["--input-type=module", "-e", script], { stdio: ["ignore", "pipe", "pipe"] });
   const ended = new Promise((resolve) => child.once("exit", (_code, signal) => resolve(signal)));
-  const word = await new Promise((resolve) => child.stdout.once("data", resolve));
-  assert.equal(String(word), "alive\n");
+  const word = await nextOutput(child.stdout);
+  assert.equal(word, "alive\n");
   child.kill("SIGTERM");
   assert.equal(await ended, "SIGTERM");
   child.stderr.destroy();

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { execFileSync } from "node:child_process";
+import { createRequire } from "node:module";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { test } from "node:test";
+import { skipOutsideCi } from "../../../test/support/skip.ts";
+import { temporaryDirectory } from "../../../test/support/temporary-directory.ts";
 import { requireUpstream } from "../../../test/support/upstream.ts";
 import type { Logger } from "../base/index.ts";
 import { ManualClock } from "../base/testing/manual-clock.ts";
@@ -79,26 +79,26 @@ test("a watchdog meant for another process is not pinged", () => {
   assert.equal(notify.watchdogMs, undefined);
 });
 
-/** Node has no unix datagrams: a few lines of Python listen instead of systemd. */
+/** Node has no unix datagrams, so Python listens instead of systemd. It prints what a program has sent. */
 const listenerScript = `
-import socket, sys
+import socket, subprocess, sys
 s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
 s.bind(sys.argv[1])
-print("bound", flush=True)
+subprocess.run(sys.argv[2:], check=True)
+s.setblocking(False)
 for _ in range(3):
-    print(repr(s.recv(4096).decode()), flush=True)
+    print(repr(s.recv(4096).decode()))
 `;
 
 test("systemd's socket receives ready, watchdog and stopping", async (t) => {
   const python = requireUpstream(t, "python3");
   if (python === undefined) return;
-  const directory = mkdtempSync(join(tmpdir(), "etcd-notify-"));
-  t.after(() => rmSync(directory, { recursive: true }));
-  const path = join(directory, "notify.sock");
-  const listener = spawn(python, ["-c", listenerScript, path], { stdio: ["ignore", "pipe", "inherit"] });
-  const lines = createInterface(listener.stdout)[Symbol.asyncIterator]();
-  assert.equal((await lines.next()).value, "bound");
-
+  try {
+    createRequire(import.meta.url)("sd-notify");
+  } catch {
+    return skipOutsideCi(t, "sd-notify is not compiled: apt-get install build-essential libsystemd-dev, then npm ci");
+  }
+  const path = join(await temporaryDirectory(t), "notify.sock");
   const script = `
     const { SystemdNotify, RealClock } = await import(${JSON.stringify(new URL("index.ts", import.meta.url).href)});
     const notify = new SystemdNotify({
@@ -109,11 +109,10 @@ test("systemd's socket receives ready, watchdog and stopping", async (t) => {
     notify.close();
   `;
   const env = { ...process.env, NOTIFY_SOCKET: path, WATCHDOG_USEC: "60000000" };
-  const child = spawn(process.execPath, ["--input-type=module", "-e", script], { env, stdio: "inherit" });
-  const received: unknown[] = [];
-  for (let i = 0; i < 3; i++) received.push((await lines.next()).value);
-  assert.equal(await new Promise((resolve) => child.on("exit", resolve)), 0);
-  assert.equal(received[0], "'READY=1\\nSTATUS=serving'");
-  assert.equal(received[1], "'WATCHDOG=1'");
-  assert.equal(received[2], "'STOPPING=1\\nSTATUS=closing'");
+  const args = ["-c", listenerScript, path, process.execPath, "--input-type=module", "-e", script];
+  assert.deepEqual(execFileSync(python, args, { env, encoding: "utf8" }).trimEnd().split("\n"), [
+    "'READY=1\\nSTATUS=serving'",
+    "'WATCHDOG=1'",
+    "'STOPPING=1\\nSTATUS=closing'",
+  ]);
 });

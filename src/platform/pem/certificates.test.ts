@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
 import { test } from "node:test";
 import { TestCa } from "../tls/testing/test-ca.ts";
@@ -46,7 +45,9 @@ test("keys of every kind are read", () => {
       assert.ok(readKey(file, bytes).equals(key), `${key.asymmetricKeyType} ${type} ${format}`);
     }
   }
-  const withParameters = execFileSync("openssl", ["ecparam", "-name", "prime256v1", "-genkey"], { stdio: "pipe" });
+  // `openssl ecparam -genkey` writes the curve before the key.
+  const parameters = "-----BEGIN EC PARAMETERS-----\nBgUrgQQAIg==\n-----END EC PARAMETERS-----\n";
+  const withParameters = Buffer.from(parameters + ec.export({ type: "sec1", format: "pem" }));
   assert.equal(readKey(file, withParameters).asymmetricKeyType, "ec");
 });
 

@@ -5,6 +5,7 @@ import { copyFile, mkdir, readFile, rename, rm, symlink, truncate, writeFile } f
 import { join } from "node:path";
 import { test } from "node:test";
 import { connect } from "node:tls";
+import { requireUpstream } from "../../../test/support/upstream.ts";
 import { ManualClock } from "../base/testing/manual-clock.ts";
 import { TestCa } from "./testing/test-ca.ts";
 import { revocationList } from "./testing/test-revocations.ts";
@@ -110,6 +111,8 @@ test("a revoked client is disconnected within a second and rejected from then on
 });
 
 test("CRLs made by openssl are read, as DER and as PEM", async (t) => {
+  const program = requireUpstream(t, "openssl");
+  if (program === undefined) return;
   const testCa = await TestCa.create(t);
   const { directory } = testCa;
   const { cert, key, certificate } = await testCa.issue("server");
@@ -121,7 +124,7 @@ test("CRLs made by openssl are read, as DER and as PEM", async (t) => {
   );
   const caKey = join(directory, "ca.key");
   await writeFile(caKey, testCa.issuer.privateKey.export({ type: "pkcs8", format: "pem" }));
-  const openssl = (...args: string[]) => execFileSync("openssl", args, { stdio: "pipe" });
+  const openssl = (...args: string[]) => execFileSync(program, args, { stdio: "pipe" });
   const ca = ["-config", config, "-keyfile", caKey, "-cert", testCa.caFile];
   openssl("ca", ...ca, "-revoke", cert);
   const pem = join(directory, "crl.pem");

@@ -7,6 +7,7 @@ import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { killAndWait } from "../../../test/support/child-process.ts";
 import { requireUpstream, startUpstreamEtcd } from "../../../test/support/upstream.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { MemoryDisk } from "../../platform/base/testing/memory-disk.ts";
@@ -160,9 +161,7 @@ test("the WAL of upstream etcd is read here, and upstream etcd reads what is app
   const first = await startUpstreamEtcd(t, ["--data-dir", dataDir, "--snapshot-count", "5"]);
   for (let n = 1; n <= 20; n++)
     await v3(first.clientUrl, "kv/put", { key: base64(`key ${n}`), value: base64(`value ${n}`) });
-  const exited = new Promise((resolve) => first.child.once("exit", resolve));
-  first.child.kill("SIGKILL");
-  await exited;
+  await killAndWait(first.child, "SIGKILL");
 
   const disk = hostDisk();
   const dir = join(dataDir, "member", "wal");

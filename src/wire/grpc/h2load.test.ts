@@ -1,19 +1,20 @@
 import assert from "node:assert/strict";
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { requireUpstream } from "../../../test/support/upstream.ts";
 import { RealClock } from "../../platform/host/index.ts";
 import { createGrpcServer, unary } from "./index.ts";
 import { rawMethod } from "./testing/raw-methods.ts";
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
-const isInstalled = spawnSync("h2load", ["--version"]).error === undefined;
-const skip = isInstalled ? false : "h2load (package nghttp2-client) is not installed";
 
-test("h2load's ten thousand calls all succeed", { skip }, async () => {
+test("h2load's ten thousand calls all succeed", async (t) => {
+  const h2load = requireUpstream(t, "h2load");
+  if (h2load === undefined) return;
   const server = createGrpcServer({ clock: new RealClock(), logger: silent });
   server.addService([unary(rawMethod("/t.T/Echo"), (request) => request)]);
   const listener = createServer((socket) => server.accept(socket));
@@ -23,7 +24,7 @@ test("h2load's ten thousand calls all succeed", { skip }, async () => {
   const directory = mkdtempSync(join(tmpdir(), "h2load-"));
   const body = join(directory, "body.bin");
   writeFileSync(body, Buffer.from([0, 0, 0, 0, 2, 0x68, 0x69]));
-  const child = spawn("h2load", [
+  const child = spawn(h2load, [
     "-n",
     "10000",
     "-c",

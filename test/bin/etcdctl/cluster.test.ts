@@ -5,7 +5,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { applianceMinor, waitForClusterVersion } from "../../support/cluster/versions.ts";
 import type { ServerKind } from "../../support/server.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstream, requireUpstreamMinor, upstreamMinor } from "../../support/upstream.ts";
 import { etcdctlOf } from "./session.ts";
 import { asNewer } from "./versions.ts";
 
@@ -181,11 +181,9 @@ test("the appliance's etcdctl enables and cancels a downgrade", async () => {
 });
 
 // Upstream etcd 3.4 has no downgrades, and 3.5 never responds to the request.
-if (upstreamMinor() > 5) {
-  test("both etcdctl enable a downgrade of upstream members of 3.6", async () => {
-    const minor = upstreamMinor();
-    const said = (tool: ServerKind) =>
-      Cluster.with(threeOf("upstream"), (cluster) => makeRoom(cluster, { tool, minor }));
-    assert.equal(await said("appliance"), await said("upstream"));
-  });
-}
+test("both etcdctl enable a downgrade of upstream members of 3.6", async (t) => {
+  if (!requireUpstreamMinor(t, { min: 6 })) return;
+  const minor = upstreamMinor();
+  const said = (tool: ServerKind) => Cluster.with(threeOf("upstream"), (cluster) => makeRoom(cluster, { tool, minor }));
+  assert.equal(await said("appliance"), await said("upstream"));
+});

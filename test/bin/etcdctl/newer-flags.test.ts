@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ServerKind, TestServer } from "../../support/server.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstream, requireUpstreamMinor } from "../../support/upstream.ts";
 import { etcdctlOf, type Scenario, type Step, transcriptOf } from "./session.ts";
 
 interface ToldScenario extends Scenario {
@@ -233,7 +233,9 @@ for (const scenario of scenarios) {
       scenario.told,
       "the appliance's etcdctl on upstream etcd",
     );
-    if (upstreamMinor() < scenario.since) return;
-    assert.equal(await transcript("upstream", "upstream", scenario), scenario.told, "upstream");
+    await t.test("as upstream", async (t) => {
+      if (!requireUpstreamMinor(t, { min: scenario.since })) return;
+      assert.equal(await transcript("upstream", "upstream", scenario), scenario.told, "upstream");
+    });
   });
 }

@@ -1,12 +1,11 @@
 // check v2store on data directories of upstream etcd, with and without users' data in the v2 store.
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
 import { readdir, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { runCommand } from "../../support/command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { requireUpstream, upstreamEtcd, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstreamMinor, upstreamEtcd } from "../../support/upstream.ts";
 import { etcdutl, startOn } from "./etcdutl.ts";
 
 const nothing = "No custom content found in both v2store and WAL records.\n";
@@ -80,9 +79,8 @@ async function dataWith(t: TestContext, { before, puts, behind }: Written): Prom
 
 for (const written of cases) {
   test(`users' data in the v2 store is found: ${written.name}`, async (t) => {
-    if (requireUpstream(t, "etcd") === undefined) return;
     // 3.6 has no v2 store.
-    if (upstreamMinor() > 5) return;
+    if (!requireUpstreamMinor(t, { max: 5 })) return;
     const dataDir = await dataWith(t, written);
     const files = await readdir(dataDir, { recursive: true });
     const said = await etcdutl("check", "v2store", "--data-dir", dataDir);
@@ -92,16 +90,17 @@ for (const written of cases) {
         : { exit: 1, stdout: "", stderr: `Error: ${written.found}\n` };
     assert.deepEqual(said, expected);
     assert.deepEqual(await readdir(dataDir, { recursive: true }), files, "it is only read");
-    if (upstreamMinor() < 5 || !existsSync(upstreamTool)) return;
-    const upstream = await runCommand(upstreamTool, ["check", "v2store", "--data-dir", dataDir]);
-    assert.deepEqual([upstream.exit, upstream.stdout], [said.exit, said.stdout]);
-    if (written.found !== undefined) assert.ok(upstream.stderr.endsWith(said.stderr));
+    await t.test("as upstream", async (t) => {
+      if (!requireUpstreamMinor(t, { min: 5 })) return;
+      const upstream = await runCommand(upstreamTool, ["check", "v2store", "--data-dir", dataDir]);
+      assert.deepEqual([upstream.exit, upstream.stdout], [said.exit, said.stdout]);
+      if (written.found !== undefined) assert.ok(upstream.stderr.endsWith(said.stderr));
+    });
   });
 }
 
 test("--wal-dir names a separate WAL directory, and a missing WAL is reported", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined) return;
-  if (upstreamMinor() > 5) return;
+  if (!requireUpstreamMinor(t, { max: 5 })) return;
   const dataDir = await dataWith(t, cases[1]!);
   const walDir = join(dataDir, "..", "log");
   await rename(join(dataDir, "member", "wal"), walDir);

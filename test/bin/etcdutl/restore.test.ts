@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
+import { killAndWait, nextOutput } from "../../support/child-process.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
@@ -228,9 +229,8 @@ test("a restore that is killed, or fails on a disk error, leaves no incomplete d
   assert.deepEqual((await readdir(dir)).sort(), ["member", "official.db"]);
   const killed = spawn(program, [...own, ...args], { stdio: ["ignore", "ignore", "pipe"] });
   // It prints what it will restore before it creates anything.
-  await once(killed.stderr, "data");
-  killed.kill("SIGKILL");
-  await once(killed, "exit");
+  await nextOutput(killed.stderr);
+  await killAndWait(killed, "SIGKILL");
   // If it was faster than the signal, everything is there.
   if ((await readdir(dir)).includes("target")) {
     assert.deepEqual((await readdir(join(target, "member"))).sort(), ["snap", "store", "wal"]);

@@ -1,8 +1,8 @@
 // A dedicated member, and the console that `etcdctl console` serves for it.
 import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { freeAddress } from "../../support/addresses.ts";
+import { killAndWait } from "../../support/child-process.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 
@@ -35,9 +35,7 @@ export class ServedPage {
   }
 
   async stop(): Promise<void> {
-    if (this.#process.exitCode !== null) return;
-    this.#process.kill("SIGINT");
-    await once(this.#process, "exit");
+    await killAndWait(this.#process, "SIGINT");
   }
 }
 

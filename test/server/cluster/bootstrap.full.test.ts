@@ -10,7 +10,7 @@ import { Cluster, stableElections } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember, type MemberKind } from "../../support/cluster/member.ts";
 import { agreedLeader, statusOf } from "../../support/cluster/observe.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstream, requireUpstreamMinor, upstreamMinor } from "../../support/upstream.ts";
 
 const { PutRequest, RangeRequest, MemberAddRequest, MemberListRequest, MemberUpdateRequest } = etcdserverpb;
 const { Put, Range } = services["etcdserverpb.KV"];
@@ -90,7 +90,9 @@ async function meetAtUrl(t: TestContext): Promise<void> {
   assert.equal(await get(fifth, "met"), "yes");
 }
 
-if (hasV2) test("members of both kinds meet at a discovery URL", meetAtUrl);
+test("members of both kinds meet at a discovery URL", async (t) => {
+  if (requireUpstreamMinor(t, { max: withoutV2 - 1 })) await meetAtUrl(t);
+});
 
 test("members meet at another etcd cluster", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;

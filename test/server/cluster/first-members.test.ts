@@ -9,7 +9,7 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { ClusterMember, type MemberKind } from "../../support/cluster/member.ts";
 import { versionsOf } from "../../support/cluster/versions.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstream, requireUpstreamMinor, upstreamMinor } from "../../support/upstream.ts";
 import { requestV2 } from "../v2/v2-client.ts";
 import { v2StateOf } from "../v2/v2-data.ts";
 
@@ -80,7 +80,7 @@ test("a password is in the clear only if a running member of 3.4 needs it", asyn
 });
 
 test("v2 keys that are written before the version is decided are the same on a running upstream member", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() > 5) return;
+  if (!requireUpstreamMinor(t, { max: 5 })) return;
   const { members, first } = await startWithoutLast(t, ["appliance", "upstream", "appliance"], ["--enable-v2"]);
   await requestV2(first.endpoint, { method: "PUT", path: "/v2/keys/a", body: "value=1" });
   assert.deepEqual(await v2StateOf(members[1]!.endpoint), await v2StateOf(first.endpoint));

@@ -10,7 +10,7 @@ import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { agreement, statusOf } from "../../support/cluster/observe.ts";
 import { applianceMinor, downgradeFor, waitForClusterVersion } from "../../support/cluster/versions.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstream, requireUpstreamMinor, upstreamMinor } from "../../support/upstream.ts";
 
 const { DowngradeAction, DowngradeRequest, PutRequest } = etcdserverpb;
 const { Downgrade } = services["etcdserverpb.Maintenance"];
@@ -117,8 +117,7 @@ test("a cluster of upstream members accepts the appliance, is upgraded by it, an
   await withUpstream(t, upgradeAndRevert);
 });
 
-if (minor < applianceMinor) {
-  test("a cluster of the appliance with a downgrade enabled accepts older members, and can cancel it", async (t) => {
-    await withUpstream(t, downgradeAndReplace);
-  });
-}
+test("a cluster of the appliance with a downgrade enabled accepts older members, and can cancel it", async (t) => {
+  if (!requireUpstreamMinor(t, { max: applianceMinor - 1 })) return;
+  await withUpstream(t, downgradeAndReplace);
+});

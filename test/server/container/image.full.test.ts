@@ -4,7 +4,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { chown, mkdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -12,6 +11,7 @@ import { join } from "node:path";
 import { after, before, type TestContext, test } from "node:test";
 import { parse } from "yaml";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
+import { killAndWait } from "../../support/child-process.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { requireNamespaces } from "../../support/cluster/network/ip.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
@@ -191,8 +191,7 @@ test("the command of upstream's tutorial works, with another user's directory an
   const greeting = { key: Buffer.from("greeting"), value: Buffer.from("from upstream") };
   await client.ask(services["etcdserverpb.KV"].Put, etcdserverpb.PutRequest.create(greeting));
   client.close();
-  upstream.child.kill("SIGTERM");
-  await once(upstream.child, "exit");
+  await killAndWait(upstream.child, "SIGTERM");
   const directory = upstream.dataDir;
   await chown(directory, 1000, 1000);
   const asTyped = {

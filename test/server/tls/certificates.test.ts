@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { createPublicKey } from "node:crypto";
-import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -10,6 +9,7 @@ import { issueCertificate } from "../../../src/platform/tls/index.ts";
 import { TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { openReloader, openTlsPort, readGreeting } from "../../../src/platform/tls/testing/tls-port.ts";
 import { loopbackHost } from "../../support/addresses.ts";
+import { nextOutput } from "../../support/child-process.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { requireUpstream } from "../../support/upstream.ts";
 import { isServed } from "./is-served.ts";
@@ -92,7 +92,7 @@ test("an expired CA next to its successor is harmless, and a client may send a T
     };
     const isAnswered = async (): Promise<void> => {
       for (let text = ""; !text.includes('"etcdserver"'); ) {
-        const [chunk] = await once(client.stdout, "data");
+        const chunk = await nextOutput(client.stdout);
         text += chunk;
       }
     };

@@ -5,7 +5,7 @@ import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { freeAddress } from "../../support/addresses.ts";
 import { EtcdClient } from "../../support/etcd-client.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstreamMinor, upstreamMinor } from "../../support/upstream.ts";
 import { Collector, type ReceivedSpan } from "./collector.ts";
 
 const { Put, Range } = services["etcdserverpb.KV"];
@@ -63,9 +63,8 @@ test("calls are traced, as part of their clients' traces", async (t) => {
 });
 
 test("spans have all attributes of upstream's", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined) return;
   // Debian's does not trace.
-  if (upstreamMinor() < 5) return;
+  if (!requireUpstreamMinor(t, { min: 5 })) return;
   const own = await traced(t, "appliance");
   const upstream = await traced(t, "upstream");
   assert.deepEqual(own.map(shown), upstream.map(shown));

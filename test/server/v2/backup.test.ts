@@ -6,7 +6,7 @@ import { freeAddress } from "../../support/addresses.ts";
 import { runCommand } from "../../support/command.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstream, requireUpstreamMinor, upstreamEtcdctl } from "../../support/upstream.ts";
 import { requestV2 } from "./v2-client.ts";
 
 const keys = Array.from({ length: 13 }, (_, n) => `/key-${String(n).padStart(2, "0")}`);
@@ -45,7 +45,7 @@ function put({ endpoint }: TestServer, key: string): Promise<unknown> {
 // With 10, the log has a snapshot and some entries after it.
 for (const snapshotCount of [10, 100_000]) {
   test(`a v2 backup of upstream etcd restores all v2 keys: --snapshot-count=${snapshotCount}`, async (t) => {
-    if (requireUpstream(t, "etcdctl") === undefined || upstreamMinor() !== 4) return;
+    if (requireUpstream(t, "etcdctl") === undefined || !requireUpstreamMinor(t, { max: 4 })) return;
     const { start, backUp } = await prepare(t);
     await backUp("upstream", snapshotCount);
     const restored = await start("appliance", "copy", "--force-new-cluster");
@@ -57,7 +57,7 @@ for (const snapshotCount of [10, 100_000]) {
   });
 
   test(`a v2 backup of the appliance lacks keys, and is rejected: --snapshot-count=${snapshotCount}`, async (t) => {
-    if (requireUpstream(t, "etcdctl") === undefined || upstreamMinor() !== 4) return;
+    if (requireUpstream(t, "etcdctl") === undefined || !requireUpstreamMinor(t, { max: 4 })) return;
     const { start, backUp } = await prepare(t);
     await backUp("appliance", snapshotCount);
     // The command lowers the commit index for each entry that it drops, which may take it below the snapshot.

@@ -8,7 +8,7 @@ import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import type { MemberKind } from "../../support/cluster/member.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstreamMinor } from "../../support/upstream.ts";
 import { awayUntilSnapshot, catchUpArgs, mixedArgs } from "../cluster/mixed-scenarios.ts";
 import { requestV2 } from "./v2-client.ts";
 import { v2StateOf, writeV2 } from "./v2-data.ts";
@@ -61,17 +61,17 @@ async function assertV2Agreement(t: TestContext, kinds: readonly MemberKind[]): 
 test("appliances agree on v2 keys", (t) => assertV2Agreement(t, ["appliance", "appliance", "appliance"]));
 
 test("two appliances and an upstream member agree on v2 keys", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() > 5) return;
+  if (!requireUpstreamMinor(t, { max: 5 })) return;
   await assertV2Agreement(t, ["appliance", "upstream", "appliance"]);
 });
 
 test("two upstream members and an appliance agree on v2 keys", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() > 5) return;
+  if (!requireUpstreamMinor(t, { max: 5 })) return;
   await assertV2Agreement(t, ["upstream", "appliance", "upstream"]);
 });
 
 test("v2 keys stay on appliances while upstream members without a v2 store lead", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() < 6) return;
+  if (!requireUpstreamMinor(t, { min: 6 })) return;
   t.diagnostic(`TEST_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const members = [

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startPair, stopPair } from "../../support/pair.ts";
 import type { TestServer } from "../../support/server.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstreamMinor } from "../../support/upstream.ts";
 import { comparable, levelIndexes } from "./comparable.ts";
 import { requestV2, type V2Request, type V2Response } from "./v2-client.ts";
 
@@ -143,7 +143,7 @@ function masked(response: V2Response, request: V2Request, { endpoint }: TestServ
 }
 
 test("users, roles, members and invalid requests get the responses of upstream etcd", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
+  if (!requireUpstreamMinor(t, { max: 4 })) return;
   const pair = await startPair(["--enable-v2"]);
   t.after(() => stopPair(pair));
   const { subject, upstream } = pair;
@@ -158,7 +158,7 @@ test("users, roles, members and invalid requests get the responses of upstream e
 });
 
 test("statistics have the fields of upstream etcd", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
+  if (!requireUpstreamMinor(t, { max: 4 })) return;
   const pair = await startPair(["--enable-v2"]);
   t.after(() => stopPair(pair));
   for (const name of ["self", "leader", "store"]) {
@@ -179,7 +179,7 @@ function shapeOf(value: unknown): unknown {
 }
 
 test("metrics count requests as upstream etcd does", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
+  if (!requireUpstreamMinor(t, { max: 4 })) return;
   const pair = await startPair(["--enable-v2"]);
   t.after(() => stopPair(pair));
   const asked = [

@@ -4,7 +4,7 @@ import { type TestContext, test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import type { ClusterMember, MemberKind } from "../../support/cluster/member.ts";
 import { type CommandResult, Conversation, runCommand } from "../../support/command.ts";
-import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstream, requireUpstreamMinor, upstreamEtcdctl } from "../../support/upstream.ts";
 import { levelIndexes } from "./comparable.ts";
 
 const session: readonly string[] = [
@@ -92,7 +92,7 @@ async function runEtcdctl(server: ClusterMember, line: string): Promise<CommandR
 }
 
 test("etcdctl for the v2 API works as with upstream etcd", async (t) => {
-  if (requireUpstream(t, "etcdctl") === undefined || upstreamMinor() !== 4) return;
+  if (requireUpstream(t, "etcdctl") === undefined || !requireUpstreamMinor(t, { max: 4 })) return;
   const [appliance, theirs] = await Promise.all([start(t, "appliance"), start(t, "upstream")]);
   await levelIndexes([appliance, theirs]);
   for (const line of session) {
@@ -103,7 +103,7 @@ test("etcdctl for the v2 API works as with upstream etcd", async (t) => {
 });
 
 test("etcdctl exec-watch runs a program for each change", async (t) => {
-  if (requireUpstream(t, "etcdctl") === undefined || upstreamMinor() !== 4) return;
+  if (requireUpstream(t, "etcdctl") === undefined || !requireUpstreamMinor(t, { max: 4 })) return;
   const server = await start(t, "appliance");
   const env = { ETCDCTL_API: "2", ETCDCTL_ENDPOINTS: `http://${server.endpoint}` };
   const args = ["exec-watch", "--recursive", "/watched", "--", "env"];

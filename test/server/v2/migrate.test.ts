@@ -9,7 +9,7 @@ import { runCommand } from "../../support/command.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { requireUpstream, upstreamEtcdctl, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstreamMinor, upstreamEtcdctl } from "../../support/upstream.ts";
 import { levelIndexes } from "./comparable.ts";
 import { writeV2 } from "./v2-data.ts";
 
@@ -31,7 +31,7 @@ async function migrate(kind: ServerKind, dataDir: string): Promise<string> {
 }
 
 test("v2 keys become the same v3 keys as with upstream etcdctl", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
+  if (!requireUpstreamMinor(t, { max: 4 })) return;
   t.diagnostic(`TEST_SEED=${seed}`);
   const kinds = ["appliance", "upstream"] as const;
   const dirs = [await temporaryDirectory(t), await temporaryDirectory(t)];

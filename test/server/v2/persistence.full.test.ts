@@ -8,7 +8,7 @@ import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.t
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { etcdutl, etcdutlOutput, startOn } from "../../bin/etcdutl/etcdutl.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstreamMinor, upstreamMinor } from "../../support/upstream.ts";
 import { v2StateOf, writeV2 } from "./v2-data.ts";
 
 /** Raft snapshots come often, and only some of the keys are in the last one. */
@@ -32,7 +32,7 @@ test("v2 keys survive kills at any moment", async (t) => {
 });
 
 test("v2 keys move to the appliance and back", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() > 5) return;
+  if (!requireUpstreamMinor(t, { max: 5 })) return;
   t.diagnostic(`TEST_SEED=${seed}`);
   const random = new SeededRandom(seed);
   const dir = await temporaryDirectory(t);

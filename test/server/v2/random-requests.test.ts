@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { fc } from "../../../src/platform/base/testing/fast-check.ts";
 import { byTier, testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { onBoth, startPair, stopPair } from "../../support/pair.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstreamMinor } from "../../support/upstream.ts";
 import { comparable, levelIndexes } from "./comparable.ts";
 import { type BuildV2, randomV2 } from "./random-v2.ts";
 import { openV2, readV2, requestV2, type V2Request, type V2Response } from "./v2-client.ts";
@@ -25,7 +25,7 @@ async function responseTo(endpoint: string, request: V2Request): Promise<V2Respo
 }
 
 test("random requests to /v2/keys get the responses of upstream etcd", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined || upstreamMinor() !== 4) return;
+  if (!requireUpstreamMinor(t, { max: 4 })) return;
   const pair = await startPair(["--enable-v2"]);
   t.after(() => stopPair(pair));
   let index = await levelIndexes([pair.subject, pair.upstream]);

@@ -6,14 +6,13 @@ import { fc } from "../../../src/platform/base/testing/fast-check.ts";
 import { testSeed as seed } from "../../../src/platform/base/testing/test-run.ts";
 import { onBoth, type ServerPair, startPair, stopPair } from "../../support/pair.ts";
 import { TestServer } from "../../support/server.ts";
-import { requireUpstream, upstreamMinor } from "../../support/upstream.ts";
+import { requireUpstreamMinor } from "../../support/upstream.ts";
 import { levelIndexes } from "./comparable.ts";
 import { randomWrite } from "./random-v2.ts";
 import { headersOf, openV2, requestV2 } from "./v2-client.ts";
 import { linesUntil, overflowStream, watchExpiry } from "./wait-streams.ts";
 
 const rounds = 12;
-const isComparable = upstreamMinor() === 4;
 
 interface Wait {
   /** Below /v2/keys, with at least one part. */
@@ -41,7 +40,7 @@ after(async () => {
 });
 
 test("waiting clients get the same events as from upstream etcd", async (t) => {
-  if (requireUpstream(t, "etcd") === undefined || !isComparable) return;
+  if (!requireUpstreamMinor(t, { max: 4 })) return;
   t.diagnostic(`seed ${seed}`);
   const both = await startPair(["--enable-v2"]);
   pair = both;

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { type TestContext, test } from "node:test";
+import { nextOutput } from "../../../../test/support/child-process.ts";
 import { TestServer } from "../../../../test/support/server.ts";
 import { requireUpstream, upstreamEtcdctl } from "../../../../test/support/upstream.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
@@ -165,9 +166,7 @@ test("the appliance and upstream etcdctl respect each other's locks", async (t) 
   });
   t.after(() => child.kill("SIGKILL"));
   await queued(client, "lock/", 2);
-  const printed = new Promise<string>((resolve) =>
-    child.stdout.once("data", (bytes: Buffer) => resolve(bytes.toString())),
-  );
+  const printed = nextOutput(child.stdout);
   await mutex.unlock();
   assert.match(await printed, /^lock\/[0-9a-f]+\n/);
   const waiting = mutex.lock();

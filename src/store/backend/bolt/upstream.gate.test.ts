@@ -2,12 +2,12 @@
 // @mixed-versions
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { once } from "node:events";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { promisify } from "node:util";
+import { killAndWait } from "../../../../test/support/child-process.ts";
 import {
   requireUpstream,
   startUpstreamEtcd,
@@ -133,8 +133,7 @@ test("upstream etcd starts from an image and writes to it", async (t) => {
   await etcdctl([...endpoint, "del", "--from-key", "key/002000"]);
   await etcdctl([...endpoint, "compaction", "5002", "--physical"]);
   await etcdctl([...endpoint, "put", "key/new", "value"]);
-  child.kill("SIGTERM");
-  await once(child, "exit");
+  await killAndWait(child, "SIGTERM");
   const changed = await readFile(join(dataDir, "member/snap/db"));
   const opened = await openBolt(sourceOf(changed));
   const kept = await pairsOf(opened, "key");
@@ -161,8 +160,7 @@ test("files of upstream etcd are read to the last byte", async (t) => {
   }
   const saved = join(await temporaryDir(t), "saved.db");
   await etcdctl(["--endpoints", clientUrl, "snapshot", "save", saved]);
-  child.kill("SIGTERM");
-  await once(child, "exit");
+  await killAndWait(child, "SIGTERM");
   for (const path of [saved, join(dataDir, "member/snap/db")]) {
     const file = await readFile(path);
     const opened = await openBolt(sourceOf(file));

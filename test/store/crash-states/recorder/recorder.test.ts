@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { test } from "node:test";
 import { SeededRandom } from "../../../../src/platform/base/testing/seeded-random.ts";
+import { nextOutput } from "../../../support/child-process.ts";
 import { skipOutsideCi } from "../../../support/skip.ts";
 import { temporaryDirectory } from "../../../support/temporary-directory.ts";
 import { differences } from "../file-system/differences.ts";
@@ -82,7 +83,7 @@ test("the recording of a killed program includes its last write", async (t) => {
     const recorded = new RecordedDirectory(library, join(directory, `${kill}`));
     const args = ["--input-type=module", "--eval", busyProgram, recorded.path];
     const child = spawn(process.execPath, args, { env: { ...process.env, ...recorded.env } });
-    await once(child.stdout, "data");
+    await nextOutput(child.stdout);
     killRecorded(child);
     const [, signal] = await once(child, "close");
     assert.equal(signal, "SIGKILL");
