@@ -24,7 +24,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
   "platform/config": [],
   "platform/pem": [],
   "platform/reload": [],
-  "platform/x509": [],
+  "platform/x509": ["platform/pem"],
   "platform/dial": ["platform/pem", "platform/x509"],
   "platform/tls": ["platform/host", "platform/pem", "platform/reload", "platform/x509", "platform/dial"],
   "platform/io-threads": ["platform/host", "platform/x509", "platform/tls"],
@@ -136,7 +136,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "store/snapshot",
     "server/peer",
   ],
-  "server/tokens": ["platform/reload"],
+  "server/tokens": ["platform/pem", "platform/reload"],
   "server/tracing": ["platform/host", "wire/protobuf", "wire/grpc", "client/light"],
   "server/bootstrap": [
     "platform/config",

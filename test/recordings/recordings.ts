@@ -4,6 +4,7 @@ import { etcdctlRecordingFile, recordEtcdctl } from "../bin/etcdctl/transcripts.
 import { grpcRecordingFile, grpcTranscript } from "../conformance/grpc-transcript.ts";
 import { inventoryFile, inventoryVersions } from "../conformance/inventory/lines.ts";
 import { recordInventory } from "../conformance/inventory/record-inventory.ts";
+import { pemRecordingFile, recordGoLoaders } from "../conformance/pem/loaders.ts";
 import { recordGoVerdicts, x509RecordingFile } from "../conformance/x509/verdicts.ts";
 import { gatewayRecordingFile, recordGateway } from "../server/json-gateway/recorded-responses.ts";
 
@@ -25,8 +26,9 @@ export const recordings: readonly Recording[] = [
   })),
   { version: "3.7.4", path: inRepository(grpcRecordingFile), record: () => grpcTranscript("upstream") },
   { version: "3.7.4", path: inRepository(gatewayRecordingFile), record: recordGateway },
-  // Does not run etcd, but the Go that builds this version.
+  // These two do not run etcd, but the Go that builds this version.
   { version: "3.7.4", path: inRepository(x509RecordingFile), record: recordGoVerdicts },
+  { version: "3.7.4", path: inRepository(pemRecordingFile), record: recordGoLoaders },
   ...inventoryVersions.map((version) => ({
     version,
     path: inRepository(inventoryFile(version)),

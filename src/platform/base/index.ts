@@ -1,4 +1,5 @@
 export * from "./assert.ts";
+export * from "./base64.ts";
 export * from "./commit.ts";
 export * from "./crc32c.ts";
 export * from "./errors.ts";

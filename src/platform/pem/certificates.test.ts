@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { test } from "node:test";
 import { TestCa } from "../tls/testing/test-ca.ts";
-import { parseIdentity, readCertificates, readKey } from "./certificates.ts";
+import { parseIdentity, readCertificates, readKey, readPublicKey } from "./certificates.ts";
 
 const file = { setting: "--cert-file", path: "a.crt" };
 
@@ -16,7 +16,7 @@ test("certificates are found in files of every usual form", async (t) => {
     "with CRLF": Buffer.from((leaf + root).replaceAll("\n", "\r\n")),
     "after a byte-order mark": Buffer.from(`\ufeff${leaf}${root}`),
     "in UTF-16": Buffer.from(`\ufeff${leaf}${root}`, "utf16le"),
-    "between comments": Buffer.from(`# mine\nsubject=CN = é\n${leaf}\n\n# root:\n   ${root} end`),
+    "between comments": Buffer.from(`# mine\nsubject=CN = é\n${leaf}\n\n# root:\n${root} end`),
     "in one line": Buffer.from((leaf + root).replace(/([^-])\n(?!-)/g, "$1")),
     twice: Buffer.from(leaf + root + leaf + root),
     "without a last newline": Buffer.from((leaf + root).trimEnd()),
@@ -51,6 +51,21 @@ test("keys of every kind are read", () => {
   assert.equal(readKey(file, withParameters).asymmetricKeyType, "ec");
 });
 
+test("a public key is read from its own block, a certificate or a private key", async (t) => {
+  const rsa = generateKeyPairSync("rsa", { modulusLength: 1024 });
+  const { certificate } = await TestCa.create(t);
+  const retired = certificate.publicKey
+    .export({ type: "spki", format: "pem" })
+    .toString()
+    .replace(/^(?=.)/gm, "# ");
+  const read = (text: string | Buffer) => readPublicKey(file, Buffer.from(retired + text));
+  assert.ok(read(rsa.publicKey.export({ type: "spki", format: "pem" })).equals(rsa.publicKey));
+  assert.ok(read(rsa.publicKey.export({ type: "pkcs1", format: "pem" })).equals(rsa.publicKey));
+  assert.ok(read(rsa.privateKey.export({ type: "pkcs8", format: "pem" })).equals(rsa.publicKey));
+  assert.ok(read(certificate.toString()).equals(certificate.publicKey));
+  assert.throws(() => read(""), /no public key found: the PEM block is commented out/);
+});
+
 test("an unusable file is reported with its name and the reason", async (t) => {
   const ca = await TestCa.create(t);
   const { certificate, privateKey } = await ca.issue("server");
@@ -64,7 +79,15 @@ test("an unusable file is reported with its name and the reason", async (t) => {
     [readCertificates, "", /^Cannot use a\.crt \(--cert-file\): no certificate found: the file is empty$/],
     [readCertificates, "hello", /no certificate found: the file is not in PEM format$/],
     [readCertificates, key, /no certificate found: the file contains PRIVATE KEY$/],
-    [readCertificates, cert.slice(0, 200), /no certificate found: the PEM block is truncated$/],
+    [readCertificates, cert.slice(0, 200), /no certificate found: the PEM block is truncated \(line 1\)$/],
+    [readCertificates, `\n${cert.replace(/^/gm, "# ")}`, /: the PEM block is commented out \(line 2\)$/],
+    [
+      readCertificates,
+      cert.replace(/^/gm, "  "),
+      /: the PEM block does not start with a BEGIN marker alone on its line \(line 1\)$/,
+    ],
+    [readCertificates, cert.replace("\n", "\n#"), /: the PEM block is not valid base64 \(line 1\)$/],
+    [readCertificates, "0 certificates", /the file is not in PEM format$/],
     [readCertificates, cert + cert.replace(/\n.{20}/, "\n"), /certificate 2 of 2 is corrupt or truncated$/],
     [readKey, cert, /no private key found: the file contains CERTIFICATE$/],
     [readKey, modern, /the key is encrypted: remove its passphrase \(openssl pkey/],

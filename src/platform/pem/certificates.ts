@@ -1,5 +1,5 @@
 import type { KeyObject, X509Certificate } from "node:crypto";
-import { type PemBlock, pemBlocks, type TlsFile, TlsFileError } from "./pem.ts";
+import { listIgnoredBlocks, pemBlocks, type TlsFile, TlsFileError } from "./pem.ts";
 
 /** Loaded on first use: etcdctl starts without it. */
 const crypto = () => process.getBuiltinModule("node:crypto");
@@ -30,18 +30,23 @@ function parseCertificate(
   der: Buffer,
   { number, of }: { readonly number: number; readonly of: number },
 ): X509Certificate {
+  const which = of === 1 ? "the certificate" : `certificate ${number} of ${of}`;
+  let certificate: X509Certificate;
   try {
-    return new (crypto().X509Certificate)(der);
+    certificate = new (crypto().X509Certificate)(der);
   } catch (cause) {
-    const which = of === 1 ? "the certificate" : `certificate ${number} of ${of}`;
     throw new TlsFileError(file, `${which} is corrupt or truncated`, { cause });
   }
+  if (certificate.raw.equals(der)) return certificate;
+  // OpenSSL appends trust settings, which may reject the CA for every purpose. Go does not read them either.
+  const remedy = "remove it, or convert it if it is to be trusted (openssl x509 -in FILE -out NEWFILE)";
+  throw new TlsFileError(file, `${which} is followed by trust settings or other data: ${remedy}`);
 }
 
 /** The private key in a file. @throws {TlsFileError} If there is none, or it cannot be used. */
 export function readKey(file: TlsFile, bytes: Buffer): KeyObject {
   const blocks = pemBlocks(bytes);
-  const block = blocks.find(({ label }) => label === undefined || label.endsWith("PRIVATE KEY"));
+  const block = blocks.find(({ label }) => label === undefined || /(^| )PRIVATE KEY$/.test(label));
   if (block === undefined) {
     throw new TlsFileError(file, `no private key found${describeContents(bytes)}`);
   }
@@ -49,7 +54,8 @@ export function readKey(file: TlsFile, bytes: Buffer): KeyObject {
     const remedy = "remove its passphrase (openssl pkey -in FILE -out NEWFILE)";
     throw new TlsFileError(file, `the key is encrypted: ${remedy}`);
   }
-  for (const type of keyForms(block)) {
+  // As in Go, the label does not determine the encoding.
+  for (const type of ["pkcs8", "sec1", "pkcs1"] as const) {
     try {
       return crypto().createPrivateKey({ key: block.der, format: "der", type });
     } catch {
@@ -59,19 +65,30 @@ export function readKey(file: TlsFile, bytes: Buffer): KeyObject {
   throw new TlsFileError(file, "the private key is corrupt or of an unknown type");
 }
 
-function keyForms({ label }: PemBlock): readonly ("pkcs8" | "pkcs1" | "sec1")[] {
-  if (label === "RSA PRIVATE KEY") return ["pkcs1"];
-  if (label === "EC PRIVATE KEY") return ["sec1"];
-  return ["pkcs8", "sec1", "pkcs1"];
+/** The public key in a file, or that of its certificate or private key. @throws {TlsFileError} If there is none. */
+export function readPublicKey(file: TlsFile, bytes: Buffer): KeyObject {
+  const blocks = pemBlocks(bytes);
+  const block = blocks.find(({ label }) => label?.endsWith("PUBLIC KEY"));
+  if (block === undefined) {
+    if (blocks.some(({ label }) => certificateLabels.has(label))) return readCertificates(file, bytes)[0]!.publicKey;
+    if (blocks.length > 0) return crypto().createPublicKey(readKey(file, bytes));
+    throw new TlsFileError(file, `no public key found${describeContents(bytes)}`);
+  }
+  try {
+    const type = block.label === "RSA PUBLIC KEY" ? "pkcs1" : "spki";
+    return crypto().createPublicKey({ key: block.der, format: "der", type });
+  } catch (cause) {
+    throw new TlsFileError(file, "the public key is corrupt or of an unknown type", { cause });
+  }
 }
 
 /** What the file contains instead, as files are easily mixed up. */
 function describeContents(bytes: Buffer): string {
   if (bytes.length === 0) return ": the file is empty";
   const labels = new Set(pemBlocks(bytes).map(({ label }) => label ?? "DER"));
-  if (labels.size > 0) return `: the file contains ${[...labels].join(" and ")}`;
-  const isTruncated = bytes.includes("-----BEGIN ");
-  return isTruncated ? ": the PEM block is truncated" : ": the file is not in PEM format";
+  const contents = labels.size > 0 ? [`the file contains ${[...labels].join(" and ")}`] : [];
+  const ignored = listIgnoredBlocks(bytes).slice(0, 1);
+  return `: ${[...contents, ...ignored.map(({ reason }) => reason)].join("; ") || "the file is not in PEM format"}`;
 }
 
 export interface Identity {

@@ -1,5 +1,7 @@
-// PEM (RFC 7468) as found in practice: with CRLF or a byte-order mark, in UTF-16 from Windows, with text around the
-// blocks or before each line, or just the DER inside of it.
+// The only PEM parser (RFC 7468). It finds the blocks that Go's encoding/pem finds, so a block that an operator has
+// disabled for upstream is disabled here: both markers are alone on their lines, and the data is valid base64. Unlike
+// Go, it also reads byte order marks, UTF-16 from Windows, and a file that is just DER.
+import { decodeBase64 } from "../base/base64.ts";
 
 /** The contents of a file cannot be used for TLS; the message names the file and its setting. */
 export class TlsFileError extends Error {
@@ -27,30 +29,73 @@ export interface PemBlock {
   readonly isEncrypted: boolean;
 }
 
-const blockShape = /-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----/gs;
+/** Also a damaged one, so that it can be reported. As in Go, an END marker in a header is only text. */
+const marker = /-----BEGIN |^[^:]*-----END /i;
+const beginLine = /^-----BEGIN (.*)-----$/;
 /** First byte of every DER structure in such files: a SEQUENCE. */
 const sequenceTag = 0x30;
+/** Text may start with that byte too, which is the digit 0. */
+const isBinary = (bytes: Buffer): boolean => bytes.subarray(0, 8).some((byte) => byte < 0x09 || byte > 0x7f);
 
 export function pemBlocks(bytes: Buffer): PemBlock[] {
-  const text = decodeText(bytes);
-  const blocks = [...text.matchAll(blockShape)].map((match) => parseBlock(match[1]!, match[2]!));
-  if (blocks.length > 0 || bytes[0] !== sequenceTag) return blocks;
+  const { blocks } = scan(bytes);
+  if (blocks.length > 0 || bytes[0] !== sequenceTag || !isBinary(bytes)) return blocks;
   return [{ label: undefined, der: bytes, isEncrypted: false }];
 }
 
-function decodeText(bytes: Buffer): string {
-  const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
-  return isUtf16 ? bytes.toString("utf16le") : bytes.toString("latin1");
+/** A marker that does not belong to a valid block. */
+export interface IgnoredBlock {
+  readonly isCommentedOut: boolean;
+  /** `the PEM block is truncated (line 3)` */
+  readonly reason: string;
 }
 
-/** Old encrypted keys are marked by headers before the data (RFC 1421). */
-function parseBlock(label: string, body: string): PemBlock {
-  const lines = body.split(/\r?\n|\r/);
-  const data = lines.filter((line) => !line.includes(":"));
-  const headers = lines.filter((line) => line.includes(":"));
-  return {
-    label,
-    der: Buffer.from(data.join(""), "base64"),
-    isEncrypted: label.startsWith("ENCRYPTED") || headers.some((line) => /ENCRYPTED/.test(line)),
-  };
+export function listIgnoredBlocks(bytes: Buffer): IgnoredBlock[] {
+  return scan(bytes).ignored;
+}
+
+function scan(bytes: Buffer): { blocks: PemBlock[]; ignored: IgnoredBlock[] } {
+  const lines = splitLines(bytes);
+  const markers = lines.flatMap((line, at) => (marker.test(line) ? [at] : []));
+  const blocks: PemBlock[] = [];
+  const ignored: IgnoredBlock[] = [];
+  for (let index = 0; index < markers.length; index++) {
+    const at = markers[index]!;
+    const block = parseBlock(lines.slice(at, (markers[index + 1] ?? at) + 1));
+    if (typeof block === "string") {
+      ignored.push({ isCommentedOut: isComment(lines[at]!), reason: `the PEM block ${block} (line ${at + 1})` });
+    } else {
+      blocks.push(block);
+      index++;
+    }
+  }
+  return { blocks, ignored };
+}
+
+/** Without trailing blanks, and without the byte order marks that concatenated files have at the start of a line. */
+function splitLines(bytes: Buffer): string[] {
+  const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
+  const lines = bytes.toString(isUtf16 ? "utf16le" : "utf8").split(/\r?\n/);
+  return lines.map((line) => line.replace(/^\ufeff|(?<![ \t])[ \t]+$/g, ""));
+}
+
+function isComment(line: string): boolean {
+  return line.trimStart().startsWith("#");
+}
+
+/** @param lines - from one marker to the next @returns the block, or what is wrong with it */
+function parseBlock([first = "", ...body]: readonly string[]): PemBlock | string {
+  if (isComment(first)) return "is commented out";
+  const label = beginLine.exec(first)?.[1];
+  if (label === undefined) return "does not start with a BEGIN marker alone on its line";
+  const last = body.pop();
+  if (last === undefined) return "is truncated";
+  if (last !== `-----END ${label}-----`) return "does not end with its END marker alone on a line";
+  // Old encrypted keys are marked by headers before the data (RFC 1421).
+  const start = body.findIndex((line) => !line.includes(":"));
+  const headers = body.slice(0, Math.max(start, 0));
+  const data = body.slice(headers.length).join("");
+  const der = decodeBase64(data.replace(/[ \t\r]/g, ""));
+  if (der === undefined) return "is not valid base64";
+  return { label, der, isEncrypted: [label, ...headers].some((line) => line.includes("ENCRYPTED")) };
 }

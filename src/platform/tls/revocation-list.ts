@@ -6,7 +6,7 @@
 //                              nextUpdate Time OPTIONAL,
 //                              SEQUENCE OF SEQUENCE { serial INTEGER, revocationDate Time, ... } OPTIONAL, ... }
 
-import { pemBlocks, type TlsFile, TlsFileError } from "../pem/index.ts";
+import { listIgnoredBlocks, pemBlocks, type TlsFile, TlsFileError } from "../pem/index.ts";
 import { type DerValue, derTag, derTime, derValueAt, derValuesIn } from "../x509/index.ts";
 
 export interface RevocationList {
@@ -21,13 +21,16 @@ const entriesPerTick = 5_000;
 
 /**
  * Like etcd, checks neither signature nor issuer, and accepts an expired CRL.
- * @throws {TlsFileError} If the file contains no CRL.
+ * @throws {TlsFileError} If the file contains no CRL, or a damaged one.
  */
 export async function readRevocationList(
   file: TlsFile,
   bytes: Buffer,
   nextTurn: () => Promise<void>,
 ): Promise<RevocationList> {
+  // To ignore a damaged CRL would admit the certificates that it revokes.
+  const damaged = listIgnoredBlocks(bytes).find(({ isCommentedOut }) => !isCommentedOut);
+  if (damaged !== undefined) throw new TlsFileError(file, `invalid CRL: ${damaged.reason}`);
   const blocks = pemBlocks(bytes).filter(({ label }) => label === undefined || label === "X509 CRL");
   if (blocks.length === 0) {
     throw new TlsFileError(file, "no CRL found (X509 CRL)");

@@ -1,4 +1,5 @@
 import type { X509Certificate } from "node:crypto";
+import { pemBlocks } from "../pem/index.ts";
 import { type Certificate, parseCertificate, readSubjectId } from "./certificate.ts";
 
 /** The trusted certificates with one subject. */
@@ -55,7 +56,7 @@ function readNodeCas(kind: "system" | "default"): Buffer[] {
   const tls = process.getBuiltinModule("node:tls");
   // Node 20 cannot read the system's CAs.
   const pems = tls.getCACertificates?.(kind) ?? tls.rootCertificates;
-  return pems.map((pem) => Buffer.from(pem.replace(/-----[A-Z ]+-----/g, ""), "base64"));
+  return pems.flatMap((pem) => pemBlocks(Buffer.from(pem))).map(({ der }) => der);
 }
 
 function indexBySubject(certificates: readonly Buffer[]): Map<string, Buffer[]> {

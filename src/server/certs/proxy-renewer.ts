@@ -7,6 +7,7 @@ import { type HolderFiles, parseCertificates, writePairs, writeTrust } from "../
 import { generateKey } from "../../admin/certs/signing.ts";
 import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
+import { readKey } from "../../platform/tls/index.ts";
 import { exchange, type PeerRoutes, peerDialer } from "../peer/index.ts";
 import { findRenewalMs } from "./lifetime.ts";
 import { pollIntervalMs, proxyResponseBytesMax, proxyRetryMs, proxyTimeoutMs } from "./limits.ts";
@@ -88,7 +89,10 @@ export class ProxyRenewer {
     const next = clock.wallMs() >= renewalMs ? generateKey() : undefined;
     const publicKey = next && { publicKey: next.publicKey.export({ type: "spki", format: "pem" }).toString() };
     const response = await this.#query(
-      encodeProxyRequest({ certificate: certificate.toString(), trusted, ...publicKey }, createPrivateKey(own)),
+      encodeProxyRequest(
+        { certificate: certificate.toString(), trusted, ...publicKey },
+        readKey({ path, setting: "key" }, own),
+      ),
     );
     const writer = await FileWriter.inServer();
     const revocationList = Buffer.from(response.revocationList, "base64");

@@ -1,5 +1,5 @@
 // Brings a member's files up to date with its copy of the CA: trusted CAs, CRL, certificate and identities.
-import { createPrivateKey, X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import type { Ca } from "../../admin/certs/ca.ts";
 import {
@@ -16,7 +16,7 @@ import { normalizeHost } from "../../admin/certs/host-names.ts";
 import { type HostSettings, withLoopbackHosts } from "../../admin/certs/host-settings.ts";
 import { createMachineId, findMachineId, parseMachineName } from "../../admin/certs/machine-id.ts";
 import { type Holder, memberSan } from "../../admin/certs/signing.ts";
-import { parseSans } from "../../platform/tls/index.ts";
+import { parseSans, readKey } from "../../platform/tls/index.ts";
 import { chooseLifetimeMs, findRenewalMs, isValidAt } from "./lifetime.ts";
 import { provisionalLifetimeMs } from "./limits.ts";
 
@@ -130,7 +130,9 @@ async function loadSlots(host: RenewalOptions["host"], own: X509Certificate): Pr
 async function loadMatching({ cert, key }: PairFiles): Promise<X509Certificate | undefined> {
   try {
     const [certificate] = await loadCertificates(cert);
-    return certificate?.checkPrivateKey(createPrivateKey(await readFile(key))) ? certificate : undefined;
+    return certificate?.checkPrivateKey(readKey({ path: key, setting: "key" }, await readFile(key)))
+      ? certificate
+      : undefined;
   } catch {
     return undefined;
   }

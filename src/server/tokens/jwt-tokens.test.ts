@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
-import { signMethodNames } from "./jwt.ts";
+import { JwtKeys, signMethodNames } from "./jwt.ts";
 import { JwtTokens } from "./jwt-tokens.ts";
 
 const nothing = (): void => undefined;
@@ -107,4 +107,11 @@ test("changed keys are read again, and the old ones stay in use while the new on
   write(makePair("ES256"));
   await until(() => tokens.verify(old) === undefined);
   assert.deepEqual(tokens.verify(tokens.sign(who)), who);
+});
+
+test("a signature with characters that are not base64url is rejected", () => {
+  const keys = new JwtKeys("HS256", { publicKey: undefined, privateKey: Buffer.from("secret") });
+  const token = keys.sign(who);
+  assert.deepEqual(keys.verify(token), who);
+  for (const suffix of ["=", "!", " ", "\xe4"]) assert.equal(keys.verify(token + suffix), undefined);
 });

@@ -3,7 +3,6 @@
 import {
   constants,
   createHmac,
-  createPrivateKey,
   createPublicKey,
   type KeyObject,
   type SignKeyObjectInput,
@@ -12,6 +11,8 @@ import {
   type VerifyKeyObjectInput,
   verify,
 } from "node:crypto";
+import { decodeBase64Url } from "../../platform/base/index.ts";
+import { readKey, readPublicKey, type TlsFile } from "../../platform/pem/index.ts";
 
 interface SignMethod {
   readonly family: "RSA" | "ECDSA" | "EdDSA" | "HMAC";
@@ -51,6 +52,8 @@ interface JwtKeyFiles {
   readonly privateKey: Buffer | undefined;
 }
 
+const keyFile = (option: string): TlsFile => ({ path: option, setting: "--auth-token" });
+
 /** Matching keys that sign and verify by one method. */
 export class JwtKeys {
   readonly #name: string;
@@ -73,8 +76,8 @@ export class JwtKeys {
       this.#private = privateKey;
       return;
     }
-    if (privateKey !== undefined) this.#private = this.#checkKeyType(createPrivateKey(privateKey));
-    const given = publicKey && this.#checkKeyType(createPublicKey(publicKey));
+    if (privateKey !== undefined) this.#private = this.#checkKeyType(readKey(keyFile("priv-key"), privateKey));
+    const given = publicKey && this.#checkKeyType(readPublicKey(keyFile("pub-key"), publicKey));
     const own = this.#private && createPublicKey(this.#private as KeyObject);
     if (given !== undefined && own !== undefined && !given.equals(own)) {
       throw new Error("auth: public and private keys don't match");
@@ -117,7 +120,8 @@ export class JwtKeys {
     const [head, body, signature, ...more] = token.split(".");
     if (head === undefined || body === undefined || signature === undefined) return undefined;
     if (more.length > 0 || decode(head)?.alg !== this.#name) return undefined;
-    const isGenuine = this.#isGenuine(Buffer.from(`${head}.${body}`), Buffer.from(signature, "base64url"));
+    const proof = decodeBase64Url(signature);
+    const isGenuine = proof !== undefined && this.#isGenuine(Buffer.from(`${head}.${body}`), proof);
     return isGenuine ? decode(body) : undefined;
   }
 

@@ -13,7 +13,7 @@ test("unusable files prevent startup, and the last line says which and why", asy
   const cipher = ["-aes256", "-passout", "pass:x"];
   await openssl("pkey", "-in", good.key, ...cipher, "-out", encrypted);
   const junk = join(ca.directory, "junk.crt");
-  await writeFile(junk, "-----BEGIN CERTIFICATE-----\nhello\n-----END CERTIFICATE-----\n");
+  await writeFile(junk, "-----BEGIN CERTIFICATE-----\nhelloooo\n-----END CERTIFICATE-----\n");
   const cases: readonly (readonly [Pick<IssuedFiles, "cert" | "key">, RegExp])[] = [
     [{ cert: good.cert, key: encrypted }, /encrypted\.key \(--key-file\): the key is encrypted/],
     [{ cert: good.cert, key: other.key }, /other\.key \(--key-file\): the key does not match the/],
