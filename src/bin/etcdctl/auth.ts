@@ -1,5 +1,5 @@
 import { type CallOptions, ClientError, type UnaryCaller } from "../../client/light/index.ts";
-import { etcdErrors } from "../../platform/base/index.ts";
+import { etcdErrors, isExactText } from "../../platform/base/index.ts";
 import { badArguments, type CliInvocation, type TextOutput } from "../../platform/cli/index.ts";
 import {
   type AnyMessage,
@@ -56,6 +56,12 @@ export function headerOnly(): void {}
 export function requireOperands({ args }: CliInvocation, count: number, usageMessage: string): readonly string[] {
   if (args.length !== count) throw badArguments(usageMessage);
   return args;
+}
+
+/** For a new name or password. @throws {CliError} */
+export function requireExactText(text: string, what: string): string {
+  if (isExactText(text)) return text;
+  throw badArguments(`the ${what} is not UTF-8, or contains U+FFFD; enter it in UTF-8`);
 }
 
 export async function enableAuth(invocation: CliInvocation): Promise<void> {

@@ -8,7 +8,7 @@ import {
   type TextOutput,
 } from "../../platform/cli/index.ts";
 import { authpb, enumName, etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { callAuth, headerOnly, requireOperands } from "./auth.ts";
+import { callAuth, headerOnly, requireExactText, requireOperands } from "./auth.ts";
 
 const { PermissionType: Type } = authpb;
 
@@ -16,7 +16,7 @@ export async function addRole(invocation: CliInvocation): Promise<void> {
   const [name] = requireOperands(invocation, 1, "role add command requires role name as its argument");
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].RoleAdd,
-    request: etcdserverpb.AuthRoleAddRequest.create({ name: name! }),
+    request: etcdserverpb.AuthRoleAddRequest.create({ name: requireExactText(name!, "role name") }),
     codec: etcdserverpb.AuthRoleAddResponse,
     simple: (text) => text.line(`Role ${name} created`),
     fields: headerOnly,

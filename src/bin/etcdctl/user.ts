@@ -1,6 +1,6 @@
 import { badArguments, type CliInvocation, type CliIo } from "../../platform/cli/index.ts";
 import { authpb, etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { callAuth, headerOnly, requireOperands } from "./auth.ts";
+import { callAuth, headerOnly, requireExactText, requireOperands } from "./auth.ts";
 import { withConnection } from "./connection.ts";
 import { headerFields, printResponse } from "./print.ts";
 import { permissionFields, permissionLines } from "./role.ts";
@@ -15,8 +15,8 @@ export async function addUser(invocation: CliInvocation): Promise<void> {
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].UserAdd,
     request: etcdserverpb.AuthUserAddRequest.create({
-      name,
-      password,
+      name: requireExactText(name, "user name"),
+      password: requireExactText(password, "password"),
       options: authpb.UserAddOptions.create({ noPassword }),
     }),
     codec: etcdserverpb.AuthUserAddResponse,
@@ -127,7 +127,10 @@ export async function changePassword(invocation: CliInvocation): Promise<void> {
   const password = await newPassword(io, { user: name!, isInteractive });
   await callAuth(invocation, {
     method: services["etcdserverpb.Auth"].UserChangePassword,
-    request: etcdserverpb.AuthUserChangePasswordRequest.create({ name: name!, password }),
+    request: etcdserverpb.AuthUserChangePasswordRequest.create({
+      name: name!,
+      password: requireExactText(password, "password"),
+    }),
     codec: etcdserverpb.AuthUserChangePasswordResponse,
     simple: (text) => text.line("Password updated"),
     fields: headerOnly,

@@ -1,5 +1,6 @@
 // The console's paths below /console, for a member and for `etcdctl console`.
 
+import { isUtf8 } from "node:buffer";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import {
   errorResponse,
@@ -118,8 +119,10 @@ async function readJson({ body }: HttpRequest): Promise<unknown> {
       throw new StatusError(StatusCode.resourceExhausted, text);
     }
   }
+  const json = Buffer.concat(pieces);
+  if (!isUtf8(json)) throw new StatusError(StatusCode.invalidArgument, "the request is not UTF-8");
   try {
-    return JSON.parse(Buffer.concat(pieces).toString() || "{}");
+    return JSON.parse(json.toString() || "{}");
   } catch (error) {
     throw new StatusError(StatusCode.invalidArgument, (error as Error).message);
   }

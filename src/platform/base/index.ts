@@ -3,6 +3,7 @@ export * from "./base64.ts";
 export * from "./commit.ts";
 export * from "./crc32c.ts";
 export * from "./errors.ts";
+export * from "./exact-text.ts";
 export * from "./finding.ts";
 export * from "./free-buffer.ts";
 export * from "./go-duration.ts";

@@ -1,7 +1,7 @@
 // Which certificates, of those signed by a trusted CA, a port accepts. The rules are etcd's (package transport).
 import type { X509Certificate } from "node:crypto";
-import { formatSubject } from "../x509/index.ts";
-import { matchesHost, parseCommonName, parseSans } from "./certificate-names.ts";
+import { findCommonName, formatSubject } from "../x509/index.ts";
+import { matchesHost, parseSans } from "./certificate-names.ts";
 
 export interface AllowedNames {
   /** The certificate must have one of these CNs; if empty, any CN is accepted. */
@@ -16,7 +16,7 @@ export function nameRejection(
   { commonNames, hostnames }: AllowedNames,
 ): string | undefined {
   if (commonNames.length > 0) {
-    const name = parseCommonName(certificate.subject) ?? "";
+    const name = findCommonName(certificate) ?? "";
     if (commonNames.includes(name)) return undefined;
     return `the certificate's CN is ${JSON.stringify(name)}; allowed: ${commonNames.join(", ")}`;
   }

@@ -1,4 +1,4 @@
-// SANs, subject and key usages of a certificate, parsed from the strings of node:crypto.
+// SANs and key usages of a certificate, parsed from the strings of node:crypto.
 import type { X509Certificate } from "node:crypto";
 import { allowsUsage, matchesHostName, parseIp, type Usage } from "../x509/index.ts";
 
@@ -27,21 +27,4 @@ export function matchesHost(certificate: X509Certificate, host: string): boolean
 
 export function lacksUsage(certificate: X509Certificate, usage: Usage): boolean {
   return !allowsUsage(certificate.keyUsage, usage);
-}
-
-/**
- * The CN in the subject of an X509Certificate, which has one line for each part, `CN=alice`, escaped as in RFC
- * 2253. The last of several applies, as in Go. undefined if there is none.
- */
-export function parseCommonName(subject: string | undefined): string | undefined {
-  const parts = (subject ?? "").split("\n").flatMap((line) => line.split(" + "));
-  const name = parts.findLast((part) => part.startsWith("CN="));
-  return name === undefined ? undefined : unescaped(name.slice("CN=".length));
-}
-
-/** A backslash precedes a special character or the two hexadecimal digits of a byte. */
-function unescaped(text: string): string {
-  return text.replace(/\\([0-9A-F]{2})|\\(.)/g, (_, hex: string | undefined, plain: string) =>
-    hex === undefined ? plain : String.fromCharCode(Number.parseInt(hex, 16)),
-  );
 }

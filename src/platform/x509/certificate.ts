@@ -82,6 +82,16 @@ export function findParseError(x509: X509Certificate): string | undefined {
   }
 }
 
+/** The last CN, as in Go; undefined if there is none, or if Go cannot parse the certificate. */
+export function findCommonName(x509: X509Certificate): string | undefined {
+  try {
+    return parseCertificate(x509).subject.commonName;
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}
+
 function decodePublicKey(x509: X509Certificate): KeyObject {
   try {
     return x509.publicKey;

@@ -2,6 +2,7 @@ export { isSignedBy } from "./algorithms.ts";
 export {
   allowsUsage,
   type Certificate,
+  findCommonName,
   findParseError,
   formatSubject,
   isSelfIssued,

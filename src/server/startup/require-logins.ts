@@ -1,4 +1,4 @@
-import { type Clock, EtcdError, type Logger } from "../../platform/base/index.ts";
+import { type Clock, EtcdError, isExactText, type Logger } from "../../platform/base/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 
@@ -9,6 +9,10 @@ export const rootPasswordVariable = "APPLIANCE_CONTAINER_ROOT_PASSWORD";
 
 /** Retry interval while the cluster has no leader. */
 const pauseMs = 500;
+
+class InvalidPasswordError extends Error {
+  override readonly message = "Cannot use ETCD_ROOT_PASSWORD: it is not UTF-8, or contains U+FFFD; set it in UTF-8";
+}
 
 interface Deps {
   readonly clock: Clock;
@@ -30,6 +34,7 @@ export async function requireLogins(
   while (!users.isAuthEnabled && !isStopping()) {
     try {
       if ((await users.status(nobody)).isEnabled) return;
+      if (!isExactText(password)) throw new InvalidPasswordError();
       await users.add(AuthUserAddRequest.create(root), nobody).catch((error: unknown) => {
         if (!(error instanceof EtcdError && error.kind === "UserAlreadyExist")) throw error;
       });
@@ -39,6 +44,7 @@ export async function requireLogins(
       logger.info("enabled authentication, with the given password for the user root");
     } catch (error) {
       if (users.isAuthEnabled) return;
+      if (error instanceof InvalidPasswordError) throw error;
       if (error instanceof EtcdError && error.kind === "PasswordTooLong") throw error;
       logger.warn("cannot enable authentication yet", { error: String(error) });
       await new Promise<void>((resolve) => clock.after(pauseMs, resolve));

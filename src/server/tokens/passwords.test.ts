@@ -47,7 +47,7 @@ test("upstream's hashes of unusual passwords match those and no other, with ever
 
 test("hashes are exchangeable with those of bcryptjs, which earlier releases have stored", async () => {
   const passwords = new BcryptPasswords(4);
-  // As the codec of requests decodes them, with U+FFFD for what is not UTF-8.
+  // As release 1.0 decoded them, with U+FFFD for what is not UTF-8.
   const decoded = fc.uint8Array({ maxLength: 300, size: "max" }).map((bytes) => Buffer.from(bytes).toString());
   const text = fc.string({ unit: "binary", maxLength: 30, size: "max" });
   const agrees = fc.asyncProperty(fc.oneof(decoded, text), async (password) => {

@@ -13,6 +13,8 @@ export interface MessageEncoder<T> {
 export interface MessageCodec<T> extends MessageEncoder<T> {
   /** May keep views of `bytes`. @throws if the bytes are not such a message */
   decode(bytes: Buffer, start: number, end: number): T;
+  /** Stricter than `decode`, for messages with strings. @default decode */
+  decodeRequest?(bytes: Buffer, start: number, end: number): T;
   /** Whether `message`, decoded from `bytes`, no longer has any views of them that are in use. @default false */
   hasLeft?(message: T, bytes: Buffer): boolean;
 }

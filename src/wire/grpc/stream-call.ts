@@ -346,7 +346,8 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
 
   #decode(bytes: Buffer, start: number, end: number): Request {
     try {
-      return this.#request.decode(bytes, start, end);
+      const codec = this.#request;
+      return codec.decodeRequest ? codec.decodeRequest(bytes, start, end) : codec.decode(bytes, start, end);
     } catch (error) {
       throw decodeFailure("failed to unmarshal the received message", error);
     }

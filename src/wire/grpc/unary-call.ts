@@ -159,7 +159,8 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     this.countReceived(end - start);
     let request: Request;
     try {
-      request = this.#method.request.decode(bytes, start, end);
+      const codec = this.#method.request;
+      request = codec.decodeRequest ? codec.decodeRequest(bytes, start, end) : codec.decode(bytes, start, end);
     } catch (error) {
       this.failWith(decodeFailure("error unmarshalling request:", error));
       return;

@@ -39,6 +39,8 @@ export interface Codec<T> extends CodecParts<T> {
    * @throws {ProtobufError} If the bytes are not such a message.
    */
   decode(bytes: Buffer, start?: number, end?: number): T;
+  /** `decode` for what a client has sent: it also rejects strings that are not UTF-8. */
+  decodeRequest(bytes: Buffer, start: number, end: number): T;
 }
 
 /** A codec of any message type; its messages may only be passed back to it. */
@@ -127,6 +129,9 @@ export function defineCodec<T>(parts: CodecParts<T>): Codec<T> {
     },
     decode(bytes, start = 0, end = bytes.length) {
       return read(new Reader(bytes, start, end));
+    },
+    decodeRequest(bytes, start, end) {
+      return new Reader(bytes, start, end).message(parts, "request");
     },
   };
 }

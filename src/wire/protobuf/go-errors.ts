@@ -16,6 +16,8 @@ export function formatGoError({ fault, where, wireType, message }: ProtobufError
       return "proto: negative length found during unmarshaling";
     case "varint over 10 bytes":
       return "proto: integer overflow";
+    case "invalid UTF-8":
+      return "string field contains invalid UTF-8";
     case "field number 0":
       return `proto: ${name}: illegal tag 0 (wire type ${wireType})`;
     case "wire type of another field type":

@@ -129,3 +129,10 @@ test("a v2 request is recognised, and a corrupt v3 request is not mistaken for o
   assert.doesNotThrow(() => Request.decode(damaged));
   assert.throws(() => decodeEntry(damaged), ProtobufError);
 });
+
+test("a committed entry with a name that is not UTF-8 is decoded as release 1.0 decoded it", () => {
+  const authRoleAdd = etcdserverpb.AuthRoleAddRequest.create({ name: "j?" });
+  const data = InternalRaftRequest.encode(InternalRaftRequest.create({ authRoleAdd }));
+  data[data.lastIndexOf("?")] = 0xe4;
+  assert.equal(decodeRequest(data).authRoleAdd?.name, "j\ufffd");
+});

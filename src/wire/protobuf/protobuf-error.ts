@@ -8,6 +8,7 @@ export type ProtobufErrorReason =
   | "wire type of another field type"
   | "group or unknown wire type"
   | "number over 2^53"
+  | "invalid UTF-8"
   | "nested too deeply";
 
 interface ProtobufErrorPlace {

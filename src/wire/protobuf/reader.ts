@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { assert } from "../../platform/base/index.ts";
 import { emptyBytes } from "./empty.ts";
 import { nestingDepthMax } from "./limits.ts";
@@ -20,12 +21,14 @@ interface NestedCodec<T> {
 }
 
 /**
- * - strict: for requests and files. Rejects groups, tags over 32 bits, and nesting beyond `nestingDepthMax`.
+ * - strict: for responses and files. Rejects groups, tags over 32 bits, and nesting beyond `nestingDepthMax`.
+ * - request: strict, and strings must be UTF-8. The other modes replace invalid bytes with U+FFFD, which would make
+ *   different passwords or names equal; they have to, as upstream up to 3.6 stores such strings.
  * - known: strict, and unknown fields are dropped.
  * - committed: for log entries, which must be read whatever upstream etcd let through. Nesting is unlimited. Inside the
  *   outermost message, groups, long tags and known fields of another wire type are skipped as unknown fields.
  */
-type ReadMode = "strict" | "known" | "committed";
+type ReadMode = "strict" | "request" | "known" | "committed";
 
 const startOfGroup = 3;
 const endOfGroup = 4;
@@ -239,6 +242,7 @@ export class Reader {
     if (length === 0) return "";
     const start = this.at;
     this.at = start + length;
+    if (this.#mode === "request" && !isUtf8(this.#bytes.subarray(start, this.at))) this.#fail("invalid UTF-8", where);
     return this.#bytes.toString("utf8", start, this.at);
   }
 

@@ -1,5 +1,4 @@
-// Strings are UTF-8. Invalid UTF-8 on input is not rejected (nor is it by gogo-proto, which upstream etcd uses) but
-// read as U+FFFD; a lone surrogate on output is written as U+FFFD.
+// Strings are UTF-8. A lone surrogate is written as U+FFFD.
 
 import { writeVarintBefore } from "./varint.ts";
 

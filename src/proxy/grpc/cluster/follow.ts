@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import type { TlsOptions } from "../../../client/light/index.ts";
 import type { Clock, Logger } from "../../../platform/base/index.ts";
 import { FileWatcher } from "../../../platform/reload/index.ts";
-import { readCertificates } from "../../../platform/tls/index.ts";
+import { findCommonName, readCertificates } from "../../../platform/tls/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import { proxyLimits } from "../limits.ts";
 import type { Cluster } from "./cluster.ts";
@@ -82,11 +82,8 @@ export async function rejectNamedCertificate(file: string): Promise<void> {
   const bytes = await readFile(file).catch((cause: Error) => {
     throw new Error(`Cannot read ${file} (--cert): ${cause.message}`, { cause });
   });
-  // Parsed as members parse it: a CN may be repeated, or be part of a multi-valued RDN.
-  const name = [readCertificates({ path: file, setting: "--cert" }, bytes)[0]!.toLegacyObject().subject?.CN]
-    .flat()
-    .findLast(Boolean);
-  if (name === undefined) return;
+  const name = findCommonName(readCertificates({ path: file, setting: "--cert" }, bytes)[0]!);
+  if (!name) return;
   throw new Error(
     `cert has non empty Common Name (${name}): use a certificate without a CN in ${file} (--cert), as members would treat the CN as a user name`,
   );

@@ -1,4 +1,5 @@
 // The v2 API, which upstream etcd had up to 3.5 (`--enable-v2`).
+import { isUtf8 } from "node:buffer";
 import { type Clock, EtcdError } from "../../../../platform/base/index.ts";
 import type { Metrics } from "../../../../platform/host/index.ts";
 import { type HttpHandler, type HttpResponse, notFound, textResponse } from "../../../../wire/http/index.ts";
@@ -39,13 +40,16 @@ export function v2Endpoints(deps: V2Deps): HttpHandler {
     snapshots: new NodeSnapshotResponder(clock),
   };
   return async (request) => {
-    const path = decoded(request.path);
-    if (path === undefined) return textResponse(400, "400 Bad Request");
+    const bytes = percentDecode(request.path);
+    if (bytes === undefined) return textResponse(400, "400 Bad Request");
+    const path = bytes.toString();
     const clean = cleaned(path);
     if (clean !== path) return moved(request.method, clean, request.rawQuery);
     const isAt = (root: string): boolean => path === root || path.startsWith(`${root}/`);
     if (isAt(keysPath)) return serveKeys(keys, request, path);
     if (isAt(membersPath)) return serveMembers({ member, users }, request, path).catch(unavailable);
+    // With its invalid bytes replaced, a name would be that of another user or role.
+    if (isAt(usersPath) && !isUtf8(bytes)) return messageResponse(400, "Invalid path: the name is not UTF-8");
     if (isAt(usersPath)) return (await users.serve(request, path).catch(unavailable)) ?? notFound;
     if (isAt(statsPath)) return serveStats(deps, request, path);
     if (path === "/v2/machines") return serveMachines(member, request.method);
@@ -68,12 +72,12 @@ async function serveMachines({ members }: Member, method: string): Promise<HttpR
   return { status: 200, headers, body: urls.join(", ") };
 }
 
-/** undefined if a percent sign stands alone. Bytes that are not UTF-8 are replaced. */
-function decoded(path: string): string | undefined {
-  if (!path.includes("%")) return path;
+/** undefined if a percent sign stands alone. */
+function percentDecode(path: string): Buffer | undefined {
+  if (!path.includes("%")) return Buffer.from(path);
   if (/%(?![0-9a-fA-F]{2})/.test(path)) return undefined;
   const bytes = path.replace(/%(..)/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
-  return Buffer.from(bytes, "latin1").toString();
+  return Buffer.from(bytes, "latin1");
 }
 
 /** Without doubled slashes and dots; a last slash stays. */

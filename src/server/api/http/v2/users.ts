@@ -1,5 +1,6 @@
 // /v2/auth: users, roles, enabling authentication, and permission checks.
-import { EtcdError, formatHexId, goJsonString } from "../../../../platform/base/index.ts";
+import { isUtf8 } from "node:buffer";
+import { decodeBase64, EtcdError, formatHexId, goJsonString } from "../../../../platform/base/index.ts";
 import { V2Error } from "../../../../store/v2store/index.ts";
 import { type HttpRequest, type HttpResponse, readBody } from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";
@@ -222,10 +223,11 @@ function isRead({ method }: HttpRequest): boolean {
   return method === "GET" || method === "HEAD";
 }
 
-/** Empty if there are none. */
+/** Empty if there are none, or if they are not text: invalid bytes must not match a password with U+FFFD. */
 function basicCredentials(authorization: string): string {
   const [, encoded = ""] = /^basic (.*)$/i.exec(authorization) ?? [];
-  return Buffer.from(encoded, "base64").toString();
+  const bytes = decodeBase64(encoded);
+  return bytes !== undefined && isUtf8(bytes) ? bytes.toString() : "";
 }
 
 function orNone<Result>(read: () => Result): Result | undefined {
