@@ -80,7 +80,7 @@ export class ClusterProxy {
       ...shared,
       isOfCluster: (clusterId) => this.#follower.accepts(clusterId),
       mayWithhold: (urls) => this.#follower.mayWithhold(urls),
-      reported: (report) => this.#follower.reported(report),
+      reported: (report, urls) => this.#follower.reported(report, urls),
       changed: () => {
         this.#follower.refreshSoon();
         for (const listener of this.#listeners) listener();

@@ -29,11 +29,11 @@ const restored = reportOf(20n, "abc", { restoredAtMs: 100 });
 function setUp(known?: KnownCluster) {
   const clock = new ManualClock();
   const binding = new ClusterBinding({ clock, logger, async save() {} }, known);
-  if (known === undefined) binding.judge(first);
-  const judge = (report: ClusterReport): string => {
-    const verdict = binding.judge(report);
+  const judge = (report: ClusterReport, urls = report.members[0]!.clientUrls): string => {
+    const verdict = binding.judge(report, urls);
     return verdict.kind === "rejected" ? verdict.reason : verdict.kind;
   };
+  if (known === undefined) judge(first);
   return { clock, binding, judge };
 }
 
@@ -68,12 +68,39 @@ test("a cluster at other addresses is followed after a grace period, unless it h
   const staging = reportOf(30n, "s", { restoredAtMs: 100 });
   const moved = reportOf(20n, "xyz", { restoredAtMs: 100 });
   binding.setHasLeader(true);
-  binding.noteNeighbor(staging);
+  binding.noteNeighbor(staging, ["http://s:2379"]);
   binding.setHasLeader(false);
   assert.match(judge(moved), /may elect a leader again/);
   await clock.advance(followLimits.graceMs);
   assert.match(judge(staging), /has run beside/);
   assert.equal(judge(moved), "replaced");
+});
+
+for (const [what, hosts] of [
+  ["other addresses", "s"],
+  ["the same local addresses", "abc"],
+] as const) {
+  test(`a copy in the pool that advertises ${what} is followed only at the address of a member`, async () => {
+    const { binding, clock, judge } = setUp();
+    const [atMember, beside] = [["http://nat:1"], ["http://nat:2"]];
+    const copy = reportOf(30n, hosts, { restoredAtMs: 100 });
+    judge(first, atMember);
+    binding.setHasLeader(true);
+    judge(copy, beside);
+    binding.setHasLeader(false);
+    assert.match(judge({ ...copy, clusterId: 40n }, beside), /may elect a leader again/);
+    await clock.advance(followLimits.graceMs);
+    assert.match(judge(copy, beside), /has run beside/);
+    assert.equal(judge(copy, atMember), "replaced");
+  });
+}
+
+test("the address of a removed member is no longer a member's", () => {
+  const { binding, judge } = setUp();
+  judge({ ...first, memberId: 13n }, ["http://nat:3"]);
+  judge(reportOf(10n, "ab", { removed: [13n] }));
+  binding.setHasLeader(true);
+  assert.match(judge(restored, ["http://nat:3"]), /has run beside/);
 });
 
 test("the file of an earlier release has only the cluster ID, which the founders prove", () => {

@@ -8,7 +8,7 @@ import {
   type ListedCluster,
   unknownCluster,
 } from "./known-cluster.ts";
-import { countTakenUrls, findObjection, isRewound } from "./succession.ts";
+import { findObjection, isRewound } from "./succession.ts";
 
 export interface BindingDeps {
   readonly clock: Clock;
@@ -31,6 +31,8 @@ export class ClusterBinding {
   #known: KnownCluster;
   /** Present members that have sent a report. */
   #seen: readonly bigint[] = [];
+  /** Where each voter has last reported. A member may advertise other URLs, which the proxy cannot reach. */
+  readonly #reachedAt = new Map<bigint, readonly string[]>();
   #adopted: { readonly applied: number; readonly atMs: MonotonicMs } | undefined;
   #leaderlessSinceMs: MonotonicMs | undefined;
   #saved: string;
@@ -76,12 +78,14 @@ export class ClusterBinding {
     return true;
   }
 
-  judge(report: ClusterReport): Verdict {
+  /** @param urls - Where the proxy got the report. */
+  judge(report: ClusterReport, urls: readonly string[]): Verdict {
     const isFirst = this.#known.clusterId === undefined;
     if (!this.accepts(report.clusterId)) {
+      this.noteNeighbor(report, urls);
       const sinceMs = this.#leaderlessSinceMs;
       const leaderlessMs = sinceMs === undefined ? undefined : this.#deps.clock.monotonicMs() - sinceMs;
-      const reason = findObjection(this.#known, report, leaderlessMs);
+      const reason = findObjection(this.#known, report, { leaderlessMs, isAtMember: this.#isMemberAddress(urls) });
       return reason === undefined ? this.#replace(report) : { kind: "rejected", reason };
     }
     const { memberId, leader, applied, restoredAtMs } = report;
@@ -89,6 +93,7 @@ export class ClusterBinding {
     if (!isFirst && isRewound(this.#known, report, isSeen)) return this.#replace(report);
     // Members that a recovery has removed do not know it, and may have a quorum among themselves.
     if (this.#known.removed.includes(memberId)) return { kind: "rejected", reason: "it was removed from the cluster" };
+    this.#reachedAt.set(memberId, urls);
     if (!isSeen) this.#seen = [...this.#seen.filter((id) => !report.removed.includes(id)), memberId];
     if (leader === 0n || (this.isReported && applied < this.#adopted!.applied)) {
       if (restoredAtMs > this.#known.restoredAtMs) this.#update({ ...this.#known, restoredAtMs });
@@ -98,16 +103,21 @@ export class ClusterBinding {
     return { kind: "adopted" };
   }
 
-  /** For a report from an address that is not a member's. A copy that runs beside the cluster never replaces it. */
-  noteNeighbor(report: ClusterReport): void {
+  /** Records a restored copy that runs at another address while the cluster has a leader. */
+  noteNeighbor(report: ClusterReport, urls: readonly string[]): void {
     const known = this.#known;
     const { clusterId, restoredAtMs } = report;
-    if (this.#leaderlessSinceMs !== undefined || restoredAtMs === 0 || countTakenUrls(known, report) > 0) return;
+    if (this.#leaderlessSinceMs !== undefined || restoredAtMs === 0 || this.#isMemberAddress(urls)) return;
     if (clusterId === known.clusterId || known.copies.includes(clusterId)) return;
     this.#deps.logger.warn("a restored cluster runs beside this one, and will not be followed", {
       "cluster-id": formatHexId(clusterId),
     });
     this.#update({ ...known, copies: [...known.copies, clusterId].slice(-followLimits.copiesMax) });
+  }
+
+  #isMemberAddress(urls: readonly string[]): boolean {
+    const own = [...this.#known.clientUrls, ...[...this.#reachedAt.values()].flat()];
+    return urls.some((url) => own.includes(url));
   }
 
   #replace(report: ClusterReport): Verdict {
@@ -132,6 +142,7 @@ export class ClusterBinding {
       this.#deps.logger.info("updated the member list", fields);
     }
     this.#known = known;
+    for (const id of this.#reachedAt.keys()) if (!known.voters.includes(id)) this.#reachedAt.delete(id);
     void this.#save();
   }
 

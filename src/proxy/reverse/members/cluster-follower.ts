@@ -83,9 +83,9 @@ export class ClusterFollower {
   }
 
   /** @returns why the member must not be used; undefined if it may */
-  reported(report: ClusterReport): string | undefined {
+  reported(report: ClusterReport, urls: readonly string[]): string | undefined {
     if (this.#isStopped) return undefined;
-    const verdict = this.#binding.judge(report);
+    const verdict = this.#binding.judge(report, urls);
     if (verdict.kind === "rejected") return verdict.reason;
     if (verdict.kind === "replaced") this.#pool.startHistory({ revision: report.revision });
     if (verdict.kind !== "accepted") this.#useMembers(report);
@@ -199,7 +199,7 @@ export class ClusterFollower {
           reached() {},
           isOfCluster: () => true,
           mayWithhold: () => true,
-          reported: (report) => void this.#binding.noteNeighbor(report),
+          reported: (report) => void this.#binding.noteNeighbor(report, [url]),
         },
       );
       this.#deps.clock.after(upstreamLimits.responseMs, () => visit.destroy());

@@ -22,7 +22,7 @@ interface PoolOptions extends UpstreamDeps {
   /** False if the ID is that of another cluster. */
   isOfCluster(clusterId: bigint): boolean;
   /** @returns why the member must not be used; undefined if it may */
-  reported(report: ClusterReport): string | undefined;
+  reported(report: ClusterReport, urls: readonly string[]): string | undefined;
   /** Whether a member at these URLs may be used although it does not name its cluster. */
   mayWithhold(urls: readonly string[]): boolean;
   /** Called when a member becomes available or unavailable. */
@@ -118,7 +118,7 @@ export class MemberPool {
       reached: (index) => {
         this.#reachedIndex = Math.max(this.#reachedIndex, index);
       },
-      reported: (report) => this.#options.reported(report),
+      reported: (report) => this.#options.reported(report, urls),
       isOfCluster: (clusterId) => this.#options.isOfCluster(clusterId),
       mayWithhold: () => this.#options.mayWithhold(urls),
     });

@@ -4,23 +4,27 @@ import type { ClusterReport } from "../../../wire/http/index.ts";
 import { followLimits } from "../limits.ts";
 import type { KnownCluster } from "./known-cluster.ts";
 
-/**
- * Why a member with another cluster ID is not used; undefined if the proxy switches to its cluster.
- * @param leaderlessMs - For how long no member of the known cluster has had a leader; undefined if one has.
- */
+interface Sighting {
+  /** For how long no member of the known cluster has had a leader; undefined if one has. */
+  readonly leaderlessMs: number | undefined;
+  /** The report came from the address of a known member. Advertising that address proves nothing: it may be local. */
+  readonly isAtMember: boolean;
+}
+
+/** Why a member with another cluster ID is not used; undefined if the proxy switches to its cluster. */
 export function findObjection(
   known: KnownCluster,
   report: ClusterReport,
-  leaderlessMs: number | undefined,
+  { leaderlessMs, isAtMember }: Sighting,
 ): string | undefined {
   if (!isRelated(known, report)) return "it belongs to another cluster";
   if (report.restoredAtMs <= known.restoredAtMs) return "it belongs to a cluster that a restore has replaced";
-  const taken = countTakenUrls(known, report);
-  if (taken === 0 && known.copies.includes(report.clusterId)) {
+  if (!isAtMember && known.copies.includes(report.clusterId)) {
     return "it belongs to a restored copy that has run beside the cluster";
   }
   if (report.leader === 0n) return "it belongs to a restored cluster that has no leader yet";
   if (leaderlessMs === undefined) return "it belongs to a restored cluster, and the present one still has a leader";
+  const taken = isAtMember ? countTakenUrls(known, report) : 0;
   const mayRegainQuorum = 2 * taken < known.clientUrls.length || taken === 0;
   if (mayRegainQuorum && leaderlessMs < followLimits.graceMs) {
     return "it belongs to a restored cluster, and the present one may elect a leader again";
@@ -29,7 +33,7 @@ export function findObjection(
 }
 
 /** Client URLs of the known members that the other cluster advertises. */
-export function countTakenUrls(known: KnownCluster, { members }: ClusterReport): number {
+function countTakenUrls(known: KnownCluster, { members }: ClusterReport): number {
   const advertised = new Set(members.flatMap(({ clientUrls }) => clientUrls));
   return known.clientUrls.filter((url) => advertised.has(url)).length;
 }
