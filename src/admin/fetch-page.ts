@@ -1,7 +1,7 @@
 // HTTP requests to the client and peer URLs of a member.
 import type { X509Certificate } from "node:crypto";
 import { type ClientOptions, httpGet, resolveClientSettings } from "../client/light/index.ts";
-import { parseSans } from "../platform/tls/index.ts";
+import { findMachineId, parseSans } from "../platform/tls/index.ts";
 
 /** Far above the largest page that a server sends. */
 const pageBytesMax = 16 * 1024 * 1024;
@@ -21,6 +21,8 @@ interface ServerCertificate {
   readonly end: Date;
   /** The SANs. */
   readonly hosts: readonly string[];
+  readonly serialNumber: string;
+  readonly machineId: string | undefined;
 }
 
 /** Sends a GET request to the first endpoint of the options. @throws {Error} */
@@ -43,5 +45,6 @@ export async function fetchPage(
 
 function describeCertificate(certificate: X509Certificate): ServerCertificate {
   const { dns, ip } = parseSans(certificate);
-  return { end: certificate.validToDate, hosts: [...dns, ...ip] };
+  const { validToDate: end, serialNumber } = certificate;
+  return { end, hosts: [...dns, ...ip], serialNumber, machineId: findMachineId(certificate) };
 }

@@ -94,10 +94,13 @@ export class Host {
   }
 
   /** Starts its member or proxy, unless it runs. */
-  start(): void {
+  start(env: Readonly<Record<string, string>> = {}): void {
     if (this.isRunning) return;
     const command = [...this.#installation.command("etcd"), "--config-file", this.at("etcd.conf")];
-    this.#server = new EtcdProcess(command, { env: { ...process.env, ...this.#installation.env }, log: this.log });
+    this.#server = new EtcdProcess(command, {
+      env: { ...process.env, ...this.#installation.env, ...env },
+      log: this.log,
+    });
   }
 
   async stop(): Promise<void> {

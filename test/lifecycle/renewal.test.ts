@@ -2,12 +2,13 @@
 import assert from "node:assert/strict";
 import { appendFileSync, copyFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
+import type { CaState } from "../../src/admin/certs/ca-state.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { copyFiles } from "../support/copy-files.ts";
 import { getText } from "../support/get-text.ts";
 import { awaitCurrentCertificates } from "./certificates.ts";
 import { type Host, patience } from "./host.ts";
-import { addresses, appUser, Site } from "./site.ts";
+import { addresses, appUser, dayMs, Site } from "./site.ts";
 
 const login = ["--user", `${appUser.user}:${appUser.password}`];
 const throughProxy = (proxy: Host) => ["--endpoints", `http://localhost:${proxy.ports.client}`];
@@ -57,7 +58,9 @@ test("a cluster with a proxy lives through five years without a command, and out
   });
 
   await t.test("revoked machines cannot connect or renew, even with the CA's key", async () => {
+    assert.match((await m2.tryCtl(["certs", "revoke", "m1"])).stderr, /m1 is a current member/);
     await m1.kill();
+    assert.match((await m2.tryCtl(["certs", "revoke", "--lost"])).stderr, /no response .* from m1/);
     const before = [m1.certificate("m1.crt")!, site.proxy.certificate("p1-proxy.pem")!];
     assert.match(await m2.ctl("certs", "revoke", "m1", "p1"), /The disk of m1 has the CA's key/);
     const isRejected = async () => (await m1.tryCtl(["get", "a", "--endpoints", m3.clientUrl])).exit !== 0;
@@ -73,11 +76,38 @@ test("a cluster with a proxy lives through five years without a command, and out
     );
     assert.equal(m1.certificate("m1.crt")!.serialNumber, before[0]!.serialNumber);
     assert.equal(site.proxy.certificate("p1-proxy.pem")!.serialNumber, before[1]!.serialNumber);
-    // Once its certificate has expired it issues one for an hour, with which it learns that it is revoked.
+    // Once its certificates have expired it issues new ones, whose serial numbers no other member knows.
     site.advanceClock(100);
-    assert.ok(await m1.log.shows(/this machine's certificate is revoked/, { ...patience, from }), site.logTails);
-    await eventually("m3 rejects the new admin identity of m1", isRejected, patience);
+    const hasIssued = async () => m1.certificate("m1.crt")!.serialNumber !== before[0]!.serialNumber;
+    await eventually("m1 has issued itself certificates", hasIssued, patience);
+    assert.ok(m1.certificate("m1-admin.pem")!.validToDate.getTime() > site.nowMs);
+    assert.ok(await isRejected(), "m3 rejects the new admin identity of m1");
   });
+});
+
+test("a proxy whose clock is ahead renews once, and is revoked by a CA that does not know that certificate", async (t) => {
+  const site = await Site.create(t, { size: 1 });
+  const [[m1], { proxy }] = [site.members as [Host], site];
+  await awaitCurrentCertificates(site);
+  await proxy.stop();
+  const backup = readFileSync(m1.at("pki/authority.json"));
+  writeFileSync(proxy.at("clock"), String(300 * dayMs));
+  const from = proxy.log.end;
+  proxy.start({ TEST_CLOCK_FILE: proxy.at("clock") });
+  assert.ok(await proxy.log.shows(/already due for renewal/, { ...patience, from }), proxy.log.tail);
+  // The request that confirms the new certificate would also be the next renewal.
+  await awaitCurrentCertificates(site);
+  await Promise.all([proxy.stop(), m1.stop()]);
+  const { issued } = JSON.parse(readFileSync(m1.at("pki/authority.json"), "utf8")) as CaState;
+  assert.equal(issued.filter(({ name }) => name === "p1").length, 2);
+
+  writeFileSync(m1.at("pki/authority.json"), backup);
+  await m1.ctl("certs", "revoke", "p1");
+  m1.start();
+  await site.waitUntilHealthy();
+  proxy.start();
+  assert.ok(await m1.log.shows(/the machine p1\/\w+ is revoked/, { ...patience, from: 0 }), site.logTails);
+  assert.notEqual((await proxy.tryCtl(["get", "app/a", ...throughProxy(proxy), ...login])).exit, 0);
 });
 
 test("a move without flags continues when this machine's settings are ahead of its member", async (t) => {

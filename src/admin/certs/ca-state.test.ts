@@ -7,10 +7,11 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
 import { testSeed } from "../../platform/base/testing/test-run.ts";
-import { readRevocationList } from "../../platform/tls/index.ts";
+import { deriveMachineSerial, readRevocationList } from "../../platform/tls/index.ts";
 import { Ca } from "./ca.ts";
 import { type CaState, digestCaState, parseCaState } from "./ca-state.ts";
 import { FileWriter } from "./file-writer.ts";
+import { createMachineId } from "./machine-id.ts";
 import { dayMs } from "./signing.ts";
 
 async function openCopies(t: TestContext, count: number, first?: CaState): Promise<Ca[]> {
@@ -37,16 +38,17 @@ async function listRevoked(ca: Ca): Promise<Set<string>> {
 
 test("a revocation covers a certificate that the machine gave itself meanwhile, but not its successor", async (t) => {
   const [a, b] = (await openCopies(t, 2)) as [Ca, Ca];
-  const first = await issue(a, "m3/old");
+  const [old, successor] = [createMachineId("m3"), createMachineId("m3")];
+  const first = await issue(a, old);
   await b.merge(a.state);
-  const renewed = await issue(b, "m3/old");
-  await issue(a, "m3/new");
-  await a.revoke("m3", "m3/new");
+  const renewed = await issue(b, old);
+  await issue(a, successor);
+  await a.revoke(old);
   await a.merge(b.state);
-  assert.deepEqual(await listRevoked(a), new Set([first, renewed]));
+  assert.deepEqual(await listRevoked(a), new Set([first, renewed, deriveMachineSerial(old)]));
   assert.deepEqual(
     a.holders.map(({ machineId }) => machineId),
-    ["m3/new"],
+    [successor],
   );
 });
 
@@ -59,6 +61,15 @@ test("the CA of a release, in the middle of a rotation, keeps its holders and re
   await b.merge(a.state);
   assert.deepEqual([b.rotation, ...b.holders.map(({ name }) => name)], ["replaced", "bob", "m1", "m2"]);
   assert.deepEqual(await listRevoked(b), new Set([released.issued.find(({ name }) => name === "alice")!.serialNumber]));
+});
+
+test("a machine that release 1.0 has revoked enters the CRL when the CA is opened", async (t) => {
+  const [{ state }] = (await openCopies(t, 1)) as [Ca];
+  const machineId = "m3/9f2c41d07a3e5b68";
+  const list = { number: state.list.number, der: state.list.der };
+  const [ca] = await openCopies(t, 1, { ...state, list, revokedMachines: { [machineId]: new Date().toISOString() } });
+  // Members of different releases must derive the same number.
+  assert.deepEqual(await listRevoked(ca!), new Set(["4D3A8DC033090827FBF070ED94E6D51F6F277EB6"]));
 });
 
 test("of two rotations that began at once, one wins, and no confirmation of the other counts", async (t) => {
@@ -77,10 +88,11 @@ test(`random changes converge, and lose no certificate or revocation (seed ${tes
   const [issued, revoked] = [new Set<string>(), new Set<string>()];
   for (let step = 0; step < 120; step++) {
     const [ca, name] = [pick(), `m${random.below(4)}`];
+    const machineId = `${name}/${String(random.below(8)).repeat(16)}`;
     const changes = [
-      async () => issued.add(await issue(ca, `${name}/${random.below(8)}`)),
+      async () => issued.add(await issue(ca, machineId)),
       () => ca.markWritten(name),
-      () => ca.revoke(name),
+      () => ca.revoke(machineId),
       () => ({ none: ca.introduceNext, introduced: ca.useNext, replaced: ca.dropFormer })[ca.rotation].call(ca),
       () => ca.merge(pick().state),
     ];

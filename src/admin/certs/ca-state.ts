@@ -48,8 +48,14 @@ export interface CaState {
   readonly issued: readonly Issued[];
   /** The time of revocation by machine ID. It also applies to certificates that become known later. */
   readonly revokedMachines?: Readonly<Record<string, string>>;
-  /** Each copy has its own CRL. `der` is base64. */
-  readonly list: { readonly number: number; readonly der: string };
+  /** Each copy has its own CRL. */
+  readonly list: {
+    readonly number: number;
+    /** As base64. */
+    readonly der: string;
+    /** How many machines it revokes. Release 1.0 lists none. @default 0 */
+    readonly machines?: number;
+  };
 }
 
 /** @throws {Error} unless the text is a CA whose signing key matches its certificate */
@@ -61,6 +67,11 @@ export function parseCaState(text: string): CaState {
   }
   if (!Array.isArray(state.issued) || !Array.isArray(state.past)) throw new Error("the certificates are missing");
   return state;
+}
+
+/** What a revocation addresses: the machine ID, or else the name. */
+export function findOwnerId({ machineId, name }: Issued): string {
+  return machineId ?? name;
 }
 
 /** The CAs that members and clients have to trust, as PEM; the signing one first. */

@@ -2,18 +2,20 @@
 // replaced atomically, so a crash leaves the state before or after a command.
 
 import { type KeyObject, X509Certificate } from "node:crypto";
+import { isMachineId } from "../../platform/tls/index.ts";
 import { AdminError } from "../error.ts";
 import { CaFile, type CaPlace } from "./ca-file.ts";
 import {
   applyRevocations,
   type CaState,
+  findOwnerId,
   formatTrusted,
   type HolderKind,
   type Issued,
   type KeyPair,
   mergeCaStates,
 } from "./ca-state.ts";
-import { createSigner, generateKey, type Holder, sign, withNewList } from "./signing.ts";
+import { backdatedMs, createSigner, dayMs, generateKey, type Holder, sign, withNewList } from "./signing.ts";
 
 /** Progress of a CA rotation. */
 type Rotation = "none" | "introduced" | "replaced";
@@ -28,6 +30,9 @@ interface OpenOptions {
 }
 
 const probeMs = 600_000;
+
+/** Certificates of one kind that a machine may get in a day. Each stays in every copy of the CA until it expires. */
+export const renewalsPerDayMax = 8;
 
 export class Ca {
   readonly place: CaPlace;
@@ -47,8 +52,9 @@ export class Ca {
     await file.lock();
     try {
       const found = await file.read();
-      const state = found ?? (typeof ifMissing === "object" ? ifMissing : await createState(now));
-      if (found === undefined) await file.write(state);
+      let state = found ?? (typeof ifMissing === "object" ? ifMissing : await createState(now));
+      if (lacksMachines(state)) state = withNewList(state, now);
+      if (state !== found) await file.write(state);
       return new Ca(file, state, { isNew: found === undefined, now });
     } catch (error) {
       file.unlock();
@@ -69,11 +75,12 @@ export class Ca {
   }
 
   /** Lets the member of this machine change the CA while `work` waits for it. @throws {AdminError} */
-  async whileUnlocked(work: () => Promise<void>): Promise<void> {
+  async whileUnlocked<T>(work: () => Promise<T>): Promise<T> {
     this.#file.unlock();
-    await work();
+    const result = await work();
     await this.#file.lock();
     await this.reread();
+    return result;
   }
 
   async reread(): Promise<void> {
@@ -144,6 +151,16 @@ export class Ca {
     return record?.revokedAt !== undefined || revokedMachines[machineId ?? ""] !== undefined;
   }
 
+  /** Whether the machine has to wait with a renewal. Only the signing CA counts, so that a rotation never waits. */
+  isRenewalLimited({ machineId, kind }: Holder, nowMs: number): boolean {
+    const recent = this.#state.issued.filter(
+      (one) => one.machineId === machineId && one.kind === kind && Date.parse(one.from) + backdatedMs > nowMs - dayMs,
+    );
+    if (recent.length < renewalsPerDayMax) return false;
+    const { serialNumber } = this.certificate;
+    return recent.filter(({ issuer }) => issuer === serialNumber).length >= renewalsPerDayMax;
+  }
+
   /** Like `certify`, with a new key. Call `markWritten` when its files are written. */
   async issue(holder: Holder, lifetimeMs: number): Promise<KeyPair> {
     const { publicKey, pem } = generateKey();
@@ -152,7 +169,7 @@ export class Ca {
     return { certificate: certificate.toString(), key: pem };
   }
 
-  /** The certificate is recorded before it is returned, as only recorded certificates can be revoked. */
+  /** The certificate is recorded before it is returned, as a CRL can list only recorded serial numbers. */
   async certify(holder: Holder, publicKey: KeyObject, lifetimeMs: number): Promise<X509Certificate> {
     const certificate = await sign(this.#state.signing, { holder, publicKey, lifetimeMs, now: this.#now });
     await this.#record(this.#describe(certificate, holder));
@@ -188,23 +205,17 @@ export class Ca {
   }
 
   /**
-   * Revokes all certificates of the holder, with the identities of its machine.
-   * @param except - The ID of a machine that keeps its certificates.
-   * @returns false if there is none left to revoke
+   * Revokes a machine by its ID, whether or not any of its certificates is known. A name stands for the certificates
+   * that have this name and no machine ID.
    */
-  async revoke(name: string, except?: string): Promise<boolean> {
+  async revoke(id: string): Promise<void> {
     const revokedAt = this.#now.toISOString();
-    const isLeft = (one: Issued) =>
-      one.name === name && one.revokedAt === undefined && (except === undefined || one.machineId !== except);
-    const left = this.#state.issued.filter(isLeft);
-    if (left.length === 0) return false;
-    const machines = left.flatMap(({ machineId }) => (machineId === undefined ? [] : [[machineId, revokedAt]]));
+    const { issued, revokedMachines } = this.#state;
     await this.#save({
       ...this.#state,
-      issued: this.#state.issued.map((one) => (isLeft(one) ? { ...one, revokedAt } : one)),
-      revokedMachines: { ...this.#state.revokedMachines, ...Object.fromEntries(machines) },
+      issued: issued.map((one) => (findOwnerId(one) === id ? { revokedAt, ...one } : one)),
+      ...(isMachineId(id) && { revokedMachines: { [id]: revokedAt, ...revokedMachines } }),
     });
-    return true;
   }
 
   /** Takes over what another copy of this CA knows. */
@@ -251,14 +262,20 @@ export class Ca {
   async #save(changed: CaState): Promise<void> {
     const issued = changed.issued.filter(({ to }) => new Date(to) > this.#now);
     let state = applyRevocations({ ...changed, issued });
-    if (describeList(state) !== describeList(this.#state)) state = withNewList(state, this.#now);
+    if (lacksMachines(state) || describeList(state) !== describeList(this.#state))
+      state = withNewList(state, this.#now);
     if (JSON.stringify(state) === JSON.stringify(this.#state)) return;
     await this.#file.write(state);
     this.#state = state;
   }
 }
 
-/** What a CRL depends on. */
+/** Whether the CRL lacks revoked machines. Their set only grows, so the count decides. */
+function lacksMachines({ revokedMachines = {}, list }: CaState): boolean {
+  return Object.keys(revokedMachines).length !== (list.machines ?? 0);
+}
+
+/** What a CRL depends on, besides the revoked machines. */
 function describeList({ signing, issued }: CaState): string {
   const revoked = issued.flatMap(({ serialNumber, revokedAt }) => (revokedAt === undefined ? [] : [serialNumber]));
   return signing.certificate + revoked.sort().join();

@@ -6,7 +6,7 @@ import { invalidArgument } from "../error.ts";
 import type { Ca, HolderRecord } from "./ca.ts";
 import type { Distributor, Recipient } from "./distributor.ts";
 import { listPaths, loadCertificates } from "./holder-files.ts";
-import { createMachineId } from "./machine-id.ts";
+import { createMachineId, loadMachineId, parseMachineName } from "./machine-id.ts";
 import { dayMs, findDueMs } from "./signing.ts";
 
 export interface HolderRequest extends Recipient {
@@ -58,10 +58,11 @@ export async function ensureCertificate(request: HolderRequest, options: IssueOp
 /** Issues and writes the holder's certificate, and the identities of a member's machine. */
 async function issueAll(
   request: HolderRequest,
-  { ca, distributor }: IssueOptions,
+  options: IssueOptions,
 ): Promise<{ readonly end: Date; readonly written: readonly string[] }> {
+  const { ca, distributor } = options;
   const { name, kind, hosts, days } = request;
-  const machine = hasMachineId(request, ca) ? { machineId: createMachineId(name) } : {};
+  const machine = hasMachineId(request, ca) ? { machineId: await chooseMachineId(request, options) } : {};
   const written: string[] = [];
   for (const identity of distributor.identitiesOf(request)) {
     const made = await ca.issue({ name, kind: identity.kind, hosts: [], ...machine }, days * dayMs);
@@ -71,6 +72,15 @@ async function issueAll(
   written.unshift(...(await distributor.writePairs(request, distributor.filesOf(request).pairs, made)));
   await ca.markWritten(name);
   return { end: new X509Certificate(made.certificate).validToDate, written };
+}
+
+/** This machine keeps its ID unless it is revoked. Files for another one may be for a successor, so get a new ID. */
+async function chooseMachineId(recipient: Recipient, { ca, distributor }: IssueOptions): Promise<string> {
+  const { name } = recipient;
+  const isLocal = distributor.isLocal(recipient);
+  const own = isLocal ? await loadMachineId(distributor.filesOf(recipient).pairs[0]!.cert) : undefined;
+  const isKept = own !== undefined && parseMachineName(own) === name && ca.state.revokedMachines?.[own] === undefined;
+  return isKept ? own : createMachineId(name);
 }
 
 function hasMachineId({ kind }: Recipient, ca: Ca): boolean {

@@ -1,19 +1,14 @@
-// A shared CA gives each machine an ID, `m1/9f2c41d07a3e5b68`, which is the OU of its certificates and stays through
-// renewals. So a machine can be revoked even if it renews meanwhile, and without revoking a successor of the same name.
+// Machine IDs, whose format and purpose platform/tls/machine-id.ts describes.
 
-import { randomBytes, type X509Certificate } from "node:crypto";
+import { randomBytes } from "node:crypto";
+import { findMachineId } from "../../platform/tls/index.ts";
 import { loadCertificates } from "./holder-files.ts";
 
 export function createMachineId(name: string): string {
   return `${name}/${randomBytes(8).toString("hex")}`;
 }
 
-/** Undefined for certificates of clients, of an offline CA, and of earlier releases. */
-export function findMachineId({ subject }: X509Certificate): string | undefined {
-  return /^OU=([^/\n]+\/[\da-f]{16})$/m.exec(subject ?? "")?.[1];
-}
-
-/** Also undefined if the file cannot be read. */
+/** Undefined if the file cannot be read, or its certificate has no ID. */
 export async function loadMachineId(certFile: string): Promise<string | undefined> {
   const [certificate] = await loadCertificates(certFile);
   return certificate && findMachineId(certificate);

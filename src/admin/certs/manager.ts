@@ -11,8 +11,10 @@ import { Distributor, type Recipient } from "./distributor.ts";
 import { ensureCertificate, type HolderRequest, isDue } from "./ensure-certificate.ts";
 import { normalizeHost } from "./host-names.ts";
 import { type HostSettings, readHostSettings, withLoopbackHosts } from "./host-settings.ts";
+import { queryUsage } from "./machines.ts";
 import { type CertPaths, locateCa } from "./paths.ts";
 import { checkClusterTrustsCa, checkRotationReady } from "./probe-cluster.ts";
+import { type RevokeRequest, selectMachines } from "./select-machines.ts";
 
 interface ManagerOptions extends CertPaths {
   readonly now: Date;
@@ -132,14 +134,20 @@ export class CertManager {
     for (const holder of chosen) await this.#renew(holder, days);
   }
 
-  async revoke(names: readonly string[]): Promise<void> {
-    for (const name of names) {
-      const isKnown = this.ca.issued.some((one) => one.name === name);
-      if (!isKnown) this.#findHolder(name);
-      const hadCa = this.ca.findConfirmedStep(name) !== undefined && this.#findHolder(name).kind === "member";
-      const isNew = await this.ca.revoke(name);
-      this.#reporter.info(isNew ? `Revoked all certificates of ${name}` : `${name} has no valid certificate left`);
-      if (hadCa) this.#reporter.info(describeKeyRisk(name));
+  async revoke(request: RevokeRequest): Promise<void> {
+    const { state } = this.ca;
+    const usage = await this.ca.whileUnlocked(() => queryUsage(state, this.host));
+    const selected = selectMachines(request, { state, usage });
+    const valid = selected.filter((machine) => machine.state !== "revoked");
+    for (const operand of request.operands) {
+      if (valid.some(({ id, name }) => id === operand || name === operand)) continue;
+      this.#reporter.info(`${operand} has no valid certificate left`);
+    }
+    if (request.lost && !valid.some((machine) => machine.state === "lost")) this.#reporter.info("No machine is lost");
+    for (const { id, name, kind, isConfirmed } of valid) {
+      await this.ca.revoke(id);
+      this.#reporter.info(`Revoked all certificates of ${id}`);
+      if (kind === "member" && isConfirmed) this.#reporter.info(describeKeyRisk(name));
     }
     await this.#distributeTrust(["member", "proxy"]);
   }
@@ -176,7 +184,7 @@ export class CertManager {
         }
         await this.#checkMembers(options, { mustUseNewCa: true });
         await ca.dropFormer();
-        this.#reporter.info("Step 3 of 3: the old CA is no longer trusted");
+        this.#reporter.info("Step 3 of 3: the old CA is no longer trusted, and its connections are closed");
         await this.#distributeTrust(["member", "proxy", "client"]);
         return "finished";
       }

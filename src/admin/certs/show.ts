@@ -3,15 +3,16 @@
 import { createFinding, examineCertificateExpiry, type Finding, sortBySeverity } from "../../platform/base/index.ts";
 import { serviceFiles } from "../../platform/config/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
-import { parseSans } from "../../platform/tls/index.ts";
+import { isMachineId, parseSans } from "../../platform/tls/index.ts";
 import { checkConf } from "../check-conf.ts";
 import { AdminError } from "../error.ts";
 import type { Environment } from "../run-child.ts";
 import { Ca, type HolderRecord } from "./ca.ts";
-import type { CaPlace } from "./ca-file.ts";
+import { CaFile, type CaPlace } from "./ca-file.ts";
 import type { HolderKind } from "./ca-state.ts";
 import { loadCertificates } from "./holder-files.ts";
 import { type HostSettings, readHostSettings, readMemberSettings } from "./host-settings.ts";
+import { listMachines, type Machine, queryUsage } from "./machines.ts";
 import { type CertPaths, hasCaIn, locateCa } from "./paths.ts";
 import { memberSan } from "./signing.ts";
 
@@ -31,9 +32,16 @@ interface ListOptions extends CertPaths {
 interface CertificateReport {
   readonly hasCa: boolean;
   readonly certificates: readonly CertificateInfo[];
+  /** Those with a machine ID, and lost ones without. */
+  readonly machines: readonly Omit<Machine, "isConfirmed">[];
   /** Sorted by severity, without those that are "fine". */
   readonly findings: readonly Finding[];
 }
+
+const lostMachine = {
+  text: "no member runs on this machine, but its certificates are still valid",
+  remedy: "etcdctl certs revoke --lost",
+};
 
 /** @throws {AdminError} */
 export async function inspectCertificates(
@@ -41,13 +49,17 @@ export async function inspectCertificates(
 ): Promise<CertificateReport> {
   const { now, settingsFile } = options;
   const host = await readHostSettings(settingsFile);
-  const hasCa = await hasCaIn((await locateCa(options)).directory);
   const certificates = await listCertificates(options);
+  const state = await new CaFile(await locateCa(options)).read();
+  const machines = (state === undefined ? [] : listMachines(state, await queryUsage(state, host)))
+    .filter((one) => isMachineId(one.id) || one.state === "lost")
+    .map(({ isConfirmed: _, ...facts }) => facts);
   const findings = sortBySeverity([
     ...certificates.flatMap((one) => examine(one, now)),
+    ...machines.filter((one) => one.state === "lost").map(({ id }) => createFinding("warning", id, lostMachine)),
     ...(host === undefined ? [] : await examineHost(host, options)),
   ]).filter(({ severity }) => severity !== "fine");
-  return { hasCa, certificates, findings };
+  return { hasCa: state !== undefined, certificates, machines, findings };
 }
 
 /** The certificates issued by this machine's CA or, without a CA, its own certificate. @throws {AdminError} */

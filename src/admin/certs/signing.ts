@@ -3,6 +3,7 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, X509Certificate } from "node:crypto";
 import {
   type CertificateRequest,
+  deriveMachineSerial,
   issueCertificate,
   issueRevocationList,
   type SubjectParts,
@@ -83,19 +84,26 @@ export function isProxyCertificate({ subject }: X509Certificate): boolean {
   return /^O=etcd proxy$/m.test(subject ?? "");
 }
 
-/** A CRL is valid until it is replaced, so it expires with the CA. */
+/**
+ * The known certificates of a revoked machine are listed too, for members that check only serial numbers. A CRL is
+ * valid until it is replaced, so it expires with the CA.
+ */
 export function withNewList(state: CaState, now: Date): CaState {
-  const { signing, issued, list } = state;
+  const { signing, issued, revokedMachines = {}, list } = state;
   const certificate = new X509Certificate(signing.certificate);
   const revoked = issued.flatMap(({ serialNumber, revokedAt }) =>
     revokedAt === undefined ? [] : [{ serialNumber, at: new Date(revokedAt) }],
   );
+  const machines = Object.entries(revokedMachines).map(([id, at]) => ({
+    serialNumber: deriveMachineSerial(id),
+    at: new Date(at),
+  }));
   const number = list.number + 1;
   const der = issueRevocationList(
     { certificate, privateKey: createPrivateKey(signing.key) },
-    { revoked, number, from: now, nextUpdate: certificate.validToDate },
+    { revoked: [...revoked, ...machines], number, from: now, nextUpdate: certificate.validToDate },
   );
-  return { ...state, list: { number, der: der.toString("base64") } };
+  return { ...state, list: { number, der: der.toString("base64"), machines: machines.length } };
 }
 
 /** A certificate is due for renewal after two thirds of its lifetime. */

@@ -1,8 +1,8 @@
 // etcdctl init --from, with the join file of a proxy: sets up this host, and starts the proxy.
 
+import { findMachineId } from "../../platform/tls/index.ts";
 import { parseCertificates } from "../certs/holder-files.ts";
 import { certificateDirectory } from "../certs/host-settings.ts";
-import { findMachineId } from "../certs/machine-id.ts";
 import { AdminError } from "../error.ts";
 import { type ProxyPlan, proxySettings } from "../init/plan.ts";
 import type { ProxyJoinFile } from "./join-file.ts";

@@ -3,6 +3,7 @@
 import { awaitShared } from "../certs/await-shared.ts";
 import { Ca } from "../certs/ca.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
+import { listMachines, unknownUsage } from "../certs/machines.ts";
 import { describeKeyRisk } from "../certs/manager.ts";
 import { hasCaIn, locateCa } from "../certs/paths.ts";
 import { recordChange } from "../durable-changes.ts";
@@ -39,8 +40,13 @@ export function revokeStep(options: LocalOptions, { names, machineId }: Revocati
       }
       const ca = await Ca.open(place, { now: options.now() });
       try {
+        const others = listMachines(ca.state, unknownUsage).filter(
+          (one) => one.id !== machineId && one.state !== "revoked",
+        );
         for (const name of names) {
-          if (!(await ca.revoke(name, machineId))) continue;
+          const former = others.filter((one) => one.name === name);
+          if (former.length === 0) continue;
+          for (const { id } of former) await ca.revoke(id);
           recordChange(`${name} is revoked`);
           reporter.info(describeKeyRisk(name));
         }

@@ -5,9 +5,10 @@ import { mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import type { Machine } from "../../admin/certs/machines.ts";
 import { reservePort } from "../../platform/base/testing/reserve-port.ts";
 import { fakeIo } from "../../platform/cli/testing/fake-io.ts";
-import { parseSans, readCertificates, readRevocationList } from "../../platform/tls/index.ts";
+import { findMachineId, parseSans, readCertificates, readRevocationList } from "../../platform/tls/index.ts";
 import { TestCa } from "../../platform/tls/testing/test-ca.ts";
 import { runEtcdctl } from "./commands.ts";
 
@@ -180,6 +181,38 @@ test("all certificates of a holder are revoked, and members get the CRL", async 
     ["alice"],
   );
   assert.match(await certs("issue", "client", "alice"), /^Issued a certificate for alice/);
+});
+
+test("a name revokes neither this machine nor a successor, and an ID revokes one machine", async (t) => {
+  const { at, certs, run, certificate } = await machine(t);
+  const findId = async (path: string) => findMachineId(await certificate(path))!;
+  const listRevoked = async () => {
+    const { machines } = JSON.parse((await run("show", "-w", "json")).stdout) as { machines: Machine[] };
+    return machines.filter(({ state }) => state === "revoked").map(({ id }) => id);
+  };
+  await certs("init");
+  await certs("issue", "member");
+  const [lost1, lost2] = [await findId("pki/m1.crt"), await findId("ca/members/m2/pki/m2.crt")];
+  await certs("renew", "m1");
+  assert.equal(await findId("pki/m1.crt"), lost1, "a renewal keeps the ID of this machine");
+  assert.match((await run("revoke", "m2", "m1")).stderr, /m1 is a current member.*--force/);
+
+  // As after a rebuild: the CA is the same, and the machines are new.
+  for (const path of ["pki/m1.crt", "pki/m1.key", "ca/members"]) await rm(at(path), { recursive: true });
+  await certs("issue", "member");
+  const own = await findId("pki/m1.crt");
+  assert.ok((await run("revoke", "m1")).stderr.includes(`several machines: ${own} (current), ${lost1};`));
+  assert.match((await run("revoke", "m2")).stderr, /m2 names several machines/);
+  assert.match((await run("revoke", own)).stderr, /is a current member/);
+  assert.match((await run("revoke", "--lost")).stderr, /cannot tell which machines are lost: no member responds/);
+  assert.match((await run("revoke", "m9/0123456789abcdef")).stderr, /the CA knows no machine m9/);
+  assert.deepEqual(await listRevoked(), []);
+  await certs("revoke", lost1, lost2);
+  assert.deepEqual(await listRevoked(), [lost1, lost2]);
+  await certs("revoke", "--force", "m1", "m9/0123456789abcdef");
+  assert.deepEqual(await listRevoked(), [own, lost1, lost2]);
+  await certs("issue", "member");
+  assert.notEqual(await findId("pki/m1.crt"), own);
 });
 
 test("the CA is rotated in three steps, and an interrupted step is completed", async (t) => {

@@ -146,10 +146,11 @@ export async function renew(invocation: CliInvocation): Promise<void> {
 }
 
 export async function revoke(invocation: CliInvocation): Promise<void> {
-  const { args } = invocation;
-  if (args.length === 0) throw badArguments("certs revoke command needs names");
+  const { args, flags } = invocation;
+  const lost = flags.bool("lost");
+  if (args.length === 0 && !lost) throw badArguments("certs revoke command needs names, machine IDs or --lost");
   await withManager(invocation, async (manager) => {
-    await manager.revoke(args);
+    await manager.revoke({ operands: args, lost, force: flags.bool("force") });
     return [];
   });
 }
@@ -173,10 +174,10 @@ export async function show(invocation: CliInvocation): Promise<void> {
   if (format !== "simple" && format !== "json") throw unsupported(format);
   const now = io.date();
   const paths = readCertPaths(flags);
-  const { hasCa, certificates, findings } = await inspectCertificates({ ...paths, now, env: io.env });
+  const { hasCa, certificates, machines, findings } = await inspectCertificates({ ...paths, now, env: io.env });
   if (format === "json") {
     const listed = certificates.map((one) => ({ ...one, daysLeft: daysLeft(one, now) }));
-    text.line(JSON.stringify({ certificates: listed, findings }));
+    text.line(JSON.stringify({ certificates: listed, machines, findings }));
   } else {
     if (!hasCa) {
       const rest = certificates.length === 0 ? "and no certificate" : "only the certificate";
@@ -184,6 +185,12 @@ export async function show(invocation: CliInvocation): Promise<void> {
     }
     const width = Math.max(0, ...certificates.map(({ name }) => name.length));
     for (const one of certificates) text.line(`${one.name.padEnd(width)}  ${formatCertificate(one, now)}`);
+    if (machines.length > 0) text.line("Machines:");
+    const idWidth = Math.max(0, ...machines.map(({ id }) => id.length));
+    for (const { id, kind, state, hosts } of machines) {
+      const facts = [kind, ...(state === "unknown" ? [] : [state]), ...(hosts.length === 0 ? [] : [`at ${hosts[0]}`])];
+      text.line(`  ${id.padEnd(idWidth)}  ${facts.join(", ")}`);
+    }
     for (const finding of findings) text.line(formatFinding(finding));
   }
   text.flush();

@@ -10,7 +10,7 @@ import { type TestContext, test } from "node:test";
 import { connect as connectTls } from "node:tls";
 import { ManualClock } from "../base/testing/manual-clock.ts";
 import { openListener, startReading } from "../host/index.ts";
-import { TlsAcceptor } from "../tls/index.ts";
+import { deriveMachineSerial, TlsAcceptor } from "../tls/index.ts";
 import { type IssuedFiles, TestCa } from "../tls/testing/test-ca.ts";
 import { revocationList } from "../tls/testing/test-revocations.ts";
 import { LogLines, openReloader, readGreeting } from "../tls/testing/tls-port.ts";
@@ -138,14 +138,29 @@ test("a revocation closes the certificate's connections in a thread, and rejects
   assert.equal(String(await once(ofBob, "data")), "still");
 });
 
+test("a revoked machine is disconnected in a thread, and rejected with a certificate that it gets later", async (t) => {
+  const { testCa, port, as, dialAs, accepted, revoked, reloader, tlsLog } = await openSecurePort(t);
+  const [lost, successor] = ["m1/000000000000000a", "m1/000000000000000b"];
+  const issue = (name: string, machineId: string) => testCa.issue(name, { subject: [["OU", machineId]] });
+  const ofLost = await dialAs(await issue("first", lost));
+  await dialAs(await issue("successor", successor));
+  await writeFile(revoked, revocationList(testCa, [deriveMachineSerial(lost)]));
+  await reloader.reload();
+  assert.deepEqual([accepted[0]!.destroyed, accepted[1]!.destroyed], [true, false]);
+  await closed(ofLost);
+  await tlsLog.matching(/the machine m1\/0+a is revoked/);
+  assert.notEqual(await readGreeting(port, await as(await issue("later", lost))), "hello");
+});
+
 test("the first handshake after a reload uses the new certificate and the new CAs", async (t) => {
   const { testCa, port, as, dialAs, files, reloader } = await openSecurePort(t);
   const alice = await testCa.issue("alice");
-  await dialAs(alice);
+  const ofOldCa = await dialAs(alice);
   const otherCa = await TestCa.createIn(testCa.directory, "other");
   const renewed = await testCa.issue("server");
   await copyFile(otherCa.caFile, files.caBundle);
   await reloader.reload();
+  await closed(ofOldCa);
   assert.notEqual(await readGreeting(port, await as(alice)), "hello");
   const socket = await dialAs(await otherCa.issue("bob"));
   assert.equal(socket.getPeerX509Certificate()?.serialNumber, renewed.certificate.serialNumber);

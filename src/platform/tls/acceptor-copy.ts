@@ -6,7 +6,7 @@ import { type Credentials, serverContexts } from "./credentials.ts";
 import { type CredentialSource, type HandshakeRules, Handshakes } from "./handshakes.ts";
 import type { ProtocolOptions } from "./protocol.ts";
 import { describeRemote, describeSocket, type RemoteDescription } from "./remote.ts";
-import { listSerials, type PeerSerials } from "./revocation.ts";
+import { type PeerSummary, summarizePeer } from "./revocation.ts";
 
 /** What a copy needs of a `TlsAcceptor`. It can be sent with `postMessage`. */
 export interface AcceptorState extends Pick<Credentials, "identity" | "caBundle"> {
@@ -14,15 +14,13 @@ export interface AcceptorState extends Pick<Credentials, "identity" | "caBundle"
   readonly rules: Omit<HandshakeRules, "names">;
   readonly protocol: ProtocolOptions;
   readonly trustSource: string;
-  /** Never changes. */
-  readonly hasCrl: boolean;
 }
 
 /** The result of a handshake, for `TlsAcceptor.admit`. Plain data. */
 export interface TlsClient {
   readonly commonNames: readonly (string | undefined)[];
-  /** undefined without a CRL or a client certificate */
-  readonly revocable: { readonly serials: PeerSerials; readonly remote: RemoteDescription } | undefined;
+  /** undefined without a client certificate */
+  readonly revocable: { readonly summary: PeerSummary; readonly remote: RemoteDescription } | undefined;
 }
 
 interface CopyDeps {
@@ -43,7 +41,7 @@ function createCredentials(state: AcceptorState): CredentialSource {
 export class AcceptorCopy {
   readonly #handshakes: Handshakes;
   readonly #credentials: CredentialSource;
-  readonly #serials = new WeakMap<TLSSocket, PeerSerials>();
+  readonly #summaries = new WeakMap<TLSSocket, PeerSummary>();
 
   constructor(state: AcceptorState, deps: CopyDeps) {
     const credentials = createCredentials(state);
@@ -53,7 +51,7 @@ export class AcceptorCopy {
       ...deps,
       credentials,
       checkRevocation: (socket, peer) => {
-        if (state.hasCrl) this.#serials.set(socket, listSerials(peer, credentials.current.trust));
+        this.#summaries.set(socket, summarizePeer(peer, credentials.current.trust));
         return undefined;
       },
     });
@@ -67,8 +65,8 @@ export class AcceptorCopy {
   /** Like `TlsAcceptor.accept`. The connection must not be served before `TlsAcceptor.admit` has agreed. */
   accept(raw: Socket, onSocket: (socket: TLSSocket, client: TlsClient) => void): void {
     this.#handshakes.accept(raw, (socket) => {
-      const serials = this.#serials.get(socket);
-      const revocable = serials && { serials, remote: describeRemote(describeSocket(socket)) };
+      const summary = this.#summaries.get(socket);
+      const revocable = summary && { summary, remote: describeRemote(describeSocket(socket)) };
       onSocket(socket, { commonNames: findVerifiedCommonNames(socket), revocable });
     });
   }

@@ -21,7 +21,8 @@ export interface AcceptorOptions extends HandshakeRules {
 
 /**
  * Terminates TLS on sockets accepted by the caller, logs rejections, and closes connections whose certificate is
- * revoked. Other threads can do handshakes for it with an `AcceptorCopy`; the CRL and the log stay here.
+ * revoked or no longer trusted. Other threads can do handshakes for it with an `AcceptorCopy`; the CRL and the log stay
+ * here.
  */
 export class TlsAcceptor {
   readonly #options: AcceptorOptions;
@@ -55,7 +56,7 @@ export class TlsAcceptor {
     const { reloader, requiresClientCert, allowed, protocols, names } = this.#options;
     const { atOnceMax = handshakesMax, queuedMax = waitingMax } = this.#options;
     assert(names === undefined, "a copy cannot check source addresses");
-    const { identity, caBundle, trust, revoked } = reloader.current;
+    const { identity, caBundle, trust } = reloader.current;
     const limits = { atOnceMax: Math.ceil(atOnceMax / copies), queuedMax: Math.ceil(queuedMax / copies) };
     return {
       rules: { requiresClientCert, allowed, protocols, ...limits },
@@ -63,7 +64,6 @@ export class TlsAcceptor {
       identity,
       caBundle,
       trustSource: trust.source,
-      hasCrl: revoked !== undefined,
     };
   }
 
@@ -75,7 +75,7 @@ export class TlsAcceptor {
   /** Completes the checks of a connection that a copy has accepted. @returns false if the caller must close it */
   admit(socket: Duplex, { commonNames, revocable }: TlsClient): boolean {
     if (revocable !== undefined) {
-      const reason = this.#verified.addBySerials(socket, revocable.serials);
+      const reason = this.#verified.addSummary(socket, revocable.summary);
       if (reason !== undefined) {
         this.logRejection(revocable.remote, reason);
         return false;

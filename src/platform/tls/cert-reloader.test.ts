@@ -110,6 +110,29 @@ test("a revoked client is disconnected within a second and rejected from then on
   kept.destroy();
 });
 
+test("the removal of a CA closes its connections, also without a CRL; others stay", async (t) => {
+  const old = await TestCa.create(t);
+  const next = await TestCa.createIn(old.directory, "next");
+  const { cert, key } = await next.issue("server");
+  const [caBundle, ca] = [join(old.directory, "trusted"), await readFile(next.caFile)];
+  await writeFile(caBundle, `${ca}${old.certificate}`);
+  const reloader = await openReloader(t, { cert, key, caBundle }, { requiresClientCert: true });
+  const { port, log, accepted } = await openTlsPort(t, reloader, { requiresClientCert: true });
+  for (const client of [await old.issue("alice"), await next.issue("bob")]) {
+    const own = { ca, cert: await readFile(client.cert), key: await readFile(client.key) };
+    const socket = connect({ port, host: "127.0.0.1", servername: "localhost", ...own }).on("error", () => {});
+    t.after(() => socket.destroy());
+    await once(socket, "data");
+  }
+  const listClosed = () => accepted.map(({ destroyed }) => destroyed);
+  await reloader.reload();
+  assert.deepEqual(listClosed(), [false, false]);
+  await writeFile(caBundle, ca);
+  await reloader.reload();
+  assert.deepEqual(listClosed(), [true, false]);
+  await log.matching(/the CA of the certificate is no longer among the CAs in \S+trusted/);
+});
+
 test("CRLs made by openssl are read, as DER and as PEM", async (t) => {
   const program = requireUpstream(t, "openssl");
   if (program === undefined) return;

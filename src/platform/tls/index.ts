@@ -15,6 +15,7 @@ export {
   type SubjectParts,
 } from "./issue-certificate.ts";
 export { isRevocationListOf, issueRevocationList } from "./issue-revocation-list.ts";
+export { deriveMachineSerial, findMachineId, isMachineId } from "./machine-id.ts";
 export { protocolOptions } from "./protocol.ts";
 export type { RemoteDescription } from "./remote.ts";
 export { readRevocationList } from "./revocation-list.ts";

@@ -1,19 +1,18 @@
 import type { Duplex } from "node:stream";
 import type { VerifiedPeer } from "../x509/index.ts";
 import type { CertReloader } from "./cert-reloader.ts";
-import { checkRevoked, listSerials, type PeerSerials } from "./revocation.ts";
+import { checkRevoked, type PeerSummary, summarizePeer } from "./revocation.ts";
 
-/** Connections authenticated by a certificate: they are closed when it is revoked. */
+/** Connections authenticated by a certificate: they are closed when it is revoked, or its CA is no longer trusted. */
 export class VerifiedConnections {
   readonly #reloader: CertReloader;
-  /** Only kept while there is a CRL. */
-  readonly #open = new Map<Duplex, PeerSerials>();
+  readonly #open = new Map<Duplex, PeerSummary>();
 
   constructor(reloader: CertReloader, onRevoked: (socket: Duplex, reason: string) => void = () => {}) {
     this.#reloader = reloader;
-    reloader.onChange(({ revoked }) => {
-      for (const [socket, serials] of this.#open) {
-        const reason = checkRevoked(serials, revoked);
+    reloader.onChange((credentials) => {
+      for (const [socket, summary] of this.#open) {
+        const reason = checkRevoked(summary, credentials);
         if (reason === undefined) continue;
         onRevoked(socket, reason);
         socket.destroy();
@@ -23,14 +22,13 @@ export class VerifiedConnections {
 
   /** @returns why the peer is rejected, if it is revoked already */
   add(socket: Duplex, peer: VerifiedPeer): string | undefined {
-    const { revoked, trust } = this.#reloader.current;
-    return revoked && this.addBySerials(socket, listSerials(peer, trust));
+    return this.addSummary(socket, summarizePeer(peer, this.#reloader.current.trust));
   }
 
-  /** Like `add`, for a peer that another thread has verified. */
-  addBySerials(socket: Duplex, serials: PeerSerials): string | undefined {
-    this.#open.set(socket, serials);
+  /** Like `add`, for a peer that another thread has verified, possibly with CAs that have been replaced since. */
+  addSummary(socket: Duplex, summary: PeerSummary): string | undefined {
+    this.#open.set(socket, summary);
     socket.on("close", () => this.#open.delete(socket));
-    return checkRevoked(serials, this.#reloader.current.revoked);
+    return checkRevoked(summary, this.#reloader.current);
   }
 }

@@ -26,7 +26,7 @@ interface Progress {
   rejection?: string;
 }
 
-/** The response to a copy. A revoked member learns of it no other way, as nobody connects to it. */
+/** The response to a copy. It stops a revoked sender that the receiver has admitted, as release 1.0 may. */
 export interface MergeResponse {
   readonly revokedMachines: Readonly<Record<string, string>>;
 }

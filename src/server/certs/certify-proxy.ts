@@ -1,15 +1,15 @@
 // The member's side of proxy-protocol.ts.
 import { createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
-import type { Ca } from "../../admin/certs/ca.ts";
+import { type Ca, renewalsPerDayMax } from "../../admin/certs/ca.ts";
 import { areAmong, findIssuer, parseCertificates } from "../../admin/certs/holder-files.ts";
 import { normalizeHost } from "../../admin/certs/host-names.ts";
-import { findMachineId, parseMachineName } from "../../admin/certs/machine-id.ts";
-import { dayMs, type Holder, isProxyCertificate } from "../../admin/certs/signing.ts";
+import { parseMachineName } from "../../admin/certs/machine-id.ts";
+import { type Holder, isProxyCertificate } from "../../admin/certs/signing.ts";
 import type { Clock, Logger } from "../../platform/base/index.ts";
-import { parseSans } from "../../platform/tls/index.ts";
+import { findMachineId, parseSans } from "../../platform/tls/index.ts";
 import { type HttpHandler, jsonResponse, methodNotAllowed, readBody, textResponse } from "../../wire/http/index.ts";
 import { chooseLifetimeMs, isValidAt } from "./lifetime.ts";
-import { proxyRequestBytesMax, unusedCertificatesMax } from "./limits.ts";
+import { proxyRequestBytesMax } from "./limits.ts";
 import type { LocalCa } from "./local-ca.ts";
 import { decodeProxyRequest, type ProxyResponse } from "./proxy-protocol.ts";
 
@@ -72,7 +72,11 @@ async function certify(request: Request, { ca: local, clock, logger, hasLeader }
     const { holder, issuer } = identifyProxy(ca, request, clock.wallMs());
     if (isCurrent(ca)) await ca.confirm(certificate, holder);
     if (publicKey === undefined) return describeTrust(ca);
-    rejectUnused(ca, holder, clock.wallMs());
+    if (ca.isRenewalLimited(holder, clock.wallMs())) {
+      // An error status would also keep revocations and rotations from the proxy.
+      const rejection = `${holder.machineId} has reached the limit of ${renewalsPerDayMax} certificates in a day`;
+      return { ...describeTrust(ca), rejection };
+    }
     const renewed = await ca.certify(holder, publicKey, chooseLifetimeMs(certificate, issuer));
     logger.info("renewed the certificate of a proxy", { name: holder.name, end: renewed.validToDate.toISOString() });
     return { ...describeTrust(ca), certificate: renewed.toString() };
@@ -100,14 +104,6 @@ function identifyProxy(
   const { dns, ip } = parseSans(certificate);
   const hosts = [...ip, ...dns].map(normalizeHost);
   return { holder: { name: parseMachineName(machineId), kind: "proxy", hosts, machineId }, issuer };
-}
-
-function rejectUnused(ca: Ca, { machineId }: Holder, nowMs: number): void {
-  const unused = ca.issued.filter(
-    (one) => one.machineId === machineId && one.confirmedStep === undefined && Date.parse(one.from) > nowMs - dayMs,
-  );
-  if (unused.length < unusedCertificatesMax) return;
-  throw new Rejection(429, `the proxy has not used the ${unused.length} certificates that it got today`);
 }
 
 function describeTrust({ trusted, revocationList }: Ca): ProxyResponse {

@@ -15,6 +15,15 @@ export function findRenewalMs(certificate: X509Certificate, signing: X509Certifi
   return isProvisional(certificate) ? 0 : findDueMs(certificate.validFromDate, certificate.validToDate);
 }
 
+/**
+ * How long a proxy keeps a certificate that it has just received, whatever its wall clock says. That is 0 unless the
+ * clock is so far ahead of the member's that every new certificate is due.
+ */
+export function findHoldMs({ validFromDate, validToDate }: X509Certificate, nowMs: number): number {
+  const dueMs = findDueMs(validFromDate, validToDate);
+  return nowMs < dueMs ? 0 : Math.min(dueMs - validFromDate.getTime() - backdatedMs, dayMs);
+}
+
 export function isValidAt({ validFromDate, validToDate }: X509Certificate, nowMs: number): boolean {
   return validFromDate.getTime() <= nowMs && nowMs < validToDate.getTime();
 }

@@ -19,5 +19,3 @@ export const proxyResponseBytesMax = 16 * 1024 * 1024;
 export const proxyTimeoutMs = 15_000;
 /** Pause of a proxy after no member has responded, unless its refresh interval is shorter. */
 export const proxyRetryMs = 5_000;
-/** Certificates that a proxy may get in a day without using them, as when it cannot write them. */
-export const unusedCertificatesMax = 8;

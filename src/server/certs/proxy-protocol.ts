@@ -20,6 +20,8 @@ export interface ProxyResponse {
   /** DER, as base64. */
   readonly revocationList: string;
   readonly certificate?: string;
+  /** Why there is no certificate for the new key. */
+  readonly rejection?: string;
 }
 
 interface Envelope {

@@ -9,7 +9,7 @@ import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { readKey } from "../../platform/tls/index.ts";
 import { exchange, type PeerRoutes, peerDialer } from "../peer/index.ts";
-import { findRenewalMs } from "./lifetime.ts";
+import { findHoldMs, findRenewalMs } from "./lifetime.ts";
 import { pollIntervalMs, proxyResponseBytesMax, proxyRetryMs, proxyTimeoutMs } from "./limits.ts";
 import { certificatePath, encodeProxyRequest, type ProxyResponse } from "./proxy-protocol.ts";
 
@@ -30,6 +30,8 @@ export class ProxyRenewer {
   /** When to query a member: by the monotonic clock, or earlier if the certificate is due by the wall clock. */
   #next = { queryMs: 0, renewalMs: Number.POSITIVE_INFINITY };
   #failures = 0;
+  /** By the monotonic clock; see `findHoldMs`. */
+  #heldUntilMs = 0;
 
   /** Undefined, with a warning, for files that cannot be replaced atomically. */
   static start(settings: Settings, deps: RenewerDeps): ProxyRenewer | undefined {
@@ -85,7 +87,9 @@ export class ProxyRenewer {
     const [own, trusted] = [await readFile(path), await readFile(caBundle[0]!, "utf8")];
     const [[certificate], [signing]] = [parseCertificates(own), parseCertificates(trusted)];
     if (certificate === undefined || signing === undefined) throw new Error(`${path} or its CA cannot be read`);
-    const renewalMs = findRenewalMs(certificate, signing);
+    // A rotation of the CA does not depend on the clock.
+    const isHeld = clock.monotonicMs() < this.#heldUntilMs && certificate.verify(signing.publicKey);
+    const renewalMs = isHeld ? Number.POSITIVE_INFINITY : findRenewalMs(certificate, signing);
     const next = clock.wallMs() >= renewalMs ? generateKey() : undefined;
     const publicKey = next && { publicKey: next.publicKey.export({ type: "spki", format: "pem" }).toString() };
     const response = await this.#query(
@@ -101,6 +105,9 @@ export class ProxyRenewer {
       const renewed = checkIssued(response, next.pem);
       written.push(...(await writePairs(writer, pairs, { certificate: renewed.toString(), key: next.pem })));
       logger.info("renewed the certificate", { end: renewed.validToDate.toISOString() });
+      const holdMs = findHoldMs(renewed, clock.wallMs());
+      this.#heldUntilMs = clock.monotonicMs() + holdMs;
+      if (holdMs > 0) logger.warn("the new certificate is already due for renewal; correct this machine's clock");
     }
     if (written.length > 0) await tls.reload();
     return { isChanged: written.length > 0, renewalMs };
@@ -128,8 +135,8 @@ export class ProxyRenewer {
   }
 }
 
-function checkIssued({ certificate = "" }: ProxyResponse, key: string): X509Certificate {
+function checkIssued({ certificate = "", rejection }: ProxyResponse, key: string): X509Certificate {
   const [issued] = parseCertificates(certificate);
   if (issued?.checkPrivateKey(createPrivateKey(key))) return issued;
-  throw new Error("the member returned no certificate for the new key");
+  throw new Error(rejection ?? "the member returned no certificate for the new key");
 }

@@ -14,9 +14,9 @@ import {
 } from "../../admin/certs/holder-files.ts";
 import { normalizeHost } from "../../admin/certs/host-names.ts";
 import { type HostSettings, withLoopbackHosts } from "../../admin/certs/host-settings.ts";
-import { createMachineId, findMachineId, parseMachineName } from "../../admin/certs/machine-id.ts";
+import { createMachineId, parseMachineName } from "../../admin/certs/machine-id.ts";
 import { type Holder, memberSan } from "../../admin/certs/signing.ts";
-import { parseSans, readKey } from "../../platform/tls/index.ts";
+import { findMachineId, parseSans, readKey } from "../../platform/tls/index.ts";
 import { chooseLifetimeMs, findRenewalMs, isValidAt } from "./lifetime.ts";
 import { provisionalLifetimeMs } from "./limits.ts";
 
@@ -57,12 +57,13 @@ export async function renewMember(ca: Ca, { host, nowMs, hasLeader }: RenewalOpt
   if (ca.isRevoked(own, findMachineId(own))) return { ...idle("this machine's certificate is revoked"), written };
   const signing = ca.certificate;
   const slots = await loadSlots({ ...host, files: { ...files, pairs: replaceable.pairs } }, own);
-  const isDue = ({ certificate }: Slot, atMs: number, mayRenew: boolean) => {
+  const isDue = ({ certificate, holder }: Slot, atMs: number, mayRenew: boolean) => {
     // A clock that is far off would only replace a valid certificate by an invalid one.
     if (!isValidAt(signing, atMs)) return false;
     if (certificate === undefined || !isValidAt(certificate, atMs)) return true;
     // One from the time when the CA was offline has no machine ID.
-    return mayRenew && (findMachineId(certificate) === undefined || atMs >= findRenewalMs(certificate, signing));
+    const isOutdated = findMachineId(certificate) === undefined || atMs >= findRenewalMs(certificate, signing);
+    return mayRenew && isOutdated && !ca.isRenewalLimited(holder, atMs);
   };
   const lifetimeMs = hasLeader ? chooseLifetimeMs(own, issuer) : provisionalLifetimeMs;
   const due = slots.filter((slot) => isDue(slot, nowMs, hasLeader));

@@ -6,18 +6,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
-import { Ca } from "../../admin/certs/ca.ts";
+import { Ca, renewalsPerDayMax } from "../../admin/certs/ca.ts";
 import type { KeyPair } from "../../admin/certs/ca-state.ts";
 import { FileWriter } from "../../admin/certs/file-writer.ts";
 import { filesIn, loadCertificates, writePairs, writeTrust } from "../../admin/certs/holder-files.ts";
-import { createMachineId, findMachineId } from "../../admin/certs/machine-id.ts";
+import { createMachineId } from "../../admin/certs/machine-id.ts";
 import { createSigner, dayMs, generateKey } from "../../admin/certs/signing.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
+import { findMachineId } from "../../platform/tls/index.ts";
 import type { HttpRequest } from "../../wire/http/index.ts";
 import { serveProxyCertificates } from "./certify-proxy.ts";
-import { unusedCertificatesMax } from "./limits.ts";
+import { findHoldMs } from "./lifetime.ts";
 import { LocalCa } from "./local-ca.ts";
-import { encodeProxyRequest, type ProxyRequest } from "./proxy-protocol.ts";
+import { encodeProxyRequest, type ProxyRequest, type ProxyResponse } from "./proxy-protocol.ts";
 import { renewMember } from "./renew-member.ts";
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -121,14 +122,46 @@ test("a member certifies a proxy, but nobody else, and not without limit", async
   assert.equal((await post(admin)).status, 403);
   assert.equal((await post({ ...p1, key: p2.key })).status, 400);
   assert.equal((await post(p1, { trusted: (await createSigner(new Date())).certificate })).status, 409);
-  for (let count = 1; count < unusedCertificatesMax; count++) assert.equal((await post(p1)).status, 200);
-  assert.equal((await post(p1)).status, 429);
+  // Each certificate is used for the next request, as by a proxy whose clock is ahead.
+  let pair = p1;
+  const renewInUse = async (): Promise<ProxyResponse> => {
+    const { publicKey, pem } = generateKey();
+    const { body } = await post(pair, { publicKey: publicKey.export({ type: "spki", format: "pem" }).toString() });
+    const response: ProxyResponse = JSON.parse(String(body));
+    if (response.certificate !== undefined) pair = { certificate: response.certificate, key: pem };
+    return response;
+  };
+  for (let count = 2; count < renewalsPerDayMax; count++) assert.ok((await renewInUse()).certificate);
+  const limited = await renewInUse();
+  assert.deepEqual([limited.certificate, limited.trusted], [undefined, local.last!.trusted]);
+  assert.match(limited.rejection!, /^p1\/\w+ has reached the limit of 8 certificates in a day/);
+  assert.ok(JSON.parse(String((await post(p2)).body)).certificate, "other machines are not affected");
   time.nowMs += dayMs;
-  assert.equal((await post(p1)).status, 200);
-  await local.use((ca) => ca.revoke("p1"));
+  for (let count = 0; count < renewalsPerDayMax; count++) assert.ok((await renewInUse()).certificate);
+  await local.use((ca) => ca.introduceNext().then(() => ca.useNext()));
+  assert.ok((await renewInUse()).certificate, "a rotation does not wait");
+  await local.use((ca) => ca.revoke(findMachineId(renewed)!));
   assert.match(String((await post(p1)).body), /revoked/);
   state.hasLeader = false;
   assert.equal((await post(p2)).status, 503);
   [state.hasLeader, time.nowMs] = [true, time.nowMs + 30 * dayMs];
   assert.match(String((await post(p2)).body), /expired/);
+});
+
+test("a member at its limit postpones a renewal", async (t) => {
+  const { time, local, renew, own } = await createMember(t);
+  await renew(true);
+  time.nowMs += 21 * dayMs;
+  const holder = { name: "m1", kind: "member", hosts: [], machineId: findMachineId(await own())! } as const;
+  for (let count = 0; count < renewalsPerDayMax; count++) await local.use((ca) => ca.issue(holder, 30 * dayMs));
+  const { renewed, isDue } = await renew(true);
+  assert.deepEqual([renewed, isDue(time.nowMs, true), isDue(time.nowMs + dayMs, true)], [undefined, false, true]);
+});
+
+test("a proxy holds a new certificate only if it is due at once, and never until it expires", async (t) => {
+  const { time, local, own } = await createMember(t);
+  assert.deepEqual([findHoldMs(await own(), time.nowMs), findHoldMs(await own(), time.nowMs + 21 * dayMs)], [0, dayMs]);
+  const short = await local.use((ca) => ca.issue({ name: "p1", kind: "proxy", hosts: [] }, dayMs));
+  const holdMs = findHoldMs(new X509Certificate(short!.certificate), time.nowMs + dayMs);
+  assert.ok(holdMs > dayMs / 2 && holdMs < (2 * dayMs) / 3);
 });

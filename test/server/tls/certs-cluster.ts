@@ -98,7 +98,7 @@ export async function readAgain(members: readonly ClusterMember[], change: () =>
 }
 
 /** An open connection to a member. */
-async function openConnection(member: ClusterMember, { caFile, cert, key }: ClientTls) {
+export async function openConnection(member: ClusterMember, { caFile, cert, key }: ClientTls) {
   const [host, port] = member.endpoint.split(":");
   const files = { ca: await readFile(caFile), cert: await readFile(cert), key: await readFile(key) };
   const socket = connect({ host: host!, port: Number(port), ...files });

@@ -1,5 +1,6 @@
 // A secure cluster made with `etcdctl init --tls` and `etcdctl certs` only.
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { join } from "node:path";
 import { test } from "node:test";
 import { otherLoopbackHosts } from "../../support/addresses.ts";
@@ -12,7 +13,7 @@ import { EtcdProcess } from "../../support/etcd-process.ts";
 import { getText } from "../../support/get-text.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { requireUpstream } from "../../support/upstream.ts";
-import { initialize, readAgain, revokeClient } from "./certs-cluster.ts";
+import { initialize, openConnection, readAgain, revokeClient } from "./certs-cluster.ts";
 import { newConnections } from "./new-connections.ts";
 
 test("certificates and the CA of a new cluster are replaced under load, and a revoked client is disconnected", async (t) => {
@@ -45,19 +46,25 @@ test("certificates and the CA of a new cluster are replaced under load, and a re
 
     // A new CA.
     const fresh = newConnections(cluster, await machines.clientFiles("app", "app-0"));
-    for (const step of [1, 2, 3]) {
+    for (const step of [1, 2]) {
       await change("rotate-ca");
       fresh.use(await machines.clientFiles("app", `app-${step}`));
       await load.goesOn(50);
     }
+    assert.equal((await load.finish()).unknown, 0);
+    // The last step closes the connections of the old CA, which those of the load are too.
+    const oldFiles = { ...machines.tls("m1"), ...pairOf(machines.at("clients", "app-0")) };
+    const isClosed = once(await openConnection(cluster.members[1]!, oldFiles), "close");
+    const from = cluster.members[1]!.logEnd;
+    await readAgain(cluster.members, async () => machines.carry(await machines.ctl("certs", "rotate-ca")));
+    await Promise.all([isClosed, cluster.members[1]!.logShows(/on client endpoint.*no longer among the CAs/, from)]);
     await eventually("there were enough new connections", async () => fresh.made > 30);
     const { made, failures } = await fresh.end();
     assert.deepEqual(failures, []);
     t.diagnostic(`revoked client out after ${Math.round(tookMs)} ms; ${made} new connections`);
-    assert.equal((await load.finish()).unknown, 0);
+    for (const one of cluster.members) one.secure(machines.tls(one.name));
     const [member] = cluster.members;
     await member!.stop();
-    member!.secure(machines.tls("m1"));
     member!.start();
     await member!.ready();
     assert.equal((await upstream("get", "a")).stdout, "a\n1\n");

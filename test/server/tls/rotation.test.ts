@@ -7,6 +7,7 @@ import { loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { Load, longTimeouts } from "../../support/cluster/load.ts";
 import type { ClientTls } from "../../support/etcd-client.ts";
+import { readAgain } from "./certs-cluster.ts";
 import { newConnections } from "./new-connections.ts";
 
 const hosts = [loopbackHost, "127.0.0.1", "localhost"];
@@ -17,7 +18,7 @@ async function replace(path: string, content: string | Buffer): Promise<void> {
   await rename(`${path}.new`, path);
 }
 
-test("certificates and CAs are replaced under load with no failed request", async (t) => {
+test("certificates and CAs are replaced under load with no failed request, until the old CA is removed", async (t) => {
   const old = await TestCa.create(t, "old");
   const next = await TestCa.createIn(old.directory, "next");
   const [first, second] = [await old.issue("first", { hosts }), await next.issue("second", { hosts })];
@@ -35,14 +36,8 @@ test("certificates and CAs are replaced under load with no failed request", asyn
     const everybody = join(old.directory, "both.pem");
     await writeFile(everybody, `${old.certificate}${next.certificate}`);
     const fresh = newConnections(cluster, { ...first, caFile: everybody });
-    /** Both sides of each member have read them. */
     const change = async (replacing: () => Promise<void>) => {
-      const from = cluster.members.map((member) => member.logEnd);
-      await replacing();
-      for (const side of ["client", "peer"]) {
-        const read = new RegExp(`reloaded the TLS files","side":"${side}"`);
-        await Promise.all(cluster.members.map((member, n) => member.logShows(read, from[n]!)));
-      }
+      await readAgain(cluster.members, replacing);
       await load.goesOn(50);
     };
     await change(async () => replace(tls.caFile, await readFile(everybody)));
@@ -52,14 +47,14 @@ test("certificates and CAs are replaced under load with no failed request", asyn
       await load.goesOn(20);
       await replace(tls.key, await readFile(second.key));
     });
-    await change(() => replace(tls.caFile, next.certificate.toString()));
+    // The load's connections are of the old CA, and do not outlive it.
+    assert.equal((await load.finish()).unknown, 0);
+    await readAgain(cluster.members, () => replace(tls.caFile, next.certificate.toString()));
     assert.deepEqual((await fresh.end()).failures, []);
+    for (const one of cluster.members) one.secure(tls);
     // A member that restarts knows only the new ones.
     const [member] = cluster.members;
-    const { unknown } = await load.finish();
-    assert.equal(unknown, 0);
     await member!.stop();
-    member!.secure(tls);
     member!.start();
     await member!.ready();
   });

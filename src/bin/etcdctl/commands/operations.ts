@@ -84,23 +84,31 @@ other CAs are never replaced.
     },
     {
       name: "revoke",
-      operands: "<name>...",
-      short: "Revokes all certificates of a member, proxy or client",
+      operands: "<name or machine ID>... | --lost",
+      short: "Revokes all certificates of a machine or client",
+      long: `A revoked machine is rejected with every certificate that has its ID, including later ones, and its
+connections are closed. This cannot be undone. "certs show" lists the IDs. Without --force, the command rejects
+this machine, a running member, a name that several machines have, and an ID that the CA does not know.
+`,
+      flags: [
+        { name: "lost", kind: "bool", help: "revokes the machines of former members; all members must be running" },
+        { name: "force", kind: "bool", help: "also revokes current members, all machines of a name, and unknown IDs" },
+      ],
       load: async () => (await loadCerts()).revoke,
     },
     {
       name: "rotate-ca",
       short: "Rotates the CA, in three steps",
       long: `The first run adds a new CA that is trusted together with the old one. The second reissues all certificates.
-The third removes the old CA. After each run, copy the files that it names. The next run checks that all
-members and proxies have followed.
+The third removes the old CA and closes its connections. After each run, copy the files that it names. The next
+run checks that all members and proxies have followed.
 `,
       flags: [daysFlag, { name: "force", kind: "bool", help: "does not check whether the members are ready" }],
       load: async () => (await loadCerts()).rotateCa,
     },
     {
       name: "show",
-      short: "Shows all certificates, when they expire, and any problems",
+      short: "Shows all certificates and machines, when the certificates expire, and any problems",
       load: async () => (await loadCerts()).show,
     },
   ],
