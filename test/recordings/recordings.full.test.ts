@@ -14,6 +14,7 @@ const root = join(import.meta.dirname, "../..");
 const recordTimeoutMs = 14 * 60_000;
 
 test("recording again gives the transcripts in the repository", async (t) => {
+  if (requireUpstream(t, "go") === undefined) return;
   if (requireUpstream(t, "etcd") === undefined) return;
   if (requireUpstream(t, "etcdctl") === undefined) return;
   const directory = await temporaryDirectory(t);

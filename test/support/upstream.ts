@@ -15,6 +15,7 @@ import { getText } from "./get-text.ts";
 import { skipOutsideCi } from "./skip.ts";
 
 interface UpstreamProgram {
+  /** With a probe, it may be a name in PATH. */
   readonly path: string;
   readonly debianPackage: string;
   /** A command that succeeds only where the program is complete. */
@@ -34,7 +35,9 @@ const programs = {
   "python3-etcd3": { path: "/usr/bin/python3", debianPackage: "python3-etcd3", probe: ["-c", "import etcd3"] },
   python3: { path: "/usr/bin/python3", debianPackage: "python3" },
   "python3-venv": { path: "/usr/bin/python3", debianPackage: "python3-venv", probe: ["-c", "import ensurepip"] },
-  openssl: { path: "/usr/bin/openssl", debianPackage: "openssl" },
+  openssl: { path: "openssl", debianPackage: "openssl", probe: ["version"] },
+  curl: { path: "curl", debianPackage: "curl", probe: ["--version"] },
+  go: { path: "go", debianPackage: "golang-go", probe: ["version"] },
   h2load: { path: "/usr/bin/h2load", debianPackage: "nghttp2-client" },
 } as const satisfies Record<string, UpstreamProgram>;
 
@@ -47,7 +50,7 @@ function isInstalled(name: UpstreamName): boolean {
   if (known !== undefined) return known;
   const program: UpstreamProgram = programs[name];
   const works =
-    existsSync(program.path) && (program.probe === undefined || spawnSync(program.path, program.probe).status === 0);
+    program.probe === undefined ? existsSync(program.path) : spawnSync(program.path, program.probe).status === 0;
   probed.set(name, works);
   return works;
 }
@@ -63,7 +66,7 @@ function isInstalled(name: UpstreamName): boolean {
 export function requireUpstream(t: TestContext, name: UpstreamName): string | undefined {
   const { path, debianPackage } = programs[name];
   if (isInstalled(name)) return path;
-  skipOutsideCi(t, `${name} is missing at ${path}: apt-get install ${debianPackage}`);
+  skipOutsideCi(t, `${name} is missing (${path}): apt-get install ${debianPackage}`);
   return undefined;
 }
 

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isInstalled } from "../../../scripts/package/tools.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { testSeed } from "../../../src/platform/base/testing/test-run.ts";
-import { skipOutsideCi } from "../../support/skip.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { formatPem, type LoadRequest } from "./edited-files.ts";
 import { load, loadWithGo } from "./loaders.ts";
 
@@ -23,7 +22,7 @@ function generateFile(random: SeededRandom): LoadRequest {
 }
 
 test("the parser finds the blocks that encoding/pem finds in randomly damaged files", async (t) => {
-  if (!isInstalled("go")) return skipOutsideCi(t, "go is missing: apt-get install golang-go");
+  if (requireUpstream(t, "go") === undefined) return;
   const random = new SeededRandom(testSeed);
   const generated = Array.from({ length: 50_000 }, () => generateFile(random));
   // Go may mistake an END line with a colon for a header, and accepts a BEGIN marker directly after "-----END ".

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { testSeed } from "../../../src/platform/base/testing/test-run.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { generateChains } from "./generate-chains.ts";
 import { accepted, askGo, findRejection } from "./verdicts.ts";
 
 test("the verifier and Go agree on new chains", (t) => {
+  if (requireUpstream(t, "go") === undefined) return;
   const chains = generateChains(testSeed, 10_000);
   const verdicts = askGo(chains);
   const rejections = chains.map(findRejection);

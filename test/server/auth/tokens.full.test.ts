@@ -99,6 +99,7 @@ const keyMakers: Readonly<Record<string, (dir: string) => string>> = {
 
 for (const [method, makeKeys] of Object.entries(keyMakers)) {
   test(`tokens signed by ${method} are valid for upstream members too, and theirs for the appliance`, async (t) => {
+    if (requireUpstream(t, "openssl") === undefined) return;
     if (requireUpstream(t, "etcd") === undefined) return;
     const [appliance, theirs] = await startSigning(t, method, makeKeys);
     const put = PutRequest.create({ key: Buffer.from("a") });
@@ -180,6 +181,7 @@ test("a JWT expires with a change of users, for every request and on every membe
 });
 
 test("the client keeps a lease alive after its JWT has expired", async (t) => {
+  if (requireUpstream(t, "openssl") === undefined) return;
   const key = keyMakers.HS256!(await temporaryDirectory(t));
   const server = await TestServer.start("appliance", ["--auth-token", `jwt,sign-method=HS256,${key}`]);
   t.after(() => server.stop());

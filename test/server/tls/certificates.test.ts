@@ -38,6 +38,7 @@ const clients: Readonly<Record<string, Profile>> = {
 };
 
 test("client certificates of all kinds are accepted or rejected as by upstream etcd", async (t) => {
+  if (requireUpstream(t, "openssl") === undefined) return;
   if (requireUpstream(t, "etcd") === undefined) return;
   const testCa = await OpensslCa.create(t);
   const extensions = ["extendedKeyUsage=serverAuth,clientAuth", members];
@@ -74,6 +75,7 @@ test("client certificates of all kinds are accepted or rejected as by upstream e
 });
 
 test("an expired CA next to its successor is harmless, and a client may send a TLS key update", async (t) => {
+  if (requireUpstream(t, "openssl") === undefined) return;
   const ca = await TestCa.create(t);
   const { subject, privateKey } = ca.issuer;
   const [from, to] = [new Date(Date.now() - 7_200_000), new Date(Date.now() - 3_600_000)];
@@ -108,6 +110,7 @@ test("an expired CA next to its successor is harmless, and a client may send a T
 });
 
 test("files with certificates and keys of all forms are read", async (t) => {
+  if (requireUpstream(t, "openssl") === undefined) return;
   const testCa = await OpensslCa.create(t);
   const { directory } = testCa;
   const ca = await readFile(testCa.caFile);

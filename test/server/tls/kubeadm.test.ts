@@ -9,6 +9,7 @@ import { requireUpstream } from "../../support/upstream.ts";
 import { OpensslCa } from "./openssl-ca.ts";
 
 test("the flags of a kubeadm manifest start a member that etcdctl uses with kubeadm's certificates", async (t) => {
+  if (requireUpstream(t, "openssl") === undefined) return;
   const etcdctl = requireUpstream(t, "etcdctl");
   if (etcdctl === undefined) return;
   const ca = await OpensslCa.create(t);

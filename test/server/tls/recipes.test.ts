@@ -12,6 +12,7 @@ import { requireUpstream } from "../../support/upstream.ts";
 import { OpensslCa } from "./openssl-ca.ts";
 
 test("members with the certificates of three recipes form a cluster with upstream, and can be backed up", async (t) => {
+  if (requireUpstream(t, "openssl") === undefined) return;
   if (requireUpstream(t, "etcd") === undefined) return;
   // The only trusted CA is an intermediate one.
   const ca = await (await OpensslCa.create(t)).intermediate("cluster");

@@ -4,9 +4,11 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { type IssuedFiles, TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { ClusterMember } from "../../support/cluster/member.ts";
+import { requireUpstream } from "../../support/upstream.ts";
 import { openssl } from "./openssl-ca.ts";
 
 test("unusable files prevent startup, and the last line says which and why", async (t) => {
+  if (requireUpstream(t, "openssl") === undefined) return;
   const ca = await TestCa.create(t);
   const [good, other] = [await ca.issue("good"), await ca.issue("other")];
   const encrypted = join(ca.directory, "encrypted.key");

@@ -7,7 +7,7 @@ import { runCommand } from "../../support/command.ts";
 import type { ServerKind } from "../../support/server.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
-import { requireUpstreamMinor } from "../../support/upstream.ts";
+import { requireUpstream, requireUpstreamMinor } from "../../support/upstream.ts";
 
 const requests: readonly (readonly [name: string, path: string, ...flags: string[]])[] = [
   ["root", "auth/users/root", "-XPUT", "-d", '{"user":"root","password":"x"}'],
@@ -34,6 +34,7 @@ const requests: readonly (readonly [name: string, path: string, ...flags: string
 ];
 
 test("a certificate names the v2 user", async (t) => {
+  if (requireUpstream(t, "curl") === undefined) return;
   if (!requireUpstreamMinor(t, { max: 4 })) return;
   const directory = await temporaryDirectory(t);
   const ca = new TestCa(directory);
