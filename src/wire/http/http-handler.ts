@@ -28,6 +28,8 @@ export interface HttpResponse {
   readonly headers: Readonly<Record<string, string>>;
   /** A streamed body comes in pieces. */
   readonly body: string | Buffer | AsyncIterable<string | Buffer>;
+  /** The streamed body has one message per line: see `wholeLines`. */
+  readonly hasLines?: boolean;
   /** Frees what the body holds. Called once the response is sent or dropped, even if the body was never read. */
   readonly release?: () => void;
 }

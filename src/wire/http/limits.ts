@@ -28,3 +28,6 @@ export const sliceMs = 2;
 export const pipelinedRequestsMax = 1_000;
 /** Maximum size of a websocket message. Beyond it the websocket is closed. */
 export const websocketMessageBytesMax = 64 * 1024 ** 2;
+
+/** A line of a JSON stream is collected up to this size, so that it can be sent as one HTTP/1.1 chunk. */
+export const wholeLineBytesMax = 64 << 20;

@@ -22,6 +22,7 @@ import { sendStallMs } from "./limits.ts";
 import { serializePipelined } from "./pipelining.ts";
 import { parseTarget } from "./request-target.ts";
 import { isWebsocket, Websockets } from "./websocket.ts";
+import { wholeLines } from "./whole-lines.ts";
 
 interface HeadTimeout {
   /** How long a client may take to send a request's head. */
@@ -195,7 +196,7 @@ function fromHttp1(incoming: IncomingMessage, onGone: HttpRequest["onGone"]): Ht
   };
 }
 
-async function sendHttp1(outgoing: ServerResponse, { status, headers, body }: HttpResponse): Promise<void> {
+async function sendHttp1(outgoing: ServerResponse, { status, headers, body, hasLines }: HttpResponse): Promise<void> {
   if (isWhole(body)) {
     outgoing.writeHead(status, { ...headers, "Content-Length": Buffer.byteLength(body) });
     outgoing.end(body);
@@ -203,7 +204,7 @@ async function sendHttp1(outgoing: ServerResponse, { status, headers, body }: Ht
   }
   outgoing.writeHead(status, headers);
   outgoing.flushHeaders();
-  for await (const piece of body) {
+  for await (const piece of hasLines ? wholeLines(body) : body) {
     if (outgoing.destroyed) return;
     if (!outgoing.write(piece)) await drained(outgoing);
   }

@@ -1,16 +1,18 @@
 import { type IncomingMessage, Server, type ServerResponse, STATUS_CODES } from "node:http";
-import type { Duplex } from "node:stream";
+import { type Duplex, pipeline } from "node:stream";
 import {
   type HttpResponse,
   isWebsocket,
   onClientGone,
   parseTarget,
   serializePipelined,
+  wholeLines,
 } from "../../../wire/http/index.ts";
 import type { OnInternalError } from "../../../wire/http2/index.ts";
 import type { ClientSession } from "../members/member-pool.ts";
 import { pairsOf } from "./forwarded-headers.ts";
 import type { PlainProxy } from "./plain-proxy.ts";
+import { isJsonStream } from "./request-kinds.ts";
 
 /** As for a member's own HTTP/1.1 connections. */
 const headTimeoutMs = 10_000;
@@ -63,7 +65,8 @@ export class Http1Proxy extends Server {
   }
 
   async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
-    const result = await this.#proxy.reply({ ...this.#request(incoming), onGone: onClientGone(incoming, outgoing) });
+    const request = this.#request(incoming);
+    const result = await this.#proxy.reply({ ...request, onGone: onClientGone(incoming, outgoing) });
     if (result.kind === "own") {
       sendOwn(outgoing, result.reply);
       incoming.resume();
@@ -79,7 +82,9 @@ export class Http1Proxy extends Server {
     // A truncated response must not look complete.
     response.on("error", () => outgoing.destroy());
     response.on("aborted", () => outgoing.destroy());
-    response.pipe(outgoing);
+    // Node's parser does not keep the member's chunks, so the messages of a stream are put together again.
+    if (isJsonStream(request.target.path)) pipeline(wholeLines(response), outgoing, () => undefined);
+    else response.pipe(outgoing);
   }
 
   #request(incoming: IncomingMessage) {

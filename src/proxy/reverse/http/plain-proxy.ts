@@ -16,7 +16,7 @@ import { loopText } from "../upstream/probe.ts";
 import { pairsOf, passedFields, requestFields } from "./forwarded-headers.ts";
 import { type HttpForwarder, NoMemberError } from "./http-forwarder.ts";
 import { isOwnPath, type OwnSource, ownResponse } from "./own-endpoints.ts";
-import { isReadRequest } from "./read-requests.ts";
+import { isReadRequest } from "./request-kinds.ts";
 
 /** A plain HTTP request, received over any HTTP version. */
 interface PlainRequest {

@@ -180,7 +180,7 @@ class GatewayCall {
     try {
       const first = await call.next();
       if (first === undefined) return { status: 200, headers: {}, body: emptyBody() };
-      return { status: 200, headers: responseHeaders, body: this.#lines(call, { method, first }) };
+      return { status: 200, headers: responseHeaders, body: this.#lines(call, { method, first }), hasLines: true };
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
       const headers = { "Content-Type": "application/json" };

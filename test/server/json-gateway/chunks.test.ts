@@ -1,0 +1,41 @@
+// Goal: over HTTP/1.1 each message of a stream is one chunk, whatever its size, as with upstream etcd. OpenStack's
+// client parses every chunk as one message.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startProxiedServer } from "../../proxy/reverse/support/proxied-server.ts";
+import { requireUpstream } from "../../support/upstream.ts";
+import { requestJson } from "./json-client.ts";
+import { postHead, rawConnection } from "./raw-http.ts";
+
+const base64 = (text: string) => Buffer.from(text).toString("base64");
+const valueBytes = [10, 70_000, 1_000_000, 10];
+
+/** The chunks of a watch on all of the key's history, up to the one with the last event. */
+async function readChunks(endpoint: string): Promise<string[]> {
+  const { socket, until } = rawConnection(endpoint);
+  const body = JSON.stringify({ create_request: { key: base64("k"), start_revision: 1 } });
+  socket.write(postHead("/v3/watch", `Content-Length: ${body.length}`) + body);
+  const text = await until(new RegExp(`"version":"${valueBytes.length}".*\\n?\\r\\n`));
+  socket.destroy();
+  // JSON has no carriage returns, so the lines after the head are sizes and chunks in turn.
+  const lines = text.slice(text.indexOf("\r\n\r\n") + 4).split("\r\n");
+  return lines.filter((line, at) => at % 2 === 1 && line.trim() !== "");
+}
+
+for (const kind of ["appliance", "upstream"] as const) {
+  test(`each watch message of ${kind} is one chunk, also through the proxy`, async (t) => {
+    if (kind === "upstream" && !requireUpstream(t, "etcd")) return;
+    const { server, proxy } = await startProxiedServer(t, kind);
+    for (const bytes of valueBytes) {
+      const body = JSON.stringify({ key: base64("k"), value: base64("x".repeat(bytes)) });
+      await requestJson(server.endpoint, { path: "/v3/kv/put", body });
+    }
+    for (const endpoint of [server.endpoint, proxy.endpoint]) {
+      const events = (await readChunks(endpoint)).flatMap((chunk) => JSON.parse(chunk).result.events ?? []);
+      assert.deepEqual(
+        events.map(({ kv }) => Buffer.from(kv.value, "base64").length),
+        valueBytes,
+      );
+    }
+  });
+}
