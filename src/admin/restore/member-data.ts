@@ -8,12 +8,13 @@
 // A separate WAL directory is replaced in the same way, using sibling directories.
 //
 // Root does all of this as the owner of the directories, if there is one: see platform/host/privileges.ts.
-import { mkdir, rename, rmdir, stat } from "node:fs/promises";
+import { mkdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import {
   actAs,
   asOwnerOf,
   asOwnerOfName,
+  checkRemains,
   dataNames,
   findAccountById,
   findOwner,
@@ -81,10 +82,14 @@ export class MemberData {
 
   async removeUnfinished(): Promise<void> {
     const { dataDir, walDir } = this.unfinished;
-    for (const path of [dataDir, `${dataDir}.partial`, this.downloadPath, `${this.downloadPath}.part`]) {
-      await asOwnerOf(this.dataDir, () => removeAsOwner(path));
-    }
-    for (const path of walDir === "" ? [] : [walDir, `${walDir}.partial`]) await removeAsOwner(path);
+    const dataDirs = [dataDir, `${dataDir}.partial`];
+    const walDirs = walDir === "" ? [] : [walDir, `${walDir}.partial`];
+    for (const path of [...dataDirs, ...walDirs]) await checkRemains(path);
+    await asOwnerOf(this.dataDir, async () => {
+      for (const path of dataDirs) await removeAsOwner(path);
+      for (const path of [this.downloadPath, `${this.downloadPath}.part`]) await rm(path, { force: true });
+    });
+    for (const path of walDirs) await removeAsOwner(path);
   }
 
   /** Removes what an interrupted restore has left. The directory to restore to decides which account fills it. */

@@ -6,7 +6,7 @@
 //
 // Between the two renames there is no `member`: the next start must then finish the replacement, not create a new
 // member. If the WAL is in another directory, imported/wal-dir contains its path, and it is replaced between the two.
-import { readdir, readFile, rename, rm } from "node:fs/promises";
+import { readdir, readFile, rename, rm, rmdir } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { putLogInPlace } from "./imported-log.ts";
 import { pathExists, syncDirectory } from "./names.ts";
@@ -64,7 +64,9 @@ export async function finishImport(dataDir: string, walDir: string): Promise<boo
     await rename(join(importedDir(dataDir), "member"), member);
     await syncDirectory(dataDir);
   }
-  await rm(importedDir(dataDir), { recursive: true, force: true });
+  await rm(walDirMark(dataDir), { force: true });
+  // The directory stays if somebody has put other files into it.
+  if ((await readdir(importedDir(dataDir))).length === 0) await rmdir(importedDir(dataDir));
   await syncDirectory(dataDir);
   return true;
 }

@@ -30,6 +30,7 @@ export * from "./process-name.ts";
 export * from "./process-stats.ts";
 export * from "./random.ts";
 export * from "./recovery-marker.ts";
+export { checkRemains, isOwnFile, removeRemains } from "./remains.ts";
 export { runUntilStopped } from "./run-until-stopped.ts";
 export * from "./sd-notify.ts";
 export * from "./signals.ts";

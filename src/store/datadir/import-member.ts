@@ -1,4 +1,4 @@
-import { readdir, rm } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { EtcdError, etcdVersion, formatHexId } from "../../platform/base/index.ts";
 import {
@@ -8,6 +8,7 @@ import {
   type MemberPaths,
   memberPaths,
   putImportedInPlace,
+  removeRemains,
 } from "../../platform/host/index.ts";
 import { type Entry, EntryType } from "../../raft/index.ts";
 import { raftpb } from "../../wire/protobuf/index.ts";
@@ -395,7 +396,7 @@ export async function importInPlace(
   const toWal = walDir === "" ? undefined : importedLogDir(walDir);
   const clear = async (): Promise<void> => {
     for (const left of [to, toWal]) {
-      if (left !== undefined) await rm(left, { recursive: true, force: true });
+      if (left !== undefined) await removeRemains(left);
     }
   };
   // Left by an interrupted import: the upstream member may have run since.

@@ -2,7 +2,7 @@
 // same applies to its content.
 import { constants, copyFile, link, lstat, mkdir, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { hostDisk, makeNamesDurable } from "../../platform/host/index.ts";
+import { hostDisk, makeNamesDurable, removeRemains } from "../../platform/host/index.ts";
 
 const unfinishedName = ".partial";
 /** This entry distinguishes a data directory from an empty one, so it is renamed last. */
@@ -24,7 +24,7 @@ export async function unfinishedPath(path: string): Promise<string> {
 export async function makeDirectory<T>(path: string, fill: (building: string) => Promise<T>): Promise<T> {
   const building = await unfinishedPath(path);
   const isThere = basename(building) === unfinishedName;
-  await rm(building, { recursive: true, force: true });
+  await removeRemains(building);
   await mkdir(building, { recursive: true, mode: 0o700 });
   const made = [building];
   try {

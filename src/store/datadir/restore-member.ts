@@ -2,7 +2,7 @@ import { mkdir, readdir, rm, rmdir } from "node:fs/promises";
 import { dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { parseHexId } from "../../platform/base/index.ts";
 import { parseEtcdUrl, parseInitialCluster } from "../../platform/config/index.ts";
-import { fillAsOwner, memberPaths } from "../../platform/host/index.ts";
+import { fillAsOwner, isOwnFile, memberPaths } from "../../platform/host/index.ts";
 import { EntryType } from "../../raft/index.ts";
 import { etcdserverpb, raftpb } from "../../wire/protobuf/index.ts";
 import type { BoltFile } from "../backend/bolt/index.ts";
@@ -86,7 +86,7 @@ export async function buildMember(
 
 /** The directory itself may be one that only root can remove. */
 async function removeWal(walDir: string): Promise<void> {
-  for (const name of await readdir(walDir)) await rm(join(walDir, name), { force: true });
+  for (const name of (await readdir(walDir)).filter(isOwnFile)) await rm(join(walDir, name), { force: true });
   await rmdir(walDir).catch(() => undefined);
 }
 

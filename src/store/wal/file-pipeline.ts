@@ -1,6 +1,8 @@
 // Creates the next segment ahead of time, so that a full segment is replaced without a wait and a disk without room for
-// another one is noticed early. Spare files are called `0.tmp` and `1.tmp` alternately, as in etcd.
+// another one is noticed early.
+
 import type { Disk, DiskFile } from "../../platform/base/index.ts";
+import { spareNames } from "./segment-name.ts";
 
 interface SpareSegment {
   readonly file: DiskFile;
@@ -48,7 +50,7 @@ export class FilePipeline {
   }
 
   async #make(): Promise<SpareSegment> {
-    const path = `${this.#dir}/${this.#made++ % 2}.tmp`;
+    const path = `${this.#dir}/${spareNames[this.#made++ % 2]}`;
     if (await this.#disk.exists(path)) await this.#disk.remove(path);
     const file = await this.#disk.open(path, "create");
     try {

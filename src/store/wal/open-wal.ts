@@ -1,10 +1,12 @@
 // Opens an existing WAL: reads it, repairs a tail torn by a crash, and prepares it for appending.
+
 import { dirname } from "node:path";
 import type { Disk } from "../../platform/base/index.ts";
 import type { Entry, HardState } from "../../raft/index.ts";
 import { segmentBytesDefault } from "./limits.ts";
 import { checkContents, type ReadWalOptions, readLog, type WalScan } from "./read-wal.ts";
 import { RecordEncoder } from "./record-encoder.ts";
+import { spareNames } from "./segment-name.ts";
 import { checkTail, type TailRepair, truncateTail } from "./tail-repair.ts";
 import { Wal, type WalOptions } from "./wal.ts";
 import { encodeSegmentHead, type LogPosition } from "./write-batch.ts";
@@ -24,7 +26,7 @@ export interface OpenedWal {
 /** A spare segment left by a killed process. */
 async function removeSpares(disk: Disk, dir: string): Promise<void> {
   for (const { name } of await disk.readDirectory(dir))
-    if (/^\d+\.tmp$/.test(name)) await disk.remove(`${dir}/${name}`);
+    if (spareNames.includes(name)) await disk.remove(`${dir}/${name}`);
 }
 
 /**

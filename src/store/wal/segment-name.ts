@@ -26,3 +26,6 @@ export function parseSegmentName(file: string): SegmentName | undefined {
   if (!Number.isSafeInteger(seq) || !Number.isSafeInteger(firstIndex)) return undefined;
   return { seq, firstIndex };
 }
+
+/** A segment has one of these names until its first records are durable, as in etcd. */
+export const spareNames: readonly string[] = ["0.tmp", "1.tmp"];
