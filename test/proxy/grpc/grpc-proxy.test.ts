@@ -79,6 +79,28 @@ test("a serializable read is served from the cache until the key changes", async
   assert.equal(await hits(), 1);
 });
 
+test("locks and elections invalidate the cache", async (t) => {
+  const { client } = await setUp(t);
+  const values = async () => {
+    const request = RangeRequest.create({ key: Buffer.from("\0"), rangeEnd: Buffer.from("\0"), serializable: true });
+    return (await client.ask(Range, request)).kvs.map(({ value }) => value.toString());
+  };
+  const { Unlock } = services["v3lockpb.Lock"];
+  const { Proclaim, Resign } = services["v3electionpb.Election"];
+  const name = Buffer.from("n");
+  assert.deepEqual(await values(), []);
+  const { key } = await client.ask(Lock, v3lockpb.LockRequest.create({ name }));
+  assert.deepEqual(await values(), [""]);
+  await client.ask(Unlock, v3lockpb.UnlockRequest.create({ key }));
+  assert.deepEqual(await values(), []);
+  const { leader } = await client.ask(Campaign, v3electionpb.CampaignRequest.create({ name, value: name }));
+  assert.deepEqual(await values(), ["n"]);
+  await client.ask(Proclaim, v3electionpb.ProclaimRequest.create({ leader, value: Buffer.from("m") }));
+  assert.deepEqual(await values(), ["m"]);
+  await client.ask(Resign, v3electionpb.ResignRequest.create({ leader }));
+  assert.deepEqual(await values(), []);
+});
+
 test("many clients renew one lease at once; a revoked one is reported as gone", async (t) => {
   assert.ok((await renewTogether(t)) >= 1);
 });

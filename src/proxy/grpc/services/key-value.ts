@@ -11,6 +11,7 @@ import type { Forward } from "./forwarding.ts";
 import { RangeCache } from "./range-cache.ts";
 
 const { Range, Put, DeleteRange, Txn, Compact } = services["etcdserverpb.KV"];
+const { Campaign, Proclaim, Resign } = services["v3electionpb.Election"];
 const { RangeRequest } = etcdserverpb;
 type TxnRequest = etcdserverpb.TxnRequest;
 
@@ -114,6 +115,10 @@ const changing: ReadonlySet<string> = new Set(
     Txn,
     Compact,
     services["etcdserverpb.Lease"].LeaseRevoke,
+    ...Object.values(services["v3lockpb.Lock"]),
+    Campaign,
+    Proclaim,
+    Resign,
     services["etcdserverpb.Auth"].AuthEnable,
     services["etcdserverpb.Auth"].AuthDisable,
   ].map(({ path }) => path),
