@@ -10,9 +10,9 @@ import { type Caller, onCancelled } from "./method.ts";
 const { RangeRequest, RequestOp, PutRequest, Compare } = etcdserverpb;
 const { CompareResult, CompareTarget, SortOrder, SortTarget } = etcdserverpb;
 
-/** The key of a candidate: `<name>/<lease in hex>`. */
+/** The key of a candidate: `<name>/<lease in hex>`. A negative ID has a minus sign, as in upstream. */
 export function candidateKey(name: Buffer, lease: bigint): Buffer {
-  return Buffer.concat([candidatePrefix(name), Buffer.from(BigInt.asUintN(64, lease).toString(16))]);
+  return Buffer.concat([candidatePrefix(name), Buffer.from(lease.toString(16))]);
 }
 
 export function candidatePrefix(name: Buffer): Buffer {

@@ -194,3 +194,10 @@ test("an exception in a call's listener aborts the call, and the write is applie
   assert.equal((await member.put(PutRequest.create({ key: name }))).revision, 2);
   assert.deepEqual(caller.aborted, [bug]);
 });
+
+test("the key of a lock with a negative lease ID has a minus sign, as upstream's", async (t) => {
+  const member = await startMember(t);
+  await member.leases.grant(etcdserverpb.LeaseGrantRequest.create({ id: -5n, ttl: 60n }));
+  const { key } = await lock(member, LockRequest.create({ name, lease: -5n }), openCall());
+  assert.equal(key.toString(), "election/-5");
+});

@@ -34,7 +34,7 @@ export interface QueueSlot {
 
 export function createQueueSlot(session: Holder, name: string): QueueSlot {
   const prefix = Buffer.from(`${name}/`);
-  const lease = BigInt.asUintN(64, session.leaseId).toString(16);
+  const lease = session.leaseId.toString(16);
   return { session, prefix, key: Buffer.concat([prefix, Buffer.from(lease)]) };
 }
 
