@@ -46,7 +46,7 @@ const peerTimeoutMs = 5_000;
 
 /** Runs a reverse proxy to the cluster until it is told to stop. */
 export async function runProxy(resolution: RunResolution): Promise<void> {
-  const start = { settings: resolution.settings, env: process.env, caller: "bin/run-proxy.ts" };
+  const start = { settings: resolution.settings, env: process.env, caller: "bin/etcd/run-proxy.ts" };
   await startServer(start, (deps) => serve(resolution, deps));
 }
 
@@ -55,7 +55,7 @@ async function serve(
   { clock, log }: { readonly clock: Clock; readonly log: Log },
 ): Promise<void> {
   const { settings } = resolution;
-  const logger = log.logger("bin/run-proxy.ts");
+  const logger = log.logger("bin/etcd/run-proxy.ts");
   describeStart(resolution, logger);
   const ignored = ignoredByProxy(resolution);
   if (ignored.length > 0) {

@@ -95,7 +95,7 @@ export class JournalSink implements LogSink {
       this.#dropped = 0;
       this.write(droppedLine(this.name, count), {
         level: "warn",
-        caller: "host/log-journal.ts",
+        caller: "platform/host/log-journal.ts",
         msg: droppedMessage,
         fields: undefined,
       });

@@ -127,7 +127,12 @@ export class Log {
   #open(output: string, setting: string): LogSink {
     const options = this.#options;
     const droppedLine = (name: string, count: number): string =>
-      this.#encode({ level: "warn", caller: "host/log.ts", msg: droppedMessage, fields: { output: name, count } });
+      this.#encode({
+        level: "warn",
+        caller: "platform/host/log.ts",
+        msg: droppedMessage,
+        fields: { output: name, count },
+      });
     const standard = standardDescriptors[output];
     const isToJournal = output === "systemd/journal";
     if (standard === undefined && !isToJournal) {

@@ -20,7 +20,7 @@ export function openAuditLog(
 ): Pick<LogSink, "write"> | undefined {
   if (auditLog === "") return undefined;
   const sink = log.openOutput(auditLog === "journal" ? "systemd/journal" : auditLog, setting);
-  const logger = log.logger("bin/open-audit-log.ts");
+  const logger = log.logger("server/startup/open-audit-log.ts");
   const limiter = new LogRateLimiter(clock);
   let reportedLines = 0;
   metrics.etcd.etcd_server_audit_lines_lost_total.readFrom(() => sink.lostLines);

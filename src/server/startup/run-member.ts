@@ -74,7 +74,7 @@ export function runMember(
   environment: UnitEnvironment,
 ): Promise<undefined | "cluster is full"> {
   const { settings } = resolution;
-  const start = { settings, env: environment.env, caller: "bin/run-member.ts" };
+  const start = { settings, env: environment.env, caller: "server/startup/run-member.ts" };
   return startServer(start, async ({ clock, log }) => {
     try {
       await serve(resolution, { clock, log, environment });
@@ -84,7 +84,7 @@ export function runMember(
       const becomesProxy = settings.discovery !== "" && settings.discoveryFallback === "proxy";
       if (!(error instanceof FullClusterError && becomesProxy)) throw error;
       const reason = { error: error.message, "discovery-fallback": settings.discoveryFallback };
-      log.logger("bin/run-member.ts").warn("the cluster is full; becoming a proxy", reason);
+      log.logger("server/startup/run-member.ts").warn("the cluster is full; becoming a proxy", reason);
       await log.close();
       return "cluster is full";
     }
@@ -96,7 +96,7 @@ async function serve(
   { clock, log, environment }: { readonly clock: Clock; readonly log: Log; readonly environment: UnitEnvironment },
 ): Promise<void> {
   const { settings } = resolution;
-  const logger = log.logger("bin/run-member.ts");
+  const logger = log.logger("server/startup/run-member.ts");
   describeStart(resolution, logger);
   limitGarbage();
   useHardwareCrc();
@@ -120,11 +120,11 @@ async function serve(
   const limits =
     settings.limitsFile === ""
       ? undefined
-      : await watchLimitsFile(settings.limitsFile, { clock, logger: log.logger("bin/user-limits") });
+      : await watchLimitsFile(settings.limitsFile, { clock, logger: log.logger("limits-file") });
   if (settings.heartbeatIntervalMs > stallCheckMsMax) watchEventLoop(clock, metrics.stages);
   const fatal = (error: unknown): never => {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    log.logger("server/member-runtime.ts").fatal("the member stopped on a fatal error", { error: text });
+    log.logger("server/startup/run-member.ts").fatal("the member stopped on a fatal error", { error: text });
     log.flushNow();
     process.exit(1);
   };
