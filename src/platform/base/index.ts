@@ -20,6 +20,7 @@ export * from "./redact.ts";
 export * from "./semaphore.ts";
 export * from "./sharded-map.ts";
 export { shellQuote } from "./shell-quote.ts";
+export * from "./slicer.ts";
 export * from "./transient-map.ts";
 export * from "./version.ts";
 export * from "./write-file.ts";

@@ -20,6 +20,11 @@ export interface Clock {
   soon(run: () => void): void;
   /** Resolves after pending IO has been handled: to cut synchronous work into slices. */
   yield(): Promise<void>;
+  /**
+   * Whether a slice must end although it has time left. Only a simulated clock has this method: work takes no virtual
+   * time, so a slice would otherwise never end.
+   */
+  preempts?(): boolean;
 }
 
 export interface Random {

@@ -11,6 +11,8 @@ export interface Lease {
   readonly storedTtlSeconds: number;
   /** Remaining TTL at the last checkpoint; 0 if there was none, or if the lease was renewed since. */
   remainingTtlSeconds: number;
+  /** This member has proposed a checkpoint that is not applied yet. A renewal must cancel that one too. */
+  isCheckpointProposed: boolean;
   /** Attached keys, latin1. */
   readonly keys: SortedKeys;
   /** Only known on the primary. */

@@ -228,6 +228,15 @@ test("renewing a lease with a checkpoint requests its removal", async () => {
   assert.deepEqual(lessor.renew(1n), { kind: "renewed", ttl: 600n, forgetCheckpoint: false });
 });
 
+test("a renewal also cancels a checkpoint that is proposed but not applied yet", async () => {
+  const { lessor, clock } = await setUp({ checkpointing: true, checkpointIntervalMs: 60_000 });
+  lessor.promote(0);
+  lessor.grant(1n, 600n);
+  clock.nowMs += 60_000;
+  assert.equal(lessor.dueCheckpoints().length, 1);
+  assert.deepEqual(lessor.renew(1n), { kind: "renewed", ttl: 600n, forgetCheckpoint: true });
+});
+
 test("a checkpoint of a revoked lease is ignored", async () => {
   const { lessor } = await setUp();
   lessor.grant(2n, 600n);

@@ -132,6 +132,7 @@ export class Lessor {
       ttlSeconds: Math.max(Number(ttl), this.#options.minTtlSeconds),
       storedTtlSeconds: Number(ttl),
       remainingTtlSeconds: Number(remainingTtl),
+      isCheckpointProposed: false,
       keys: new SortedKeys(),
       isRevoked: false,
       time: undefined,
@@ -211,7 +212,7 @@ export class Lessor {
     if (lease === undefined) return { kind: "not-found" };
     if (this.#role.times.remainingMs(lease) <= 0) return { kind: "expired" };
     this.#role.times.renew(lease);
-    const forgetCheckpoint = lease.remainingTtlSeconds > 0;
+    const forgetCheckpoint = lease.remainingTtlSeconds > 0 || lease.isCheckpointProposed;
     return { kind: "renewed", ttl: BigInt(lease.ttlSeconds), forgetCheckpoint };
   }
 
@@ -285,9 +286,17 @@ export class Lessor {
     return this.#role.times.expired(max).map((lease) => lease.id);
   }
 
+  /** Whether the lease exists and is past its deadline. Only the primary knows that. */
+  isExpired(id: bigint): boolean {
+    const lease = this.#leases.get(id);
+    return lease !== undefined && this.#role.kind === "primary" && this.#role.times.remainingMs(lease) <= 0;
+  }
+
   /** Remaining TTLs to propose as one request; call again while it returns `max` of them. */
   dueCheckpoints(max = checkpointsPerRequestMax): Checkpoint[] {
-    return this.#role.kind === "primary" ? this.#role.times.dueCheckpoints(max) : [];
+    const due = this.#role.kind === "primary" ? this.#role.times.dueCheckpoints(max) : [];
+    for (const { id } of due) this.#leases.get(id)!.isCheckpointProposed = true;
+    return due;
   }
 
   /** Applies replicated remaining TTLs. Those of revoked leases are ignored. */
@@ -296,6 +305,7 @@ export class Lessor {
       const lease = this.#leases.get(id);
       if (lease === undefined) continue;
       lease.remainingTtlSeconds = Number(remainingTtl);
+      lease.isCheckpointProposed = false;
       if (this.#options.persistsCheckpoints()) this.#persist(lease);
       if (this.#role.kind === "primary") this.#role.times.scheduleCheckpoint(lease);
     }

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import type { Backend, BucketRange } from "../backend/index.ts";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
 import { CompactionQueue, compactionJobsMax, SpaceReclaimer } from "./compaction.ts";
 import { History } from "./history.ts";
+import { openStore } from "./mvcc-store.ts";
+import type { PageLease } from "./page.ts";
 import { PageCache } from "./page-cache.ts";
 import { neverCompacted } from "./revision.ts";
 
@@ -97,4 +100,32 @@ test("a closed store reclaims nothing", async () => {
   close();
   await turn();
   assert.equal(ranges.length, 0);
+});
+
+test("a watcher may pin a page during any pause of a compaction", async () => {
+  for (let pinnedAt = 0, isOver = false; !isOver; pinnedAt++) {
+    const backend = await createMemoryBackend();
+    let pauses = 0;
+    let onPause = (): void => undefined;
+    const clock = Object.assign(new ManualClock(), {
+      preempts: () => true,
+      yield: () => turn().then(() => onPause()),
+    });
+    const store = await openStore({ backend, clock, pageCacheBytesMax: 0, compactionPauseMs: 0 });
+    for (let n = 0; n < 8; n++) {
+      const txn = store.write();
+      txn.put("k", Buffer.alloc(30_000), 0n);
+      txn.end();
+    }
+    // Revision 5 is the last of its page, so a watcher that starts there pins that page while it loads the next one.
+    store.compact(5);
+    let lease: Promise<PageLease> | undefined;
+    onPause = () => {
+      if (pauses++ !== pinnedAt) return void lease?.then(({ release }) => release());
+      const found = store.changesFrom(5, { revisionsMax: 100, bytesMax: mib });
+      if (found.kind === "missing") lease = store.load(found.pages);
+    };
+    assert.equal((await store.runCompaction()).removedRecords, 3);
+    isOver = pauses <= pinnedAt;
+  }
 });

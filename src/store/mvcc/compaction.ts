@@ -1,3 +1,4 @@
+import type { Slicer } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
 import type { EntryId, EntryTable } from "./entry-table.ts";
 import { type History, RevisionMarks } from "./history.ts";
@@ -18,7 +19,6 @@ import {
 } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
 import { encodeEtcdRevision, type Revision } from "./revision.ts";
-import type { Slicer } from "./slicer.ts";
 import type { Key } from "./store-contract.ts";
 
 /** Maximum number of adjacent pages rewritten together. */
@@ -90,9 +90,10 @@ async function rewrite(
   { place, group, dead }: { place: number; group: readonly Page[]; dead: RevisionMarks },
 ): Promise<ReturnType<typeof repack>> {
   const lease = await cache.load(group);
-  // A page with other pins is about to be read; one pin is our own.
-  while (group.some((page) => page.pins > 1)) await slicer.pause();
   if (slicer.isDue) await slicer.pause();
+  // A page with other pins is about to be read; one pin is our own. Nothing may be awaited between this check and the
+  // replacement, because a reader can pin a page during any pause.
+  while (group.some((page) => page.pins > 1)) await slicer.pause();
   const repacked = repack(
     group.map((page) => ({ page, dead: dead.of(page) })),
     { index, history },

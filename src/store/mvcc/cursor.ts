@@ -1,6 +1,6 @@
+import type { Slicer } from "../../platform/base/index.ts";
 import type { PageCache } from "./page-cache.ts";
 import { readStep, retainable, type StepBounds, type View } from "./range.ts";
-import type { Slicer } from "./slicer.ts";
 import type { Cursor, Payload, RangeQuery } from "./store-contract.ts";
 
 /** Index entries examined between two checks of the clock. */

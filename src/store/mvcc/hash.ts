@@ -1,5 +1,6 @@
+import type { Slicer } from "../../platform/base/index.ts";
 import { crc32c } from "../../platform/base/index.ts";
-import { type Backend, type Bucket, buckets } from "../backend/index.ts";
+import { type BackendSnapshot, buckets } from "../backend/index.ts";
 import type { EntryId, EntryTable } from "./entry-table.ts";
 import { CompactedError, FutureRevisionError, RevisionPairError } from "./errors.ts";
 import { type History, RevisionMarks } from "./history.ts";
@@ -18,7 +19,7 @@ import {
   tombstoneMark,
   writeEtcdRevision,
 } from "./revision.ts";
-import type { Slicer } from "./slicer.ts";
+import { revisionEntries } from "./revision-entries.ts";
 import type { Key, KeyValueHash } from "./store-contract.ts";
 
 // etcd's hashes are CRC-32C over its raw bbolt key-values. A record is stored as the revision key (main u64 BE, `_`,
@@ -150,35 +151,17 @@ function markSkipped(
 const memberLocalKeys: ReadonlySet<string> = new Set(["consistent_index", "term", "lineage"]);
 
 /** Maintenance.Hash: every bucket's name and key-values, in order. */
-export async function hashBuckets(target: HashTarget, backend: Backend): Promise<number> {
+export async function hashBuckets(snapshot: BackendSnapshot, slicer: Slicer): Promise<number> {
   let crc = 0;
   for (const bucket of buckets) {
-    crc = bucket === "key" ? await hashKeyBucket(target, crc) : await hashBucket(backend, bucket, crc);
-  }
-  return crc;
-}
-
-async function hashKeyBucket(target: HashTarget, before: number): Promise<number> {
-  const scratch = Buffer.alloc(etcdRevisionBytes + 1);
-  const range = { revision: Number.MAX_SAFE_INTEGER, compactRevision: -1, keepsTombstone: false };
-  const { pages } = target.history;
-  let crc = crc32c(before, Buffer.from("key"));
-  for (let place = 0; place < pages.length; place++) {
-    const page = pages[place]!;
-    const lease = page.bytes === undefined ? await target.cache.load([page]) : undefined;
-    crc = hashPage(crc, page, { range, skipped: [], scratch });
-    lease?.release();
-    if (target.slicer.isDue) await target.slicer.pause();
-  }
-  return crc;
-}
-
-async function hashBucket(backend: Backend, bucket: Bucket, before: number): Promise<number> {
-  let crc = crc32c(before, Buffer.from(bucket));
-  for await (const chunk of backend.entries(bucket)) {
-    for (const { key, value } of chunk) {
-      if (bucket === "meta" && memberLocalKeys.has(key.toString("latin1"))) continue;
-      crc = crc32c(crc32c(crc, key), value);
+    crc = crc32c(crc, Buffer.from(bucket));
+    const stored = snapshot.entries(bucket);
+    for await (const chunk of bucket === "key" ? revisionEntries(stored) : stored) {
+      for (const { key, value } of chunk) {
+        if (bucket === "meta" && memberLocalKeys.has(key.toString("latin1"))) continue;
+        crc = crc32c(crc32c(crc, key), value);
+      }
+      if (slicer.isDue) await slicer.pause();
     }
   }
   return crc;

@@ -20,6 +20,8 @@
 //
 // All are varints. The few pages after the boundary are read as usual. So the index may be walked while it grows: for
 // every key it still has all records before the boundary, unless something is compacted.
+
+import type { Slicer } from "../../platform/base/index.ts";
 import type { EntryId } from "./entry-table.ts";
 import { IndexImageError } from "./errors.ts";
 import type { History } from "./history.ts";
@@ -27,7 +29,6 @@ import type { KeyIndex } from "./key-index.ts";
 import { olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
 import { Page } from "./page.ts";
 import { compareRevisions, neverCompacted, type Revision } from "./revision.ts";
-import type { Slicer } from "./slicer.ts";
 import type { Key } from "./store-contract.ts";
 
 /** State of a key's newest record before the boundary. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Slicer } from "../../platform/base/index.ts";
 import { fc } from "../../platform/base/testing/fast-check.ts";
 import { type BatchedKey, KeyBatch } from "./key-batch.ts";
-import { Slicer } from "./slicer.ts";
 import { EagerClock } from "./testing/eager-clock.ts";
 
 /** Keys with common prefixes, some of them prefixes of others, with bytes below and above 0x80. */

@@ -1,4 +1,4 @@
-import type { Slicer } from "./slicer.ts";
+import type { Slicer } from "../../platform/base/index.ts";
 
 // Keys are sorted by seven bytes at a time, packed into two words that compare like the bytes: padded with zeros after
 // the key's end, and with the number of bytes in the lowest byte: 0 to 7, or 8 if more follow. Keys with equal words

@@ -1,3 +1,4 @@
+import type { Slicer } from "../../platform/base/index.ts";
 import { assert } from "../../platform/base/index.ts";
 import { type Appended, type CollectedRecord, type EntryId, EntryTable, type KeyVersion } from "./entry-table.ts";
 import type { BatchedKey, KeyBatch } from "./key-batch.ts";
@@ -5,7 +6,6 @@ import { aliveMark, KeyTree, staleMark, type TreePath } from "./key-tree.ts";
 import { payloadKeyEnd, payloadKeyStart } from "./key-value.ts";
 import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 import type { NodeId } from "./node-memory.ts";
-import type { Slicer } from "./slicer.ts";
 import type { Key, KeyState, Payload, RangeEnd } from "./store-contract.ts";
 
 // A tree of all keys in byte order, each with a number for its row in the entry table, where the metadata is. That

@@ -1,4 +1,5 @@
 import type { Clock } from "../../platform/base/index.ts";
+import { Slicer } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { CollectedRecord } from "./entry-table.ts";
 import { CorruptPageError, IndexImageError } from "./errors.ts";
@@ -20,7 +21,6 @@ import {
 import type { PageCache } from "./page-cache.ts";
 import { compareRevisions, emptyStoreRevision, neverCompacted, type Revision, readEtcdRevision } from "./revision.ts";
 import { restoreIndex } from "./saved-index.ts";
-import { Slicer } from "./slicer.ts";
 import type { LoadProgress, Payload } from "./store-contract.ts";
 
 export const scheduledCompactKey = Buffer.from("scheduledCompactRev");

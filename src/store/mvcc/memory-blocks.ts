@@ -1,6 +1,7 @@
 // Raw memory in blocks, to be restored later: an index of millions of keys need not be serialized entry by entry.
+
+import type { Slicer } from "../../platform/base/index.ts";
 import { IndexImageError } from "./errors.ts";
-import type { Slicer } from "./slicer.ts";
 
 /** A list of numbers is split into blocks of this many; the last one is shorter. */
 const pieceNumbers = 1 << 16;

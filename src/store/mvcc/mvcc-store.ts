@@ -1,4 +1,4 @@
-import { assert, type Clock } from "../../platform/base/index.ts";
+import { assert, type Clock, lowPrioritySliceMs, Slicer } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { readChanges } from "./changes.ts";
 import { type CompactionJob, CompactionQueue, removeSuperseded, SpaceReclaimer } from "./compaction.ts";
@@ -14,7 +14,6 @@ import { PageCache } from "./page-cache.ts";
 import { keyValueAt, readRange, readRevision } from "./range.ts";
 import { encodeEtcdRevision } from "./revision.ts";
 import { saveIndex } from "./saved-index.ts";
-import { lowPrioritySliceMs, Slicer } from "./slicer.ts";
 import type {
   ChangesFound,
   ChangesLimits,
@@ -98,7 +97,7 @@ class MvccStore implements Store {
   #isWriting = false;
   /** Resolves when the write in progress ends. */
   #written: PromiseWithResolvers<void> | undefined;
-  #running: Promise<CompactionResult> | undefined;
+  readonly #compactionRuns = new SerialQueue();
   /** Slicer of the last compaction started. */
   #compacting: Slicer | undefined;
   #hashes: KeyValueHash[] = [];
@@ -179,11 +178,6 @@ class MvccStore implements Store {
     if (!this.#isWriting) return undefined;
     this.#written ??= Promise.withResolvers<void>();
     return this.#written.promise;
-  }
-
-  /** Another write may start before the waiting code runs. */
-  async #untilWritten(): Promise<void> {
-    while (this.#isWriting) await this.whenWritten();
   }
 
   range(query: RangeQuery): Found | Missing {
@@ -274,10 +268,8 @@ class MvccStore implements Store {
   }
 
   runCompaction(): Promise<CompactionResult> {
-    this.#running ??= this.#runCompactions().finally(() => {
-      this.#running = undefined;
-    });
-    return this.#running;
+    // Joining the current run is not enough: it may already have found the list of jobs empty.
+    return this.#compactionRuns.run(() => this.#runCompactions());
   }
 
   async #runCompactions(): Promise<CompactionResult> {
@@ -348,14 +340,17 @@ class MvccStore implements Store {
   }
 
   async hashAll(): Promise<number> {
-    await this.#untilWritten();
-    const slicer = new Slicer(this.#parts.clock);
-    return this.#exclusive.run(() => hashBuckets({ ...this.#parts, slicer }, this.#parts.backend));
+    const snapshot = await this.#parts.backend.snapshot();
+    try {
+      return await hashBuckets(snapshot, new Slicer(this.#parts.clock));
+    } finally {
+      await snapshot.close();
+    }
   }
 
   async imageIndex(bytesMax: number): Promise<IndexImage | undefined> {
-    // An image contains only whole revisions.
-    await this.#untilWritten();
+    // An image contains only whole revisions. Another write may start before this code continues.
+    while (this.#isWriting) await this.whenWritten();
     if (this.isCompactionPending) return undefined;
     const { compactRevision, currentRevision } = this;
     const isValid = () => this.compactRevision === compactRevision;
@@ -385,7 +380,7 @@ class MvccStore implements Store {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#compacting?.skipSleeps();
-    await this.#running;
+    await this.#compactionRuns.run(() => Promise.resolve());
     await this.#exclusive.run(() => Promise.resolve());
   }
 }

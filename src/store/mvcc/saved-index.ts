@@ -8,6 +8,7 @@
 //
 // It is only an optimization; the pages are authoritative: the newest one is read, and must be the one recorded here.
 
+import type { Slicer } from "../../platform/base/index.ts";
 import { crc32c } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { IndexImageError } from "./errors.ts";
@@ -16,7 +17,6 @@ import type { KeyIndex } from "./key-index.ts";
 import { BlockReader, BlockWriter } from "./memory-blocks.ts";
 import { checkPage, Page, pageKeyOf } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
-import type { Slicer } from "./slicer.ts";
 
 /** Increment it whenever the layout of the saved data changes: `saved-index.test.ts` detects that. */
 const layout = 1;

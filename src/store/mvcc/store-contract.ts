@@ -224,7 +224,7 @@ export interface Store {
    * @throws {CompactedError} if revision <= compact revision @throws {FutureRevisionError} if revision > current
    */
   compact(revision: number): void;
-  /** Removes what is compacted, in slices. Resolves at once if there is nothing to do; calls join a running one. */
+  /** Removes what is compacted, in slices. Resolves when that is done, or when the store is closed. */
   runCompaction(): Promise<CompactionResult>;
   /** True from `compact` (or a restart in the middle) until `runCompaction` has finished. */
   readonly isCompactionPending: boolean;
@@ -234,7 +234,7 @@ export interface Store {
    * @throws {CompactedError | FutureRevisionError}
    */
   hashKv(revision: number): Promise<KeyValueHash>;
-  /** Hash over all buckets: Maintenance.Hash. */
+  /** Hash over all buckets at one point in time: Maintenance.Hash. */
   hashAll(): Promise<number>;
   /** Cached hashes of the latest compactions, newest first, at most 10. */
   readonly compactionHashes: readonly KeyValueHash[];

@@ -3,10 +3,11 @@
 // index, and the configuration, which belongs to the consensus core.
 
 import type { Clock, Logger } from "../../platform/base/index.ts";
+import { Slicer } from "../../platform/base/index.ts";
 import type { SnapshotMetadata } from "../../raft/index.ts";
 import type { BoltFile, BoltPair } from "../backend/bolt/index.ts";
 import { type Backend, type Bucket, storedBuckets } from "../backend/index.ts";
-import { createRevisionImporter, Slicer } from "../mvcc/index.ts";
+import { createRevisionImporter } from "../mvcc/index.ts";
 import { SnapshotRejectedError } from "./errors.ts";
 import { indexKey, ownMetaKeys, readMeta, v2PositionKey } from "./file-meta.ts";
 import { importBatchBytes } from "./limits.ts";

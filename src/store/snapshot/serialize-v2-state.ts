@@ -1,6 +1,6 @@
 import type { Clock } from "../../platform/base/index.ts";
+import { Slicer } from "../../platform/base/index.ts";
 import type { BackendSnapshot } from "../backend/index.ts";
-import { Slicer } from "../mvcc/index.ts";
 import { loadV2Store, snapshotJson, unixNs } from "../v2store/index.ts";
 
 /** Chunk size for building the serialized v2 store. */

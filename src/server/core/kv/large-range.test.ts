@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Slicer } from "../../../platform/base/index.ts";
 import { fc } from "../../../platform/base/testing/fast-check.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { SliceMeter } from "../../../platform/base/testing/slice-meter.ts";
 import { shapeRange } from "../../../store/apply/index.ts";
-import { type Found, type Payload, Slicer } from "../../../store/mvcc/index.ts";
+import type { Found, Payload } from "../../../store/mvcc/index.ts";
 import { etcdserverpb, mvccpb } from "../../../wire/protobuf/index.ts";
 import { shapeLargeRange, sortInSlices } from "./large-range.ts";
 

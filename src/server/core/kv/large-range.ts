@@ -1,6 +1,7 @@
 import type { Clock } from "../../../platform/base/index.ts";
+import { Slicer } from "../../../platform/base/index.ts";
 import { type RangeResult, type Steps, shapeInSteps, sortInSteps } from "../../../store/apply/index.ts";
-import { type Found, Slicer } from "../../../store/mvcc/index.ts";
+import type { Found } from "../../../store/mvcc/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 
 /** Like `shapeRange`, for any number of key-values: in slices, with the event loop free in between. */

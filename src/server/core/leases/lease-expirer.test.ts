@@ -19,7 +19,9 @@ function startKeeper(expired: bigint[][], checkpoints: Checkpoint[][] = []) {
     error: nobody,
     warn: (_message, fields) => warnings.push(fields),
   };
+  const granted = new Set<bigint>();
   const lessor = {
+    isExpired: (id: bigint) => !granted.has(id),
     continuePromotion: () => false,
     expired: () => expired.shift() ?? [],
     dueCheckpoints: () => checkpoints.shift() ?? [],
@@ -41,7 +43,7 @@ function startKeeper(expired: bigint[][], checkpoints: Checkpoint[][] = []) {
       counted += count;
     },
   });
-  return { deps, clock, keeper, revokes, checkpointed, warnings, counted: () => counted };
+  return { granted, deps, clock, keeper, revokes, checkpointed, warnings, counted: () => counted };
 }
 
 test("expired leases are revoked a few at a time, and all before the next pass", async () => {
@@ -101,4 +103,18 @@ test("leases found expired in an earlier term are not revoked in a later one", a
   for (const { end } of revokes.slice()) end();
   await clock.advance(0);
   assert.equal(revokes.length, leaseRevokesInFlightMax);
+});
+
+test("a lease that was granted again while it waited for its revocation is kept", async () => {
+  const ids = Array.from({ length: leaseRevokesInFlightMax + 2 }, (_, n) => BigInt(n + 1));
+  const { clock, keeper, revokes, granted } = startKeeper([ids]);
+  await clock.advance(leaseExpiryIntervalMs);
+  granted.add(ids.at(-2)!);
+  for (const revoke of [...revokes]) revoke.end();
+  await clock.yield();
+  assert.deepEqual(
+    revokes.map(({ id }) => id),
+    ids.toSpliced(-2, 1),
+  );
+  keeper.stop();
 });

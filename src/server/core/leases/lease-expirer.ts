@@ -1,6 +1,6 @@
 import type { Clock, LogFields, Logger, Timer } from "../../../platform/base/index.ts";
+import { Slicer } from "../../../platform/base/index.ts";
 import type { Checkpoint, Lessor } from "../../../store/lease/index.ts";
-import { Slicer } from "../../../store/mvcc/index.ts";
 import { leaseExpiryIntervalMs, leaseRevokesInFlightMax, leaseRevokesPerPassMax } from "../options/limits.ts";
 
 interface LeaseExpirerDeps {
@@ -77,7 +77,8 @@ export class LeaseExpirer {
     const left = due.toReversed();
     const lanes = Array.from({ length: leaseRevokesInFlightMax }, async () => {
       for (let id = left.pop(); id !== undefined && term() === foundIn; id = left.pop()) {
-        await this.#revoke(id);
+        // While the lease waited for its turn, a client may have revoked it and granted a new one with the same ID.
+        if (lessor.isExpired(id)) await this.#revoke(id);
       }
     });
     await Promise.all(lanes);

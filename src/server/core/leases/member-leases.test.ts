@@ -20,13 +20,17 @@ const quiet: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 const renewed: Renewal = { kind: "renewed", ttl: 60n, forgetCheckpoint: false };
 const found: TimeToLive = { kind: "found", ttl: 9n, grantedTtl: 60n, keys: { toArray: () => ["a", "b"] } };
 
-/** Member 1, by default the leader. Its lessor returns the values of the lists in turn. */
+/**
+ * Member 1, by default the leader. Its lessor returns the values of the lists in turn. A request renews a lease before
+ * and after it confirms the leadership, and the second renewal consumes the value.
+ */
 function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
   const clock = new ManualClock();
   const raft = { leader, committedIndex, term: 2 };
   const readings: (() => void)[] = [];
   const leaderWatch = new LeaderWatch(() => raft.leader, clock);
   const renewals: Renewal[] = [];
+  let isConfirmed = false;
   const times: TimeToLive[] = [];
   const settled: (() => void)[] = [];
   const proposed: unknown[] = [];
@@ -50,7 +54,11 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
         },
         has: () => false,
         keysOf: () => [],
-        renew: () => renewals.shift() ?? { kind: "not-primary" },
+        renew: () => {
+          const renewal = isConfirmed ? renewals.shift() : renewals[0];
+          isConfirmed = false;
+          return renewal ?? { kind: "not-primary" };
+        },
         timeToLive: () => times.shift() ?? { kind: "not-primary" },
         onSettled: (_: bigint, listener: () => void) => void settled.push(listener),
       } as unknown as Lessor,
@@ -58,7 +66,13 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
       auth: new AuthStore({} as Backend),
     },
     proposer: { request: propose, requestAsLeader: propose } as unknown as Proposer,
-    barrier: { wait: async () => readings.shift()?.() } as unknown as ReadBarrier,
+    barrier: {
+      wait: async () => {
+        const { term } = raft;
+        readings.shift()?.();
+        isConfirmed = raft.term === term;
+      },
+    } as unknown as ReadBarrier,
     ids: new RequestIds(1n, 0),
     leaderClient: new LeaderClient({ ownId: 1n, leaderWatch, clock, logger: quiet, timeoutMs: 7_000 }),
     queries: {
@@ -96,8 +110,9 @@ test("a leader deposed before its confirmation forwards the renewal to the new o
 
 test("a leader that was deposed and re-elected meanwhile renews again", async () => {
   const { clock, raft, readings, leases, renewals } = startLeases();
-  renewals.push(renewed, { ...renewed, ttl: 20n });
+  renewals.push(renewed);
   readings.push(() => {
+    renewals[0] = { ...renewed, ttl: 20n };
     raft.term = 4;
   });
   const ttl = leases.renew(5n);
@@ -162,12 +177,11 @@ test("a leader responds to another member once it has applied everything committ
   const { clock, leases, renewals, times, appliedWait } = startLeases({ committedIndex: 3 });
   renewals.push(renewed, { kind: "not-found" }, { kind: "not-primary" });
   times.push(found);
-  const late = assert.rejects(leases.renewForPeer(5n), { kind: "Timeout" });
+  const late = assert.rejects(leases.timeToLiveForPeer({ leaseId: 5n, keys: false }), { kind: "Timeout" });
   await clock.advance(1_000);
   await late;
-  const ttl = leases.renewForPeer(5n);
   appliedWait.applied(3);
-  assert.equal(await ttl, 60n);
+  assert.equal(await leases.renewForPeer(5n), 60n);
   await assert.rejects(leases.renewForPeer(5n), { kind: "LeaseNotFound" });
   await assert.rejects(leases.renewForPeer(5n), { kind: "NotLeader" });
   assert.equal((await leases.timeToLiveForPeer({ leaseId: 5n, keys: false })).ttl, 9n);
@@ -189,12 +203,17 @@ test("the proposer raises a TTL to its minimum, so that all members store the sa
   assert.equal(leaseGrant.ttl, 2n);
 });
 
-test("a leader applies what is committed before it reports that a lease does not exist", async () => {
-  const { clock, leases, renewals, appliedWait } = startLeases({ committedIndex: 3 });
-  renewals.push({ kind: "not-found" });
-  const ttl = leases.renew(5n);
-  await clock.yield();
-  renewals[0] = renewed;
-  appliedWait.applied(3);
-  assert.equal(await ttl, 60n);
+test("a renewal's response reflects the grants and revocations that the leader applies meanwhile", async () => {
+  const { leases, readings, renewals } = startLeases();
+  const gone: Renewal = { kind: "not-found" };
+  for (const [before, after, ttl] of [
+    [gone, renewed, 60n],
+    [renewed, gone, 0n],
+  ] as const) {
+    renewals.push(before);
+    readings.push(() => {
+      renewals[0] = after;
+    });
+    assert.equal(await leases.renew(5n), ttl);
+  }
 });

@@ -1,8 +1,7 @@
-import { type Clock, EtcdError, etcdError } from "../../../platform/base/index.ts";
+import { type Clock, EtcdError, etcdError, Slicer } from "../../../platform/base/index.ts";
 import type { LeaseGranted, ReplicatedState, RequestKind, ResultOf } from "../../../store/apply/index.ts";
 import { anonymous, type Identity } from "../../../store/auth/index.ts";
 import type { Checkpoint, LeaseLeft, Lessor } from "../../../store/lease/index.ts";
-import { Slicer } from "../../../store/mvcc/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { PeerLease, PeerQueries } from "../../peer/index.ts";
 import type { LeaderClient } from "../consensus/leader-client.ts";
@@ -146,7 +145,6 @@ export class MemberLeases {
 
   /** A renewal for another member. @throws {EtcdError} NotLeader, LeaseNotFound, Timeout */
   async renewForPeer(id: bigint): Promise<bigint> {
-    await this.#catchUp();
     const ttl = await this.#renewHere(id);
     if (ttl === undefined) throw etcdError("NotLeader");
     if (ttl === 0n) throw etcdError("LeaseNotFound");
@@ -155,14 +153,15 @@ export class MemberLeases {
 
   async #renewHere(id: bigint): Promise<bigint | undefined> {
     const { state } = this.#deps;
-    // A follower may have applied the grant, and responded to the client, before the leader.
-    if (!state.lessor.has(id)) await this.#catchUp();
     for (;;) {
       const { lessor, metrics } = state;
+      // The first renewal keeps the lease from expiring while this member confirms that it leads.
+      if (lessor.renew(id).kind === "not-primary" || !(await this.#isConfirmed(lessor))) return undefined;
+      // Only the second one decides the response. By now this member has applied every grant and revocation that was
+      // acknowledged, by any member, before the request arrived.
       const renewal = lessor.renew(id);
       switch (renewal.kind) {
         case "renewed":
-          if (!(await this.#isConfirmed(lessor))) return undefined;
           metrics.etcd_debugging_lease_renewed_total.inc();
           metrics.etcd_debugging_lease_ttl_total.observe(Number(renewal.ttl));
           if (renewal.forgetCheckpoint) await this.checkpoint([{ id, remainingTtl: 0n }]);

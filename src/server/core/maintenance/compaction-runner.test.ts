@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { LogFields, Logger } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { Metrics } from "../../../platform/host/index.ts";
-import { CompactionRunner } from "./compaction-runner.ts";
+import { CompactionRunner, finishCompaction } from "./compaction-runner.ts";
 
 function startRunner() {
   const clock = new ManualClock();
@@ -26,21 +26,23 @@ function startRunner() {
         runs.push({ end: () => resolve(result), fail: reject });
       }),
   };
+  const state = { store };
   const runner = new CompactionRunner({
-    state: { store },
+    state,
     clock,
     logger,
     metrics,
     failed: (error) => failures.push(error),
   });
-  return { clock, metrics, told, failures, runs, store, runner };
+  return { clock, metrics, told, failures, runs, store, state, runner };
 }
 
 test("a finished compaction is logged and measured once, however often it was requested", async () => {
-  const { clock, metrics, told, runs, runner } = startRunner();
+  const { clock, metrics, told, runs, runner, store } = startRunner();
   runner.run();
   runner.run();
   await clock.advance(250);
+  store.isCompactionPending = false;
   runs[0]!.end();
   await clock.yield();
   assert.equal(runs.length, 1);
@@ -56,6 +58,7 @@ test("a finished compaction is logged and measured once, however often it was re
   assert.equal(metrics.etcd_debugging_mvcc_db_compaction_keys_total.value, 5);
   assert.equal(metrics.etcd_debugging_mvcc_db_compaction_total_duration_milliseconds.sum, 250);
   assert.equal(metrics.etcd_debugging_mvcc_db_compaction_last.value, 1_700_000_000);
+  store.isCompactionPending = true;
   runner.run();
   assert.equal(runs.length, 2);
 });
@@ -74,4 +77,30 @@ test("a store that fails is reported", async () => {
   runs[0]!.fail(error);
   await clock.yield();
   assert.deepEqual(failures, [error]);
+});
+
+for (const ending of ["ends", "fails"]) {
+  test(`a received store's pending compaction runs after that of the replaced store ${ending}`, async () => {
+    const { clock, runs, runner, state, store, told, failures } = startRunner();
+    runner.run();
+    state.store = { ...store };
+    runner.run();
+    if (ending === "ends") runs[0]!.end();
+    else runs[0]!.fail(new Error("superseded"));
+    await clock.yield();
+    assert.deepEqual([runs.length, told, failures], [2, [], []]);
+  });
+}
+
+test("a physical compaction continues in the store that replaces the first one", async () => {
+  const { clock, runs, store } = startRunner();
+  const commits: string[] = [];
+  const state = { store, backend: { commit: async () => void commits.push("old") } };
+  const finished = finishCompaction(state as never);
+  Object.assign(state, { store: { ...store }, backend: { commit: async () => void commits.push("new") } });
+  runs[0]!.fail(new Error("superseded"));
+  await clock.yield();
+  runs[1]!.end();
+  await finished;
+  assert.deepEqual(commits, ["new"]);
 });

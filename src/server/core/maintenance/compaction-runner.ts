@@ -1,6 +1,8 @@
 import type { Clock, Logger } from "../../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../../platform/host/index.ts";
+import { clientError } from "../../../store/apply/index.ts";
 import type { Store } from "../../../store/mvcc/index.ts";
+import type { LiveState } from "../state-machine/live-state.ts";
 
 interface RunnerDeps {
   readonly state: { readonly store: Pick<Store, "isCompactionPending" | "runCompaction"> };
@@ -14,36 +16,44 @@ interface RunnerDeps {
 /** Removes compacted revisions in the background, and logs it. */
 export class CompactionRunner {
   readonly #deps: RunnerDeps;
-  #running = false;
+  #isRunning = false;
+  /** `run` was called during the current run, which may belong to a store that has been replaced since. */
+  #isRequested = false;
 
   constructor(deps: RunnerDeps) {
     this.#deps = deps;
   }
 
-  /** Call this after each compaction, and at startup, as the member may have stopped during one. */
+  /**
+   * Call this after each compaction. Also call it at startup and after a snapshot has replaced the store, because a
+   * store may be opened in the middle of a compaction.
+   */
   run(): void {
-    const { state, failed } = this.#deps;
-    const { store } = state;
-    // A running compaction includes everything compacted meanwhile.
-    if (this.#running || !store.isCompactionPending) return;
-    this.#running = true;
-    this.#runOnce().then(
-      () => {
-        this.#running = false;
-      },
-      (error: unknown) => {
-        this.#running = false;
-        // Ignore the failure if the store was replaced: its compaction is no longer needed.
-        if (state.store === store) failed(error);
-        else this.run();
-      },
-    );
+    this.#isRequested = true;
+    if (!this.#isRunning) void this.#runWhileRequested();
   }
 
-  async #runOnce(): Promise<void> {
+  async #runWhileRequested(): Promise<void> {
+    const { state, failed } = this.#deps;
+    this.#isRunning = true;
+    while (this.#isRequested && state.store.isCompactionPending) {
+      this.#isRequested = false;
+      const { store } = state;
+      try {
+        await this.#runOnce(store);
+      } catch (error) {
+        // The compaction of a replaced store fails, but is no longer needed.
+        if (state.store === store) failed(error);
+      }
+    }
+    this.#isRunning = false;
+  }
+
+  async #runOnce(store: RunnerDeps["state"]["store"]): Promise<void> {
     const { state, clock, logger, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
-    const { compactRevision, removedRecords, removedBytes } = await state.store.runCompaction();
+    const { compactRevision, removedRecords, removedBytes } = await store.runCompaction();
+    if (state.store !== store) return;
     const tookMs = clock.monotonicMs() - startMs;
     metrics.etcd_debugging_mvcc_db_compaction_total_duration_milliseconds.observe(tookMs);
     metrics.etcd_debugging_mvcc_db_compaction_keys_total.inc(removedRecords);
@@ -54,5 +64,20 @@ export class CompactionRunner {
       "removed-records": removedRecords,
       "removed-bytes": removedBytes,
     });
+  }
+}
+
+/** Resolves when everything compacted so far is removed from the disk. @throws {EtcdError} */
+export async function finishCompaction(state: Pick<LiveState, "store" | "backend">): Promise<void> {
+  // A snapshot from the leader may replace the store meanwhile, and its compaction may be unfinished too.
+  for (;;) {
+    const { store, backend } = state;
+    try {
+      await store.runCompaction();
+      await backend.commit({ sync: true });
+    } catch (error) {
+      if (state.store === store) throw clientError(error);
+    }
+    if (state.store === store) return;
   }
 }

@@ -32,7 +32,12 @@ function startUpkeep(options: Partial<MemberOptions> = {}) {
     },
   };
   const backend = { pendingBytes: 0, commit: async () => void told.push("commit") };
-  const lessor = { expired: () => expired.splice(0), dueCheckpoints: () => [], continuePromotion: () => false };
+  const lessor = {
+    expired: () => expired.splice(0),
+    dueCheckpoints: () => [],
+    isExpired: () => true,
+    continuePromotion: () => false,
+  };
   const raft = { isLeader: true, term: 3 };
   const deps = { alarmRefusal: undefined as Error | undefined };
   const member = {

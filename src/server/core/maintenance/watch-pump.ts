@@ -1,4 +1,5 @@
 import type { Clock, Random, Timer } from "../../../platform/base/index.ts";
+import { Slicer } from "../../../platform/base/index.ts";
 import type { PageLease, Store } from "../../../store/mvcc/index.ts";
 import { applySliceMs } from "../options/limits.ts";
 import type { WatchMeter } from "./watch-meter.ts";
@@ -55,7 +56,7 @@ export class WatchPump {
     let lease: PageLease | undefined;
     // Not in the current tick: the apply or request that caused it goes first.
     await clock.yield();
-    let sliceStartMs = clock.monotonicMs();
+    const slicer = new Slicer(clock, applySliceMs);
     while (!this.#stopped) {
       const result = hub.catchUp();
       if (result.kind === "idle") break;
@@ -71,9 +72,7 @@ export class WatchPump {
         }
         continue;
       }
-      if (clock.monotonicMs() - sliceStartMs < applySliceMs) continue;
-      await clock.yield();
-      sliceStartMs = clock.monotonicMs();
+      if (slicer.isDue) await slicer.pause();
     }
     // In the same tick as the hub's "idle": a watcher that lags from now on wakes the pump again.
     this.#running = false;

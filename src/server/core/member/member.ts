@@ -52,6 +52,7 @@ import { withRevisionChecks } from "../kv/revision-checks.ts";
 import type { EarlyElection } from "../leadership/early-election.ts";
 import { moveLeader } from "../leadership/leader-transfer.ts";
 import { MemberLeases } from "../leases/member-leases.ts";
+import { finishCompaction } from "../maintenance/compaction-runner.ts";
 import type { Cluster, ClusterMember } from "../membership/cluster.ts";
 import { Downgrades } from "../membership/downgrades.ts";
 import { MemberChanges } from "../membership/member-changes.ts";
@@ -189,7 +190,7 @@ export class Member {
     return ResponseHeader.create({ clusterId, memberId: id, revision, raftTerm: raft.term });
   }
 
-  // Key space. The default identity, `nobody`, has no permissions while authentication is enabled. A queued large read
+  // Key space. The default identity, `anonymous`, has no permissions while authentication is enabled. A queued large read
   // is dropped when its caller cancels.
 
   /** Returns synchronously if possible, and returns a promise only if it must wait. */
@@ -306,9 +307,7 @@ export class Member {
   async compact(request: etcdserverpb.CompactionRequest): Promise<void> {
     const { state, proposer } = this.#deps;
     await proposer.request({ compaction: request });
-    if (!request.physical) return;
-    await state.store.runCompaction();
-    await state.backend.commit({ sync: true });
+    if (request.physical) await finishCompaction(state);
   }
 
   hashKv(revision: bigint): Promise<KeyValueHash> {

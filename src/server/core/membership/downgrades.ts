@@ -63,7 +63,8 @@ export class Downgrades {
     if (isNext && !allMembersSupport(await fetchMemberVersions(this.#deps), version)) {
       throw etcdError("DowngradeInProcess");
     }
-    return version;
+    // The cluster's version may have changed while the members were queried.
+    return checkDowngrade(cluster.versions, target);
   }
 
   async enable(target: string): Promise<string> {

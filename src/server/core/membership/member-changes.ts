@@ -92,11 +92,17 @@ export class MemberChanges {
   }
 
   async remove(id: bigint): Promise<Members> {
+    this.#checkRemoval(id);
+    await this.#transferBeforeRemoval(id);
+    // Another member may have been removed, or have become unreachable, during the transfer.
+    this.#checkRemoval(id);
+    return this.#propose({ kind: "remove", id });
+  }
+
+  #checkRemoval(id: bigint): void {
     const { cluster, strictReconfigCheck } = this.#deps;
     if (strictReconfigCheck) checkRemoval(cluster.members(), { id, reach: this.#reach() });
     checkNotLastVoter(cluster.members(), id);
-    await this.#transferBeforeRemoval(id);
-    return this.#propose({ kind: "remove", id });
   }
 
   /** A leader transfers leadership before it is removed: otherwise the others would wait for an election timeout. */

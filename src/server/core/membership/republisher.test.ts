@@ -109,3 +109,17 @@ test("a member that replays old entries does not publish in the form of an old v
   await clock.advance(10_000);
   assert.deepEqual(proposed, ["m2"]);
 });
+
+test("a change that is replaced during the previous proposal is not published again", async () => {
+  const { clock, proposed, say } = start("3.4.0");
+  say(published(2n), "old");
+  say(published(3n), "old");
+  const push = proposed.push.bind(proposed);
+  proposed.push = (name) => {
+    say(published(3n), "new");
+    return push(name);
+  };
+  say(versionSet("3.5.0"), "new");
+  await clock.advance(10_000);
+  assert.deepEqual([...proposed], ["m2"]);
+});

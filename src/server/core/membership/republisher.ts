@@ -67,7 +67,10 @@ export class Republisher {
     try {
       // This member may be replaying old entries.
       await barrier.wait();
-      for (const change of this.#readable()) await proposeChange(proposer, change, cluster.version);
+      for (const change of this.#readable()) {
+        // A newer change may have been applied during the previous proposal, and must not be overwritten.
+        if (this.#readable().includes(change)) await proposeChange(proposer, change, cluster.version);
+      }
     } catch (error) {
       // The next member tries too, and the next publication is another opportunity.
       const reason = error instanceof Error ? error.message : String(error);

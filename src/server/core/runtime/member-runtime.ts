@@ -25,6 +25,7 @@ import type { MemberOptions } from "../options/member-options.ts";
 import { Peers } from "../peers/peers.ts";
 import { SnapshotManager } from "../snapshots/snapshot-manager.ts";
 import { AppliedWait } from "../state-machine/applied-wait.ts";
+import { ApplyError } from "../state-machine/apply-error.ts";
 import { ApplyMeter } from "../state-machine/apply-meter.ts";
 import { EntryApplier } from "../state-machine/entry-applier.ts";
 import { hashForStore } from "../users/member-users.ts";
@@ -354,7 +355,6 @@ export class MemberRuntime {
   async #stopOnce(): Promise<void> {
     await this.#leadership.stepDown();
     this.#stopped = true;
-    const { log, state, indexFile } = this.#deps;
     this.#ticker.stop();
     this.#removal.stop();
     this.#maintenance.stop();
@@ -370,18 +370,30 @@ export class MemberRuntime {
     await applied;
     await this.#snapshots.stopReceiving();
     this.#maintenance.stopCommits();
-    const { backend, store } = state;
-    // Otherwise this would wait forever for space on a full disk. The WAL has everything that the store lacks.
-    const wasFull = this.#disk.trouble !== undefined;
-    if (wasFull) await backend.close();
+    await this.#closeState();
+    await this.#deps.log.wal.close();
+  }
+
+  /** Commits and closes the backend. If the disk is full or has failed, it is only closed: the WAL has all it lacks. */
+  async #closeState(): Promise<void> {
+    const { state, indexFile } = this.#deps;
+    const isDiskUsable = (): boolean => this.#disk.trouble === undefined;
+    // A commit waits for a full disk until the backend is closed, and the disk can become full during any step below.
+    let closing = isDiskUsable() ? undefined : state.backend.close();
+    state.backend.onDiskFull(() => {
+      closing ??= state.backend.close();
+    });
     await this.#snapshots.settled();
-    await store.close();
-    if (!wasFull && this.#disk.trouble === undefined) {
-      await backend.commit({ sync: true });
-      await indexFile.save(store, backend.consistentIndex);
+    const { backend, store } = state;
+    try {
+      await store.close();
+      if (isDiskUsable()) await backend.commit({ sync: true });
+      if (isDiskUsable()) await indexFile.save(store, backend.consistentIndex);
+    } catch (error) {
+      if (closing === undefined) throw error;
     }
+    await closing;
     await backend.close();
-    await log.wal.close();
   }
 
   readonly #oldestVersion = (): Promise<string | undefined> =>
@@ -393,7 +405,8 @@ export class MemberRuntime {
 
   /** State or disk cannot be trusted: nothing more is acknowledged, and the process exits. */
   readonly #fail = (error: unknown): void => {
-    if (this.#stopped) return;
+    // Stopping interrupts background work, which then fails. An entry that fails is a real error at any time.
+    if (this.#stopped && !(error instanceof ApplyError)) return;
     this.#disk.failed(error);
     this.#deps.fatal(error);
   };

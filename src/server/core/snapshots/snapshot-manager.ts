@@ -84,9 +84,10 @@ export class SnapshotManager {
     return this.#receiver.stop();
   }
 
-  /** Resolves when no snapshot is in progress. */
-  settled(): Promise<void> {
-    return this.#own.settled();
+  /** Resolves when no snapshot is in progress. Call this after `stopReceiving`. */
+  async settled(): Promise<void> {
+    await this.#receiver.settled();
+    await this.#own.settled();
   }
 }
 

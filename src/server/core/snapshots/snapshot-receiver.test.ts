@@ -283,3 +283,15 @@ test("a member that stops while it receives a snapshot discards it", async () =>
   assert.deepEqual(delivered, []);
   assert.deepEqual(await names(), []);
 });
+
+test("a member that stops during the switch to a received state ends up with an open backend", async () => {
+  const { message, body } = await leadersSnapshot();
+  const { receiver, found, steps } = await makeWorld();
+  await receiver.receive(message, asBolt(inPieces(body, 30_000)));
+  const restoring = receiver.restore(taken(message));
+  await receiver.stop();
+  await receiver.settled();
+  assert.ok(steps.includes("replaced"));
+  await found.live.backend.commit({ sync: true });
+  await restoring;
+});

@@ -61,6 +61,10 @@ export class SnapshotReceiver {
   readonly #deps: SnapshotReceiverDeps;
   #phase: Phase = { kind: "idle" };
   #receiving: Promise<void> = Promise.resolve();
+  /** Settles, without failing, when the last switch to a received state has ended. */
+  #switching: Promise<void> = Promise.resolve();
+  /** The backend of an accepted snapshot, until it has replaced the running one. */
+  #unused: BackendSuccessor | undefined;
 
   constructor(deps: SnapshotReceiverDeps) {
     this.#deps = deps;
@@ -173,6 +177,7 @@ export class SnapshotReceiver {
     deliver(message);
     if (raft.firstIndex === before || raft.firstIndex !== prepared.index + 1) return false;
     this.#phase = { kind: "taken", prepared };
+    this.#unused = prepared.successor;
     return true;
   }
 
@@ -197,25 +202,33 @@ export class SnapshotReceiver {
     const { successor, loaded } = phase.prepared;
     logger.info("applying snapshot", { "incoming-leader-snapshot-index": metadata.index });
     metrics.etcd_server_snapshot_apply_in_progress_total.set(1);
-    await applier.replaceState(metadata, async () => {
-      await successor.takeOver();
-      replace(loaded);
-      secondGone();
+    await applier.replaceState(metadata, () => {
+      const switching = successor.takeOver().then(() => {
+        this.#unused = undefined;
+        replace(loaded);
+        secondGone();
+      });
+      this.#switching = switching.catch(() => undefined);
+      return switching;
     });
     metrics.etcd_server_snapshot_apply_in_progress_total.set(0);
     logger.info("applied snapshot", { "incoming-leader-snapshot-index": metadata.index });
     if (this.#phase.kind === "taken") this.#phase = { kind: "idle" };
   }
 
-  /**
-   * Call this when the raft loop has stopped: an accepted snapshot that is not restored yet is left to the next
-   * startup.
-   */
+  /** Accepts no more snapshots. Call this when the raft loop has stopped. */
   async stop(): Promise<void> {
-    const phase = this.#phase;
     this.#phase = { kind: "stopped" };
     await this.#receiving;
-    if (phase.kind === "taken") await phase.prepared.successor.leave();
+  }
+
+  /**
+   * Call this after `stop`. Waits for a switch that has begun, after which the running state no longer changes. An
+   * accepted snapshot that has not replaced it is left to the next startup.
+   */
+  async settled(): Promise<void> {
+    await this.#switching;
+    await this.#unused?.leave();
   }
 }
 

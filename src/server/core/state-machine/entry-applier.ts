@@ -181,7 +181,7 @@ export class EntryApplier {
       }
       if (this.#stopped) break;
       const backlogged = state.backend.pendingBytes > this.#deps.backendBacklogBytesMax;
-      if (backlogged || this.#nowMs - sliceStartMs > applySliceMs) {
+      if (backlogged || this.#nowMs - sliceStartMs > applySliceMs || clock.preempts?.()) {
         this.#endSlice();
         await (backlogged ? state.backend.commit() : clock.yield());
         sliceStartMs = clock.monotonicMs();

@@ -1,11 +1,11 @@
 import type { Clock } from "../../../platform/base/index.ts";
+import { Slicer } from "../../../platform/base/index.ts";
 import type { BoltBucket } from "./bucket.ts";
 import { bucketElementFlag, bucketHeaderBytes, writePageHeader, writeUint64 } from "./format.ts";
 import { pageBytesDefault, pageBytesMin, sliceMsDefault, writtenPageBytesMax } from "./limits.ts";
 import { isPageBytes, writeMeta } from "./meta.ts";
 import { PageChunks } from "./page-chunks.ts";
 import { planTree, type TreePlan } from "./plan-tree.ts";
-import { Slices } from "./slices.ts";
 import { writeTree } from "./write-tree.ts";
 
 interface BoltOptions {
@@ -63,11 +63,11 @@ export async function planBolt(
       `Cannot write pages of ${pageBytes} bytes: expected a power of two from ${pageBytesMin} to ${writtenPageBytesMax}`,
     );
   }
-  const slices = new Slices(clock, sliceMs);
+  const slicer = new Slicer(clock, sliceMs);
   const trees: PlannedTree[] = [];
   let firstPage = firstTreePage;
   const plan = async (bucket: BoltBucket, flags: number): Promise<TreePlan> => {
-    const tree = await planTree(bucket, { pageBytes, firstPage, slices });
+    const tree = await planTree(bucket, { pageBytes, firstPage, slicer });
     trees.push({ bucket, firstPage, plan: tree, flags });
     firstPage = tree.endPage;
     return tree;
@@ -106,7 +106,7 @@ function bucketOfBuckets(roots: readonly BucketRoot[]): BoltBucket {
 async function* writeImage(plan: Plan): AsyncGenerator<Buffer> {
   const { pageBytes, clock, sliceMs, trees } = plan;
   const chunks = new PageChunks();
-  const slices = new Slices(clock, sliceMs);
+  const slicer = new Slicer(clock, sliceMs);
   for (const id of metaPages) {
     const page = chunks.reserve(pageBytes).fill(0);
     writeMeta(page, id, { ...plan, freelistPage, transaction: id });
@@ -114,7 +114,7 @@ async function* writeImage(plan: Plan): AsyncGenerator<Buffer> {
   const free = chunks.reserve(pageBytes).fill(0);
   writePageHeader(free, 0, { id: freelistPage, kind: "freelist", count: 0, overflow: 0 });
   for (const { bucket, ...tree } of trees) {
-    yield* writeTree(bucket, { ...tree, pageBytes, chunks, slices });
+    yield* writeTree(bucket, { ...tree, pageBytes, chunks, slicer });
   }
   yield* chunks.takeRest();
 }

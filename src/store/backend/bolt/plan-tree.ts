@@ -1,8 +1,8 @@
+import type { Slicer } from "../../../platform/base/index.ts";
 import { BranchLevels, branchBytes } from "./branch-levels.ts";
 import { type BoltBucket, type BoltPair, checkRecordSizes } from "./bucket.ts";
 import { LeafFill } from "./leaf-fill.ts";
 import { keyBytesMax, recordsPerClockCheck } from "./limits.ts";
-import type { Slices } from "./slices.ts";
 
 /** Planning only keeps the length of a leaf's first key. */
 const placeholderKey = Buffer.alloc(keyBytesMax);
@@ -17,9 +17,9 @@ export interface TreePlan {
 /** Lays out the pages of a bucket from `firstPage` on, in the order in which `writeTree` will write them. */
 export async function planTree(
   bucket: BoltBucket,
-  options: { readonly pageBytes: number; readonly firstPage: number; readonly slices: Slices },
+  options: { readonly pageBytes: number; readonly firstPage: number; readonly slicer: Slicer },
 ): Promise<TreePlan> {
-  const { pageBytes, firstPage, slices } = options;
+  const { pageBytes, firstPage, slicer } = options;
   let nextPage = firstPage;
   const take = (pages: number): number => {
     nextPage += pages;
@@ -40,9 +40,9 @@ export async function planTree(
       if (fill.endsBefore(keyBytes + valueBytes)) endLeaf();
       if (fill.records === 0) firstKeyBytes = keyBytes;
       fill.add(keyBytes + valueBytes);
-      if (((at >> 1) & clockCheckMask) === clockCheckMask && slices.isOver) await slices.pause();
+      if (((at >> 1) & clockCheckMask) === clockCheckMask && slicer.isDue) await slicer.pause();
     }
-    if (slices.isOver) await slices.pause();
+    if (slicer.isDue) await slicer.pause();
   }
   endLeaf();
   return { rootPage: levels.end(), endPage: nextPage };

@@ -1,10 +1,10 @@
+import type { Slicer } from "../../../platform/base/index.ts";
 import { type BranchChild, BranchLevels, branchBytes } from "./branch-levels.ts";
 import { type BoltBucket, type BoltPair, checkRecordSizes } from "./bucket.ts";
 import { BoltError } from "./errors.ts";
 import { LeafFill } from "./leaf-fill.ts";
 import type { PageChunks } from "./page-chunks.ts";
 import type { TreePlan } from "./plan-tree.ts";
-import type { Slices } from "./slices.ts";
 import { writeBranch, writeLeaf } from "./write-page.ts";
 
 interface TreeWriting {
@@ -15,12 +15,12 @@ interface TreeWriting {
   /** Flags of the leaves' elements. */
   readonly flags: number;
   readonly chunks: PageChunks;
-  readonly slices: Slices;
+  readonly slicer: Slicer;
 }
 
 /** Writes a bucket's pages to `chunks` and yields the full ones. */
 export async function* writeTree(bucket: BoltBucket, writing: TreeWriting): AsyncGenerator<Buffer, void> {
-  const { chunks, slices } = writing;
+  const { chunks, slicer } = writing;
   const tree = new TreeWriter(bucket, writing);
   let last: Buffer | undefined;
   for await (const pairs of bucket.pairs()) {
@@ -34,7 +34,7 @@ export async function* writeTree(bucket: BoltBucket, writing: TreeWriting): Asyn
       for (let chunk = chunks.takeFull(); chunk !== undefined; chunk = chunks.takeFull()) {
         yield chunk;
       }
-      if (slices.isOver) await slices.pause();
+      if (slicer.isDue) await slicer.pause();
     }
     // These bytes are views that may become invalid with the next chunk.
     tree.copyPendingRecords();

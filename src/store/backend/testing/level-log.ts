@@ -18,14 +18,15 @@ const types = { whole: 1, first: 2, middle: 3, last: 4 };
 export function logRecords(payload: Buffer, fileBytes: number): Buffer {
   const parts: Buffer[] = [];
   let left = blockBytes - (fileBytes % blockBytes);
-  for (let at = 0, isLast = false; !isLast; ) {
+  // The first part is empty if the block has room only for its header.
+  for (let at = 0, isFirst = true, isLast = false; !isLast; isFirst = false) {
     if (left < headBytes) {
       parts.push(Buffer.alloc(left));
       left = blockBytes;
     }
     const end = Math.min(payload.length, at + left - headBytes);
     isLast = end === payload.length;
-    const type = at === 0 ? (isLast ? types.whole : types.first) : isLast ? types.last : types.middle;
+    const type = isFirst ? (isLast ? types.whole : types.first) : isLast ? types.last : types.middle;
     const part = Buffer.allocUnsafe(headBytes + end - at);
     part.writeUInt16LE(end - at, 4);
     part[6] = type;

@@ -42,8 +42,10 @@ class SimulatedLevel implements LevelPort {
     return this.#opening;
   }
 
-  get(key: Buffer) {
-    return this.#parts.reads.get(key);
+  async get(key: Buffer) {
+    const value = await this.#parts.reads.get(key);
+    await this.#parts.options.readTurn?.();
+    return value;
   }
 
   last(bounds: StoredBounds) {

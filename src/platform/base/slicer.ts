@@ -1,10 +1,13 @@
-import type { Clock } from "../../platform/base/index.ts";
+import type { Clock } from "./ports.ts";
 
 /** How long background work may hold the event loop; the second value is for work with the lowest priority. */
 const sliceMs = 5;
 export const lowPrioritySliceMs = 1;
 
-/** Splits long-running work into time slices: call `pause` wherever the work can be interrupted. */
+/**
+ * Splits long-running work into time slices: call `pause` wherever the work can be interrupted. Any other code may run
+ * during a pause, so conditions must be checked after it.
+ */
 export class Slicer {
   readonly #clock: Clock;
   readonly #sliceMs: number;
@@ -20,7 +23,7 @@ export class Slicer {
 
   /** Check this before awaiting `pause`, which costs a microtask even if there is time left. */
   get isDue(): boolean {
-    return this.#clock.monotonicMs() - this.#startedMs >= this.#sliceMs;
+    return this.#clock.monotonicMs() - this.#startedMs >= this.#sliceMs || this.#clock.preempts?.() === true;
   }
 
   async pause(): Promise<void> {
