@@ -4,7 +4,7 @@ import type { Client } from "./client.ts";
 const keysMax = 3;
 const renewalsMax = 8;
 
-/** Grants leases one after the other, attaches keys to them, keeps them alive for a while and then stops. */
+/** Grants leases one after the other and attaches keys. Keeps each alive for a while, then abandons or revokes it. */
 export async function useLeases(client: Client, isOver: () => boolean): Promise<void> {
   while (!isOver()) {
     await client.sleep(between(client.random, [10, 500]));
@@ -28,4 +28,22 @@ async function useLease(client: Client, isOver: () => boolean): Promise<void> {
     if (renewed.kind === "ok" && renewed.ttlSeconds === 0) return;
   }
   if (chance(random, 300)) await client.perform({ kind: "revoke", lease });
+}
+
+/**
+ * Revokes leases through one member and at once renews them through another. A leader with a slow disk applies a
+ * revocation later than the follower that acknowledges it.
+ */
+export async function revokeLeases(client: Client, isOver: () => boolean): Promise<void> {
+  const { random } = client;
+  while (!isOver()) {
+    await client.sleep(between(random, [10, 200]));
+    const lease = BigInt(1 + random.below(1 << 30));
+    const granted = await client.perform({ kind: "grant", lease, ttlSeconds: 5 });
+    if (granted.kind !== "ok") continue;
+    for (const kind of ["keepAlive", "revoke", "keepAlive"] as const) {
+      client.changeMember();
+      await client.perform({ kind, lease });
+    }
+  }
 }

@@ -32,6 +32,8 @@ export interface Plan {
   readonly storeHabits: StoreProfile;
   /** Large values fill the store's logs, so that much data follows a lost page. */
   readonly valueBytesMin: number;
+  /** With a small cache, readers load pages from the disk while compaction replaces them. */
+  readonly pageCacheBytesMax: number;
   /** Members are added and removed. */
   readonly changesMembers: boolean;
   readonly strictReconfigCheck: boolean;
@@ -42,6 +44,7 @@ export interface Plan {
 export const electionTimeoutMs = 1_000;
 
 export function makePlan(random: Random): Plan {
+  const pageCacheBytesMax = pick(random, [0, 80 << 10, 1 << 30, 1 << 30]);
   return {
     memberCount: chance(random, 250) ? 5 : 3,
     encodes: chance(random, 500),
@@ -58,10 +61,12 @@ export function makePlan(random: Random): Plan {
       writeBufferBytes: pick(random, [1, 4, 16, 64, 256]) << 10,
       backgroundDelayMsMax: pick(random, [0, 20, 1_000]),
     },
-    valueBytesMin: pick(random, [0, 0, 1_500]),
+    // Without a cache, a history of many pages is the interesting one.
+    valueBytesMin: pageCacheBytesMax === 0 ? 9_000 : pick(random, [0, 0, 1_500]),
     changesMembers: chance(random, 400),
     strictReconfigCheck: chance(random, 300),
     corruptCheckMs: chance(random, 500) ? 4_000 : 0,
+    pageCacheBytesMax,
   };
 }
 
@@ -70,6 +75,7 @@ export function drawClockFaults(random: Random, { clockDrift }: Plan): ClockFaul
     rate: 1 + between(random, [-clockDrift, clockDrift]),
     wallOffsetMs: random.below(10_000) - 5_000,
     sliceGapMsMax: chance(random, 500) ? 0 : 20,
+    preemptionsPerMille: pick(random, [0, 100, 500, 900]),
   };
 }
 
@@ -103,6 +109,7 @@ export function optionsOf(number: number, plan: Plan, join?: JoinedCluster): Mem
     // As with little memory: entries are dropped for their size, and as soon as all members have them.
     ...(plan.catchUpEntries === 50 && { logBytesMax: 32 << 10, backendBacklogBytesMax: 2 << 10 }),
     messageBytesMax: plan.messageBytesMax,
+    pageCacheBytesMax: plan.pageCacheBytesMax,
     stepKeys: 1,
     compactionBatchRecords: 20,
     corruptCheckMs: plan.corruptCheckMs,

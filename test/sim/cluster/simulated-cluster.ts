@@ -13,7 +13,7 @@ import { FinalChecks } from "./final-checks.ts";
 import { hashOf } from "./hash-of.ts";
 import { HistoryRecorder } from "./history-recorder.ts";
 import { readKeys, useKeys } from "./key-value-client.ts";
-import { useLeases } from "./lease-client.ts";
+import { revokeLeases, useLeases } from "./lease-client.ts";
 import { LogChecker } from "./log-checker.ts";
 import { MembershipChanger } from "./membership-changer.ts";
 import { Nemesis } from "./nemesis.ts";
@@ -206,11 +206,13 @@ export class SimulatedCluster {
     for (let n = 1; n <= keyValue; n++) running.push(useKeys(this.#client(`kv${n}`), isOver));
     for (let n = 1; n <= readers; n++) running.push(readKeys(this.#client(`reader${n}`), isOver));
     for (let n = 1; n <= lease; n++) running.push(useLeases(this.#client(`lease${n}`), isOver));
+    running.push(revokeLeases(this.#client("revoker"), isOver));
     for (let n = 1; n <= watch; n++) {
       const range = n === 1 ? everything : { key: "b", end: "e" };
       const now = () => this.#loop.nowMs;
       const watcher = new WatchClient(this.#client(`watch${n}`), { range, now });
       this.#watchers.push(watcher);
+      if (n === 1 && this.#plan.pageCacheBytesMax === 0) running.push(watcher.followCompactions(isOver));
       // Until the very end: watchers must catch up.
       this.#background(watcher.run(() => this.#isDone));
     }

@@ -62,6 +62,25 @@ export class WatchClient {
     }
   }
 
+  /**
+   * Compacts, and watches from the compact revision while the member removes the data. The watcher then reads the very
+   * pages that are being replaced.
+   */
+  async followCompactions(isOver: () => boolean): Promise<void> {
+    const client = this.#client;
+    while (!isOver()) {
+      await client.sleep(between(client.random, [100, 400]));
+      const revision = Math.max(firstRevision, this.lastRevision - client.random.below(20));
+      if ((await client.perform({ kind: "compact", revision })).kind !== "ok") continue;
+      for (let left = 10; left > 0; left--) {
+        this.#disconnect();
+        this.#beginPiece(revision);
+        await this.#connect();
+        await client.sleep(between(client.random, [0, 20]));
+      }
+    }
+  }
+
   #disconnect(): void {
     this.#connections++;
     if (this.#connected?.isAlive()) this.#connected.stream.close();
@@ -120,13 +139,15 @@ export class WatchClient {
 
   /** Cancelled by a compaction: earlier events are no longer available. */
   #cancelled(compactRevision: number): void {
-    if (compactRevision > this.#nextRevision) {
-      this.#records.push(this.#record(this.lastRevision));
-      this.#events = [];
-      this.#startRevision = compactRevision;
-      this.#nextRevision = compactRevision;
-    }
+    if (compactRevision > this.#nextRevision) this.#beginPiece(compactRevision);
     this.#disconnect();
+  }
+
+  #beginPiece(revision: number): void {
+    this.#records.push(this.#record(this.lastRevision));
+    this.#events = [];
+    this.#startRevision = revision;
+    this.#nextRevision = revision;
   }
 
   #record(lastRevision: number): WatchRecord {

@@ -22,6 +22,8 @@ import { rangesWithoutClient, rangesWithoutLimit } from "./ranges-without-limit.
 import { readsBeforeApplied } from "./reads-before-applied.ts";
 import { readsBeforeFirstCommit } from "./reads-before-first-commit.ts";
 import { readsWithoutQuorum } from "./reads-without-quorum.ts";
+import { renewsRevokedLease } from "./renews-revoked-lease.ts";
+import { replacesPinnedPage } from "./replaces-pinned-page.ts";
 import { skipsDeepTxn } from "./skips-deep-txn.ts";
 import { snapshotBeforeCommitIndex } from "./snapshot-before-commit-index.ts";
 import { snapshotBeforeStore } from "./snapshot-before-store.ts";
@@ -73,6 +75,8 @@ export const allMutants: readonly Mutant[] = [
   snapshotLeavesUsers,
   deletedRoleStays,
   waitsForStalledSnapshot,
+  renewsRevokedLease,
+  replacesPinnedPage,
   predictsPages,
   skipsDeepTxn,
   rangesWithoutLimit,

@@ -21,7 +21,7 @@ test("nothing reaches a process after its end, or while it is paused", async () 
 test("a clock that runs too fast fires its timers early", async () => {
   const loop = new VirtualLoop();
   const random = new SeededRandom(1);
-  const faults = { rate: 1.25, wallOffsetMs: 0, sliceGapMsMax: 0 };
+  const faults = { rate: 1.25, wallOffsetMs: 0, sliceGapMsMax: 0, preemptionsPerMille: 0 };
   const clock = new MachineClock({ loop, life: new Life(loop), random }, faults);
   let firedMs = 0;
   clock.after(1_000, () => {

@@ -1,4 +1,5 @@
 import type { Clock, MonotonicMs, Random, Timer, WallMs } from "../../../src/platform/base/index.ts";
+import { chance } from "./dice.ts";
 import type { Life } from "./life.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
 
@@ -9,6 +10,8 @@ export interface ClockFaults {
   readonly wallOffsetMs: number;
   /** Maximum delay before sliced work continues. */
   readonly sliceGapMsMax: number;
+  /** Per mille of the points where work may be sliced at which it is. */
+  readonly preemptionsPerMille: number;
 }
 
 const beginningOfTimeMs: WallMs = 1_700_000_000_000;
@@ -50,6 +53,10 @@ export class MachineClock implements Clock {
     const turnMs = (turnMsMax * this.#random.below(100)) / 100;
     this.#lastTurnMs = Math.max(this.#lastTurnMs, this.#loop.nowMs + turnMs);
     this.#life.after(this.#lastTurnMs - this.#loop.nowMs, run);
+  }
+
+  preempts(): boolean {
+    return chance(this.#random, this.#faults.preemptionsPerMille);
   }
 
   yield(): Promise<void> {

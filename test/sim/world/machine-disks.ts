@@ -24,6 +24,9 @@ export const healthyDisk: DiskConditions = {
   capacityBytes: Number.POSITIVE_INFINITY,
 };
 
+/** Duration of a read of the backend. */
+const readMs = [0, 10] as const;
+
 const reachesMedium: ReadonlySet<string> = new Set(["writeDurable", "sync", "syncDirectory"]);
 
 /** The behaviour of a machine's LevelDB. */
@@ -76,7 +79,8 @@ export class MachineDisks {
     const disk = this.#files;
     const { writeBufferBytes, backgroundDelayMsMax } = this.#profile;
     const backgroundTurn = () => life.sleep(between(this.#random, [0, backgroundDelayMsMax]));
-    const options = { disk, dir: storeDir, clock, writeBufferBytes, backgroundTurn };
+    const readTurn = () => life.sleep(between(this.#random, readMs));
+    const options = { disk, dir: storeDir, clock, writeBufferBytes, backgroundTurn, readTurn };
     const backend = await openSimulatedBackend(options);
     return { disk, backend };
   }

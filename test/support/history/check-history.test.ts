@@ -223,6 +223,16 @@ test("a renewal shows that a lease expired too soon, unless it was revoked", () 
   assert.deepEqual(rules(history([], [grant, revoke, renewal])), []);
 });
 
+test("a renewal must fail if it was requested after the lease was seen to be gone", () => {
+  const grant = operation({ kind: "grant", lease: 7n, ttlSeconds: 10 }, [0, 1], ok(1, { ttlSeconds: 10 }));
+  const revoke = operation({ kind: "revoke", lease: 7n }, [100, 200], ok(1));
+  const renewal = (atMs: number, ttlSeconds: number) =>
+    operation({ kind: "keepAlive", lease: 7n }, [atMs, 300], ok(1, { ttlSeconds }));
+  assert.deepEqual(rules(history([], [grant, revoke, renewal(150, 10)])), []);
+  assert.deepEqual(rules(history([], [grant, revoke, renewal(250, 0)])), []);
+  assert.deepEqual(rules(history([], [grant, revoke, renewal(250, 10)])), ["revoked leases are not renewed"]);
+});
+
 /**
  * A history of a store that executes one operation after another, each at one moment between its call and its return.
  */

@@ -22,7 +22,8 @@ const emptyKeySpace: KeySpaceRecord = { revision: 1, pairs: [] };
  * - ranges found exactly the state of their revision; linearizable operations saw everything that anybody had seen
  *   before their request, and no write was seen before its request; serializable ranges may be stale, but not wrong;
  * - each watcher received every event of its range from its start to its end, once, in order;
- * - no lease expired, and no leased key was deleted, before the last acknowledged renewal expired.
+ * - no lease expired, and no leased key was deleted, before the last acknowledged renewal expired;
+ * - no renewal succeeded that was requested after somebody had seen that the lease was gone.
  */
 export function checkHistory(history: ClusterHistory): readonly Violation[] {
   const violations: Violation[] = [];

@@ -10,7 +10,8 @@ export interface Violation {
     | "order respects real time"
     | "compacted revisions are refused"
     | "watches are complete, ordered and unique"
-    | "leases last";
+    | "leases last"
+    | "revoked leases are not renewed";
   readonly detail: string;
 }
 

@@ -1,0 +1,55 @@
+// A member stops, whatever happens to its disk meanwhile.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
+import { beginLife, type Life, Machine, passTimeUntil } from "./member-life.ts";
+
+const { DeleteRangeRequest, PutRequest } = etcdserverpb;
+
+async function startWithKeys(machine: Machine): Promise<Life> {
+  const life = await beginLife(machine, { pageCacheBytesMax: 0, snapshotEntries: 1_000 });
+  assert.ok("member" in life);
+  for (let n = 10; n < 30; n++) {
+    await life.member.put(PutRequest.create({ key: Buffer.from(`k${n}`), value: Buffer.alloc(30_000) }));
+  }
+  return life;
+}
+
+test("an entry that fails while the member stops is reported, and the stop ends", async () => {
+  const machine = new Machine(1);
+  const life = await startWithKeys(machine);
+  await life.member.defragment();
+  const [reading, read] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  machine.store.onRead = () => {
+    reading.resolve();
+    return read.promise;
+  };
+  const all = DeleteRangeRequest.create({ key: Buffer.from("k"), rangeEnd: Buffer.from("l"), prevKv: true });
+  life.member.deleteRange(all).catch(() => undefined);
+  await reading.promise;
+  const stopped = life.stop();
+  await life.clock.yield();
+  read.reject(new Error("EIO"));
+  await stopped;
+  assert.equal(((await life.death).reason as Error).name, "ApplyError");
+  machine.store.onRead = undefined;
+  machine.crash();
+  const next = await beginLife(machine);
+  assert.ok("member" in next);
+  assert.deepEqual([next.member.keyState("k10"), next.member.keyState("k29")], [undefined, undefined]);
+  await next.stop();
+});
+
+test("a member stops if its disk becomes full at the last commit", async () => {
+  const machine = new Machine(1);
+  const life = await startWithKeys(machine);
+  await life.member.put(PutRequest.create({ key: Buffer.from("last"), value: Buffer.alloc(30_000) }));
+  machine.disk.configure({ capacityBytes: machine.disk.usedBytes });
+  await passTimeUntil(life.clock, life.stop());
+  assert.equal(life.isDead, false);
+  machine.crash();
+  const next = await beginLife(machine);
+  assert.ok("member" in next);
+  assert.notEqual(next.member.keyState("last"), undefined);
+  await next.stop();
+});
