@@ -3,8 +3,9 @@ import { wholeLineBytesMax } from "./limits.ts";
 const newline = 0x0a;
 
 /**
- * Regroups the pieces of a JSON stream so that each is one line. Over HTTP/1.1 a piece becomes a chunk, and clients such
- * as etcd3gw parse every chunk as one message, which works with upstream. A line above `bytesMax` is passed on in parts.
+ * Regroups the pieces of a JSON stream so that each is one line. Over HTTP/1.1 a piece becomes a chunk, and clients
+ * such as etcd3gw parse every chunk as one message, which works with upstream. A line above `bytesMax` is passed on in
+ * parts.
  */
 export async function* wholeLines(
   pieces: AsyncIterable<string | Buffer>,

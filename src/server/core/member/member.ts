@@ -190,8 +190,8 @@ export class Member {
     return ResponseHeader.create({ clusterId, memberId: id, revision, raftTerm: raft.term });
   }
 
-  // Key space. The default identity, `anonymous`, has no permissions while authentication is enabled. A queued large read
-  // is dropped when its caller cancels.
+  // Key space. The default identity, `anonymous`, has no permissions while authentication is enabled. A queued large
+  // read is dropped when its caller cancels.
 
   /** Returns synchronously if possible, and returns a promise only if it must wait. */
   range(
