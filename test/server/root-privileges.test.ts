@@ -3,7 +3,7 @@
 // account.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { actAs, dataNames, findOwner, handOver, openTrusted } from "../../src/platform/host/index.ts";
@@ -110,9 +110,11 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     const data = tree.directory("data", "other");
     const wal = join(tree.directory("disk", "root"), "wal");
     tree.link("data/.lock", join(etc, "lock"));
-    tree.link("data/restored", etc);
+    const planted = tree.link("data/restored", etc);
     const file = await writeSettings(tree, [`ETCD_DATA_DIR=${data}`, `ETCD_WAL_DIR=${wal}`]);
     const restore = (...flags: string[]) => succeeds("etcdctl", "restore", snapshot, "--file", file, "--yes", ...flags);
+    assert.match((await run("etcdctl", "restore", snapshot, "--file", file, "--yes")).stderr, /etcd did not create/);
+    unlinkSync(planted);
     await restore();
     assert.match(await restore(), /so its data is kept/);
     assert.match(await restore("--token=second"), /The previous data is kept/);
