@@ -3,11 +3,15 @@
 // @mixed-versions
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { rootPasswordVariable } from "../../../src/server/startup/require-logins.ts";
 import { etcdserverpb, methods } from "../../../src/wire/protobuf/index.ts";
+import { freeAddress } from "../../support/addresses.ts";
 import { runCommand } from "../../support/command.ts";
+import { loneMemberFlags } from "../../support/etcd-process.ts";
 import { ownCommand } from "../../support/own-command.ts";
 import { connectHttp2, framed, grpcStatus, openGrpc } from "../../support/raw-grpc.ts";
 import { type ServerKind, TestServer } from "../../support/server.ts";
+import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { requireUpstreamMinor } from "../../support/upstream.ts";
 
 const password = "p\ufffdss";
@@ -99,4 +103,27 @@ test("etcdctl sets no password or name that is not UTF-8", async (t) => {
     assert.notEqual(exit, 0);
     assert.match(stderr, new RegExp(`the ${what} is not UTF-8`));
   }
+});
+
+test("a container's member exits if its root password may have had invalid bytes", async (t) => {
+  const [program, ...args] = ownCommand("etcd");
+  const flags = [
+    ...loneMemberFlags(await freeAddress(), await freeAddress()),
+    "--data-dir",
+    await temporaryDirectory(t),
+  ];
+  const { exit, stderr } = await runCommand(program, [...args, ...flags], {
+    env: { [rootPasswordVariable]: password },
+  });
+  assert.equal(exit, 1);
+  assert.match(stderr, /ETCD_ROOT_PASSWORD: it is not UTF-8/);
+});
+
+test("the console rejects a request that is not UTF-8", async (t) => {
+  const origin = `http://${await start(t, "appliance", ["--console"])}`;
+  const headers = { "X-Etcd-Console": "page", Origin: origin, "Content-Type": "application/json" };
+  const body = Buffer.from('{"name":"j\xe4"}', "latin1");
+  const response = await fetch(`${origin}/console/api/doctor`, { method: "POST", headers, body });
+  assert.equal(response.status, 400);
+  assert.match(await response.text(), /the request is not UTF-8/);
 });

@@ -3,8 +3,10 @@ import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { deriveMachineSerial } from "../../../src/platform/tls/index.ts";
 import { type IssuedFiles, TestCa } from "../../../src/platform/tls/testing/test-ca.ts";
 import { revocationList } from "../../../src/platform/tls/testing/test-revocations.ts";
+import { startSubProgram } from "../../proxy/grpc/support/sub-program.ts";
 import { freeAddress, loopbackHost } from "../../support/addresses.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { getText } from "../../support/get-text.ts";
@@ -58,14 +60,17 @@ test("allowed names and CRLs admit the same clients and peers as upstream etcd",
   assert.ok(upstream.clients[0] && upstream.members[0]);
 });
 
-test("a revoked certificate is rejected by every listener (GHSA-3wh4-j44w-pg92)", async (t) => {
+test("a revoked certificate or machine is rejected by every listener (GHSA-3wh4-j44w-pg92)", async (t) => {
   const ca = await TestCa.create(t);
   const { caFile, directory } = ca;
   const hosts = [loopbackHost, "127.0.0.1", "localhost"];
   const tls = { caFile, ...(await ca.issue("member", { hosts })) };
   const revoked = { caFile, ...(await ca.issue("revoked", { hosts })) };
+  const [lostId, successorId] = ["m1/000000000000000a", "m1/000000000000000b"];
+  const lost = { caFile, ...(await ca.issue("lost", { hosts, subject: [["OU", lostId]] })) };
+  const successor = { caFile, ...(await ca.issue("successor", { hosts, subject: [["OU", successorId]] })) };
   const list = join(directory, "revoked.crl");
-  await writeFile(list, revocationList(ca, [revoked.certificate.serialNumber]));
+  await writeFile(list, revocationList(ca, [revoked.certificate.serialNumber, deriveMachineSerial(lostId)]));
   const [http, metrics] = [`https://${await freeAddress()}`, `https://${await freeAddress()}`];
   const args = [
     `--listen-client-http-urls=${http}`,
@@ -74,10 +79,21 @@ test("a revoked certificate is rejected by every listener (GHSA-3wh4-j44w-pg92)"
     `--peer-crl-file=${list}`,
   ];
   await Cluster.with({ members: [{ kind: "appliance", tls }], args }, async ({ members: [member] }) => {
+    const nameless = await ca.issue("nameless", { subject: [["O", "proxies"]] });
+    const grpcProxy = await startSubProgram(t, "grpc-proxy", [
+      ...[`--endpoints=${member!.clientUrl}`, `--cacert=${caFile}`, `--cert=${nameless.cert}`, `--key=${nameless.key}`],
+      ...[
+        `--cert-file=${tls.cert}`,
+        `--key-file=${tls.key}`,
+        `--trusted-ca-file=${caFile}`,
+        `--client-crl-file=${list}`,
+      ],
+    ]);
     const versions = [member!.clientUrl, member!.peerUrl, http].map((url) => `${url}/version`);
-    for (const url of [...versions, `${metrics}/metrics`]) {
-      assert.equal((await getText(url, { tls, withinMs: 30_000 }))?.status, 200, url);
-      assert.equal(await getText(url, { tls: revoked, withinMs: 30_000 }), undefined, url);
+    for (const url of [...versions, `${metrics}/metrics`, `https://${grpcProxy.address}/proxy/metrics`]) {
+      const findStatus = async (tls: typeof lost) => (await getText(url, { tls, withinMs: 30_000 }))?.status;
+      const statuses = [await findStatus(successor), await findStatus(revoked), await findStatus(lost)];
+      assert.deepEqual(statuses, [200, undefined, undefined], url);
     }
   });
 });
