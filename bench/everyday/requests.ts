@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { fetchStatus } from "../cluster/cluster.ts";
 import { runH2load } from "../h2load.ts";
 import { openClients, runLoad, runLoadOn } from "../load/closed-loop.ts";
+import { ordered } from "../load/key-order.ts";
 import { type Measured, measureUsage } from "../measured.ts";
 import { listMessage, paths, putMessage, putOfValue } from "../messages.ts";
 import type { Row } from "../row.ts";
@@ -29,6 +30,18 @@ function putsByH2load({ bytes, requests, concurrency }: PutLoad): Row["run"] {
     const stored = (await fetchStatus(server)).header!.revision - 1;
     if (stored !== requests + requests * warmUpShare) throw new Error(`The ${server.kind} server rejected puts`);
     return measured;
+  });
+}
+
+/** Not by h2load, which sends the same message every time. */
+function putsToDistinctKeys({ bytes, requests, concurrency }: PutLoad): Row["run"] {
+  return onServer(async (server) => {
+    const value = randomBytes(bytes);
+    const warmUps = requests * warmUpShare;
+    const message = ordered(warmUps + requests, (key) => putOfValue(key, value));
+    const load = { ports: [server.port], path: paths.put, connections: 10, concurrency };
+    await runLoad({ ...load, requests: warmUps, message });
+    return measureUsage(server, () => runLoad({ ...load, requests, message: (n) => message(warmUps + n) }));
   });
 }
 
@@ -96,17 +109,17 @@ export const rows: readonly Row[] = [
   {
     ...rate,
     name: "puts 8 KB, 100 concurrent",
-    run: putsByH2load({ bytes: 8 * 1024, requests: 12_000, concurrency: 100 }),
+    run: putsToDistinctKeys({ bytes: 8 * 1024, requests: 12_000, concurrency: 100 }),
   },
   {
     ...rate,
     name: "puts 64 KB, 50 concurrent",
-    run: putsByH2load({ bytes: 64 * 1024, requests: 2_500, concurrency: 50 }),
+    run: putsToDistinctKeys({ bytes: 64 * 1024, requests: 2_500, concurrency: 50 }),
   },
   {
     ...rate,
     name: "puts 512 KB, 20 concurrent",
-    run: putsByH2load({ bytes: 512 * 1024, requests: 400, concurrency: 20 }),
+    run: putsToDistinctKeys({ bytes: 512 * 1024, requests: 400, concurrency: 20 }),
   },
   { ...rate, name: "lists of 500 keys x 8 KB, 4 concurrent", target: 1, run: onServer(lists) },
   { name: "CPU of a login", unit: "ms", better: "less", target: 1, run: onServer(logins) },

@@ -6,6 +6,7 @@ import { connect as connectTls } from "node:tls";
 
 const frame = { data: 0, headers: 1, rst: 3, settings: 4, ping: 6, goaway: 7, windowUpdate: 8 };
 const flag = { ack: 1, endStream: 1, endHeaders: 4 };
+const initialWindowSetting = 4;
 const windowMax = 0x7fff_ffff;
 /** Maximum frame size that every server accepts. */
 const framePayloadMax = 16_384;
@@ -64,6 +65,16 @@ interface Open {
   readonly done: (exchange: Exchange) => void;
 }
 
+/** A message that takes several frames, or waits for a window. */
+interface Upload {
+  /** What is left to send. */
+  readonly pieces: Buffer[];
+  /** Of its last frame. */
+  readonly flags: number;
+  /** What the server has added to the stream's window, less what was sent. */
+  credit: number;
+}
+
 /** One connection, with all requests to one path. */
 export class H2Client {
   readonly #socket: Socket;
@@ -73,7 +84,9 @@ export class H2Client {
   #rest: Buffer = Buffer.alloc(0);
   #sendWindow = 65_535;
   #consumed = 0;
-  #waiting: { stream: number; message: Buffer }[] = [];
+  /** The window with which each stream begins. */
+  #streamWindow = 65_535;
+  readonly #uploads = new Map<number, Upload>();
   #out: Buffer[] = [];
   #flushDue = false;
   onStreamData: ((stream: number, bytes: Buffer) => void) | undefined;
@@ -85,7 +98,7 @@ export class H2Client {
     socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("error", () => this.#fail());
     socket.on("close", () => this.#fail());
-    const settings = Buffer.concat([Buffer.from([0, 4]), uint32(windowMax)]);
+    const settings = Buffer.concat([Buffer.from([0, initialWindowSetting]), uint32(windowMax)]);
     this.#send(Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
     this.#send(frameHeader(settings.length, frame.settings, 0, 0), settings);
     this.#send(frameHeader(4, frame.windowUpdate, 0, 0), uint32(windowMax - 65_535));
@@ -119,25 +132,40 @@ export class H2Client {
 
   #sendMessage(stream: number, message: Buffer, endStream: boolean): void {
     const length = message.length + 5;
-    if (length > this.#sendWindow) {
-      this.#waiting.push({ stream, message });
-      return;
-    }
-    this.#sendWindow -= length;
     const prefix = Buffer.alloc(5);
     prefix.writeUInt32BE(message.length, 1);
     const flags = endStream ? flag.endStream : 0;
-    if (length <= framePayloadMax) {
+    if (length <= Math.min(framePayloadMax, this.#sendWindow, this.#streamWindow)) {
+      this.#sendWindow -= length;
       this.#send(frameHeader(length, frame.data, flags, stream), prefix, message);
       return;
     }
-    const first = framePayloadMax - prefix.length;
-    this.#send(frameHeader(framePayloadMax, frame.data, 0, stream), prefix);
-    this.#send(message.subarray(0, first));
-    for (let at = first; at < message.length; at += framePayloadMax) {
-      const piece = message.subarray(at, at + framePayloadMax);
-      const isLast = at + piece.length === message.length;
-      this.#send(frameHeader(piece.length, frame.data, isLast ? flags : 0, stream), piece);
+    this.#uploads.set(stream, { pieces: [prefix, message], flags, credit: 0 });
+    this.#upload();
+  }
+
+  /** Sends as much of the waiting messages as the windows allow. */
+  #upload(): void {
+    for (const [stream, upload] of this.#uploads) {
+      const { pieces } = upload;
+      while (pieces.length > 0) {
+        const room = Math.min(framePayloadMax, this.#sendWindow, this.#streamWindow + upload.credit);
+        if (room <= 0) break;
+        const payload: Buffer[] = [];
+        let length = 0;
+        while (length < room && pieces.length > 0) {
+          const part = pieces[0]!.subarray(0, room - length);
+          if (part.length === pieces[0]!.length) pieces.shift();
+          else pieces[0] = pieces[0]!.subarray(part.length);
+          payload.push(part);
+          length += part.length;
+        }
+        this.#sendWindow -= length;
+        upload.credit -= length;
+        this.#send(frameHeader(length, frame.data, pieces.length === 0 ? upload.flags : 0, stream), ...payload);
+      }
+      if (pieces.length === 0) this.#uploads.delete(stream);
+      if (this.#sendWindow === 0) return;
     }
   }
 
@@ -169,13 +197,11 @@ export class H2Client {
   #frame(type: number, flags: number, stream: number, body: Buffer): void {
     if (type === frame.data) this.#data(stream, body);
     if (type === frame.rst) this.#end(stream, false);
-    if (type === frame.settings && (flags & flag.ack) === 0) {
-      this.#send(frameHeader(0, frame.settings, flag.ack, 0));
-    }
+    if (type === frame.settings && (flags & flag.ack) === 0) this.#applySettings(body);
     if (type === frame.ping && (flags & flag.ack) === 0) {
       this.#send(frameHeader(8, frame.ping, flag.ack, 0), Buffer.from(body));
     }
-    if (type === frame.windowUpdate && stream === 0) this.#grow(body.readUInt32BE(0));
+    if (type === frame.windowUpdate) this.#grow(stream, body.readUInt32BE(0));
     if ((type === frame.data || type === frame.headers) && (flags & flag.endStream) !== 0) {
       this.#end(stream, true);
     }
@@ -191,17 +217,26 @@ export class H2Client {
     this.#consumed = 0;
   }
 
-  #grow(by: number): void {
-    this.#sendWindow += by;
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const { stream, message } of waiting) this.#sendMessage(stream, message, true);
+  #applySettings(body: Buffer): void {
+    for (let at = 0; at < body.length; at += 6) {
+      if (body.readUInt16BE(at) === initialWindowSetting) this.#streamWindow = body.readUInt32BE(at + 2);
+    }
+    this.#send(frameHeader(0, frame.settings, flag.ack, 0));
+    this.#upload();
+  }
+
+  #grow(stream: number, by: number): void {
+    const upload = this.#uploads.get(stream);
+    if (stream === 0) this.#sendWindow += by;
+    else if (upload !== undefined) upload.credit += by;
+    this.#upload();
   }
 
   #end(stream: number, whole: boolean): void {
     const open = this.#open.get(stream);
     if (open === undefined) return;
     this.#open.delete(stream);
+    this.#uploads.delete(stream);
     open.done({ answered: whole && open.bytes >= 5 });
   }
 
