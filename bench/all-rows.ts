@@ -4,6 +4,7 @@ import { rows as manyKeysRows } from "./many-keys.ts";
 import { rows as proxyRows } from "./proxy.ts";
 import type { Row } from "./row.ts";
 import { rows as memberRows } from "./rows.ts";
+import { rows as steadyRows } from "./steady/rows.ts";
 import { rows as tlsRows } from "./tls.ts";
 import { rows as toolRows } from "./tools.ts";
 import { rows as userRows } from "./users.ts";
@@ -11,6 +12,7 @@ import { rows as userRows } from "./users.ts";
 export const allRows: readonly Row[] = [
   everydayRows,
   memberRows,
+  steadyRows,
   manyKeysRows,
   tlsRows,
   userRows,

@@ -20,12 +20,23 @@ const { values, tokens } = parseArgs({
     ascending: { type: "boolean", default: false },
     /** Seed for the order in which keys are written. */
     seed: { type: "string", default: "1" },
+    /** A factor for the number of keys in the steady loads: 1 is 50,000 pods. */
+    scale: { type: "string", default: "1" },
+    /** The duration of the steady loads. */
+    seconds: { type: "string", default: "60" },
   },
 });
 
 const other = tokens.find((token) => token.kind === "option" && token.name !== "write" && token.name !== "json");
 if (values.write && other?.kind === "option") {
   console.error(`--write always measures the same rows in the same way; run it without ${other.rawName}`);
+  process.exit(2);
+}
+
+function parsePositive(option: "scale" | "seconds"): number {
+  const number = Number(values[option]);
+  if (number > 0 && Number.isFinite(number)) return number;
+  console.error(`Cannot use --${option} ${values[option]}; expected a number above 0`);
   process.exit(2);
 }
 
@@ -37,4 +48,6 @@ export const options = {
   brief: values.brief || values.write,
   rounds: values.write ? publishedRounds : rounds,
   seed: Number(values.seed),
+  scale: parsePositive("scale"),
+  seconds: parsePositive("seconds"),
 };

@@ -31,6 +31,8 @@ export interface ClusterOptions {
   readonly hasTls?: boolean;
   /** They use TLS between them; `flags` name the files. @default false */
   readonly hasPeerTls?: boolean;
+  /** Where the data directories are created. @default the directory for temporary files */
+  readonly dataParent?: string;
   /** A command that replaces itself with the program that follows it. */
   readonly launcher?: readonly string[];
   /** Called with every process when it is started, and with the member's number from 0 on. */
@@ -42,6 +44,7 @@ interface Place {
   /** For clients, members, and clients with TLS. */
   readonly ports: readonly [number, number, number];
   readonly hasPeerTls: boolean;
+  readonly dataParent: string;
 }
 
 export class Server {
@@ -57,13 +60,13 @@ export class Server {
   #started: (pid: number) => void = () => undefined;
   #child: ChildProcess | undefined;
 
-  private constructor(kind: ServerKind, { name, ports, hasPeerTls }: Place) {
+  private constructor(kind: ServerKind, { name, ports, hasPeerTls, dataParent }: Place) {
     this.kind = kind;
     this.name = name;
     this.port = ports[0];
     this.peerUrl = `${hasPeerTls ? "https" : "http"}://127.0.0.1:${ports[1]}`;
     this.securePort = ports[2];
-    this.#dir = mkdtempSync(join(tmpdir(), `etcd-bench-${kind}-`));
+    this.#dir = mkdtempSync(join(dataParent, `etcd-bench-${kind}-`));
   }
 
   static async start(kind: ServerKind): Promise<Server> {
@@ -74,14 +77,22 @@ export class Server {
   /** Resolves when all of them are healthy. */
   static async startCluster(
     kind: ServerKind,
-    { members, flags, hasTls = false, hasPeerTls = false, launcher = [], started }: ClusterOptions,
+    {
+      members,
+      flags,
+      hasTls = false,
+      hasPeerTls = false,
+      dataParent = tmpdir(),
+      launcher = [],
+      started,
+    }: ClusterOptions,
   ): Promise<Server[]> {
     const program = programOf(kind);
     if (!existsSync(program)) throw new Error(`Cannot start the ${kind} server: ${program} is missing`);
     const servers: Server[] = [];
     for (let n = 0; n < members; n++) {
       const ports = [await reservePort(), await reservePort(), await reservePort()] as const;
-      servers.push(new Server(kind, { name: `member-${n}`, ports, hasPeerTls }));
+      servers.push(new Server(kind, { name: `member-${n}`, ports, hasPeerTls, dataParent }));
     }
     const cluster = servers.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
     for (const [n, server] of servers.entries()) {
@@ -107,7 +118,7 @@ export class Server {
       [
         ...args,
         `--name=${this.name}`,
-        `--data-dir=${this.#dir}/data`,
+        `--data-dir=${this.dataDir}`,
         `--listen-client-urls=${client}${this.#hasTls ? `,https://127.0.0.1:${this.securePort}` : ""}`,
         `--advertise-client-urls=${client}`,
         `--listen-peer-urls=${this.peerUrl}`,
@@ -131,6 +142,10 @@ export class Server {
   /** Zero while the process does not run. */
   usage(): Usage {
     return this.#isRunning ? processUsage(this.pid) : noUsage;
+  }
+
+  get dataDir(): string {
+    return join(this.#dir, "data");
   }
 
   get pid(): number {

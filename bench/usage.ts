@@ -43,6 +43,11 @@ export function readThreadSeconds(pid: number): number {
   return times.reduce((sum, ns) => sum + ns, 0) / 1e9;
 }
 
+/** Bytes that the process has caused to be written to block devices, so none for a tmpfs. */
+export function readWrittenBytes(pid: number): number {
+  return Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, "utf8"))![1]);
+}
+
 export function sumUsage(all: readonly Usage[]): Usage {
   const sum = (field: keyof Usage) => all.reduce((total, usage) => total + usage[field], 0);
   return {
