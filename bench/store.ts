@@ -51,7 +51,7 @@ async function memory(): Promise<Record<string, number>> {
   };
 }
 
-/** Resident pages of memory-mapped files: LevelDB's tables, which the kernel can drop at any time. */
+/** Resident pages of memory-mapped files, such as programs, which the kernel can drop at any time. */
 function mappedFilesMiB(): number {
   const line = /^RssFile:\s+(\d+) kB/m.exec(readFileSync("/proc/self/status", "utf8"));
   return Number(line?.[1] ?? 0) / 1024;

@@ -1,6 +1,6 @@
 import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
+import type { FuzzTarget } from "./fuzz-target.ts";
 import { mutated } from "./mutate.ts";
-import type { FuzzTarget } from "./targets.ts";
 
 /** A single decode of at most some kilobytes that takes longer counts as a hang. */
 const decodeMsMax = 2_000;

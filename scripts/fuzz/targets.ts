@@ -13,8 +13,6 @@ import { extension, generalName, keyUsage, sans, sequence } from "../../src/plat
 import { boundedTxnCodec } from "../../src/server/api/txn-request.ts";
 import { BoltError, openBolt, planBolt } from "../../src/store/backend/bolt/index.ts";
 import { bucketOf, bytesOf, numberedPairs, pairsOf, sourceOf } from "../../src/store/backend/bolt/testing/fixture.ts";
-import { CorruptPageError } from "../../src/store/mvcc/index.ts";
-import { checkPage, pageKey, writeRecordHeader } from "../../src/store/mvcc/page.ts";
 import { SnapshotFiles, WalCorruptionError } from "../../src/store/wal/index.ts";
 import { diskWith, open, segmentOf } from "../../src/store/wal/testing/log-fixture.ts";
 import { MessageAssembler } from "../../src/wire/grpc/message-assembler.ts";
@@ -26,16 +24,8 @@ import { http2Limits } from "../../src/wire/http2/limits.ts";
 import { frame, postHead, RawClient } from "../../src/wire/http2/testing/raw-client.ts";
 import { type AnyCodec, etcdserverpb, ProtobufError } from "../../src/wire/protobuf/index.ts";
 import { everyMessage } from "../../src/wire/protobuf/testing/every-message.ts";
-
-export interface FuzzTarget {
-  readonly name: string;
-  readonly samples: readonly Buffer[];
-  /** Errors for invalid bytes; any other fails the run. */
-  readonly refusals: readonly (abstract new (
-    ...args: never[]
-  ) => Error)[];
-  decode(bytes: Buffer): unknown;
-}
+import { backendTargets } from "./backend-targets.ts";
+import type { FuzzTarget } from "./fuzz-target.ts";
 
 const { PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 
@@ -130,9 +120,6 @@ async function disk(): Promise<readonly FuzzTarget[]> {
   const confState = { voters: [1n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
   const metadata = { ...snapshotAt, confState };
   await new SnapshotFiles(saved, { dir: "/snap", clock }).save({ data: put, metadata });
-  const page = Buffer.alloc(17 + put.length);
-  writeRecordHeader(page, 0, { main: 7, sub: 0, isTombstone: false, length: put.length });
-  put.copy(page, 17);
   return [
     {
       name: "write-ahead log",
@@ -149,12 +136,6 @@ async function disk(): Promise<readonly FuzzTarget[]> {
       refusals: [WalCorruptionError],
       decode: async (bytes) =>
         new SnapshotFiles(await snapshotDisk(bytes), { dir: "/snap", clock }).loadNewest([snapshotAt]),
-    },
-    {
-      name: "revision pages",
-      samples: [page, Buffer.concat([page, page])],
-      refusals: [CorruptPageError],
-      decode: (bytes) => checkPage(pageKey({ main: 7, sub: 0 }), bytes),
     },
   ];
 }
@@ -236,5 +217,13 @@ function certificates(): FuzzTarget {
 }
 
 export async function fuzzTargets(): Promise<readonly FuzzTarget[]> {
-  return [...wire(), ...(await disk()), ...(await bolt()), ...config(), certificates(), ...everyMessage.map(protobuf)];
+  return [
+    ...wire(),
+    ...(await disk()),
+    ...(await backendTargets()),
+    ...(await bolt()),
+    ...config(),
+    certificates(),
+    ...everyMessage.map(protobuf),
+  ];
 }

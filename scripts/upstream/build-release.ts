@@ -10,10 +10,14 @@ import { cacheDirectory } from "./build-upstream.ts";
 const root = join(import.meta.dirname, "../..");
 const run = promisify(execFile);
 
+/** Release 1.0.0, the last one with data format 2. */
+export const lastFormat2Commit = "eaf18094";
+
 /** Oldest first. `minor` is that of the etcd version which the release reports. */
 export const releases = [
   { commit: "64ca7fa", minor: 5 },
   { commit: "fc7e11d0", minor: 7 },
+  { commit: lastFormat2Commit, minor: 7 },
 ] as const;
 
 /**

@@ -1,4 +1,4 @@
-// Memory used by clients' snapshots: pages that were read and chunks that were made, until they are freed. It is
+// Memory used by clients' snapshots: records that were read and chunks that were made, until they are freed. It is
 // counted, not measured, with a store that is generated while it is read, so that it may have any size.
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -12,9 +12,8 @@ import { openGate } from "../../src/server/api/testing/raw-call.ts";
 import { clientSnapshotsMax } from "../../src/server/core/index.ts";
 import { ClientSnapshots } from "../../src/server/core/snapshots/client-snapshots.ts";
 import { confState, openLive } from "../../src/server/core/testing/random-state.ts";
-import type { BackendSnapshot, BucketEntry } from "../../src/store/backend/index.ts";
+import { type BackendSnapshot, recordHeaderBytes, writeRecordHeader } from "../../src/store/backend/index.ts";
 import { writeKeyValue } from "../../src/store/mvcc/key-value.ts";
-import { pageKey, recordHeaderBytes, writeRecordHeader } from "../../src/store/mvcc/page.ts";
 import { createGrpcServer } from "../../src/wire/grpc/index.ts";
 import { services } from "../../src/wire/protobuf/index.ts";
 
@@ -22,10 +21,9 @@ const silent = { debug() {}, info() {}, warn() {}, error() {} };
 const { path } = services["etcdserverpb.Maintenance"].Snapshot;
 /** Limit for all snapshots together, whatever the store's size. */
 const memoryBytesMax = 64 << 20;
-/** A page of the store; LevelDB returns them in chunks of this many. */
-const recordsOfPage = 6;
+/** About 1 MB, which is more than the backend reads at a time. */
+const recordsOfChunk = 96;
 const valueBytes = 10_000;
-const pagesOfChunk = 16;
 
 /** Buffers that are not freed yet. */
 class LiveBytes {
@@ -44,11 +42,11 @@ class LiveBytes {
   }
 }
 
-function page(firstRevision: number): BucketEntry {
+function createChunk(firstRevision: number): Buffer {
   const value = Buffer.alloc(valueBytes, firstRevision);
-  const bytes = Buffer.alloc(recordsOfPage * (recordHeaderBytes + valueBytes + 64));
+  const bytes = Buffer.alloc(recordsOfChunk * (recordHeaderBytes + valueBytes + 64));
   let at = 0;
-  for (let n = 0; n < recordsOfPage; n++) {
+  for (let n = 0; n < recordsOfChunk; n++) {
     const main = firstRevision + n;
     const pair = { key: `key ${main}`, createRevision: main, modRevision: main, version: 1 };
     const end = writeKeyValue(bytes, { ...pair, value, lease: 0n }, at + recordHeaderBytes);
@@ -56,21 +54,20 @@ function page(firstRevision: number): BucketEntry {
     writeRecordHeader(bytes, at, { main, sub: 0, isTombstone: false, length });
     at = end;
   }
-  // Like chunks from LevelDB, with memory of their own.
+  // Like chunks from a segment, with memory of their own.
   const own = Buffer.allocUnsafeSlow(at);
   bytes.copy(own, 0, 0, at);
-  return { key: pageKey({ main: firstRevision, sub: 0 }), value: own };
+  return own;
 }
 
 function syntheticStore(storeBytes: number, live: LiveBytes): BackendSnapshot {
   return {
     consistentIndex: { index: 9, term: 1 },
-    async *entries(bucket) {
-      if (bucket !== "key") return;
-      for (let revision = 2; (revision - 2) * valueBytes < storeBytes; ) {
-        const chunk: BucketEntry[] = [];
-        for (let n = 0; n < pagesOfChunk; n++, revision += recordsOfPage) chunk.push(page(revision));
-        live.hold(chunk.map(({ value }) => value.buffer));
+    async *entries() {},
+    async *records() {
+      for (let revision = 2; (revision - 2) * valueBytes < storeBytes; revision += recordsOfChunk) {
+        const chunk = createChunk(revision);
+        live.hold([chunk.buffer]);
         yield chunk;
       }
     },

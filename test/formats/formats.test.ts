@@ -1,31 +1,20 @@
 // Every later release reads all data that a release has stored. record.ts adds the sample of a release.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { Machine } from "../admin/backup/restored-member.ts";
 import { ServiceManager } from "../admin/backup/service-manager.ts";
 import { etcdutlOutput, startOn } from "../bin/etcdutl/etcdutl.ts";
-import { temporaryDirectory } from "../support/temporary-directory.ts";
 import { asRoot, type BackupContents, type Contents, contentsOf, endings, etcdctl, withoutIds } from "./contents.ts";
-
-const testdata = join(import.meta.dirname, "testdata");
-
-async function unpack(t: TestContext, archive: string): Promise<string> {
-  const directory = await temporaryDirectory(t);
-  execFileSync("tar", ["--extract", "--no-same-owner", "--file", join(testdata, archive)], { cwd: directory });
-  return directory;
-}
+import { archives, isRelease, migratedArchives, migrationMessage, unpack } from "./samples.ts";
 
 async function assertRestored(endpoint: string, expected: Contents): Promise<void> {
   assert.deepEqual(withoutIds(await contentsOf({ endpoint }, Object.keys(expected))), withoutIds(expected));
 }
 
-for (const archive of readdirSync(testdata)) {
-  // The older samples have neither v2 keys nor a backup.
-  const isRelease = archive.startsWith("release-");
-  const flags = isRelease ? ["--enable-v2"] : [];
+for (const archive of archives) {
+  const flags = isRelease(archive) ? ["--enable-v2"] : [];
   for (const ending of endings) {
     test(`${archive}: a ${ending} member has all its data, and persists new writes`, async (t) => {
       const directory = await unpack(t, archive);
@@ -34,14 +23,18 @@ for (const archive of readdirSync(testdata)) {
       const { server } = await startOn(t, "appliance", join(directory, ending), flags);
       assert.deepEqual(await contentsOf(server, queries), recorded);
       assert.ok(!readdirSync(join(directory, ending, "member")).includes("store.damaged"));
+      assert.equal(server.log.includes(migrationMessage), migratedArchives.includes(archive));
+      const files = readdirSync(join(directory, ending, "member/store"));
+      assert.ok(files.some((name) => name.endsWith(".seg")) && !files.includes("key-index"), files.join(" "));
       await etcdctl(server, `put new value ${asRoot}`);
       const changed = await contentsOf(server, queries);
       await server.kill();
       const again = await startOn(t, "appliance", join(directory, ending), flags);
       assert.deepEqual(await contentsOf(again.server, queries), changed);
+      assert.ok(!again.server.log.includes(migrationMessage), "the data is migrated once");
     });
   }
-  if (!isRelease) continue;
+  if (!isRelease(archive)) continue;
 
   test(`${archive}: the backup is restored, alone and to revisions of the recorded changes`, async (t) => {
     const directory = await unpack(t, archive);

@@ -36,8 +36,6 @@ export class Machine {
   readonly random: SeededRandom;
   #storeFailure: Error | undefined;
   readonly store = {
-    /** Delays or fails reads. */
-    onRead: undefined as (() => Promise<void>) | undefined,
     /** LevelDB's error for the next batch. */
     failNextWrite: (error: Error): void => {
       this.#storeFailure = error;
@@ -54,8 +52,7 @@ export class Machine {
       this.#storeFailure = undefined;
       return failure;
     };
-    const readTurn = async (): Promise<void> => this.store.onRead?.();
-    return openSimulatedBackend({ clock, disk: this.disk, dir, writeBufferBytes, takeFailure, readTurn });
+    return openSimulatedBackend({ clock, disk: this.disk, dir, writeBufferBytes, takeFailure });
   }
 
   /** In the next incarnation, this disk operation fails, or the power is cut there. */

@@ -19,20 +19,22 @@ test("an entry that fails while the member stops is reported, and the stop ends"
   const machine = new Machine(1);
   const life = await startWithKeys(machine);
   await life.member.defragment();
-  const [reading, read] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  machine.store.onRead = () => {
-    reading.resolve();
-    return read.promise;
-  };
+  const [reading, read] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+  machine.disk.configure({
+    onOperation: ({ kind }) => {
+      if (kind !== "read") return undefined;
+      reading.resolve();
+      return read.promise;
+    },
+  });
   const all = DeleteRangeRequest.create({ key: Buffer.from("k"), rangeEnd: Buffer.from("l"), prevKv: true });
   life.member.deleteRange(all).catch(() => undefined);
   await reading.promise;
   const stopped = life.stop();
   await life.clock.yield();
-  read.reject(new Error("EIO"));
+  read.resolve("EIO");
   await stopped;
   assert.equal(((await life.death).reason as Error).name, "ApplyError");
-  machine.store.onRead = undefined;
   machine.crash();
   const next = await beginLife(machine);
   assert.ok("member" in next);

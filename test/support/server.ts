@@ -79,6 +79,10 @@ export class TestServer {
     });
   }
 
+  get log(): string {
+    return this.#process.log.text;
+  }
+
   /** The last lines of the server's log. */
   get logTail(): string {
     return this.#process.log.tail;

@@ -1,5 +1,3 @@
-import { rm } from "node:fs/promises";
-import { join } from "node:path";
 import { badArguments, CliError, type CliInvocation, exitCodes, goQuoteText } from "../../platform/cli/index.ts";
 import { memberPaths } from "../../platform/host/index.ts";
 import { type Backend, openLevelBackend } from "../../store/backend/index.ts";
@@ -65,8 +63,6 @@ export async function migrateV2Keys({ dataDir, leavesOutTtls }: V2Migration, too
       await rejectKeys(backend, dataDir, tools);
       const v2 = await loadV2Store({ backend, nowNs: () => unixNs(tools.clock) });
       const keys = listV2Keys(v2).filter(({ expires }) => !(expires && leavesOutTtls));
-      // The saved key index does not include the migrated keys.
-      await rm(join(store, "key-index"), { force: true });
       write(keys, backend);
       await backend.commit({ sync: true });
       return keys.length;
@@ -96,7 +92,10 @@ function write(keys: readonly V2Key[], backend: Backend): void {
   for (const name of ["scheduledCompactRev", "finishedCompactRev"]) {
     backend.put("meta", Buffer.from(name), compacted);
   }
-  const importer = createRevisionImporter({ backend, meta: () => compacted });
+  const importer = createRevisionImporter({
+    append: (records) => backend.history.appendBlocks(records),
+    meta: () => compacted,
+  });
   for (const { key, value, createdIndex, modifiedIndex } of keys) {
     const pair = KeyValue.create({
       key: Buffer.from(key),

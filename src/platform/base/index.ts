@@ -18,6 +18,7 @@ export * from "./page-aligned-blocks.ts";
 export * from "./ports.ts";
 export * from "./redact.ts";
 export * from "./semaphore.ts";
+export * from "./serial-queue.ts";
 export * from "./sharded-map.ts";
 export { shellQuote } from "./shell-quote.ts";
 export * from "./slicer.ts";

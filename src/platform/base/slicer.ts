@@ -1,8 +1,7 @@
 import type { Clock } from "./ports.ts";
 
-/** How long background work may hold the event loop; the second value is for work with the lowest priority. */
+/** How long background work may hold the event loop. */
 const sliceMs = 5;
-export const lowPrioritySliceMs = 1;
 
 /**
  * Splits long-running work into time slices: call `pause` wherever the work can be interrupted. Any other code may run

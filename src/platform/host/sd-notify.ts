@@ -70,6 +70,11 @@ export class SystemdNotify {
     if (!this.#isStopping) this.#send([statusLine(text)]);
   }
 
+  /** Like `status`, during a start that makes progress: systemd waits at least this much longer for it. */
+  progress(text: string, extendMs: number): void {
+    if (!this.#isStopping) this.#send([statusLine(text), `EXTEND_TIMEOUT_USEC=${extendMs * 1_000}`]);
+  }
+
   /** The stop has begun. Pings continue, so that a stop that hangs is killed. */
   stopping(status: string): void {
     this.#isStopping = true;

@@ -7,8 +7,6 @@ const flags = [
   // this, the top tier costs more than it saves below saturation.
   "--invocation-count-for-maglev=100",
   "--invocation-count-for-turbofan=8000",
-  // Otherwise V8 scans its whole heap for every 64 MB of new buffers, however many it already has.
-  "--external-memory-accounted-in-global-limit",
 ];
 
 /** Below this memory limit, the young generation stays as small as it starts. That saves 20 MB. */

@@ -15,8 +15,8 @@ export interface PeerTransport {
   activeSinceMs(id: bigint): MonotonicMs | undefined;
   /** Why the member cannot be reached, if that is known. */
   findFailure?(id: bigint): string | undefined;
-  /** Whether the member, when last heard from, accepted a store as "files". */
-  takesFiles(id: bigint): boolean;
+  /** What the member said when it was last heard from. */
+  findStoreKind(id: bigint): StoreKind;
   readonly queries: PeerQueries;
   stop(): Promise<void>;
 }
@@ -210,3 +210,9 @@ export interface SharedCaHandler {
   /** Merges another member's copy. @returns the response @throws {Error} with the reason to reject it */
   merge(copy: string): Promise<string>;
 }
+
+/**
+ * What another member stores its data in. An appliance of the same data format receives a snapshot as files; all others
+ * receive a bbolt file. A member that has not been heard from counts as upstream.
+ */
+export type StoreKind = "upstream" | "other-format" | "same-format";

@@ -18,6 +18,7 @@ import { remotesMax } from "./limits.ts";
 import { isAddressed, type PeerDirectory, serveMessage, serveProbe, serveStream } from "./messages/endpoints.ts";
 import { type LinkDeps, PeerLink, Pipeline } from "./messages/peer-link.ts";
 import type { StreamKind } from "./messages/stream-reader.ts";
+import type { StoreKind } from "./port.ts";
 import {
   noPeerMetrics,
   type PeerCandidate,
@@ -180,8 +181,8 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     return this.#links.get(id)?.failure;
   }
 
-  takesFiles(id: bigint): boolean {
-    return this.#links.get(id)?.takesFiles ?? false;
+  findStoreKind(id: bigint): StoreKind {
+    return this.#links.get(id)?.storeKind ?? "upstream";
   }
 
   accept(socket: Socket): void {
@@ -208,9 +209,9 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     this.#links.get(id)?.attach(kind, response);
   }
 
-  saidTakesFiles(id: bigint, takes: boolean): void {
+  setStoreKind(id: bigint, kind: StoreKind): void {
     const link = this.#links.get(id);
-    if (link !== undefined) link.takesFiles = takes;
+    if (link !== undefined) link.storeKind = kind;
   }
 
   receive(message: ReceivedMessage): void {

@@ -37,7 +37,7 @@ export function memberOptions(settings: Settings, found: FoundCluster | undefine
     compactionPauseMs: settings.compactionSleepIntervalMs,
     watchProgressNotifyMs: settings.watchProgressNotifyIntervalMs,
     warnApplyMs: settings.warningApplyDurationMs,
-    ...memoryBudget(memoryLimitBytes(), settings.quotaBackendBytes),
+    ...memoryBudget(memoryLimitBytes()),
     leaseCheckpoint: settings.enableLeaseCheckpoint,
     leaseCheckpointPersist: settings.enableLeaseCheckpointPersist,
     prioritizesRevocations: isFeatureEnabled(settings, "PriorityRequest"),

@@ -3,16 +3,11 @@ import { test } from "node:test";
 import { memoryBudget } from "./memory-budget.ts";
 
 const mib = 2 ** 20;
-const inMib = (limit: number, quota = 2048): number[] =>
-  Object.values(memoryBudget(limit * mib, quota * mib)).map((bytes) => bytes / mib);
+const inMib = (limit: number): number[] => Object.values(memoryBudget(limit * mib)).map((bytes) => bytes / mib);
 
 test("page cache, raft log and backend backlog grow with the memory limit, between their bounds", () => {
   assert.deepEqual(inMib(64), [4, 4, 2]);
   assert.deepEqual(inMib(128), [8, 4, 2]);
-  assert.deepEqual(inMib(1120), [256, 64, 16]);
-  assert.deepEqual(inMib(65_536), [2048, 256, 64]);
-});
-
-test("the page cache is never larger than the quota", () => {
-  assert.equal(inMib(4096, 1)[0], 1);
+  assert.deepEqual(inMib(1120), [64, 64, 16]);
+  assert.deepEqual(inMib(65_536), [64, 256, 64]);
 });

@@ -3,19 +3,19 @@ import type { MemberOptions } from "../core/index.ts";
 const mib = 1024 * 1024;
 /** What a member needs besides its caches: the runtime, its code, and LevelDB. */
 const runtimeBytes = 96 * mib;
-const pageCache = { share: 1 / 4, min: 4 * mib };
+/** The kernel caches the segments too, so this need not grow with the database. */
+const pageCache = { share: 1 / 4, min: 4 * mib, max: 64 * mib };
 const raftLog = { share: 1 / 16, min: 4 * mib, max: 256 * mib };
-/** LevelDB makes two more copies of these bytes. */
 const backendBacklog = { share: 1 / 64, min: 2 * mib, max: 64 * mib };
 
 type MemoryBudget = Pick<MemberOptions, "pageCacheBytesMax" | "logBytesMax" | "backendBacklogBytesMax">;
 
-/** Sizes of a member's caches and queues for a memory limit. The page cache need not be larger than the quota. */
-export function memoryBudget(limitBytes: number, quotaBytes: number): MemoryBudget {
+/** Sizes of a member's caches and queues for a memory limit. */
+export function memoryBudget(limitBytes: number): MemoryBudget {
   const size = ({ share, min, max }: typeof raftLog): number =>
     Math.min(max, Math.max(min, Math.floor((limitBytes - runtimeBytes) * share)));
   return {
-    pageCacheBytesMax: size({ ...pageCache, max: quotaBytes }),
+    pageCacheBytesMax: size(pageCache),
     logBytesMax: size(raftLog),
     backendBacklogBytesMax: size(backendBacklog),
   };

@@ -3,6 +3,7 @@ import {
   type Backend,
   findAside,
   isDamage,
+  type MigrationProgress,
   moveAside,
   openLevelBackend,
   removeTree,
@@ -18,6 +19,7 @@ interface StorePlace {
   readonly logger: Logger;
   readonly sources: Omit<StoreSources, "clock" | "logger">;
   readonly moved: MovedMembers | undefined;
+  onMigration(progress: MigrationProgress): void;
 }
 
 /**

@@ -57,6 +57,7 @@ import { openAuditLog } from "./open-audit-log.ts";
 import { openCredentials } from "./open-credentials.ts";
 import { openStore } from "./open-store.ts";
 import { maintainPeersFile } from "./peers-file.ts";
+import { reportMigration } from "./report-migration.ts";
 import { reportStatus, statusLine } from "./report-status.ts";
 import { requireLogins, rootPasswordVariable } from "./require-logins.ts";
 import { warnReaddressed } from "./warn-readdressed.ts";
@@ -148,7 +149,18 @@ async function serve(
   const listeners = await Listeners.bind(settings);
   const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
   const moved = isNew ? undefined : await MovedMembers.read(settings.dataDir);
-  const running = await openMember(settings, { clock, log, metrics, listeners, tls, certs, moved, found, fatal });
+  const running = await openMember(settings, {
+    clock,
+    log,
+    metrics,
+    listeners,
+    tls,
+    certs,
+    moved,
+    found,
+    notify,
+    fatal,
+  });
   certs?.start({ member: running.member, tls });
   describeMember(log, running.member);
   let stopping: Promise<void> | undefined;
@@ -294,6 +306,7 @@ async function openMember(
     readonly certs: MemberCerts | undefined;
     readonly moved: MovedMembers | undefined;
     readonly found: FoundCluster | undefined;
+    readonly notify: Parameters<typeof reportMigration>[0]["notify"];
     fatal(error: unknown): never;
   },
 ): Promise<RunningMember> {
@@ -308,6 +321,7 @@ async function openMember(
     clock: deps.clock,
     logger,
     moved: deps.moved,
+    onMigration: reportMigration({ ...deps, logger }),
     sources: {
       ownPeerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href),
       routes: deps.tls.peerRoutes,

@@ -1,28 +1,31 @@
-import type { DiskFile } from "../../platform/base/index.ts";
+import type { HistoryLog } from "./segments/segment-log.ts";
+import type { SharedFiles } from "./shared-files.ts";
 
 /**
- * Ordered, persistent buckets with batched writes: changes join an open batch in memory and reach the disk together,
- * with the consistent index of the last log entry they contain, so that a crash loses only a suffix, which the WAL
- * replays. The backend owns keys and values from the moment they are passed in: the caller must not change them.
+ * The history of revisions and some small, ordered buckets. Changes of both join an open batch in memory and reach the
+ * disk together, with the consistent index of the last log entry they contain. So a crash loses only a suffix, which
+ * the WAL replays. Every read is verified. The backend owns keys and values from the moment they are passed in: the
+ * caller must not change them.
  */
 export interface Backend {
+  readonly history: HistoryLog;
   put(bucket: Bucket, key: Buffer, value: Buffer | LateValue): void;
   delete(bucket: Bucket, key: Buffer): void;
   /**
-   * Recorded with the next batch (in `meta` if that is synced or a snapshot's). Everything put before belongs to
-   * entries <= index, and the index must not decrease.
+   * Recorded in `meta` with the next batch. Everything put before belongs to entries <= index, and the index must not
+   * decrease.
    */
   setConsistentIndex(position: ConsistentIndex): void;
   /** The log position of the store on disk, or after the open batch: 0/0 for a new store. */
   readonly consistentIndex: ConsistentIndex;
 
-  /** Reads include the open batch. The synchronous form is for start-up and for single small values. */
+  /** Reads include the open batch. This one reads the whole bucket to verify it, so it is for small buckets. */
   get(bucket: Bucket, key: Buffer): Promise<Buffer | undefined>;
   /**
-   * All key-values of `from <= key < to` in key order, in chunks, as they were at the time of the call (open batch
-   * included). Those with their own memory belong to the caller, who may free it.
+   * All key-values in key order, in chunks, as they were at the time of the call. A key-value that is missing or stale
+   * on disk is detected only at the end, so nothing must be acted on before.
    */
-  entries(bucket: Bucket, range?: BucketRange): AsyncIterable<readonly BucketEntry[]>;
+  entries(bucket: Bucket): AsyncIterable<readonly BucketEntry[]>;
 
   /**
    * Bytes waiting in the open batch and in batches being written; past a limit the apply loop waits in
@@ -58,15 +61,11 @@ export interface Backend {
   snapshot(atMoment?: () => void): Promise<BackendSnapshot>;
   /**
    * The database's own files, including everything passed in before the call; `atMoment` as for `snapshot`. Very rarely
-   * a file is removed meanwhile, and the files cannot be used for a successor. Rejects if directories cannot share
-   * files.
+   * a file is removed meanwhile, and the files cannot be used for a successor.
    */
   checkpoint(atMoment?: () => void): Promise<BackendCheckpoint>;
-  /**
-   * The current table files, which are immutable and make up most of the database. A later checkpoint shares most of
-   * them. Rejects as `checkpoint` does.
-   */
-  tables(): Promise<SharedFiles>;
+  /** The sealed segments, which never change and make up most of the database. A later checkpoint has most of them. */
+  sealedSegments(): SharedFiles;
   /**
    * Creates a backend that is to replace this one, beside it: empty, or with the files of a checkpoint, which `fill`
    * writes. There is only one at a time: an earlier one is removed.
@@ -77,12 +76,11 @@ export interface Backend {
   completeSuccessor(): Promise<BackendSuccessor | undefined>;
   /** Bytes of the files on disk. */
   diskBytes(): Promise<number>;
-  /**
-   * Returns the space of deleted and committed key-values to the file system, by rewriting the remaining key-values in
-   * the range. Does not report failure; does nothing if the backend is no longer open.
-   */
-  reclaim(bucket: Bucket, range: BucketRange): Promise<void>;
-  /** Like `reclaim`, for the whole database. */
+  /** Returns the space of removed records to the file system in the background, if there is enough of it. */
+  collectGarbage(): void;
+  /** Runs `work` while the list of segments changes only by appends. */
+  withoutGarbageCollection<Result>(work: () => Promise<Result>): Promise<Result>;
+  /** Resolves when no file has a removed record or a deleted key-value any more. */
   defragment(): Promise<void>;
   /** Loses uncommitted changes: for a clean stop call `commit({ sync: true })` first. Ends any wait for disk space. */
   close(): Promise<void>;
@@ -97,26 +95,11 @@ export type LateValue = () => Buffer;
 /** The content of a backend at one moment. Close it soon: until then the disk keeps data overwritten since. */
 export interface BackendSnapshot {
   readonly consistentIndex: ConsistentIndex;
-  /**
-   * All key-values of the bucket in key order, the same at every call. Owned by the caller like those of
-   * `Backend.entries`.
-   */
+  /** All key-values of the bucket in key order, the same at every call. */
   entries(bucket: Bucket): AsyncIterable<readonly BucketEntry[]>;
+  /** The live records of the history, see `HistoryView.records`. */
+  records(): AsyncIterable<Buffer>;
   close(): Promise<void>;
-}
-
-/** Files of a backend. Close it soon: until then the disk keeps data overwritten since. */
-export interface SharedFiles {
-  /** Identifies one open instance of the database. Within it, tables with the same name and size are identical. */
-  readonly opening: object;
-  readonly files: readonly SharedFile[];
-  open(name: string): Promise<Pick<DiskFile, "read" | "close">>;
-  close(): Promise<void>;
-}
-
-export interface SharedFile {
-  readonly name: string;
-  readonly sizeBytes: number;
 }
 
 /** The files of a backend at one moment. */
@@ -162,17 +145,12 @@ export interface ConsistentIndex {
   readonly term: number;
 }
 
-export interface BucketRange {
-  readonly from?: Buffer;
-  readonly to?: Buffer;
-}
-
 export interface BucketEntry {
   readonly key: Buffer;
   readonly value: Buffer;
 }
 
-/** etcd's buckets (bbolt names), in name order. Here `key` contains pages of revisions, see mvcc. */
+/** etcd's buckets (bbolt names), in name order. Here `key` stays empty: its content is the history. */
 export const buckets = [
   "alarm",
   "auth",
@@ -193,14 +171,3 @@ export const buckets = [
 export const storedBuckets = [...buckets, "v2store"] as const;
 
 export type Bucket = (typeof storedBuckets)[number];
-
-/** The disk failed a read or a write, or returned wrong data. After a failed write nothing more is written. */
-export class BackendError extends Error {
-  override readonly name = "BackendError";
-  readonly code: "open" | "read" | "write" | "corrupt" | "closed" | "superseded";
-
-  constructor(code: BackendError["code"], message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.code = code;
-  }
-}

@@ -1,7 +1,7 @@
 import type { Clock } from "../../platform/base/index.ts";
-import type { Batch } from "./batch.ts";
 import { isDiskFull } from "./disk-full.ts";
 import type { LevelOperation, LevelPort } from "./level-port.ts";
+import type { SegmentChanges } from "./segments/segment-log.ts";
 
 /** Retry interval while the disk is full. */
 const fullDiskRetryMs = 1_000;
@@ -17,7 +17,14 @@ interface BatchWriterOptions {
   makeDurable(): Promise<void>;
 }
 
-/** Writes batches to a LevelDB, one at a time, and waits while the disk is full. */
+interface PreparedBatch {
+  readonly segments: Pick<SegmentChanges, "write">;
+  readonly operations: readonly LevelOperation[];
+  /** Size of both. */
+  readonly bytes: number;
+}
+
+/** Writes batches to the segments and LevelDB, one at a time, and waits while the disk is full. */
 export class BatchWriter {
   readonly #level: LevelPort;
   readonly #clock: Clock | undefined;
@@ -39,10 +46,12 @@ export class BatchWriter {
    * Retries until the disk has free space.
    * @throws LevelDB's error; for a full disk only after `stop` was called
    */
-  async write(batch: Batch, sync: boolean): Promise<void> {
+  async write({ segments, operations, bytes }: PreparedBatch, sync: boolean): Promise<void> {
     for (;;) {
       try {
-        await this.#level.batch(operationsOf(batch), { sync });
+        // LevelDB's log may become durable at any time, and must never describe records that are not.
+        await segments.write();
+        await this.#level.batch(operations, { sync });
         if (sync) await this.#makeDurable();
         break;
       } catch (error) {
@@ -51,7 +60,7 @@ export class BatchWriter {
         do {
           await this.#pause(this.#clock);
           if (this.#isStopped) throw error;
-        } while (!(await this.#level.recover(batch.bytes)));
+        } while (!(await this.#level.recover(bytes)));
       }
     }
     this.#notify(undefined);
@@ -80,15 +89,4 @@ export class BatchWriter {
     timer.cancel();
     this.#endPause = undefined;
   }
-}
-
-/** Generates the operations lazily, as there may be a million. */
-function operationsOf(batch: Batch): Iterable<LevelOperation> {
-  return {
-    *[Symbol.iterator]() {
-      for (const { storedKey: key, value } of batch.changes()) {
-        yield value === undefined ? { type: "del", key } : { type: "put", key, value };
-      }
-    },
-  };
 }

@@ -1,53 +1,27 @@
-import { assert, hashOfBytes, ShardedMap } from "../../platform/base/index.ts";
-import { type Bucket, type BucketRange, type LateValue, storedBuckets } from "./backend.ts";
+import { hashOfBytes, ShardedMap } from "../../platform/base/index.ts";
+import { type LateValue, storedBuckets } from "./backend.ts";
 import type { StoredBounds } from "./level-port.ts";
 
-// The stored key of a key-value is one byte and its key. The byte is the position of its bucket in name order, from 1,
-// in generation 0, and 16 more in generation 1. Earlier versions stored a successor's key-values beside those in use,
-// and recorded the generation in use under the single byte 0: absent or 0, or 1. Databases created since are of
-// generation 0.
+// The key of a key-value in LevelDB is one byte for its bucket, followed by its own key. The bytes below 0x20 were used
+// by formats 1 and 2: see `migrate.ts`.
 
-export type Generation = 0 | 1;
+/** LevelDB also has the descriptors of the segments. Positions in this list are persisted. */
+export const levelBuckets = [...storedBuckets, "segments"] as const;
+export type LevelBucket = (typeof levelBuckets)[number];
 
-/** Where the generation in use is recorded. */
-export const generationKey: Buffer = Buffer.from([0]);
+export const firstPrefix = 0x41;
+const prefixes = new Map<LevelBucket, number>(levelBuckets.map((bucket, place) => [bucket, firstPrefix + place]));
 
-interface Place {
-  readonly generation: Generation;
-  readonly bucket: Bucket;
-}
-
-const generationSpan = 16;
-const places = new Map<Bucket, number>(storedBuckets.map((bucket, place) => [bucket, place + 1]));
-assert(storedBuckets.length < generationSpan, "the buckets of a generation have a byte each");
-
-function prefixOf({ generation, bucket }: Place): number {
-  return generation * generationSpan + places.get(bucket)!;
-}
-
-export function storedKey(place: Place, key: Buffer): Buffer {
+export function storedKey(bucket: LevelBucket, key: Buffer): Buffer {
   const stored = Buffer.allocUnsafe(1 + key.length);
-  stored[0] = prefixOf(place);
+  stored[0] = prefixes.get(bucket)!;
   key.copy(stored, 1);
   return stored;
 }
 
-export function isOfBucket(key: Buffer, bucket: Bucket): boolean {
-  return key[0]! % generationSpan === places.get(bucket);
-}
-
-/** The bounds of a bucket's range: from inclusive, to exclusive. */
-export function storedRange(place: Place, range: BucketRange): StoredBounds {
-  return {
-    gte: storedKey(place, range.from ?? Buffer.alloc(0)),
-    lt: range.to === undefined ? Buffer.from([prefixOf(place) + 1]) : storedKey(place, range.to),
-  };
-}
-
-/** The bounds of everything in a generation. */
-export function generationBounds(generation: Generation): StoredBounds {
-  const first = generation * generationSpan + 1;
-  return { gte: Buffer.from([first]), lt: Buffer.from([first + storedBuckets.length]) };
+export function bucketBounds(bucket: LevelBucket): StoredBounds {
+  const prefix = prefixes.get(bucket)!;
+  return { gte: Buffer.from([prefix]), lt: Buffer.from([prefix + 1]) };
 }
 
 export interface PendingChange {

@@ -25,11 +25,6 @@ export async function copyDatabase(from: string, to: string): Promise<void> {
   await linkSome(await readdir(from), { from, to, linked });
 }
 
-/** Links the current tables. The newest ones may still be growing, and be incomplete. */
-export async function linkTables(from: string, to: string): Promise<void> {
-  await linkSome(await readdir(from), { from, to, linked: new Set() });
-}
-
 interface Linking {
   readonly from: string;
   readonly to: string;
@@ -40,9 +35,14 @@ async function linkSome(names: readonly string[], { from, to, linked }: Linking)
   const tables = names.filter((name) => isTable(name) && !linked.has(name));
   for (let at = 0; at < tables.length; at += filesAtOnceMax) {
     const some = tables.slice(at, at + filesAtOnceMax);
-    await Promise.all(some.map((name) => link(join(from, name), join(to, name)).catch(ignoreMissing)));
+    await Promise.all(some.map((name) => linkOrCopy(join(from, name), join(to, name)).catch(ignoreMissing)));
     for (const name of some) linked.add(name);
   }
+}
+
+/** Some file systems have no hard links. */
+function linkOrCopy(from: string, to: string): Promise<void> {
+  return link(from, to).catch(() => copyFile(from, to));
 }
 
 /** LevelDB has removed it since the directory was read. */

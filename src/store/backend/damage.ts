@@ -1,4 +1,4 @@
-import { BackendError } from "./backend.ts";
+import { BackendError } from "./backend-error.ts";
 
 /** Whether an error means that stored data is damaged. A failing disk, or a store in use, does not count. */
 export function isDamage(error: unknown): boolean {

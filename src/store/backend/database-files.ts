@@ -1,4 +1,6 @@
 import type { Disk } from "../../platform/base/index.ts";
+import { parseSegmentName } from "./segments/segment-file.ts";
+import { suspectName } from "./segments/segment-log.ts";
 
 /** Files that LevelDB reads when it opens a database. */
 const contentName = /^(?:CURRENT|MANIFEST-\d{6,20}|\d{6,20}\.(?:ldb|sst|log))$/;
@@ -8,6 +10,10 @@ const transientName = /^(?:LOCK|LOG|LOG\.old|\d{6,20}\.dbtmp)$/;
 
 export function isContent(name: string): boolean {
   return contentName.test(name);
+}
+
+export function isSegment(name: string): boolean {
+  return parseSegmentName(name) !== undefined;
 }
 
 /** Tables are written once and never change. */
@@ -23,7 +29,8 @@ export function isLog(name: string): boolean {
 /** Removes a closed database's files, but no others in the directory. */
 export async function removeDatabaseFiles(disk: Disk, path: string): Promise<void> {
   for (const { name, isDirectory } of await disk.readDirectory(path)) {
-    if (isDirectory || !(isContent(name) || transientName.test(name))) continue;
+    if (isDirectory || !(isContent(name) || isSegment(name) || transientName.test(name) || name === suspectName))
+      continue;
     await disk.remove(`${path}/${name}`);
   }
 }

@@ -1,6 +1,6 @@
 // The databases of one member, all in its store's directory:
 //
-//   CURRENT, *.ldb ...   the database in use, unless another one has replaced it
+//   CURRENT, *.seg ...   the database in use, unless another one has replaced it
 //   IN-USE               the number of the one that has
 //   PREPARED             the number of a complete one that waits to take over
 //   <number>/            databases: in use, complete, or being created; numbers increase
@@ -8,20 +8,26 @@
 //
 // IN-USE and PREPARED contain a number and a line feed; they are written under another name, synced and renamed.
 // Databases that neither of them names were left by a crash.
+
 import { dirname } from "node:path";
 import { type Disk, type DiskFile, type Logger, writeFile } from "../../platform/base/index.ts";
-import { BackendError, type FilesSink, type SharedFile } from "./backend.ts";
+import type { FilesSink } from "./backend.ts";
+import { BackendError } from "./backend-error.ts";
 import { isContent, isLog, removeDatabaseFiles } from "./database-files.ts";
 import type { LevelEngine, LevelPort } from "./level-port.ts";
 import { filesAtOnceMax } from "./limits.ts";
+import type { MigrationProgress } from "./migrate.ts";
 import { ReceivedFiles } from "./received-files.ts";
 import { repairDatabase } from "./recovery/repair-database.ts";
+import type { SharedFile } from "./shared-files.ts";
 
 const inUseName = "IN-USE";
 const preparedName = "PREPARED";
 const unfinishedSuffix = ".tmp";
 const numberPattern = /^[1-9]\d{0,14}$/;
 const sentPrefix = "sent-";
+/** Release 1.0 saved the key index in this file. */
+const savedIndexName = "key-index";
 
 export interface DatabasesOptions {
   /** Created if it does not exist. */
@@ -29,6 +35,12 @@ export interface DatabasesOptions {
   readonly disk: Disk;
   readonly engine: LevelEngine;
   readonly logger?: Pick<Logger, "warn"> | undefined;
+  /** Size at which a segment is sealed. @default 32 MiB */
+  readonly segmentBytes?: number | undefined;
+  /** Free space of the file system with this path. @default unlimited */
+  readonly freeBytes?: ((path: string) => Promise<number>) | undefined;
+  /** Called several times a second while a database of an older format is migrated. */
+  readonly onMigration?: ((progress: MigrationProgress) => void) | undefined;
 }
 
 /** An open database and its path. */
@@ -38,6 +50,7 @@ export interface OpenDatabase {
 }
 
 export class Databases {
+  readonly options: DatabasesOptions;
   readonly #dir: string;
   readonly #disk: Disk;
   readonly #engine: LevelEngine;
@@ -46,7 +59,9 @@ export class Databases {
   /** Path of the database that is being created, or is complete. */
   #successor: string | undefined;
 
-  constructor({ dir, disk, engine, logger }: DatabasesOptions) {
+  constructor(options: DatabasesOptions) {
+    const { dir, disk, engine, logger } = options;
+    this.options = options;
     this.#dir = dir;
     this.#disk = disk;
     this.#engine = engine;
@@ -156,7 +171,7 @@ export class Databases {
     return path;
   }
 
-  /** The files of a copy, with their current sizes. */
+  /** LevelDB's files in a copy, with their current sizes. */
   async filesOf(path: string): Promise<SharedFile[]> {
     const found = await this.#disk.readDirectory(path);
     const names = found.map(({ name }) => name).filter(isContent);
@@ -223,7 +238,7 @@ export class Databases {
       if (isDirectory && numberPattern.test(number)) {
         this.#lastNumber = Math.max(this.#lastNumber, Number(number));
         if (!kept.includes(path)) await this.remove(path);
-      } else if (name.endsWith(unfinishedSuffix)) {
+      } else if (name.endsWith(unfinishedSuffix) || name === savedIndexName) {
         await disk.remove(path);
       }
     }

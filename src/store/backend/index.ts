@@ -1,4 +1,24 @@
 export * from "./backend.ts";
+export { BackendError } from "./backend-error.ts";
 export { isDamage } from "./damage.ts";
+export type { MigrationProgress } from "./migrate.ts";
 export { findAside, moveAside, removeTree } from "./move-aside.ts";
 export { openLevelBackend } from "./open-level.ts";
+export { headEnd, headIsTombstone, headPayloadStart } from "./segments/heads.ts";
+export type { HistoryView } from "./segments/history-view.ts";
+export {
+  blockBytesMax,
+  type Revision,
+  readUint32,
+  recordEnd,
+  recordHeaderBytes,
+  recordIsTombstone,
+  recordMain,
+  recordPayloadStart,
+  recordSub,
+  writeRecordHeader,
+  writeUint32,
+} from "./segments/records.ts";
+export type { Segment } from "./segments/segment.ts";
+export type { HistoryLog } from "./segments/segment-log.ts";
+export type { SharedFile, SharedFiles } from "./shared-files.ts";

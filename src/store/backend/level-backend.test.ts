@@ -2,8 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { MemoryDisk } from "../../platform/base/testing/memory-disk.ts";
-import { BackendError } from "./backend.ts";
+import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
+import { byTier, testSeeds } from "../../platform/base/testing/test-run.ts";
+import { BackendError } from "./backend-error.ts";
+import { storedKey } from "./batch.ts";
 import { testBackendContract } from "./testing/backend-contract.ts";
+import { encodePut, listRevisions } from "./testing/history-records.ts";
 import { createMemoryDisk } from "./testing/memory-backend.ts";
 
 testBackendContract("memory", async () => createMemoryDisk());
@@ -57,13 +61,15 @@ test("a sync without changes still makes the earlier commits durable", async () 
 });
 
 test("a damaged consistent index is rejected, and the error names it", async () => {
-  const disk = createMemoryDisk();
-  const backend = await disk.open();
-  backend.setConsistentIndex({ index: 1, term: 1 });
-  await backend.commit({ sync: true });
   for (const damaged of [Buffer.alloc(7), Buffer.alloc(8, 0xff)]) {
-    disk.tamper((pairs) => pairs.set("\x0aconsistent_index", damaged));
-    await assert.rejects(disk.open(), /Cannot use meta\/consistent_index/);
+    const disk = createMemoryDisk();
+    const backend = await disk.open();
+    backend.put("meta", bytes("consistent_index"), damaged);
+    await backend.commit({ sync: true });
+    await assert.rejects(disk.open(), { code: "corrupt", message: /Cannot use the log position/ });
+    const key = storedKey("meta", bytes("consistent_index"));
+    disk.tamper((pairs) => pairs.set(key.toString("latin1"), damaged));
+    await assert.rejects(disk.open(), { code: "corrupt", message: new RegExp(`at key ${key.toString("hex")}`) });
   }
 });
 
@@ -107,11 +113,11 @@ test("closing the backend cancels the wait for space on a full disk", async () =
   assert.equal(clock.pendingTimers, 0);
 });
 
-test("a store with an invalid generation in use is rejected", async () => {
+test("a store of an unknown format is rejected", async () => {
   const disk = createMemoryDisk();
   await (await disk.open()).close();
   disk.tamper((pairs) => pairs.set("\x00", Buffer.from([2])));
-  await assert.rejects(disk.open(), { code: "corrupt", message: /expected 0 or 1, found 02/ });
+  await assert.rejects(disk.open(), { code: "corrupt", message: /unknown format 02/ });
 });
 
 test("a full or failing disk while files are received leaves a backend unchanged", async () => {
@@ -159,4 +165,45 @@ test("if a pointer cannot be made durable the backend fails, and the next start 
   assert.equal(await again.get("lease", bytes("b")), undefined);
   const found = await again.completeSuccessor();
   assert.deepEqual(await found?.backend.get("lease", bytes("b")), bytes("2"));
+});
+
+test("after any batches and any crash, a store has exactly the history and the position of one batch", async () => {
+  for (const seed of testSeeds(byTier({ gate: 30, full: 300 }))) {
+    const random = new SeededRandom(seed);
+    const stores = createMemoryDisk();
+    const home = { segmentBytes: 100 };
+    let backend = await stores.open(home);
+    /** The live revisions at each index. */
+    const states: number[][] = [[]];
+    let syncedIndex = 0;
+    for (let step = 0, main = 2; step < 60; step++) {
+      const live = [...states.at(-1)!];
+      for (let changes = random.below(4); changes > 0; changes--) {
+        if (live.length > 0 && random.below(3) === 0) {
+          backend.history.remove(live.splice(random.below(live.length), 1)[0]!, 0);
+        } else {
+          live.push(main);
+          backend.history.appendBlocks(encodePut(main++));
+        }
+      }
+      const index = states.push(live) - 1;
+      backend.setConsistentIndex({ index, term: 1 });
+      const sync = random.below(6) === 0;
+      if (!sync && random.below(8) === 0) await (await backend.snapshot()).close();
+      else await backend.commit({ sync });
+      if (sync) syncedIndex = index;
+      if (random.below(5) > 0) continue;
+      await backend.close();
+      const lost = random.below(stores.unsyncedCommits + 1);
+      stores.crash(lost);
+      backend = await stores.open(home);
+      const kept = backend.consistentIndex.index;
+      assert.ok(kept >= Math.max(syncedIndex, index - lost), `seed ${seed}, step ${step}`);
+      assert.deepEqual(await listRevisions(backend), states[kept], `seed ${seed}, step ${step}`);
+      states.length = kept + 1;
+      // What a start has found is durable.
+      stores.tamper(() => undefined);
+    }
+    await backend.close();
+  }
 });

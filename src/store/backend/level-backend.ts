@@ -1,25 +1,29 @@
-import { assert, type Clock } from "../../platform/base/index.ts";
-import {
-  type Backend,
-  type BackendCheckpoint,
-  BackendError,
-  type BackendSnapshot,
-  type BackendSuccessor,
-  type Bucket,
-  type BucketEntry,
-  type BucketRange,
-  type ConsistentIndex,
-  type FilesSink,
-  type LateValue,
-  type SharedFiles,
+import { assert, type Clock, SerialQueue } from "../../platform/base/index.ts";
+import type {
+  Backend,
+  BackendCheckpoint,
+  BackendSnapshot,
+  BackendSuccessor,
+  Bucket,
+  BucketEntry,
+  ConsistentIndex,
+  FilesSink,
+  LateValue,
 } from "./backend.ts";
-import { Batch, type Generation, LateChange, overlay, type PendingChange, storedKey, storedRange } from "./batch.ts";
+import { BackendError } from "./backend-error.ts";
+import { Batch, bucketBounds, LateChange, overlay, type PendingChange, storedKey } from "./batch.ts";
 import { BatchWriter, type FullListeners } from "./batch-writer.ts";
+import type { Checksums } from "./checksums.ts";
+import { isSegment } from "./database-files.ts";
 import type { Databases, OpenDatabase } from "./databases.ts";
-import type { LevelIterator, LevelPort, StoredBounds } from "./level-port.ts";
+import type { LevelIterator, LevelPort } from "./level-port.ts";
+import { type LoadedDatabase, loadDatabase } from "./load-database.ts";
 import { mergedIterator } from "./merged-iterator.ts";
-import { PositionWriter } from "./position-writer.ts";
-import { readPosition, type StoredPosition } from "./stored-position.ts";
+import { encodePosition } from "./position.ts";
+import { GarbageCollector } from "./segments/garbage-collector.ts";
+import type { HistoryView } from "./segments/history-view.ts";
+import type { SegmentLog } from "./segments/segment-log.ts";
+import type { SharedFiles } from "./shared-files.ts";
 
 type State =
   | { readonly kind: "open" }
@@ -29,7 +33,6 @@ type State =
   | { readonly kind: "closed" };
 
 interface LevelBackendOptions {
-  readonly position: StoredPosition;
   /** The directory with this database and others. */
   readonly databases: Databases;
   /** For waiting until a full disk has free space again. */
@@ -40,54 +43,57 @@ interface LevelBackendOptions {
 
 interface WriteOptions {
   readonly sync: boolean;
-  /** Readers of bucket `meta` must find the position there. @default the same as `sync` */
-  readonly inMeta?: boolean;
   /** Write something even if there are no changes. @default false */
   readonly isNeverEmpty?: boolean;
 }
 
 /**
- * The key-values of a LevelDB. Two batches: the open one collects changes; a commit closes it and writes it while the
- * next one fills. Only one is written at a time, so a crash loses only the latest batches.
+ * Segments and a LevelDB in one directory. Two batches: the open one collects changes; a commit closes it and writes it
+ * while the next one fills. Only one is written at a time, so a crash loses only the latest batches.
  */
 export class LevelBackend implements Backend {
+  readonly history: SegmentLog;
   readonly #level: LevelPort;
   readonly #path: string;
+  readonly #checksums: Checksums;
   readonly #databases: Databases;
   readonly #clock: Clock | undefined;
-  readonly #generation: Generation;
   readonly #hooks = new Set<() => void>();
   readonly #fullListeners: FullListeners;
   readonly #writer: BatchWriter;
+  readonly #collector: GarbageCollector;
+  readonly #writes = new SerialQueue();
+  readonly #levelCompactions = new SerialQueue();
   #state: State = { kind: "open" };
   #open = new Batch();
-  #writing: Batch | undefined;
-  /** Settles, without failing, when the last requested commit has finished. */
-  #tail: Promise<void> = Promise.resolve();
-  readonly #position: PositionWriter;
+  /** The batch being written, and its size including the history. */
+  #writing: { readonly batch: Batch; readonly bytes: number } | undefined;
   #consistentIndex: ConsistentIndex;
+  /** The position in the last batch, or in the database if there was none. */
+  #recordedIndex: ConsistentIndex;
   /** No batch is written until it resolves. */
   #held: PromiseWithResolvers<void> | undefined;
   /** Batches without `sync` were written since the last synced one. */
   #isUnsynced = false;
-  /** Settles, without failing, when LevelDB has finished all requests of `#compact`. */
-  #compacting: Promise<void> = Promise.resolve();
+  /** Records were committed since the database was opened. */
+  #hasAppended = false;
   /** Removes the predecessor. */
   #removing: Promise<void> | undefined;
 
-  constructor(
-    { path, level }: OpenDatabase,
-    { position, databases, clock, fullListeners = new Set() }: LevelBackendOptions,
-  ) {
+  constructor(database: LoadedDatabase, { databases, clock, fullListeners = new Set() }: LevelBackendOptions) {
+    const { path, level, log } = database;
+    this.history = log;
     this.#level = level;
     this.#path = path;
+    this.#checksums = database.checksums;
     this.#databases = databases;
     this.#clock = clock;
-    this.#generation = position.generation;
-    this.#position = new PositionWriter(position);
-    this.#consistentIndex = position.consistentIndex;
+    this.#consistentIndex = database.consistentIndex;
+    this.#recordedIndex = database.consistentIndex;
     this.#fullListeners = fullListeners;
     this.#writer = new BatchWriter(level, { clock, fullListeners, makeDurable: () => databases.makeDurable(path) });
+    const commit = (): Promise<void> => this.commit({ sync: true });
+    this.#collector = new GarbageCollector({ log, clock, logger: databases.options.logger, commit });
   }
 
   get consistentIndex(): ConsistentIndex {
@@ -95,22 +101,18 @@ export class LevelBackend implements Backend {
   }
 
   get pendingBytes(): number {
-    return this.#open.bytes + (this.#writing?.bytes ?? 0);
+    return this.#open.bytes + this.history.appendedBytes + (this.#writing?.bytes ?? 0);
   }
 
   put(bucket: Bucket, key: Buffer, value: Buffer | LateValue): void {
     this.#assertUsable();
-    const storedKey = this.#storedKey(bucket, key);
-    const isLate = typeof value === "function";
-    this.#open.set(isLate ? new LateChange(storedKey, value) : { storedKey, value });
-    if (bucket === "key") this.#position.pagePut(storedKey);
+    const stored = storedKey(bucket, key);
+    this.#open.set(typeof value === "function" ? new LateChange(stored, value) : { storedKey: stored, value });
   }
 
   delete(bucket: Bucket, key: Buffer): void {
     this.#assertUsable();
-    const storedKey = this.#storedKey(bucket, key);
-    this.#open.set({ storedKey, value: undefined });
-    if (bucket === "key") this.#open.set(this.#position.pageDeleted(storedKey));
+    this.#open.set({ storedKey: storedKey(bucket, key), value: undefined });
   }
 
   setConsistentIndex(position: ConsistentIndex): void {
@@ -119,27 +121,20 @@ export class LevelBackend implements Backend {
   }
 
   async get(bucket: Bucket, key: Buffer): Promise<Buffer | undefined> {
-    this.#assertUsable();
-    const stored = this.#storedKey(bucket, key);
-    const pending = this.#open.get(stored) ?? this.#writing?.get(stored);
-    if (pending !== undefined) return pending.value;
-    try {
-      return await this.#level.get(stored);
-    } catch (cause) {
-      throw this.#readError(`Cannot read a key from bucket ${bucket}`, cause);
-    }
+    let found: Buffer | undefined;
+    for await (const chunk of this.entries(bucket)) found ??= chunk.find((entry) => entry.key.equals(key))?.value;
+    return found;
   }
 
-  /** After a replacement the database is closed while readers may still use it. */
-  #readError(message: string, cause: unknown): BackendError {
-    return this.#state.kind === "superseded" ? supersededError() : new BackendError("read", message, { cause });
-  }
-
-  entries(bucket: Bucket, range: BucketRange = {}): AsyncIterable<readonly BucketEntry[]> {
+  entries(bucket: Bucket): AsyncIterable<readonly BucketEntry[]> {
     this.#assertUsable();
-    const bounds = storedRange({ generation: this.#generation, bucket }, range);
-    const batches = this.#writing === undefined ? [this.#open] : [this.#writing, this.#open];
-    return this.#walk(bucket, this.#level.iterate(bounds), overlay(batches, bounds));
+    const bounds = bucketBounds(bucket);
+    const batches = this.#writing === undefined ? [this.#open] : [this.#writing.batch, this.#open];
+    return this.#walk(
+      bucket,
+      this.#checksums.verifier()(bucket, this.#level.iterate(bounds)),
+      overlay(batches, bounds),
+    );
   }
 
   #walk(
@@ -147,12 +142,13 @@ export class LevelBackend implements Backend {
     iterator: LevelIterator,
     changes: readonly PendingChange[],
   ): AsyncIterable<readonly BucketEntry[]> {
-    const asError = (cause: unknown) => this.#readError(`Cannot iterate over bucket ${bucket}`, cause);
-    return mergedIterator(iterator, changes, asError);
-  }
-
-  #storedKey(bucket: Bucket, key: Buffer): Buffer {
-    return storedKey({ generation: this.#generation, bucket }, key);
+    return mergedIterator(iterator, changes, (cause) => {
+      // After a replacement the database is closed while readers may still use it.
+      if (this.#state.kind === "superseded") return supersededError();
+      return cause instanceof BackendError
+        ? cause
+        : new BackendError("read", `Cannot read bucket ${bucket}`, { cause });
+    });
   }
 
   onBeforeCommit(hook: () => void): () => void {
@@ -176,31 +172,20 @@ export class LevelBackend implements Backend {
   }
 
   commit(options: { readonly sync: boolean } = { sync: false }): Promise<void> {
-    return this.#enqueue(async () => {
+    return this.#writes.run(async () => {
       if (this.#state.kind !== "superseded") await this.#writeOpenBatch(options);
     });
   }
 
-  /** Serializes all write jobs. */
-  #enqueue<Result>(job: () => Promise<Result>): Promise<Result> {
-    const result = this.#tail.then(job);
-    this.#tail = result.then(
-      () => undefined,
-      () => undefined,
-    );
-    return result;
-  }
-
   snapshot(atMoment: () => void = () => undefined): Promise<BackendSnapshot> {
-    return this.#enqueue(async () => {
-      await this.#writeOpenBatch({ sync: false, inMeta: true }, atMoment);
-      const consistentIndex = this.#position.recorded;
-      const generation = this.#generation;
+    return this.#withView(atMoment, async (view) => {
       const level = this.#level.snapshot();
+      const verify = this.#checksums.verifier();
       return {
-        consistentIndex,
-        entries: (bucket) => this.#walk(bucket, level.iterate(storedRange({ generation, bucket }, {})), []),
-        close: () => level.close(),
+        consistentIndex: this.#recordedIndex,
+        entries: (bucket) => this.#walk(bucket, verify(bucket, level.iterate(bucketBounds(bucket))), []),
+        records: () => view.records(),
+        close: () => view.close().then(() => level.close()),
       };
     });
   }
@@ -209,42 +194,42 @@ export class LevelBackend implements Backend {
     const databases = this.#databases;
     const path = await databases.makeCheckpointDirectory();
     try {
-      const { consistentIndex, opening } = await this.#enqueue(async () => {
-        await this.#writeOpenBatch({ sync: false }, atMoment);
-        // Read it only now: if the batch hit a full disk, the database was reopened.
-        const { opening } = this.#level;
+      return await this.#withView(atMoment, async (view) => {
         await this.#level.copyTo(path);
-        return { consistentIndex: this.#position.recorded, opening };
+        const segments = view.asFiles();
+        return {
+          consistentIndex: this.#recordedIndex,
+          files: [...(await databases.filesOf(path)), ...segments.files],
+          open: (name) => (isSegment(name) ? segments.open(name) : databases.openFile(path, name)),
+          close: () => segments.close().then(() => databases.remove(path)),
+        };
       });
-      return { consistentIndex, ...(await this.#shared(path, opening)) };
     } catch (error) {
       await databases.remove(path);
       throw error;
     }
   }
 
-  async tables(): Promise<SharedFiles> {
+  /** Commits, and calls `use` with the history as of that batch, before the next. `use` owns the view on success. */
+  #withView<Result>(atMoment: () => void, use: (view: HistoryView) => Promise<Result>): Promise<Result> {
+    return this.#writes.run(async () => {
+      let view: HistoryView | undefined;
+      try {
+        await this.#writeOpenBatch({ sync: false }, () => {
+          view = this.history.view();
+          atMoment();
+        });
+        return await use(view!);
+      } catch (error) {
+        await view?.close();
+        throw error;
+      }
+    });
+  }
+
+  sealedSegments(): SharedFiles {
     this.#assertUsable();
-    const databases = this.#databases;
-    const path = await databases.makeCheckpointDirectory();
-    try {
-      const { opening } = this.#level;
-      await this.#level.linkTablesTo(path);
-      return await this.#shared(path, opening);
-    } catch (error) {
-      await databases.remove(path);
-      throw error;
-    }
-  }
-
-  async #shared(path: string, opening: object): Promise<SharedFiles> {
-    const databases = this.#databases;
-    return {
-      opening,
-      files: await databases.filesOf(path),
-      open: (name) => databases.openFile(path, name),
-      close: () => databases.remove(path),
-    };
+    return this.history.viewSealed().asFiles();
   }
 
   async successor(fill?: (files: FilesSink) => Promise<void>): Promise<BackendSuccessor> {
@@ -271,7 +256,7 @@ export class LevelBackend implements Backend {
       complete,
       takeOver: async () => {
         await complete();
-        await this.#enqueue(() => this.#switchToSuccessor());
+        await this.#writes.run(() => this.#switchToSuccessor());
         // Any remaining files are removed at the next start.
         backend.#removing = this.#remove().catch(() => undefined);
       },
@@ -285,14 +270,9 @@ export class LevelBackend implements Backend {
 
   async #openBeside(database: OpenDatabase): Promise<LevelBackend> {
     try {
-      return new LevelBackend(database, {
-        position: await readPosition(database.level),
-        databases: this.#databases,
-        clock: this.#clock,
-        fullListeners: this.#fullListeners,
-      });
+      const options = { databases: this.#databases, clock: this.#clock, fullListeners: this.#fullListeners };
+      return new LevelBackend(await loadDatabase(database, this.#databases), options);
     } catch (error) {
-      await database.level.close();
       await this.#databases.remove(database.path);
       throw error;
     }
@@ -309,39 +289,37 @@ export class LevelBackend implements Backend {
       throw error;
     }
     this.#state = { kind: "superseded" };
+    this.history.rejectReads(supersededError);
   }
 
   async #remove(): Promise<void> {
-    await this.#removing;
-    await this.#level.close();
+    await this.#closeFiles(supersededError);
     await this.#databases.remove(this.#path);
   }
 
-  async reclaim(bucket: Bucket, range: BucketRange): Promise<void> {
-    if (this.#state.kind !== "open") return;
-    const bounds = storedRange({ generation: this.#generation, bucket }, range);
-    // The next batch reports an error of LevelDB's background work.
-    await this.#compact(bounds).catch(() => undefined);
+  collectGarbage(): void {
+    if (this.#state.kind === "open") this.#collector.collect();
+  }
+
+  withoutGarbageCollection<Result>(work: () => Promise<Result>): Promise<Result> {
+    return this.#collector.runExclusively(work);
   }
 
   async defragment(): Promise<void> {
     this.#assertUsable();
     await this.commit({ sync: true });
-    await this.#compact({ gte: Buffer.from([0]), lt: Buffer.from([0xff]) });
-  }
-
-  /**
-   * LevelDB begins a new log for a compaction, even after an empty one. After a power failure an empty log cannot be
-   * distinguished from one that has lost its content, so that later logs would be discarded: hence each log gets a
-   * batch before the next one begins.
-   */
-  #compact(bounds: StoredBounds): Promise<void> {
-    const compacted = this.#compacting.then(async () => {
-      await this.#enqueue(() => this.#writeOpenBatch({ sync: false, isNeverEmpty: true }));
-      await this.#level.compact(bounds);
+    try {
+      await this.#collector.collectAll();
+    } catch (cause) {
+      this.#assertUsable();
+      throw cause;
+    }
+    // LevelDB begins a new log for a compaction, even after an empty one. After a power failure an empty log cannot be
+    // distinguished from one that has lost its content, and later logs would be discarded. So each log gets a batch.
+    await this.#levelCompactions.run(async () => {
+      await this.#writes.run(() => this.#writeOpenBatch({ sync: false, isNeverEmpty: true }));
+      await this.#level.compact({ gte: Buffer.from([0]), lt: Buffer.from([0xff]) });
     });
-    this.#compacting = compacted.catch(() => undefined);
-    return compacted;
   }
 
   diskBytes(): Promise<number> {
@@ -350,16 +328,18 @@ export class LevelBackend implements Backend {
 
   async close(): Promise<void> {
     if (this.#state.kind === "closed" || this.#state.kind === "superseded") return;
-    await this.#stop();
-    await this.#removing;
-    await this.#level.close();
-  }
-
-  async #stop(): Promise<void> {
     this.#state = { kind: "closed" };
     this.#held?.resolve();
     this.#writer.stop();
-    await this.#tail;
+    await this.#closeFiles(closedError);
+  }
+
+  async #closeFiles(error: () => BackendError): Promise<void> {
+    await this.#collector.stop();
+    await this.#writes.run(() => Promise.resolve());
+    await this.#removing;
+    await this.history.close(error);
+    await this.#level.close();
   }
 
   #assertUsable(): void {
@@ -376,41 +356,46 @@ export class LevelBackend implements Backend {
     }
   }
 
-  async #writeOpenBatch(
-    { sync, inMeta = sync, isNeverEmpty = false }: WriteOptions,
-    atMoment?: () => void,
-  ): Promise<void> {
+  async #writeOpenBatch({ sync, isNeverEmpty = false }: WriteOptions, atMoment?: () => void): Promise<void> {
     // Another caller may have started to hold before this code runs.
     while (this.#held !== undefined && this.#state.kind === "open") await this.#held.promise;
     this.#assertUsable();
     for (const hook of this.#hooks) hook();
-    const changes = this.#position.record(this.#consistentIndex, { inMeta });
-    for (const change of changes) this.#open.set(change);
-    if (isNeverEmpty && this.#open.size === 0) {
-      for (const change of this.#position.repeat()) this.#open.set(change);
-    }
+    this.#recordPosition();
     atMoment?.();
     const batch = this.#open;
-    if (batch.size === 0 && !(sync && this.#isUnsynced)) return;
+    const segments = this.history.takeChanges();
+    for (const { key, value } of segments.descriptors) batch.set({ storedKey: storedKey("segments", key), value });
+    if (batch.size === 0 && !isNeverEmpty && !(sync && this.#isUnsynced)) return;
+    const bytes = batch.bytes + segments.bytes;
     this.#open = new Batch();
-    this.#writing = batch;
+    this.#writing = { batch, bytes };
     try {
-      await this.#writeOrFail(batch, sync);
+      const operations = await this.#checksums.prepare(batch, this.#level, this.#clock);
+      await this.#writer.write({ segments, operations, bytes }, sync);
+      this.#checksums.written();
       this.#isUnsynced = !sync;
-    } finally {
-      this.#writing = undefined;
-    }
-  }
-
-  async #writeOrFail(batch: Batch, sync: boolean): Promise<void> {
-    try {
-      await this.#writer.write(batch, sync);
     } catch (cause) {
       if (this.#state.kind === "closed") throw closedError(cause);
       const error = new BackendError("write", "Cannot write a batch to the backend", { cause });
       this.#state = { kind: "failed", error };
       throw error;
+    } finally {
+      this.#writing = undefined;
     }
+    if (segments.bytes === 0 || this.#hasAppended) return;
+    // Each process that writes leaves an unsealed segment, and the next one rewrites it.
+    this.#hasAppended = true;
+    this.collectGarbage();
+  }
+
+  #recordPosition(): void {
+    const position = this.#consistentIndex;
+    const { index, term } = this.#recordedIndex;
+    assert(position.index >= index, "the consistent index never goes back");
+    if (position.index === index && position.term === term) return;
+    for (const { key, value } of encodePosition(position)) this.put("meta", key, value);
+    this.#recordedIndex = position;
   }
 }
 

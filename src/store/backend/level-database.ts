@@ -2,7 +2,7 @@ import { readdir, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { Level } from "level";
 import type { Clock } from "../../platform/base/index.ts";
-import { copyDatabase, linkTables } from "./copy-database.ts";
+import { copyDatabase } from "./copy-database.ts";
 import { isDiskFull } from "./disk-full.ts";
 import type { LevelIterator, LevelOperation, LevelPort, LevelSnapshot, StoredBounds } from "./level-port.ts";
 import { batchSliceBytesMax, operationCostBytes } from "./limits.ts";
@@ -45,13 +45,14 @@ export class LevelDatabase implements LevelPort {
     this.#options = options;
   }
 
-  get opening(): object {
-    return this.#opening;
-  }
-
   async get(key: Buffer): Promise<Buffer | undefined> {
     if (this.#reopening !== undefined) await this.#reopening.promise;
     return this.#database.get(key, { fillCache: false });
+  }
+
+  async getMany(keys: Buffer[]): Promise<(Buffer | undefined)[]> {
+    if (this.#reopening !== undefined) await this.#reopening.promise;
+    return this.#database.getMany(keys);
   }
 
   async batch(operations: Iterable<LevelOperation>, options: { readonly sync: boolean }): Promise<void> {
@@ -164,8 +165,7 @@ export class LevelDatabase implements LevelPort {
 
   async #recover(bytes: number): Promise<boolean> {
     const { path, tuning } = this.#options;
-    const { bavail, bsize } = await statfs(path);
-    if (bavail * bsize < bytes + 2 * tuning.writeBufferSize + openingBytes) return false;
+    if ((await findFreeBytes(path)) < bytes + 2 * tuning.writeBufferSize + openingBytes) return false;
     this.#reopening ??= Promise.withResolvers<void>();
     let isStillFull = false;
     try {
@@ -190,11 +190,6 @@ export class LevelDatabase implements LevelPort {
     return copyDatabase(this.#options.path, path);
   }
 
-  async linkTablesTo(path: string): Promise<void> {
-    if (this.#reopening !== undefined) await this.#reopening.promise;
-    return linkTables(this.#options.path, path);
-  }
-
   async close(): Promise<void> {
     this.#reopening?.resolve();
     await this.#database.close();
@@ -212,6 +207,11 @@ export class LevelDatabase implements LevelPort {
     });
     this.#onLastIteratorClosed = undefined;
   }
+}
+
+export async function findFreeBytes(path: string): Promise<number> {
+  const { bavail, bsize } = await statfs(path);
+  return bavail * bsize;
 }
 
 async function directoryBytes(path: string): Promise<number> {

@@ -25,9 +25,8 @@ export interface LevelIterator {
  * The operations that the backend needs of a LevelDB; `level`, `memory-level` and the crash-testing one provide them.
  */
 export interface LevelPort {
-  /** Changes when `recover` reopens the database: only then may the name of a table be reused. */
-  readonly opening: object;
   get(key: Buffer): Promise<Buffer | undefined>;
+  getMany(keys: Buffer[]): Promise<(Buffer | undefined)[]>;
   /**
    * Atomic. With `sync` the log that contains it is durable when it resolves. Earlier batches may be in earlier logs,
    * which are not synced. The operations may be read again, and until it resolves.
@@ -55,8 +54,6 @@ export interface LevelPort {
    * either.
    */
   copyTo(path: string): Promise<void>;
-  /** Links the current tables into an empty directory of the same file system, while the database stays in use. */
-  linkTablesTo(path: string): Promise<void>;
   /** Unfinished iterations fail. */
   close(): Promise<void>;
 }

@@ -1,7 +1,6 @@
 import type { BucketEntry } from "./backend.ts";
 import type { PendingChange } from "./batch.ts";
 import type { LevelIterator } from "./level-port.ts";
-import { isMark } from "./stored-position.ts";
 
 /** Key-values read from the database at a time while iterating over a bucket. */
 const chunkPairs = 256;
@@ -27,7 +26,7 @@ export async function* mergedIterator(
         if (change?.storedKey.equals(key)) {
           pushPending(chunk, change);
           next++;
-        } else if (!isMark(key)) {
+        } else {
           chunk.push({ key: key.subarray(1), value });
         }
       }
@@ -45,7 +44,7 @@ export async function* mergedIterator(
 }
 
 function pushPending(chunk: BucketEntry[], change: PendingChange): void {
-  if (change.value === undefined || isMark(change.storedKey)) return;
+  if (change.value === undefined) return;
   // Copied, since pending values are still to be written, and the caller may free what it gets.
   chunk.push({ key: change.storedKey.subarray(1), value: Buffer.from(change.value) });
 }

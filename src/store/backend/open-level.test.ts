@@ -7,16 +7,11 @@ import { after, test } from "node:test";
 import { Level } from "level";
 import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
 import { hostDisk } from "../../platform/host/index.ts";
-import {
-  type Backend,
-  type BackendCheckpoint,
-  BackendError,
-  type BackendSuccessor,
-  type FilesSink,
-} from "./backend.ts";
-import { generationKey, storedKey } from "./batch.ts";
+import type { Backend, BackendCheckpoint, BackendSuccessor, FilesSink } from "./backend.ts";
+import { BackendError } from "./backend-error.ts";
 import { openLevelBackend } from "./open-level.ts";
 import { testBackendContract } from "./testing/backend-contract.ts";
+import { encodePut, listRevisions, readHistory } from "./testing/history-records.ts";
 
 const root = await mkdtemp(join(tmpdir(), "backend-"));
 after(() => rm(root, { recursive: true }));
@@ -25,7 +20,7 @@ let homes = 0;
 
 testBackendContract("level", async () => {
   const path = join(root, `home-${homes++}`);
-  return { open: () => openLevelBackend({ path, disk }) };
+  return { open: (options) => openLevelBackend({ path, disk, ...options }) };
 });
 
 test("the directory is created with access only for its owner", async () => {
@@ -62,27 +57,27 @@ test("an iteration over more than one chunk sees every key-value once", async ()
   await backend.close();
 });
 
-test("deleted key-values are gone from the disk once their range is reclaimed", async () => {
+test("deleted key-values and removed records are gone from the disk after a defragmentation", async () => {
   const backend = await openLevelBackend({ path: join(root, "reclaimed"), disk });
   const random = new SeededRandom(3);
   const keyOf = (n: number): Buffer => Buffer.from(`${n}`.padStart(3));
   for (let n = 0; n < 200; n++) {
-    backend.put("key", keyOf(n), random.bytes(50_000));
+    backend.put("lease", keyOf(n), random.bytes(25_000));
+    backend.history.appendBlocks(encodePut(n + 2, random.bytes(25_000)));
     backend.setConsistentIndex({ index: n + 1, term: 1 });
     if (n % 20 === 19) await backend.commit();
   }
-  for (let n = 0; n < 190; n++) backend.delete("key", keyOf(n));
+  for (let n = 0; n < 190; n++) {
+    backend.delete("lease", keyOf(n));
+    backend.history.remove(n + 2, 0);
+  }
   await backend.commit();
   assert.ok((await backend.diskBytes()) > 5_000_000);
-  for (const [from, to] of [
-    [0, 100],
-    [100, 200],
-  ] as const) {
-    await backend.reclaim("key", { from: keyOf(from), to: keyOf(to) });
-  }
+  await backend.defragment();
   assert.ok((await backend.diskBytes()) < 2_000_000, `${await backend.diskBytes()} bytes`);
   let pairs = 0;
-  for await (const chunk of backend.entries("key")) pairs += chunk.length;
+  for await (const chunk of backend.entries("lease")) pairs += chunk.length;
+  assert.equal((await listRevisions(backend)).length, 10);
   assert.equal(pairs, 10);
   await backend.close();
   const again = await openLevelBackend({ path: join(root, "reclaimed"), disk });
@@ -97,8 +92,10 @@ test("checkpoints taken while LevelDB merges its tables contain exactly what was
   const random = new SeededRandom(7);
   for (let index = 1; index <= 25; index++) {
     for (let n = 0; n < 40; n++) {
-      from.put("key", Buffer.from(`${random.below(1_000)}`), random.bytes(random.below(20_000)));
+      from.put("auth", Buffer.from(`${random.below(1_000)}`), random.bytes(random.below(20_000)));
     }
+    from.history.appendBlocks(encodePut(index + 1));
+    if (index % 2 === 0) from.history.remove(index, 0);
     from.put("lease", Buffer.from("round"), Buffer.from(`${index}`));
     from.setConsistentIndex({ index, term: 1 });
     const merging = index % 3 === 0 ? from.defragment() : from.commit({ sync: index % 2 === 0 });
@@ -120,10 +117,10 @@ test("a store of an earlier version with generation 1 in use opens, and leftover
   const path = join(root, "earlier");
   const encodings = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
   const level = new Level<Buffer, Buffer>(path, encodings);
-  const first = storedKey({ generation: 0, bucket: "lease" }, Buffer.from("a"));
-  const second = storedKey({ generation: 1, bucket: "lease" }, Buffer.from("b"));
+  const first = Buffer.from("\x07a");
+  const second = Buffer.from("\x17b");
   await level.batch([
-    { type: "put", key: generationKey, value: Buffer.from([1]) },
+    { type: "put", key: Buffer.from([0]), value: Buffer.from([1]) },
     { type: "put", key: first, value: Buffer.from("1") },
     { type: "put", key: second, value: Buffer.from("2") },
   ]);
@@ -202,10 +199,11 @@ async function copyFiles(checkpoint: BackendCheckpoint, files: FilesSink): Promi
 
 async function contentOf(backend: Backend): Promise<string> {
   const hash = createHash("sha1");
-  for (const bucket of ["key", "lease"] as const) {
+  for (const bucket of ["auth", "lease"] as const) {
     for await (const chunk of backend.entries(bucket)) {
       for (const { key, value } of chunk) hash.update(key).update(value);
     }
   }
+  for await (const records of readHistory(backend)) hash.update(records);
   return hash.digest("hex");
 }

@@ -1,35 +1,23 @@
 import { Level } from "level";
 import { assert, type Clock, type Disk, type Logger } from "../../platform/base/index.ts";
-import { type Backend, BackendError } from "./backend.ts";
+import type { Backend } from "./backend.ts";
+import { BackendError } from "./backend-error.ts";
 import { removeDatabaseFiles } from "./database-files.ts";
-import { isDatabase, LevelDatabase } from "./level-database.ts";
+import type { DatabasesOptions } from "./databases.ts";
+import { findFreeBytes, isDatabase, LevelDatabase } from "./level-database.ts";
 import type { LevelEngine } from "./level-port.ts";
 import { openBackend } from "./open-backend.ts";
 
-interface LevelOptions {
+interface LevelOptions extends Pick<DatabasesOptions, "segmentBytes" | "onMigration"> {
   /** Created with mode 0700 if it does not exist. */
   readonly path: string;
-  /** For everything that LevelDB does not do itself: files from other members, and which database is in use. */
+  /** For what LevelDB does not do itself: segments, files from other members, and which database is in use. */
   readonly disk: Disk;
   /**
-   * Size of the memory table and of its log file: a batch that starts below it goes in whole. Two may be in memory at a
-   * time, and every start replays one. As each becomes a table unchanged, this decides how large tables are, see
-   * `tableFileBytes`. LevelDB's thread takes 0.67, 0.52 and 0.44 s for 300 MB with 1, 2 and 4 MiB, and 123, 188 and 306
-   * MB are mapped after a start on 400 MB.
+   * Size of LevelDB's memory table and of its log file. Two may be in memory at a time, and every start replays one.
    * @default 2 MiB
    */
   readonly writeBufferBytes?: number;
-  /**
-   * Bytes of table blocks kept by LevelDB. The store caches pages itself, so this serves the small buckets.
-   * @default 2 MiB
-   */
-  readonly blockCacheBytes?: number;
-  /**
-   * Snappy in the table files. Measured with 256-byte values, compressible or not: no measurable difference in
-   * CPU time, for load and for restart, and a third to a seventh of the disk space.
-   * @default true
-   */
-  readonly compression?: boolean;
   /**
    * For waiting until a full disk has free space again, and for writing large batches in slices. Without it a full disk
    * fails the backend like any other failed write.
@@ -39,19 +27,16 @@ interface LevelOptions {
   readonly logger?: Pick<Logger, "warn">;
 }
 
-/**
- * LevelDB maps open tables into memory, where pages once read count towards the process's RSS. 64 open ones (its
- * minimum) of two to three megabytes, the size of memory tables, limit that to 200 MB; the price is four hundred files
- * per GiB. Merged tables have this size.
- */
+/** LevelDB maps open tables into memory, where they count towards the RSS. It keeps at least 64 open. */
 const tableFileBytes = 1 << 20;
 const openTablesMax = 64;
+const blockCacheBytes = 2 << 20;
 
 /** @throws {BackendError} "open" if the directory is locked, unreadable or not a database. */
 export async function openLevelBackend(options: LevelOptions): Promise<Backend> {
-  const { path, disk, clock, logger } = options;
+  const { path, clock } = options;
   try {
-    return await openBackend({ dir: path, disk, engine: levelEngine(options), clock, logger });
+    return await openBackend({ ...options, dir: path, engine: levelEngine(options), clock, freeBytes: findFreeBytes });
   } catch (cause) {
     if (cause instanceof BackendError) throw cause;
     throw new BackendError("open", `Cannot open the backend at ${path}`, { cause });
@@ -62,8 +47,7 @@ function levelEngine(options: LevelOptions): LevelEngine {
   const encodings = { keyEncoding: "buffer", valueEncoding: "buffer" };
   const tuning = {
     writeBufferSize: options.writeBufferBytes ?? 2 << 20,
-    cacheSize: options.blockCacheBytes ?? 2 << 20,
-    compression: options.compression ?? true,
+    cacheSize: blockCacheBytes,
     maxFileSize: tableFileBytes,
     maxOpenFiles: openTablesMax,
   };

@@ -1,6 +1,7 @@
 import { type Disk, type DiskFile, pageAlignedBlocks } from "../../platform/base/index.ts";
-import { BackendError, type FilesSink } from "./backend.ts";
-import { isContent } from "./database-files.ts";
+import type { FilesSink } from "./backend.ts";
+import { BackendError } from "./backend-error.ts";
+import { isContent, isSegment } from "./database-files.ts";
 import { filesSyncedTogether, receivedBlockBytes } from "./limits.ts";
 
 /** Writes the files of a database to a directory. They are synced while the next ones arrive. */
@@ -31,7 +32,7 @@ export class ReceivedFiles implements FilesSink {
   }
 
   async begin(name: string): Promise<void> {
-    if (!isContent(name)) {
+    if (!isContent(name) && !isSegment(name)) {
       throw new BackendError("corrupt", `Cannot receive file ${JSON.stringify(name)}: not a database file name`);
     }
     if (this.#names.has(name)) {

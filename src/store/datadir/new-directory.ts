@@ -92,8 +92,8 @@ export async function copyFiles(from: string, to: string, pattern: RegExp): Prom
   return names;
 }
 
-/** Complete LevelDB tables never change: two directories may share them. */
-const unchanging = /\.ldb$/;
+/** Segments and LevelDB's tables never change once their database is closed: two directories may share them. */
+const unchanging = /\.(seg|ldb)$/;
 
 /** Copies a directory of closed databases. */
 export async function copyDatabases(from: string, to: string): Promise<void> {

@@ -1,12 +1,13 @@
+import { recordEnd, recordIsTombstone, recordMain, recordPayloadStart, recordSub } from "../backend/index.ts";
 import { CompactedError } from "./errors.ts";
 import type { History } from "./history.ts";
 import { createRevisionOf, payloadKey } from "./key-value.ts";
-import { findRecord, recordEnd, recordIsTombstone, recordMain, recordPayloadStart, recordSub } from "./page.ts";
+import { findRecord } from "./page.ts";
 import type { MissingPages, View } from "./range.ts";
 import type { Change, ChangesFound, ChangesLimits } from "./store-contract.ts";
 
 /** Pages read ahead when a reader of the history needs an evicted one: 512 KiB. */
-const readAheadPages = 8;
+const readAheadPages = 32;
 
 /** Fixed cost of reading a change, expressed in payload bytes. */
 const changeOverheadBytes = 256;
@@ -43,6 +44,8 @@ export function readChanges(view: View, from: number, limits: ChangesLimits): Ch
     let offset = page.firstMain < from ? findRecord(bytes, page.byteLength, { main: from, sub: 0 }) : 0;
     for (; offset < page.byteLength; offset = recordEnd(bytes, offset)) {
       const main = recordMain(bytes, offset);
+      // A transaction at the compact revision may have superseded its own records, which are still in the page.
+      if (main === view.compactRevision && view.history.isRemoved(main, recordSub(bytes, offset))) continue;
       if (main !== last) {
         // This revision is still being written and incomplete.
         if (main > view.currentRevision) return { kind: "found", changes, next: main };

@@ -4,7 +4,7 @@ import { EntryTable } from "./entry-table.ts";
 import { Page } from "./page.ts";
 
 function pageNumbered(number: number): Page {
-  const page = new Page({ main: 2, sub: 0 }, Buffer.alloc(1), { byteLength: 0, isStored: false });
+  const page = new Page({ main: 2, sub: 0 });
   page.number = number;
   return page;
 }

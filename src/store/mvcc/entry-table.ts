@@ -1,6 +1,4 @@
 import { assert } from "../../platform/base/index.ts";
-import type { RecordHead } from "./key-value.ts";
-import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 import { OlderRevisionLists, packOlder } from "./older-revision-lists.ts";
 import type { Page } from "./page.ts";
 
@@ -53,7 +51,7 @@ export class EntryTable {
   readonly #doubles: Float64Array[] = [];
   readonly #words: Uint32Array[] = [];
   readonly #older = new OlderRevisionLists();
-  #free: EntryId[] = [];
+  readonly #free: EntryId[] = [];
   #rows = 0;
 
   add(written: Appended, made: KeyVersion): EntryId {
@@ -66,26 +64,6 @@ export class EntryTable {
   #addChunk(memory: ArrayBuffer): void {
     this.#doubles.push(new Float64Array(memory));
     this.#words.push(new Uint32Array(memory));
-  }
-
-  async save(to: BlockWriter): Promise<void> {
-    await to.numbers([this.#rows]);
-    await to.numbers(this.#free);
-    for (const [n, chunk] of this.#words.entries()) {
-      to.memory(chunk.subarray(0, rowWords * (this.#rows - n * chunkRows)));
-    }
-    await this.#older.save(to);
-  }
-
-  /** Replaces the entire contents. */
-  async restore(from: BlockReader): Promise<void> {
-    const [rows] = await from.numbers();
-    this.#rows = rows!;
-    this.#free = await from.numbers();
-    this.#doubles.length = 0;
-    this.#words.length = 0;
-    while (this.#words.length * chunkRows < this.#rows) this.#addChunk(from.memory(chunkBytes));
-    await this.#older.restore(from);
   }
 
   /** Adds a newer record; the current one becomes an earlier revision. */
@@ -182,21 +160,5 @@ export class EntryTable {
     const before = words[at]!;
     if (before !== 0) this.#older.remove(before);
     words[at] = older === undefined ? 0 : this.#older.add(older);
-  }
-}
-
-/** A record of a page in memory. One object is reused for all of them, as there are millions. */
-export class CollectedRecord implements Appended, RecordHead {
-  readonly page: Page;
-  offset = 0;
-  main = 0;
-  sub = 0;
-  keyStart = 0;
-  keyEnd = 0;
-  created = 0;
-  version = 0;
-
-  constructor(page: Page) {
-    this.page = page;
   }
 }

@@ -41,16 +41,6 @@ export class CorruptPageError extends Error {
   }
 }
 
-/** An image of the key index is corrupt, or does not belong to its pages. The pages can be read instead. */
-export class IndexImageError extends Error {
-  override readonly name = "IndexImageError";
-  readonly code = "index-image";
-
-  constructor(reason: string) {
-    super(`Cannot load the key index image: ${reason}`);
-  }
-}
-
 /** A key-value of etcd's buckets `key` or `meta` cannot be imported: it is malformed or out of sequence. */
 export class RevisionPairError extends Error {
   override readonly name = "RevisionPairError";

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
 import type { Backend } from "../backend/index.ts";
+import { readHistory } from "../backend/testing/history-records.ts";
 import { createMemoryDisk } from "../backend/testing/memory-backend.ts";
 import { bumpRevision } from "./compaction.ts";
 import { RevisionPairError } from "./errors.ts";
@@ -21,7 +22,7 @@ async function pairsIn(backend: Backend): Promise<HashSource> {
   for await (const chunk of backend.entries("meta")) {
     for (const { key, value } of chunk) meta.set(key.toString(), value);
   }
-  return { pairs: () => revisionEntries(backend.entries("key")), meta: (key) => meta.get(key.toString()) };
+  return { pairs: () => revisionEntries(readHistory(backend)), meta: (key) => meta.get(key.toString()) };
 }
 
 test("the hash over bbolt key-values equals the store's at every uncompacted revision", async () => {

@@ -1,25 +1,31 @@
-import type { Slicer } from "../../platform/base/index.ts";
-import { crc32c } from "../../platform/base/index.ts";
-import { type BackendSnapshot, buckets } from "../backend/index.ts";
+import { crc32c, type Slicer } from "../../platform/base/index.ts";
+import {
+  type BackendSnapshot,
+  buckets,
+  type HistoryView,
+  type Revision,
+  recordEnd,
+  recordIsTombstone,
+  recordMain,
+  recordPayloadStart,
+  recordSub,
+} from "../backend/index.ts";
 import type { EntryId, EntryTable } from "./entry-table.ts";
 import { CompactedError, FutureRevisionError, RevisionPairError } from "./errors.ts";
-import { type History, RevisionMarks } from "./history.ts";
+import type { History } from "./history.ts";
 import { entryOf, isStale, type KeyIndex } from "./key-index.ts";
 import { readPutHead, readTombstone } from "./key-value.ts";
 import { finishedCompactKey, scheduledCompactKey } from "./load.ts";
 import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
-import { type Page, recordEnd, recordIsTombstone, recordMain, recordPayloadStart, recordSub } from "./page.ts";
-import type { PageCache } from "./page-cache.ts";
 import {
   emptyStoreRevision,
   etcdRevisionBytes,
   neverCompacted,
-  type Revision,
   readEtcdRevision,
   tombstoneMark,
   writeEtcdRevision,
 } from "./revision.ts";
-import { revisionEntries } from "./revision-entries.ts";
+import { freedAfterUse, revisionEntries } from "./revision-entries.ts";
 import type { Key, KeyValueHash } from "./store-contract.ts";
 
 // etcd's hashes are CRC-32C over its raw bbolt key-values. A record is stored as the revision key (main u64 BE, `_`,
@@ -28,7 +34,6 @@ import type { Key, KeyValueHash } from "./store-contract.ts";
 interface HashTarget {
   readonly index: KeyIndex;
   readonly history: History;
-  readonly cache: PageCache;
   readonly slicer: Slicer;
 }
 
@@ -44,47 +49,42 @@ interface HashedRange {
   readonly keepsTombstone: boolean;
 }
 
-/** HashKV. Compaction must not remove anything while it runs. */
-export async function hashRecords(target: HashTarget, range: HashedRange): Promise<number> {
-  const skipped = await superseded(target, range);
-  const { pages } = target.history;
-  const scratch = Buffer.alloc(etcdRevisionBytes + 1);
-  let crc = crc32c(0, Buffer.from("key"));
-  for (let place = 0; place < pages.length; place++) {
-    const page = pages[place]!;
-    if (page.firstMain > range.revision) break;
-    const lease = page.bytes === undefined ? await target.cache.load([page]) : undefined;
-    crc = hashPage(crc, page, { range, skipped: skipped?.of(page) ?? [], scratch });
-    lease?.release();
-    if (target.slicer.isDue) await target.slicer.pause();
+/** HashKV. Compaction must not remove anything while it runs. The records do not pass through the cache. */
+export async function hashRecords({ index, history, slicer }: HashTarget, range: HashedRange): Promise<number> {
+  let view = history.view();
+  try {
+    if ((await skipSuperseded(view, { index, slicer, range })) === 0) {
+      // As in etcd, nothing is skipped if a reader sees no key.
+      await view.close();
+      view = history.view();
+    }
+    const scratch = Buffer.alloc(etcdRevisionBytes + 1);
+    let crc = crc32c(0, Buffer.from("key"));
+    for await (const records of freedAfterUse(view.records())) {
+      if (recordMain(records, 0) > range.revision) break;
+      crc = hashChunk(crc, records, { range, scratch });
+      if (slicer.isDue) await slicer.pause();
+    }
+    return crc;
+  } finally {
+    await view.close();
   }
-  return crc;
 }
 
-function hashPage(
+function hashChunk(
   crc: number,
-  page: Page,
-  of: { readonly range: HashedRange; readonly skipped: readonly Revision[]; readonly scratch: Buffer },
+  records: Buffer,
+  { range, scratch }: { readonly range: HashedRange; readonly scratch: Buffer },
 ): number {
-  const bytes = page.bytes!;
-  const { range, skipped, scratch } = of;
-  let next = 0;
-  let end = 0;
-  for (let offset = 0; offset < page.byteLength; offset = end) {
-    end = recordEnd(bytes, offset);
-    const main = recordMain(bytes, offset);
-    const sub = recordSub(bytes, offset);
+  for (let offset = 0, end = 0; offset < records.length; offset = end) {
+    end = recordEnd(records, offset);
+    const main = recordMain(records, offset);
     if (main > range.revision) break;
-    const skip = skipped[next];
-    if (skip !== undefined && skip.main === main && skip.sub === sub) {
-      next++;
-      continue;
-    }
-    const isTombstone = recordIsTombstone(bytes, offset);
+    const isTombstone = recordIsTombstone(records, offset);
     // Older members removed this tombstone during the compaction and newer ones keep it, so neither hashes it.
     if (isTombstone && main === range.compactRevision) continue;
-    crc = hashRecord(crc, { main, sub, isTombstone, scratch });
-    crc = crc32c(crc, bytes, recordPayloadStart(offset), end);
+    crc = hashRecord(crc, { main, sub: recordSub(records, offset), isTombstone, scratch });
+    crc = crc32c(crc, records, recordPayloadStart(offset), end);
   }
   return crc;
 }
@@ -100,13 +100,13 @@ function hashRecord(
 }
 
 /**
- * Records at or below the compact revision that a reader at `range.revision` cannot see; undefined if it sees no key.
+ * Skips the records at or below the compact revision that a reader at `range.revision` cannot see.
+ * @returns 0 if the reader sees no key
  */
-async function superseded(
-  { index, history, slicer }: HashTarget,
-  range: HashedRange,
-): Promise<RevisionMarks | undefined> {
-  const skipped = new RevisionMarks(history);
+async function skipSuperseded(
+  skipped: HistoryView,
+  { index, slicer, range }: Omit<HashTarget, "history"> & { readonly range: HashedRange },
+): Promise<number> {
   let kept = 0;
   for (let from: Key | undefined = ""; from !== undefined; ) {
     const run = index.numbersFrom(from);
@@ -118,14 +118,14 @@ async function superseded(
     if (slicer.isDue) await slicer.pause();
     from = run.next;
   }
-  return kept === 0 ? undefined : skipped;
+  return kept;
 }
 
 /** Marks the key's records to skip; returns 1 if one is kept, otherwise 0. */
 function markSkipped(
   table: EntryTable,
   id: EntryId,
-  { range, skipped }: { readonly range: HashedRange; readonly skipped: RevisionMarks },
+  { range, skipped }: { readonly range: HashedRange; readonly skipped: HistoryView },
 ): number {
   const { revision, compactRevision, keepsTombstone } = range;
   const older = table.older(id) ?? [];
@@ -137,12 +137,12 @@ function markSkipped(
   const isTombstone = isNewest ? table.version(id) === 0 : olderIsTombstone(older, seen);
   for (let place = 0; place < seen && older[place]! <= compactRevision; place += 2) {
     const { main, sub } = olderRevision(older, place);
-    skipped.add(main, sub);
+    skipped.skip(main, sub);
   }
   if (!isTombstone) return 1;
   if (seenMain <= compactRevision) {
     const sub = isNewest ? table.sub(id) : olderRevision(older, seen).sub;
-    skipped.add(seenMain, sub);
+    skipped.skip(seenMain, sub);
   }
   return keepsTombstone && seenMain === revision ? 1 : 0;
 }
@@ -155,8 +155,7 @@ export async function hashBuckets(snapshot: BackendSnapshot, slicer: Slicer): Pr
   let crc = 0;
   for (const bucket of buckets) {
     crc = crc32c(crc, Buffer.from(bucket));
-    const stored = snapshot.entries(bucket);
-    for await (const chunk of bucket === "key" ? revisionEntries(stored) : stored) {
+    for await (const chunk of bucket === "key" ? revisionEntries(snapshot.records()) : snapshot.entries(bucket)) {
       for (const { key, value } of chunk) {
         if (bucket === "meta" && memberLocalKeys.has(key.toString("latin1"))) continue;
         crc = crc32c(crc32c(crc, key), value);

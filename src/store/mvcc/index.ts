@@ -5,5 +5,4 @@ export { decodeKeyValue, withoutValue } from "./key-value.ts";
 export { openStore } from "./mvcc-store.ts";
 export type { PageLease, PageRef } from "./page.ts";
 export { createRevisionImporter, revisionEntries, revisionEntrySizes } from "./revision-entries.ts";
-export type { StoreOptions } from "./store-contract.ts";
 export * from "./store-contract.ts";

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
-import { KeyIndex } from "./key-index.ts";
+import { entryOf, KeyIndex } from "./key-index.ts";
 import { KeyTree } from "./key-tree.ts";
 import { Page } from "./page.ts";
 import { listLeaves } from "./testing/list-leaves.ts";
 
 /** Entries of a 4 KiB leaf with the shortest keys. */
 const leafEntriesMax = 337;
-const page = new Page({ main: 2, sub: 0 }, Buffer.alloc(1), { byteLength: 0, isStored: false });
+const page = new Page({ main: 2, sub: 0 });
 
 /** Some are prefixes of others, some are long, and some share a long prefix. */
 function keyOf(n: number): string {
@@ -83,12 +83,16 @@ function checkShape(index: KeyIndex, reference: Reference): void {
     assert.equal(leaf.alive, leaf.ids.filter((id) => index.table.version(id) > 0).length);
     assert.ok(leaf.ids.every((id) => index.table.mod(id) <= leaf.modMax));
   }
-  const walked: string[] = [];
-  for (let run = index.runFrom(""); run.keys.length > 0; ) {
-    walked.push(...run.ids.map((_, slot) => run.keys[slot]!));
-    run = index.runFrom(`${walked.at(-1)}\0`);
+  const walked: number[] = [];
+  for (let from: string | undefined = ""; from !== undefined; ) {
+    const run = index.numbersFrom(from);
+    walked.push(...run.numbers.map(entryOf));
+    from = run.next;
   }
-  assert.deepEqual(walked, sorted);
+  assert.deepEqual(
+    walked,
+    sorted.map((key) => index.find(key)),
+  );
 }
 
 test("keys inserted in ascending order leave full leaves", () => {

@@ -1,22 +1,15 @@
 import type { Slicer } from "../../platform/base/index.ts";
 import { assert } from "../../platform/base/index.ts";
-import { type Appended, type CollectedRecord, type EntryId, EntryTable, type KeyVersion } from "./entry-table.ts";
+import { type Appended, type EntryId, EntryTable, type KeyVersion } from "./entry-table.ts";
 import type { BatchedKey, KeyBatch } from "./key-batch.ts";
 import { aliveMark, KeyTree, staleMark, type TreePath } from "./key-tree.ts";
-import { payloadKeyEnd, payloadKeyStart } from "./key-value.ts";
-import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
+import { payloadKeyEnd, payloadKeyStart, type RecordHead } from "./key-value.ts";
 import type { NodeId } from "./node-memory.ts";
 import type { Key, KeyState, Payload, RangeEnd } from "./store-contract.ts";
 
 // A tree of all keys in byte order, each with a number for its row in the entry table, where the metadata is. That
 // number is `EntryId * 4`; its lowest bits hold the flags that scans test for every key, so that scans need not
 // touch the rows.
-
-/** Adjacent index entries: their keys and rows. */
-interface Run {
-  readonly keys: readonly Key[];
-  readonly ids: readonly EntryId[];
-}
 
 /** Leaves examined in one step of a sweep: a tenth of a millisecond if there is nothing to do in them. */
 const sweptLeavesMax = 1000;
@@ -38,21 +31,6 @@ export class KeyIndex {
 
   constructor(tree: KeyTree = new KeyTree()) {
     this.tree = tree;
-  }
-
-  async save(to: BlockWriter): Promise<void> {
-    await to.numbers([this.#size]);
-    await this.tree.save(to);
-    await this.table.save(to);
-  }
-
-  /** Replaces the entire contents. */
-  async restore(from: BlockReader): Promise<void> {
-    const [size] = await from.numbers();
-    this.#size = size!;
-    this.#located = undefined;
-    await this.tree.restore(from);
-    await this.table.restore(from);
   }
 
   /** Entries, deleted ones included. */
@@ -98,11 +76,11 @@ export class KeyIndex {
   }
 
   /** Adds a record whose key `recordAll` will look up. Records of one key must come in order. */
-  gather(record: CollectedRecord, into: KeyBatch): void {
+  gather(record: Appended & RecordHead & Pick<Payload, "bytes">, into: KeyBatch): void {
     const marks = record.version > 0 ? aliveMark : staleMark;
     const number = numberOf(this.table.add(record, record), marks);
     const { keyStart: start, keyEnd: end, main } = record;
-    into.add(record.page.bytes!, { start, end, number, main });
+    into.add(record.bytes, { start, end, number, main });
   }
 
   /** Like `record` for the whole batch. In key order most of the path to a key is the path to the one before. */
@@ -124,23 +102,6 @@ export class KeyIndex {
     const id = entryOf(found);
     table.absorb(id, entryOf(number));
     tree.renumber(numberOf(id, (number & aliveMark) | staleMark), main);
-  }
-
-  /** Adds a key above all others. @param older see `EntryTable.older`; owned by the index from now on */
-  append(
-    key: Key,
-    written: Appended,
-    { older, ...made }: KeyVersion & { readonly older: number[] | undefined },
-  ): EntryId {
-    this.#located = undefined;
-    this.tree.findAfterAll(key);
-    const id = this.table.add(written, made);
-    if (older !== undefined) this.table.setOlder(id, older);
-    const alive = made.version > 0 ? aliveMark : 0;
-    const stale = alive === 0 || older !== undefined ? staleMark : 0;
-    this.tree.insert(numberOf(id, alive | stale), written.main);
-    this.#size++;
-    return id;
   }
 
   /** Removes a deleted key. */
@@ -229,25 +190,6 @@ export class KeyIndex {
     for (let at = slot; at < tree.count(leaf); at++) numbers.push(tree.number(leaf, at));
     const next = tree.next(leaf);
     return { numbers, next: next < 0 ? undefined : tree.key(next, 0) };
-  }
-
-  /** Some entries from the key on, in order: the rest of its leaf, or the next leaf; empty at the end. */
-  runFrom(key: Key): Run {
-    const { tree } = this;
-    this.#located = undefined;
-    tree.find(key);
-    let { leaf, slot } = tree;
-    if (slot === tree.count(leaf)) {
-      leaf = tree.next(leaf);
-      slot = 0;
-    }
-    const run = { keys: [] as Key[], ids: [] as EntryId[] };
-    if (leaf < 0) return run;
-    for (; slot < tree.count(leaf); slot++) {
-      run.keys.push(tree.key(leaf, slot));
-      run.ids.push(entryOf(tree.number(leaf, slot)));
-    }
-    return run;
   }
 }
 

@@ -1,5 +1,4 @@
 import { IdTable } from "./id-table.ts";
-import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 import { type NodeId, NodeMemory } from "./node-memory.ts";
 import type { Key } from "./store-contract.ts";
 
@@ -67,17 +66,6 @@ export class KeyNodes {
     this.#nodeWords = nodeBytes / 4;
     this.#shortBytesMax = nodeBytes / 8;
     this.#scratch = this.memory.allocate();
-  }
-
-  async save(to: BlockWriter): Promise<void> {
-    await this.memory.save(to);
-    await to.texts(this.#long.items);
-  }
-
-  /** Replaces the entire contents. */
-  async restore(from: BlockReader): Promise<void> {
-    await this.memory.restore(from);
-    this.#long.replaceAll(await from.texts());
   }
 
   count(id: NodeId): number {

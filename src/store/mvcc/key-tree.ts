@@ -1,6 +1,4 @@
-import { assert } from "../../platform/base/index.ts";
 import { isBelow, KeyNodes, SearchKey, sharedBytes } from "./key-nodes.ts";
-import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 import type { NodeId } from "./node-memory.ts";
 
 // A B+ tree of keys in byte order, with a number each. Its leaves are linked. An inner node has a separator between two
@@ -72,21 +70,6 @@ export class KeyTree {
     memory.setWord(id, nextAt, -1);
     memory.setWord(id, previousAt, -1);
     return id;
-  }
-
-  async save(to: BlockWriter): Promise<void> {
-    await to.numbers([this.#nodeBytes, this.#root, this.#height]);
-    await this.#nodes.save(to);
-  }
-
-  /** Replaces the entire contents. */
-  async restore(from: BlockReader): Promise<void> {
-    const [nodeBytes, root, height] = await from.numbers();
-    assert(nodeBytes === this.#nodeBytes, "the node size has not changed");
-    this.#root = root!;
-    this.#height = height!;
-    this.#path.length = 0;
-    await this.#nodes.restore(from);
   }
 
   get alive(): number {

@@ -170,6 +170,8 @@ export interface RecordHead {
   /** Create revision and version of a put. Both are 0 for a tombstone. */
   created: number;
   version: number;
+  /** Whether a put has a lease. */
+  isLeased: boolean;
 }
 
 /**
@@ -195,7 +197,8 @@ export function readPut(payload: Payload, into: RecordHead): number {
     const length = readVarint(bytes, at + 1, end);
     at = varintEnd + length;
   }
-  if (at < end && bytes[at] === tags.lease) {
+  into.isLeased = at < end && bytes[at] === tags.lease;
+  if (into.isLeased) {
     const lease = readVarint(bytes, at + 1, end);
     at = lease >= 0 ? varintEnd : Number.NaN;
   }
@@ -220,7 +223,7 @@ interface PutHead {
 
 /** As `readPut`; undefined if the bytes are not a KeyValue as this store writes it. */
 export function readPutHead(payload: Payload): PutHead | undefined {
-  const head = { keyStart: 0, keyEnd: 0, created: 0, version: 0 };
+  const head = { keyStart: 0, keyEnd: 0, created: 0, version: 0, isLeased: false };
   const modRevision = readPut(payload, head);
   if (Number.isNaN(modRevision)) return undefined;
   const { created: createRevision, version } = head;

@@ -1,26 +1,23 @@
-import { assert, type Clock, lowPrioritySliceMs, Slicer } from "../../platform/base/index.ts";
-import type { Backend } from "../backend/index.ts";
+import { assert, type Clock, SerialQueue, Slicer } from "../../platform/base/index.ts";
+import type { Backend, Segment } from "../backend/index.ts";
 import { readChanges } from "./changes.ts";
-import { type CompactionJob, CompactionQueue, removeSuperseded, SpaceReclaimer } from "./compaction.ts";
+import { type CompactionJob, CompactionQueue, removeSuperseded } from "./compaction.ts";
 import { Readers, StoreCursor } from "./cursor.ts";
-import { CompactedError, CorruptPageError, FutureRevisionError, IndexImageError } from "./errors.ts";
+import { CompactedError, FutureRevisionError } from "./errors.ts";
 import { hashBuckets, hashRecords } from "./hash.ts";
 import { History } from "./history.ts";
-import { writeIndexImage } from "./index-image.ts";
 import { KeyIndex } from "./key-index.ts";
-import { finishedCompactKey, type Loaded, type LoadTarget, load, loadSaved, scheduledCompactKey } from "./load.ts";
+import { finishedCompactKey, type Loaded, load, scheduledCompactKey } from "./load.ts";
 import { Page, type PageLease, type PageRef } from "./page.ts";
 import { PageCache } from "./page-cache.ts";
 import { keyValueAt, readRange, readRevision } from "./range.ts";
 import { encodeEtcdRevision } from "./revision.ts";
-import { saveIndex } from "./saved-index.ts";
 import type {
   ChangesFound,
   ChangesLimits,
   CompactionResult,
   Cursor,
   Found,
-  IndexImage,
   Key,
   KeyState,
   KeyValueHash,
@@ -33,9 +30,10 @@ import type {
   WriteTxn,
 } from "./store-contract.ts";
 import { isMissing } from "./store-contract.ts";
+import { findIfNewest, type StoredHead, visitHeads } from "./stored-heads.ts";
 import { StoreWriteTxn, type WriteTarget } from "./write-txn.ts";
 
-const pageCacheBytesDefault = 1 << 30;
+const pageCacheBytesDefault = 64 << 20;
 /** Number of compaction hashes kept, as in etcd. */
 const compactionHashesMax = 10;
 
@@ -53,36 +51,18 @@ interface StoreParts {
 
 /** Opens the store in the backend. @throws {CorruptPageError | BackendError} */
 export async function openStore(options: StoreOptions): Promise<Store> {
-  const { savedIndex, indexImage, onIndexImageRejected } = options;
-  if (savedIndex !== undefined || indexImage !== undefined) {
-    try {
-      return await open(options, (target) =>
-        savedIndex === undefined ? load(target, indexImage) : loadSaved(target, savedIndex),
-      );
-    } catch (error) {
-      // A page mismatch may be caused by a bad image: only reading all pages shows whether the pages are intact.
-      const isRejected = error instanceof IndexImageError || error instanceof CorruptPageError;
-      if (!isRejected) throw error;
-      onIndexImageRejected?.(error);
-    }
-  }
-  return open(options, load);
-}
-
-async function open(options: StoreOptions, loadInto: (target: LoadTarget) => Promise<Loaded>): Promise<Store> {
   const { backend, clock } = options;
-  const cache = new PageCache(backend, options.pageCacheBytesMax ?? pageCacheBytesDefault);
+  const cache = new PageCache(options.pageCacheBytesMax ?? pageCacheBytesDefault);
   const parts: StoreParts = {
     backend,
     clock,
     cache,
     index: new KeyIndex(),
-    history: new History(backend, cache),
+    history: new History(backend.history, cache),
     compactionBatchRecords: options.compactionBatchRecords ?? 1000,
     compactionPauseMs: options.compactionPauseMs ?? 10,
   };
-  const onProgress = options.onLoadProgress ?? (() => undefined);
-  return new MvccStore(parts, await loadInto({ ...parts, onProgress }));
+  return backend.withoutGarbageCollection(async () => new MvccStore(parts, await load({ ...options, ...parts })));
 }
 
 class MvccStore implements Store {
@@ -102,7 +82,7 @@ class MvccStore implements Store {
   #compacting: Slicer | undefined;
   #hashes: KeyValueHash[] = [];
   #isClosed = false;
-  readonly #space: SpaceReclaimer;
+  readonly #stopObserving: () => void;
   /** 1 if the index has the empty key of `isBlank`, which no request can create or delete. */
   readonly #blankKeys: number;
 
@@ -118,9 +98,25 @@ class MvccStore implements Store {
       compactRevision: () => this.compactRevision,
       finish: (result) => this.#finishWrite(result),
     };
-    this.#space = new SpaceReclaimer({ ...parts, isClosed: () => this.#isClosed });
     // Never removed: the commit after `close` must still include earlier writes.
     parts.backend.onBeforeCommit(() => parts.history.store());
+    this.#stopObserving = parts.backend.history.observe({
+      flush: () => parts.history.seal(),
+      replaced: (segments, successor) => this.#moveRecords(segments, successor),
+    });
+  }
+
+  /** Garbage collection has replaced segments. Until the index is updated, readers find records by their revision. */
+  async #moveRecords(segments: readonly Segment[], successor: Segment | undefined): Promise<void> {
+    const { history, index, clock } = this.#parts;
+    const { replaced, added } = history.replace(segments, successor);
+    const visit = (head: StoredHead): void => {
+      const id = findIfNewest(index, head);
+      if (id !== undefined) index.table.move(id, head.page, head.offset);
+    };
+    if (successor !== undefined)
+      await visitHeads({ segment: successor, pages: added }, { slicer: new Slicer(clock), visit });
+    history.forget(replaced);
   }
 
   get index(): KeyIndex {
@@ -214,8 +210,6 @@ class MvccStore implements Store {
   }
 
   missingFor(queries: readonly RangeQuery[]): readonly PageRef[] {
-    const { cache, history } = this.#parts;
-    if (cache.hasAll(history.pages)) return [];
     const pages = new Set<PageRef>();
     for (const query of queries) {
       const isRejected =
@@ -301,7 +295,7 @@ class MvccStore implements Store {
       job.revision,
     );
     if (removed === undefined) return undefined;
-    this.#space.removed(removed.bytes);
+    this.#parts.backend.collectGarbage();
     this.#putCompactRevision(finishedCompactKey, job.revision);
     this.#compactions.done();
     if (hash !== undefined) this.#hashes = [hash, ...this.#hashes].slice(0, compactionHashesMax);
@@ -348,50 +342,17 @@ class MvccStore implements Store {
     }
   }
 
-  async imageIndex(bytesMax: number): Promise<IndexImage | undefined> {
-    // An image contains only whole revisions. Another write may start before this code continues.
-    while (this.#isWriting) await this.whenWritten();
-    if (this.isCompactionPending) return undefined;
-    const { compactRevision, currentRevision } = this;
-    const isValid = () => this.compactRevision === compactRevision;
-    const slicer = new Slicer(this.#parts.clock, lowPrioritySliceMs);
-    const source = { ...this.#parts, slicer, compactRevision, currentRevision, isValid };
-    const writer = await writeIndexImage(source, bytesMax);
-    if (writer === undefined) return undefined;
-    return {
-      finish: () => {
-        if (!isValid()) return undefined;
-        writer.number(this.#currentRevision);
-        return writer.chunks();
-      },
-    };
-  }
-
-  async saveIndex(): Promise<readonly Buffer[] | undefined> {
-    assert(this.#isClosed, "the store is closed before its index is saved");
-    if (this.isCompactionPending || this.#parts.cache.isDamaged) return undefined;
-    return saveIndex({ ...this.#parts, slicer: new Slicer(this.#parts.clock) }, this);
-  }
-
   limitPageCache(bytesMax: number): void {
     this.#parts.cache.limit(bytesMax);
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    // Others may append to the backend's history from now on.
+    this.#parts.history.seal();
+    this.#stopObserving();
     this.#compacting?.skipSleeps();
     await this.#compactionRuns.run(() => Promise.resolve());
     await this.#exclusive.run(() => Promise.resolve());
-  }
-}
-
-/** Runs one job at a time, in order of arrival. */
-export class SerialQueue {
-  #last: Promise<unknown> = Promise.resolve();
-
-  run<T>(job: () => Promise<T>): Promise<T> {
-    const turn = this.#last.then(job);
-    this.#last = turn.catch(() => undefined);
-    return turn;
   }
 }

@@ -1,5 +1,4 @@
 import { assert } from "../../platform/base/index.ts";
-import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 
 /** Large enough that malloc maps it separately, so that only the pages in use take memory. */
 const chunkBytes = 1 << 20;
@@ -20,7 +19,7 @@ export class NodeMemory {
   readonly chunkShift: number;
   readonly #mask: number;
   readonly #wordsShift: number;
-  #free: NodeId[] = [];
+  readonly #free: NodeId[] = [];
   #nodes = 0;
 
   /** @param nodeBytes a power of two */
@@ -48,28 +47,6 @@ export class NodeMemory {
     this.words.push(new Int32Array(memory));
     this.bytes.push(Buffer.from(memory));
     this.#doubles.push(new Float64Array(memory));
-  }
-
-  async save(to: BlockWriter): Promise<void> {
-    await to.numbers([this.#nodes]);
-    await to.numbers(this.#free);
-    const nodesBytes = this.#nodes * this.nodeWords * 4;
-    for (const [n, chunk] of this.bytes.entries()) {
-      to.memory(chunk.subarray(0, nodesBytes - n * chunkBytes));
-    }
-  }
-
-  /** Replaces the entire contents. */
-  async restore(from: BlockReader): Promise<void> {
-    const [nodes] = await from.numbers();
-    this.#nodes = nodes!;
-    this.#free = await from.numbers();
-    this.words.length = 0;
-    this.bytes.length = 0;
-    this.#doubles.length = 0;
-    while (this.words.length << this.chunkShift < this.#nodes) {
-      this.#addChunk(from.memory(chunkBytes));
-    }
   }
 
   release(id: NodeId): void {

@@ -1,5 +1,4 @@
 import { IdTable } from "./id-table.ts";
-import type { BlockReader, BlockWriter } from "./memory-blocks.ts";
 
 // Most keys with earlier revisions have just one: a delete, or a put between two compactions. Such a list is two
 // numbers outside the JavaScript heap, so that the garbage collector does not scan a list for each of a million deleted
@@ -12,37 +11,9 @@ const chunkLists = 1 << chunkShift;
 /** Lists of earlier revisions (see `packOlder`), by a numeric handle above 0. Handles of removed lists are reused. */
 export class OlderRevisionLists {
   readonly #single: Float64Array[] = [];
-  #freeSingle: number[] = [];
+  readonly #freeSingle: number[] = [];
   #singleEnd = 0;
   readonly #many = new IdTable<number[]>();
-
-  async save(to: BlockWriter): Promise<void> {
-    await to.numbers([this.#singleEnd]);
-    await to.numbers(this.#freeSingle);
-    for (const [n, chunk] of this.#single.entries()) {
-      to.memory(chunk.subarray(0, 2 * (this.#singleEnd - n * chunkLists)));
-    }
-    await to.numbers(encodeLists(this.#many.items));
-  }
-
-  /** Replaces the entire contents. */
-  async restore(from: BlockReader): Promise<void> {
-    const [singleEnd] = await from.numbers();
-    this.#singleEnd = singleEnd!;
-    this.#freeSingle = await from.numbers();
-    this.#single.length = 0;
-    while (this.#single.length * chunkLists < this.#singleEnd) {
-      this.#single.push(new Float64Array(from.memory(2 * chunkLists * 8)));
-    }
-    const numbers = await from.numbers();
-    const many: (number[] | undefined)[] = [];
-    for (let at = 0; at < numbers.length; ) {
-      const end = at + 1 + numbers[at]!;
-      many.push(end === at + 1 ? undefined : numbers.slice(at + 1, end));
-      at = end;
-    }
-    this.#many.replaceAll(many);
-  }
 
   /** @param older not empty; owned by the lists from now on */
   add(older: number[]): number {
@@ -81,14 +52,6 @@ export class OlderRevisionLists {
   remove(handle: number): void {
     if (handle % 2 === 0) this.#many.remove(handle / 2 - 1);
     else this.#freeSingle.push(handle >>> 1);
-  }
-}
-
-/** Each list after its length, which is 0 for a free handle. */
-function* encodeLists(lists: readonly (readonly number[] | undefined)[]): Generator<number> {
-  for (const list of lists) {
-    yield list?.length ?? 0;
-    if (list !== undefined) yield* list;
   }
 }
 

@@ -1,25 +1,29 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
-import { CorruptPageError } from "./errors.ts";
-import { Page, pageKeyOf } from "./page.ts";
+import { encodePut } from "../backend/testing/history-records.ts";
+import { createMemoryDisk } from "../backend/testing/memory-backend.ts";
+import { Page } from "./page.ts";
 import { PageCache } from "./page-cache.ts";
 
-const pageBytes = 100;
+/** Revisions from 10 to 99 have records of the same size. */
+const encodePage = (n: number): Buffer => encodePut(10 + n, Buffer.alloc(70, n));
+const pageBytes = encodePage(0).length;
 
-async function setUp(count: number, bytesMax: number): Promise<{ cache: PageCache; pages: Page[] }> {
-  const backend = await createMemoryBackend();
-  const cache = new PageCache(backend, bytesMax);
-  const pages: Page[] = [];
-  for (let main = 0; main < count; main++) {
-    const bytes = Buffer.alloc(pageBytes, main);
-    const stored = { byteLength: pageBytes, isStored: true };
-    const page = new Page({ main, sub: 0 }, bytes, stored);
-    backend.put("key", pageKeyOf(page), bytes);
-    pages.push(page);
+async function setUp(count: number, bytesMax: number) {
+  const stores = createMemoryDisk();
+  const backend = await stores.open();
+  const cache = new PageCache(bytesMax);
+  const addPage = (main: number): Page => {
+    const page = new Page({ main, sub: 0 });
+    page.bytes = encodePage(main);
+    page.segment = backend.history.append(page.bytes, true);
+    page.block = page.segment.directory.blocks - 1;
     cache.admit(page);
-  }
-  return { cache, pages };
+    return page;
+  };
+  const pages = Array.from({ length: count }, (_, main) => addPage(main));
+  await backend.commit();
+  return { cache, pages, addPage, disk: stores.files };
 }
 
 function resident(pages: readonly Page[]): number[] {
@@ -27,17 +31,16 @@ function resident(pages: readonly Page[]): number[] {
 }
 
 test("the cache stays within its budget and evicts unused pages first", async () => {
-  const { cache, pages } = await setUp(3, 3 * pageBytes);
+  const { cache, pages, addPage } = await setUp(3, 3 * pageBytes);
   assert.deepEqual(resident(pages), [0, 1, 2]);
-  assert.ok(cache.hasAll(pages));
+  assert.equal(cache.isOverflowing, false);
   for (const page of pages) page.wasUsed = false;
   pages[0]!.wasUsed = true;
   const lease = await cache.load(pages);
   lease.release();
-  const extra = new Page({ main: 9, sub: 0 }, Buffer.alloc(pageBytes), { byteLength: pageBytes, isStored: true });
-  cache.admit(extra);
+  const extra = addPage(9);
   assert.deepEqual(resident([...pages, extra]), [0, 2, 9]);
-  assert.ok(!cache.hasAll([...pages, extra]));
+  assert.equal(cache.isOverflowing, true);
   assert.equal(cache.bytes, 3 * pageBytes);
 });
 
@@ -45,10 +48,11 @@ test("pages that are pinned or not stored yet stay, even above the budget", asyn
   const { cache, pages } = await setUp(3, 0);
   assert.deepEqual(resident(pages), []);
   const lease = await cache.load([pages[1]!]);
-  const growing = new Page({ main: 9, sub: 0 }, Buffer.alloc(pageBytes), { byteLength: 0, isStored: false });
+  const growing = new Page({ main: 9, sub: 0 });
+  growing.bytes = Buffer.alloc(pageBytes);
   cache.admit(growing);
   assert.deepEqual(resident([...pages, growing]), [1, 9]);
-  assert.equal(pages[1]!.bytes![0], 1);
+  assert.deepEqual(pages[1]!.bytes, encodePage(1));
   lease.release();
   lease.release();
   assert.equal(pages[1]!.pins, 0);
@@ -64,15 +68,15 @@ test("two loads of one page read it once and both pin it", async () => {
   two.release();
 });
 
-test("a replaced page has no bytes; a missing page is an error and leaves no pin", async () => {
-  const { cache, pages } = await setUp(2, 0);
+test("a replaced page has no bytes; an unreadable page is an error and leaves no pin", async () => {
+  const { cache, pages, disk } = await setUp(2, 0);
   pages[0]!.isReplaced = true;
   (await cache.load([pages[0]!])).release();
   assert.equal(pages[0]!.bytes, undefined);
-  const lost = new Page({ main: 77, sub: 0 }, Buffer.alloc(pageBytes), { byteLength: pageBytes, isStored: true });
-  cache.admit(lost);
+  const lost = pages[1]!;
+  disk.configure({ onOperation: () => "EIO" });
   assert.equal(lost.bytes, undefined);
-  await assert.rejects(cache.load([lost]), CorruptPageError);
+  await assert.rejects(cache.load([lost]), { code: "read" });
   assert.equal(lost.pins, 0);
 });
 

@@ -1,49 +1,27 @@
-import { assert, freeBuffer } from "../../platform/base/index.ts";
-import type { Backend } from "../backend/index.ts";
-import { CorruptPageError } from "./errors.ts";
-import type { PageLease } from "./page.ts";
-import { checkPage, type Page, pageKeyOf } from "./page.ts";
+import { assert } from "../../platform/base/index.ts";
+import type { Page, PageLease } from "./page.ts";
 
 /** Evicted pages read concurrently. */
 const loadsMax = 8;
 
 /**
- * Decides which pages' bytes stay in memory: those not passed to the backend yet, those in use, and as many others as
+ * Decides which pages' bytes stay in memory: the growing one, those in use, and as many others as
  * the budget allows, chosen by the CLOCK algorithm: pages used since the hand's last sweep are skipped.
  */
 export class PageCache {
-  readonly #backend: Backend;
   #bytesMax: number;
   /** The clock as a queue: the hand is at the front, skipped pages go to the back. */
   readonly #resident = new Set<Page>();
   readonly #loading = new Map<Page, Promise<void>>();
   #bytes = 0;
-  /** Set while only the loader references the cache's pages: evicted ones can be freed at once. */
-  isFilling = false;
-
   #hasEvicted = false;
-  /** undefined: not computed yet. */
-  #hasAll: boolean | undefined;
 
-  /** A page read from disk was corrupt. */
-  isDamaged = false;
-
-  constructor(backend: Backend, bytesMax: number) {
-    this.#backend = backend;
+  constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
   get bytes(): number {
     return this.#bytes;
-  }
-
-  /**
-   * Whether all pages of the history are in memory, which is the case unless the store is larger than the budget: then
-   * no read has a cache miss.
-   */
-  hasAll(pages: readonly Page[]): boolean {
-    this.#hasAll ??= pages.every(({ bytes }) => bytes !== undefined);
-    return this.#hasAll;
   }
 
   /** Whether the budget has been too small for the pages that were used. */
@@ -66,11 +44,6 @@ export class PageCache {
     this.#evict();
   }
 
-  /** The bytes of an admitted page were replaced by a copy of another length. */
-  resized(previousLength: number, length: number): void {
-    this.#bytes += length - previousLength;
-  }
-
   /** Drops a replaced page; readers that still use its bytes keep them. */
   forget(page: Page): void {
     if (!this.#resident.delete(page)) return;
@@ -85,11 +58,9 @@ export class PageCache {
     for (const page of this.#resident) {
       if (this.#bytes <= this.#bytesMax || steps-- === 0) return;
       this.#resident.delete(page);
-      if (page.isStored && page.pins === 0 && !page.wasUsed) {
+      if (page.segment !== undefined && page.pins === 0 && !page.wasUsed) {
         this.#bytes -= page.bytes?.length ?? 0;
-        if (this.isFilling && page.bytes !== undefined) freeBuffer(page.bytes);
         page.bytes = undefined;
-        this.#hasAll = false;
         this.#hasEvicted = true;
       } else {
         page.wasUsed = false;
@@ -99,9 +70,9 @@ export class PageCache {
   }
 
   /**
-   * Loads pages and pins them. A page replaced by compaction meanwhile stays without bytes: a new search finds its
-   * successor.
-   * @throws {CorruptPageError} if the backend does not have the page. @throws {BackendError}
+   * Loads pages and pins them. A page that garbage collection replaces meanwhile stays without bytes: a new search
+   * finds its successor.
+   * @throws {BackendError}
    */
   async load(pages: readonly Page[]): Promise<PageLease> {
     for (const page of pages) page.pins++;
@@ -136,28 +107,15 @@ export class PageCache {
 
   async #read(page: Page): Promise<void> {
     if (page.bytes !== undefined || page.isReplaced) return;
-    const key = pageKeyOf(page);
-    const bytes = await this.#backend.get("key", key);
-    if (page.isReplaced) return;
+    const { file } = page.segment!;
+    file.retain();
     try {
-      this.#check(page, key, bytes);
-    } catch (error) {
-      this.isDamaged = true;
-      throw error;
+      const bytes = await page.segment!.readBlocks(page.block, page.block + 1);
+      if (page.isReplaced) return;
+      page.bytes = bytes;
+      this.admit(page);
+    } finally {
+      void file.release();
     }
-    page.isChecked = true;
-    page.bytes = bytes;
-    this.#hasAll = undefined;
-    this.admit(page);
-  }
-
-  #check(page: Page, key: Buffer, bytes: Buffer | undefined): void {
-    if (bytes?.length !== page.byteLength) {
-      throw new CorruptPageError(`expected ${page.byteLength} bytes of history, found ${bytes?.length ?? "none"}`, {
-        bucket: "key",
-        key,
-      });
-    }
-    if (!page.isChecked) checkPage(key, bytes);
   }
 }

@@ -1,19 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
-import { CorruptPageError } from "./errors.ts";
 import {
-  checkPage,
-  findRecord,
-  pageKey,
+  type Revision,
   recordEnd,
   recordHeaderBytes,
   recordIsTombstone,
   recordMain,
   recordSub,
   writeRecordHeader,
-} from "./page.ts";
-import type { Revision } from "./revision.ts";
+} from "../backend/index.ts";
+import { findRecord } from "./page.ts";
 
 interface TestRecord extends Revision {
   readonly isTombstone: boolean;
@@ -43,7 +40,6 @@ test("a page returns its records and finds them by revision", () => {
   fc.assert(
     fc.property(records, (all) => {
       const bytes = makePage(all);
-      assert.deepEqual(checkPage(pageKey(all[0]!), bytes), { main: all[0]!.main, sub: all[0]!.sub });
       let offset = 0;
       for (const record of all) {
         assert.equal(recordMain(bytes, offset), record.main);
@@ -57,33 +53,4 @@ test("a page returns its records and finds them by revision", () => {
       assert.equal(findRecord(bytes, bytes.length, beyond), bytes.length);
     }),
   );
-});
-
-test("a changed or truncated page is rejected with bucket and key, or is still valid", () => {
-  fc.assert(
-    fc.property(records, fc.nat(), fc.nat(255), fc.boolean(), (all, place, byte, isCut) => {
-      const key = pageKey(all[0]!);
-      let bytes = makePage(all);
-      if (isCut) bytes = bytes.subarray(0, place % bytes.length);
-      else bytes[place % bytes.length] = byte;
-      try {
-        checkPage(key, bytes);
-      } catch (error) {
-        assert.ok(error instanceof CorruptPageError);
-        assert.equal(error.bucket, "key");
-        assert.equal(error.keyHex, key.toString("hex"));
-        return;
-      }
-      let offset = 0;
-      while (offset < bytes.length) offset = recordEnd(bytes, offset);
-      assert.equal(offset, bytes.length);
-    }),
-  );
-});
-
-test("a page under another revision's key is rejected", () => {
-  const bytes = makePage([{ main: 4, sub: 0, isTombstone: false, length: 3 }]);
-  assert.throws(() => checkPage(pageKey({ main: 5, sub: 0 }), bytes), CorruptPageError);
-  assert.throws(() => checkPage(Buffer.from("short"), bytes), CorruptPageError);
-  assert.throws(() => checkPage(pageKey({ main: 4, sub: 0 }), Buffer.alloc(0)), CorruptPageError);
 });

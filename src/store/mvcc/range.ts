@@ -1,9 +1,10 @@
+import { type Revision, recordEnd, recordPayloadStart } from "../backend/index.ts";
 import type { EntryId, EntryTable } from "./entry-table.ts";
 import { CompactedError, FutureRevisionError } from "./errors.ts";
 import type { History } from "./history.ts";
 import { entryOf, type KeyIndex } from "./key-index.ts";
 import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
-import { findRecord, type Page, recordEnd, recordPayloadStart } from "./page.ts";
+import { findRecord, type Page } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
 import type { Found, Payload, RangeQuery, RangeStep } from "./store-contract.ts";
 
@@ -57,8 +58,8 @@ function payloadAt(page: Page, offset: number): Payload | undefined {
 
 /**
  * Payloads for a reader that collects many. Each refers to its whole page, and a page that is evicted and loaded again
- * is a new buffer. So if the cache is too small, the payloads are copied: otherwise a small key-value could retain 64
- * KiB.
+ * is a new buffer. So if the cache is too small, the payloads are copied: otherwise a small key-value could retain a
+ * whole page.
  */
 export function retainable(payloads: readonly Payload[], cache: PageCache): readonly Payload[] {
   if (payloads.length === 0 || !cache.isOverflowing) return payloads;
@@ -83,12 +84,19 @@ function isAliveAt(table: EntryTable, id: EntryId, revision: number): boolean {
 /** Adds the key-value at the revision, at which it must be alive. */
 function gather({ index, history }: View, id: EntryId, revision: number, into: PayloadCollector): void {
   const { table } = index;
+  let at: Revision;
   if (table.mod(id) <= revision) {
-    into.add(history.pageNumbered(table.pageNumber(id)), table.offset(id));
-    return;
+    const newest = history.pageNumbered(table.pageNumber(id));
+    if (!newest.isReplaced) {
+      into.add(newest, table.offset(id));
+      return;
+    }
+    // Garbage collection has moved the record, and the index does not know its new place yet.
+    at = { main: table.mod(id), sub: table.sub(id) };
+  } else {
+    const older = table.older(id)!;
+    at = olderRevision(older, olderAt(older, revision));
   }
-  const older = table.older(id)!;
-  const at = olderRevision(older, olderAt(older, revision));
   const page = history.pages[history.placeOf(at.main, at.sub)]!;
   into.add(page, page.bytes === undefined ? 0 : findRecord(page.bytes, page.byteLength, at));
 }
@@ -152,7 +160,7 @@ function walk(view: View, query: RangeQuery, { revision, limit, into }: Walk): n
   return gathered + index.countAlive(from, query.end, { revision, isAlive });
 }
 
-/** Maximum number of pages that a step requests: 16 MiB. */
+/** Maximum number of pages that a step requests. */
 const stepMissingMax = 256;
 
 /** Limits of a step. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
 import type { BucketEntry } from "../backend/index.ts";
+import { readHistory } from "../backend/testing/history-records.ts";
 import { createMemoryBackend, createMemoryDisk } from "../backend/testing/memory-backend.ts";
 import { RevisionPairError } from "./errors.ts";
 import { hashRevisionEntries } from "./hash.ts";
@@ -26,9 +27,9 @@ test("the sizes match the key-values, including tombstones and large ones", asyn
   }
   await backend.commit();
   const sizes: number[] = [];
-  for await (const some of revisionEntrySizes(backend.entries("key"))) sizes.push(...some);
+  for await (const some of revisionEntrySizes(readHistory(backend))) sizes.push(...some);
   const wanted: number[] = [];
-  for await (const pairs of revisionEntries(backend.entries("key"))) {
+  for await (const pairs of revisionEntries(readHistory(backend))) {
     for (const { key, value } of pairs) wanted.push(key.length, value.length);
   }
   assert.ok(wanted.length > 3_000);
@@ -71,9 +72,12 @@ test("a store imported from another one's key-values is the same", async () => {
         meta.set(key.toString(), value);
       }
     }
-    const importer = createRevisionImporter({ backend: copy, meta: (key) => meta.get(`${key}`) });
+    const importer = createRevisionImporter({
+      append: (records) => copy.history.appendBlocks(records),
+      meta: (key) => meta.get(`${key}`),
+    });
     const keys: Buffer[] = [];
-    for await (const pairs of revisionEntries(backend.entries("key"))) {
+    for await (const pairs of revisionEntries(readHistory(backend))) {
       for (const { key, value } of pairs) {
         keys.push(key);
         importer.add(key, value);
@@ -92,7 +96,7 @@ test("key-values that cannot be imported are rejected, and the error names their
   const value = Buffer.from("0a016b10021802200132", "hex").subarray(0, 9);
   const key = (main: number, sub = 0): Buffer => encodeEtcdRevision({ main, sub });
   const tombstone = (main: number): Buffer => Buffer.concat([key(main), Buffer.from("t")]);
-  const importer = () => createRevisionImporter({ backend: { put: () => undefined }, meta: () => undefined });
+  const importer = () => createRevisionImporter({ append: () => undefined, meta: () => undefined });
   importer().add(key(2), value);
   importer().add(tombstone(2), value.subarray(0, 3));
   const refused: readonly [Buffer, Buffer, RegExp][] = [
@@ -109,30 +113,10 @@ test("key-values that cannot be imported are rejected, and the error names their
   twice.add(key(2), value);
   assert.throws(() => twice.add(key(2), value), RevisionPairError);
   assert.throws(
-    () => createRevisionImporter({ backend: { put: () => undefined }, meta: () => Buffer.from("x") }),
+    () => createRevisionImporter({ append: () => undefined, meta: () => Buffer.from("x") }),
     RevisionPairError,
   );
 });
-
-test("overlapping or invalid pages are rejected", async () => {
-  const { backend, store } = await open();
-  await fill(store, new SeededRandom(1));
-  await backend.commit();
-  const pages: BucketEntry[] = [];
-  for await (const chunk of backend.entries("key")) pages.push(...chunk);
-  const read = async (entries: readonly BucketEntry[]): Promise<void> => {
-    for await (const _pairs of revisionEntries(inOneChunk(entries)));
-  };
-  await read(pages);
-  await assert.rejects(read([...pages, pages[0]!]), /pages overlap/);
-  const [first, ...others] = pages;
-  const damaged = { key: first!.key, value: first!.value.subarray(1) };
-  await assert.rejects(read([damaged, ...others]), { code: "corrupt-page" });
-});
-
-async function* inOneChunk(entries: readonly BucketEntry[]): AsyncGenerator<readonly BucketEntry[]> {
-  yield entries;
-}
 
 test("the blank key-value of a bumped revision is kept, and rejected above the compact revision", async () => {
   const keyAt = (main: number): Buffer => encodeEtcdRevision({ main, sub: 0 });
@@ -144,11 +128,13 @@ test("the blank key-value of a bumped revision is kept, and rejected above the c
   write.end();
   await backend.commit();
   const kept: BucketEntry[] = [];
-  for await (const pairs of revisionEntries(backend.entries("key"))) kept.push(...pairs);
+  for await (const pairs of revisionEntries(readHistory(backend))) {
+    for (const { key, value } of pairs) kept.push({ key, value: Buffer.from(value) });
+  }
   const blank = { key: keyAt(1_002), value: Buffer.alloc(0) };
   const copy = await createMemoryDisk().open();
   copy.put("meta", Buffer.from("scheduledCompactRev"), keyAt(1_002));
-  const importer = createRevisionImporter({ backend: copy, meta });
+  const importer = createRevisionImporter({ append: (records) => copy.history.appendBlocks(records), meta });
   for (const { key, value } of [...kept, blank]) importer.add(key, value);
   assert.throws(() => importer.add(keyAt(1_003), blank.value), RevisionPairError);
   importer.end();
@@ -160,6 +146,8 @@ test("the blank key-value of a bumped revision is kept, and rejected above the c
   assert.deepEqual(await hashRevisionEntries({ pairs, meta }, 0), await imported.hashKv(0));
   await copy.commit();
   const exported: BucketEntry[] = [];
-  for await (const some of revisionEntries(copy.entries("key"))) exported.push(...some);
+  for await (const some of revisionEntries(readHistory(copy))) {
+    for (const { key, value } of some) exported.push({ key, value: Buffer.from(value) });
+  }
   assert.deepEqual(exported.at(-1), blank);
 });

@@ -1,14 +1,10 @@
-// etcd's bucket `key`, which has one key-value per record, converted from the pages in the backend's bucket `key`:
+// etcd's bucket `key`, which has one key-value per record, converted from and to the records of the history:
 //
 //   main u64 BE, `_`, sub u64 BE, and `t` for a tombstone   an encoded mvccpb.KeyValue; for a tombstone only the key
-import type { Backend, BucketEntry } from "../backend/index.ts";
-import { CorruptPageError, RevisionPairError } from "./errors.ts";
-import { isBlank, readPutHead, readTombstone } from "./key-value.ts";
-import { finishedCompactKey, scheduledCompactKey } from "./load.ts";
+import { freeMemory } from "../../platform/base/index.ts";
 import {
-  checkPage,
-  pageBytesMax,
-  pageKey,
+  type BucketEntry,
+  type Revision,
   recordEnd,
   recordHeaderBytes,
   recordIsTombstone,
@@ -16,110 +12,97 @@ import {
   recordPayloadStart,
   recordSub,
   writeRecordHeader,
-} from "./page.ts";
+} from "../backend/index.ts";
+import { RevisionPairError } from "./errors.ts";
+import { isBlank, readPutHead, readTombstone } from "./key-value.ts";
+import { finishedCompactKey, scheduledCompactKey } from "./load.ts";
 import {
   compareRevisions,
   emptyStoreRevision,
   etcdRevisionBytes,
   neverCompacted,
-  type Revision,
   readEtcdRevision,
   tombstoneMark,
   writeEtcdRevision,
 } from "./revision.ts";
 
-type Pages = AsyncIterable<readonly BucketEntry[]>;
+/** Chunks of whole records, each with memory of its own: see `HistoryView.records`. */
+type Records = AsyncIterable<Buffer>;
 
-/**
- * The key-values of etcd's `key` bucket, in order, one page at a time. The values are views of the pages.
- * @param pages bucket `key` of a backend, complete and consistent
- * @throws {CorruptPageError}
- */
-export async function* revisionEntries(pages: Pages): AsyncGenerator<readonly BucketEntry[]> {
-  for await (const page of checkedPages(pages)) yield pageEntries(page);
+/** Imported records are passed on in chunks of this size. */
+const importChunkBytes = 256 << 10;
+
+/** The key-values of etcd's `key` bucket, in order. The values are valid until the next chunk is requested. */
+export async function* revisionEntries(records: Records): AsyncGenerator<readonly BucketEntry[]> {
+  for await (const chunk of freedAfterUse(records)) yield toEntries(chunk);
 }
 
-/**
- * Key length and value length of each of those key-values in sequence; overwritten by the next batch.
- * @throws {CorruptPageError}
- */
-export async function* revisionEntrySizes(pages: Pages): AsyncGenerator<Uint32Array> {
+/** Key length and value length of each of those key-values in sequence; overwritten by the next batch. */
+export async function* revisionEntrySizes(records: Records): AsyncGenerator<Uint32Array> {
   let sizes = new Uint32Array(0);
-  for await (const page of checkedPages(pages)) {
-    const lengthMax = 2 * Math.floor(page.length / recordHeaderBytes);
+  for await (const chunk of freedAfterUse(records)) {
+    const lengthMax = 2 * Math.floor(chunk.length / recordHeaderBytes);
     if (sizes.length < lengthMax) sizes = new Uint32Array(lengthMax);
-    yield sizes.subarray(0, writeSizes(page, sizes));
+    yield sizes.subarray(0, writeSizes(chunk, sizes));
   }
 }
 
-async function* checkedPages(pages: Pages): AsyncGenerator<Buffer> {
-  let last: Revision | undefined;
-  for await (const chunk of pages) {
-    for (const { key, value } of chunk) {
-      const first = checkPage(key, value);
-      if (last !== undefined && compareRevisions(first, last) <= 0) {
-        throw new CorruptPageError("pages overlap", { bucket: "key", key });
-      }
-      last = lastRevision(value);
-      yield value;
-    }
+/** Frees each chunk's memory when the next one is requested, so that a scan causes no garbage collections. */
+export async function* freedAfterUse(records: Records): AsyncGenerator<Buffer, void> {
+  for await (const chunk of records) {
+    yield chunk;
+    freeMemory(chunk.buffer);
   }
 }
 
-function lastRevision(page: Buffer): Revision {
-  let last = 0;
-  for (let offset = 0; offset < page.length; offset = recordEnd(page, offset)) last = offset;
-  return { main: recordMain(page, last), sub: recordSub(page, last) };
-}
-
-function pageEntries(page: Buffer): BucketEntry[] {
+function toEntries(records: Buffer): BucketEntry[] {
   const pairs: BucketEntry[] = [];
   let end = 0;
-  for (let offset = 0; offset < page.length; offset = end) {
-    end = recordEnd(page, offset);
-    const revision = { main: recordMain(page, offset), sub: recordSub(page, offset) };
-    const isTombstone = recordIsTombstone(page, offset);
+  for (let offset = 0; offset < records.length; offset = end) {
+    end = recordEnd(records, offset);
+    const revision = { main: recordMain(records, offset), sub: recordSub(records, offset) };
+    const isTombstone = recordIsTombstone(records, offset);
     const key = Buffer.allocUnsafe(etcdRevisionBytes + (isTombstone ? 1 : 0));
     writeEtcdRevision(key, revision, 0);
     if (isTombstone) key[etcdRevisionBytes] = tombstoneMark;
-    pairs.push({ key, value: page.subarray(recordPayloadStart(offset), end) });
+    pairs.push({ key, value: records.subarray(recordPayloadStart(offset), end) });
   }
   return pairs;
 }
 
 /** Returns how many numbers were written. */
-function writeSizes(page: Buffer, into: Uint32Array): number {
+function writeSizes(records: Buffer, into: Uint32Array): number {
   let count = 0;
   let end = 0;
-  for (let offset = 0; offset < page.length; offset = end) {
-    end = recordEnd(page, offset);
-    into[count++] = etcdRevisionBytes + (recordIsTombstone(page, offset) ? 1 : 0);
+  for (let offset = 0; offset < records.length; offset = end) {
+    end = recordEnd(records, offset);
+    into[count++] = etcdRevisionBytes + (recordIsTombstone(records, offset) ? 1 : 0);
     into[count++] = end - recordPayloadStart(offset);
   }
   return count;
 }
 
-/** Converts the key-values of etcd's `key` bucket to pages, which `openStore` then reads. */
+/** Converts the key-values of etcd's `key` bucket to records, which `openStore` then reads. */
 interface RevisionImporter {
   /**
    * Key-values must come in key order. Their bytes are copied.
    * @throws {RevisionPairError} if the key-value is malformed or out of sequence
    */
   add(key: Buffer, value: Buffer): void;
-  /** Passes the remaining records to the backend. */
+  /** Passes the remaining records on. */
   end(): void;
 }
 
 interface RevisionImporterOptions {
-  /** An empty backend; or, if key-values are only to be checked, anything that ignores the pages. */
-  readonly backend: Pick<Backend, "put">;
+  /** Receives whole records in order: see `HistoryLog.appendBlocks`. */
+  append(records: Buffer): void;
   /** Reads from bucket `meta` of the source. */
   meta(key: Buffer): Buffer | undefined;
 }
 
 /** @throws {RevisionPairError} if a compact revision in `meta` is invalid */
 export function createRevisionImporter(options: RevisionImporterOptions): RevisionImporter {
-  const { backend, meta } = options;
+  const { append, meta } = options;
   const revisions = [scheduledCompactKey, finishedCompactKey].map((key) => {
     const value = meta(key);
     if (value === undefined) return neverCompacted;
@@ -127,20 +110,19 @@ export function createRevisionImporter(options: RevisionImporterOptions): Revisi
     if (revision === undefined) throw new RevisionPairError("its value is not a revision", key);
     return revision.main;
   });
-  return new PagingImporter(backend, Math.max(...revisions));
+  return new ChunkImporter(append, Math.max(...revisions));
 }
 
-class PagingImporter implements RevisionImporter {
-  readonly #backend: Pick<Backend, "put">;
+class ChunkImporter implements RevisionImporter {
+  readonly #append: (records: Buffer) => void;
   /** Revisions up to this one may be missing. */
   readonly #compactRevision: number;
   #slab = Buffer.alloc(0);
   #length = 0;
-  #first: Revision = { main: 0, sub: 0 };
   #last: Revision = { main: 0, sub: -1 };
 
-  constructor(backend: Pick<Backend, "put">, compactRevision: number) {
-    this.#backend = backend;
+  constructor(append: (records: Buffer) => void, compactRevision: number) {
+    this.#append = append;
     this.#compactRevision = compactRevision;
   }
 
@@ -154,7 +136,7 @@ class PagingImporter implements RevisionImporter {
     }
     this.#last = revision;
     const recordBytes = recordHeaderBytes + value.length;
-    if (this.#length + recordBytes > this.#slab.length) this.#begin(revision, recordBytes);
+    if (this.#length + recordBytes > this.#slab.length) this.#begin(recordBytes);
     const at = this.#length;
     writeRecordHeader(this.#slab, at, { ...revision, isTombstone, length: value.length });
     value.copy(this.#slab, at + recordHeaderBytes);
@@ -174,10 +156,9 @@ class PagingImporter implements RevisionImporter {
     }
   }
 
-  #begin(first: Revision, recordBytes: number): void {
+  #begin(recordBytes: number): void {
     this.end();
-    this.#first = first;
-    this.#slab = Buffer.allocUnsafeSlow(Math.max(pageBytesMax, recordBytes));
+    this.#slab = Buffer.allocUnsafeSlow(Math.max(importChunkBytes, recordBytes));
   }
 
   #isRecord(value: Buffer, revision: Revision, isTombstone: boolean): boolean {
@@ -189,7 +170,7 @@ class PagingImporter implements RevisionImporter {
 
   end(): void {
     if (this.#length === 0) return;
-    this.#backend.put("key", pageKey(this.#first), this.#slab.subarray(0, this.#length));
+    this.#append(this.#slab.subarray(0, this.#length));
     this.#slab = Buffer.alloc(0);
     this.#length = 0;
   }

@@ -1,15 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
-import {
-  compareRevisions,
-  encodeEtcdRevision,
-  readEtcdRevision,
-  readUint32,
-  readUint64,
-  writeUint32,
-  writeUint64,
-} from "./revision.ts";
+import { compareRevisions, encodeEtcdRevision, readEtcdRevision } from "./revision.ts";
 
 test("a revision key is main, underscore, sub, as etcd writes it", () => {
   const key = encodeEtcdRevision({ main: 258, sub: 3 });
@@ -35,15 +27,12 @@ test("revisions order as their encoded keys do", () => {
   );
 });
 
-test("numbers round-trip through writing and reading", () => {
-  const bytes = Buffer.alloc(12);
+test("a revision round-trips through its key", () => {
   fc.assert(
-    fc.property(fc.maxSafeNat(), fc.nat(0xffff_ffff), (wide, narrow) => {
-      writeUint64(bytes, wide, 0);
-      writeUint32(bytes, narrow, 8);
-      assert.equal(bytes.readBigUInt64BE(0), BigInt(wide));
-      assert.equal(readUint64(bytes, 0), wide);
-      assert.equal(readUint32(bytes, 8), narrow);
+    fc.property(fc.maxSafeNat(), fc.nat(0xffff_ffff), (main, sub) => {
+      const key = encodeEtcdRevision({ main, sub });
+      assert.equal(key.readBigUInt64BE(0), BigInt(main));
+      assert.deepEqual(readEtcdRevision(key), { main, sub });
     }),
   );
 });

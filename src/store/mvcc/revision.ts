@@ -1,14 +1,8 @@
-/**
- * One main revision is one transaction that wrote something; the operations inside it are numbered by `sub` from 0.
- * An empty store is at main revision 1; the first write makes revision 2.
- */
-export interface Revision {
-  readonly main: number;
-  readonly sub: number;
-}
+import { type Revision, readUint32, writeUint32 } from "../backend/index.ts";
 
 /** The compact revision of a store that was never compacted, as HashKV reports it. */
 export const neverCompacted = -1;
+/** The first write makes revision 2. */
 export const emptyStoreRevision = 1;
 
 export function compareRevisions(a: Revision, b: Revision): number {
@@ -41,31 +35,12 @@ export function readEtcdRevision(key: Buffer): Revision | undefined {
 }
 
 /** `value` is a safe integer >= 0. */
-export function writeUint64(into: Buffer, value: number, at: number): void {
-  const high = Math.floor(value / 0x1_0000_0000);
-  const low = value >>> 0;
-  into[at] = high >>> 24;
-  into[at + 1] = high >>> 16;
-  into[at + 2] = high >>> 8;
-  into[at + 3] = high;
-  into[at + 4] = low >>> 24;
-  into[at + 5] = low >>> 16;
-  into[at + 6] = low >>> 8;
-  into[at + 7] = low;
+function writeUint64(into: Buffer, value: number, at: number): void {
+  writeUint32(into, Math.floor(value / 0x1_0000_0000), at);
+  writeUint32(into, value, at + 4);
 }
 
-/** May exceed the safe integers if the bytes come from elsewhere; the caller checks. */
-export function readUint64(from: Buffer, at: number): number {
+/** May exceed the safe integers; the caller checks. */
+function readUint64(from: Buffer, at: number): number {
   return readUint32(from, at) * 0x1_0000_0000 + readUint32(from, at + 4);
-}
-
-export function writeUint32(into: Buffer, value: number, at: number): void {
-  into[at] = value >>> 24;
-  into[at + 1] = value >>> 16;
-  into[at + 2] = value >>> 8;
-  into[at + 3] = value;
-}
-
-export function readUint32(from: Buffer, at: number): number {
-  return ((from[at]! << 24) | (from[at + 1]! << 16) | (from[at + 2]! << 8) | from[at + 3]!) >>> 0;
 }

@@ -16,7 +16,7 @@ export const openEnd: RangeEnd = "\0";
 /**
  * An encoded mvccpb.KeyValue at `bytes[start..end)`, exactly as upstream etcd marshals it: fields 1 key, 2
  * create_revision, 3 mod_revision, 4 version, 5 value, 6 lease, zero fields omitted. A tombstone holds the key only.
- * The bytes never change and stay valid as long as they are held (they share a page of up to 64 KiB with their
+ * The bytes never change and stay valid as long as they are held (they share a page of up to 16 KiB with their
  * neighbours).
  */
 export interface Payload {
@@ -171,12 +171,6 @@ export interface CompactionResult {
   readonly removedBytes: number;
 }
 
-/** An image of the index, to be finished together with the pages it belongs to. */
-export interface IndexImage {
-  /** Call this once, when the pages are final. undefined: something was compacted meanwhile. */
-  finish(): readonly Buffer[] | undefined;
-}
-
 export interface Store {
   readonly currentRevision: number;
   /** -1 when never compacted. */
@@ -186,7 +180,7 @@ export interface Store {
    * are small in comparison.
    */
   readonly sizeBytes: number;
-  /** The same number: compaction frees space page by page, there is no free space inside the store. */
+  /** The same number: the space of removed records never counts, although it is returned later. */
   readonly sizeInUseBytes: number;
   /** Live keys. */
   readonly keyCount: number;
@@ -239,19 +233,6 @@ export interface Store {
   /** Cached hashes of the latest compactions, newest first, at most 10. */
   readonly compactionHashes: readonly KeyValueHash[];
 
-  /**
-   * The serialized index, for opening the pages of this store elsewhere without reading most of them. Made in slices
-   * while the store stays in use. undefined: it is larger than `bytesMax`, or something is being compacted.
-   */
-  imageIndex(bytesMax: number): Promise<IndexImage | undefined>;
-
-  /**
-   * The index as it is in memory, for the next time this store is opened. Call it after `close` and the last commit,
-   * before the backend is closed. undefined: a compaction is unfinished, or a page was found corrupt, so that all pages
-   * must be read next time.
-   */
-  saveIndex(): Promise<readonly Buffer[] | undefined>;
-
   /** Changes how many page bytes are kept in memory; see `StoreOptions`. */
   limitPageCache(bytesMax: number): void;
 
@@ -262,26 +243,12 @@ export interface Store {
 export interface StoreOptions {
   readonly backend: Backend;
   readonly clock: Clock;
-  /** Page bytes kept in memory; other pages are read from the backend again. @default 1 GiB */
+  /** Page bytes kept in memory; other pages are read from the backend again. @default 64 MiB */
   readonly pageCacheBytesMax?: number;
-  /** etcd's --experimental-compaction-batch-limit: records examined between two pauses. @default 1000 */
+  /** etcd's --experimental-compaction-batch-limit: records removed between two pauses. @default 1000 */
   readonly compactionBatchRecords?: number;
   /** etcd's --experimental-compaction-sleep-interval. @default 10 */
   readonly compactionPauseMs?: number;
-  /**
-   * From the store that the pages come from, see `Store.imageIndex`: avoids reading most pages.
-   * @default all are read
-   */
-  readonly indexImage?: Buffer | undefined;
-  /** The result of `Store.saveIndex` of this same store: most pages are then read on demand. Takes precedence. */
-  readonly savedIndex?: readonly Buffer[] | undefined;
-  /** Called if the image or saved index was rejected, so that all pages are read. */
-  readonly onIndexImageRejected?: (reason: Error) => void;
-  /** Called regularly while the index is rebuilt, and once at the end. */
-  readonly onLoadProgress?: (progress: LoadProgress) => void;
-}
-
-export interface LoadProgress {
-  readonly records: number;
-  readonly bytes: number;
+  /** Called for each live key with a lease while the store is opened, in any order. */
+  readonly onLeasedKey?: ((key: Key, lease: bigint) => void) | undefined;
 }

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
+import { byTier } from "../../platform/base/testing/test-run.ts";
 import type { Backend } from "../backend/index.ts";
+import { readHistory } from "../backend/testing/history-records.ts";
 import { createMemoryDisk, type MemoryStores } from "../backend/testing/memory-backend.ts";
 import { CompactedError, FutureRevisionError } from "./errors.ts";
 import { decodeKeyValue } from "./key-value.ts";
@@ -26,7 +28,8 @@ type Command =
   | { readonly kind: "runCompaction"; readonly isAwaited: boolean }
   | { readonly kind: "hash"; readonly back: number }
   | { readonly kind: "commit"; readonly sync: boolean }
-  | { readonly kind: "restart"; readonly savesIndex: boolean }
+  | { readonly kind: "defragment"; readonly isAwaited: boolean }
+  | { readonly kind: "restart" }
   | { readonly kind: "crash"; readonly lostCommits: number };
 
 const key = fc.constantFrom("a", "a\0", "b", "ba", "c", "d\xff", "e", "\xff\xff");
@@ -63,7 +66,8 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("runCompaction" as const), isAwaited: fc.boolean() }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("hash" as const), back }) },
   { weight: 3, arbitrary: fc.record({ kind: fc.constant("commit" as const), sync: fc.boolean() }) },
-  { weight: 1, arbitrary: fc.record({ kind: fc.constant("restart" as const), savesIndex: fc.boolean() }) },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constant("restart" as const) }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant("defragment" as const), isAwaited: fc.boolean() }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("crash" as const), lostCommits: fc.nat(3) }) },
 );
 
@@ -74,27 +78,33 @@ function decoded(payloads: readonly Payload[]): object[] {
   });
 }
 
+interface Sizes {
+  readonly pageCacheBytesMax: number;
+  readonly segmentBytes: number;
+}
+
 /** A store and its model, with the log that a member would replay. */
 class Pair {
   readonly model = new ModelStore();
   readonly disk: MemoryStores = createMemoryDisk();
   readonly #log: LogEntry[] = [];
-  readonly #pageCacheBytesMax: number;
+  readonly #sizes: Sizes;
+  readonly #background: Promise<void>[] = [];
   backend!: Backend;
   store!: Store;
 
-  constructor(pageCacheBytesMax: number) {
-    this.#pageCacheBytesMax = pageCacheBytesMax;
+  constructor(sizes: Sizes) {
+    this.#sizes = sizes;
   }
 
-  async open(savedIndex?: readonly Buffer[]): Promise<void> {
-    this.backend = await this.disk.open();
+  async open(): Promise<void> {
+    // LevelDB makes durable what it finds when it is opened.
+    this.disk.tamper(() => undefined);
+    this.backend = await this.disk.open({ segmentBytes: this.#sizes.segmentBytes });
     this.store = await openStore({
-      savedIndex,
-      onIndexImageRejected: (reason) => assert.fail(reason),
       backend: this.backend,
       clock: new EagerClock(),
-      pageCacheBytesMax: this.#pageCacheBytesMax,
+      pageCacheBytesMax: this.#sizes.pageCacheBytesMax,
       compactionBatchRecords: 2,
       compactionPauseMs: 1,
     });
@@ -104,6 +114,8 @@ class Pair {
   async close(): Promise<void> {
     await this.store.close();
     await this.backend.close();
+    await Promise.all(this.#background.splice(0));
+    assert.equal(this.disk.files.openFiles, 0);
   }
 
   #apply(at: number): void {
@@ -143,21 +155,21 @@ class Pair {
         return this.#hash(model.currentRevision - command.back);
       case "commit":
         return this.backend.commit(command);
+      case "defragment":
+        if (command.isAwaited) return this.backend.defragment();
+        this.#background.push(this.backend.defragment().catch(({ code }) => assert.equal(code, "closed")));
+        return;
       case "restart":
-        return this.#restart(command.savesIndex);
-      case "crash":
-        this.disk.crash(command.lostCommits);
+        await store.close();
+        await this.backend.commit();
         await this.close();
         return this.open();
+      case "crash":
+        // Garbage collection must not commit after the crash.
+        await this.close();
+        this.disk.crash(command.lostCommits);
+        return this.open();
     }
-  }
-
-  async #restart(savesIndex: boolean): Promise<void> {
-    await this.store.close();
-    await this.backend.commit();
-    const saved = savesIndex ? await this.store.saveIndex() : undefined;
-    await this.backend.close();
-    await this.open(saved?.map((block) => Buffer.from(Uint8Array.from(block).buffer)));
   }
 
   #append(entry: LogEntry): void {
@@ -298,7 +310,7 @@ class Pair {
     });
     const found: object[] = [];
     await this.backend.commit();
-    for await (const chunk of revisionEntries(this.backend.entries("key"))) {
+    for await (const chunk of revisionEntries(readHistory(this.backend))) {
       for (const { key } of chunk) {
         const { main, sub } = readEtcdRevision(key.subarray(0, 17))!;
         found.push({ main, sub, isTombstone: key.length === 18 });
@@ -311,11 +323,18 @@ class Pair {
   }
 }
 
-for (const pageCacheBytesMax of [0, 200_000, 1 << 30]) {
-  test(`the store matches its model through crashes, restarts and compactions with ${pageCacheBytesMax} bytes of cache`, async () => {
+const allSizes: readonly Sizes[] = [
+  { pageCacheBytesMax: 0, segmentBytes: 100 },
+  { pageCacheBytesMax: 0, segmentBytes: 100_000 },
+  { pageCacheBytesMax: 200_000, segmentBytes: 20_000 },
+  { pageCacheBytesMax: 1 << 30, segmentBytes: 32 << 20 },
+];
+
+for (const sizes of allSizes) {
+  test(`the store matches its model through crashes, restarts and compactions with ${sizes.pageCacheBytesMax} bytes of cache and segments of ${sizes.segmentBytes}`, async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(command, { minLength: 5, maxLength: 80, size: "max" }), async (commands) => {
-        const pair = new Pair(pageCacheBytesMax);
+        const pair = new Pair(sizes);
         await pair.open();
         for (const step of commands) {
           await pair.run(step);
@@ -324,7 +343,7 @@ for (const pageCacheBytesMax of [0, 200_000, 1 << 30]) {
         await pair.checkSurvivors();
         await pair.close();
       }),
-      { numRuns: 150 },
+      { numRuns: byTier({ gate: 115, full: 1_000 }) },
     );
   });
 }

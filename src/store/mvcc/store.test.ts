@@ -4,6 +4,7 @@ import { InvariantError } from "../../platform/base/index.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { SliceMeter } from "../../platform/base/testing/slice-meter.ts";
 import type { Backend } from "../backend/index.ts";
+import { encodePut } from "../backend/testing/history-records.ts";
 import { createMemoryDisk, type MemoryStores } from "../backend/testing/memory-backend.ts";
 import { CompactedError, CorruptPageError, FutureRevisionError } from "./errors.ts";
 import { History } from "./history.ts";
@@ -196,24 +197,22 @@ test("key-values that are read through a small cache do not retain their pages",
   assert.ok([...buffers].reduce((sum, { length }) => sum + length, 0) < 1_000);
 });
 
-test("compaction leaves a page in place while it is pinned", async () => {
+test("a pinned page delays neither compaction nor garbage collection", async () => {
   let deps = await open();
   put(deps.store, "a", "1");
   put(deps.store, "a", Buffer.alloc(70_000));
   put(deps.store, "a", "3");
   deps = await reopen(deps, { pageCacheBytesMax: 0 });
-  const { store } = deps;
-  const old = query("a", "", { revision: 3 });
+  const { store, backend } = deps;
+  const old = query("a", "", { revision: 2 });
   const lease = await store.load(store.missingFor([old]));
+  const before = store.range(old);
   store.compact(4);
-  let isThrough = false;
-  const compaction = store.runCompaction().then(() => {
-    isThrough = true;
-  });
-  for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
-  assert.equal(isThrough, false);
+  await store.runCompaction();
+  await backend.defragment();
+  assert.equal(before.kind, "found");
+  assert.deepEqual(before.payloads.map(show), ["a=1 2/2/1"], "what was read stays valid");
   lease.release();
-  await compaction;
   const found = await store.whenLoaded(() => store.range(query("a")));
   assert.equal(found.kind, "found");
   assert.deepEqual(found.payloads.map(show), ["a=3 2/4/3"]);
@@ -233,38 +232,30 @@ test("a revision larger than the page cache is read whole", async () => {
   assert.deepEqual([found.changes.map(({ key }) => key).join(""), found.next], ["abcde", 3]);
 });
 
-test("many small commits leave no more backend entries than their bytes need", async () => {
+test("many small commits and restarts leave no more blocks and files than their bytes need", async () => {
   let deps = await open();
   for (let at = 0; at < 300; at++) {
     put(deps.store, `k${at}`, Buffer.alloc(500));
     await deps.backend.commit();
-    if (at % 50 === 49) deps = await reopen(deps);
+    if (at % 50 < 49) continue;
+    await deps.backend.withoutGarbageCollection(async () => undefined);
+    deps = await reopen(deps);
   }
-  let pairs = 0;
-  for await (const chunk of deps.backend.entries("key")) pairs += chunk.length;
-  assert.ok(pairs <= 2 + 130, `${pairs} pairs`);
-  put(deps.store, "large", Buffer.alloc(64 << 10));
-  await deps.backend.commit();
-  pairs = 0;
-  for await (const chunk of deps.backend.entries("key")) pairs += chunk.length;
-  assert.equal(pairs, 4, "three full pages and the large one");
+  const { segments } = deps.backend.history;
+  assert.equal(segments.length, 2, "a sealed one, and that of the last process");
+  const blocks = segments.reduce((sum, { directory }) => sum + directory.blocks, 0);
+  assert.ok(blocks <= 12, `${blocks} blocks`);
 });
 
-test("later commits do not rewrite what a commit of more than a page has written", async () => {
-  const { store, backend } = await open();
-  const stored = async (): Promise<string[]> => {
-    const pairs: string[] = [];
-    for await (const chunk of backend.entries("key"))
-      for (const { key, value } of chunk) pairs.push(`${key.toString("hex")} ${value.length}`);
-    return pairs;
-  };
-  let before: string[] = [];
+test("later commits only append to what a commit has written", async () => {
+  const { store, backend, disk } = await open();
+  let before: Buffer = Buffer.alloc(0);
   for (let commit = 0; commit < 3; commit++) {
-    for (let at = 0; at < 15; at++) put(store, `k${at}`, Buffer.alloc(10_000));
+    for (let at = 0; at < 15; at++) put(store, `k${at}`, Buffer.alloc(3_000, commit));
     await backend.commit();
-    const now = await stored();
-    assert.equal(now.length, before.length + 3, "six, six and three");
-    assert.deepEqual(now.slice(0, before.length), before);
+    const now = await disk.files.readFile("/store/000001.seg");
+    assert.equal(now.length, store.sizeBytes);
+    assert.deepEqual(now.subarray(0, before.length), before);
     before = now;
   }
 });
@@ -371,18 +362,20 @@ test("a compaction examines a few hundred keys between yields", async (t) => {
   assert.ok(meter.workMax <= 512, `${meter.workMax} keys`);
 });
 
-test("a compaction rewrites one group of pages between yields", async (t) => {
+test("a compaction removes at most a thousand records between yields", async (t) => {
   const meter = new SliceMeter();
-  const store = await openCompactable(meter, 10_000);
-  const { replace } = History.prototype;
-  const counted: typeof replace = function (this: History, ...args) {
+  const { store } = await open(undefined, { clock: meter, compactionBatchRecords: 1 << 20 });
+  for (let n = 0; n <= 15_000; n++) put(store, "a");
+  store.compact(store.currentRevision);
+  const { remove } = History.prototype;
+  const counted: typeof remove = function (this: History, ...args) {
     meter.count();
-    return replace.apply(this, args);
+    return remove.apply(this, args);
   };
-  t.mock.method(History.prototype, "replace", counted);
+  t.mock.method(History.prototype, "remove", counted);
   await store.runCompaction();
-  assert.ok(meter.workTotal > 2, `${meter.workTotal} groups`);
-  assert.equal(meter.workMax, 1);
+  assert.equal(meter.workTotal, 15_000);
+  assert.ok(meter.workMax <= 1_000, `${meter.workMax} records`);
 });
 
 test("listeners are notified of every write revision until they unsubscribe", async () => {
@@ -410,49 +403,31 @@ test("Maintenance.Hash leaves out what differs between members", async () => {
   assert.notEqual(await store.hashAll(), before);
 });
 
-const keyBucketPrefix = "\x06";
-
-async function openTampered(change: (pairs: Map<string, Buffer>) => void): Promise<unknown> {
-  const deps = await open();
-  for (let at = 0; at < 40; at++) put(deps.store, `k${at}`, Buffer.alloc(5000));
-  await deps.backend.commit({ sync: true });
-  deps.disk.tamper(change);
-  return open(deps.disk);
+async function openWritten(records: readonly Buffer[], compactRevision?: Buffer): Promise<Store> {
+  const backend = await createMemoryDisk().open();
+  for (const record of records) backend.history.appendBlocks(record);
+  if (compactRevision !== undefined) backend.put("meta", Buffer.from("scheduledCompactRev"), compactRevision);
+  return openStore({ backend, clock: new EagerClock() });
 }
 
 test("a history with a gap, foreign bytes or a bad compact revision is rejected with bucket and key", async () => {
-  const pages = (pairs: Map<string, Buffer>): string[] =>
-    [...pairs.keys()].filter((name) => name.startsWith(keyBucketPrefix)).sort();
-  await assert.rejects(
-    openTampered((pairs) => pairs.delete(pages(pairs)[1]!)),
-    /bucket key: the history has a gap between revisions \d+ and \d+/,
-  );
-  await assert.rejects(
-    openTampered((pairs) => {
-      const name = pages(pairs)[1]!;
-      const bytes = Buffer.from(pairs.get(name)!);
-      bytes[17] = 0x0b;
-      pairs.set(name, bytes);
-    }),
-    CorruptPageError,
-  );
-  await assert.rejects(
-    openTampered((pairs) => pairs.set("\x0ascheduledCompactRev", Buffer.from("no"))),
-    /bucket meta/,
-  );
-  await openTampered((pairs) => pairs.set("\x0ascheduledCompactRev", encodeEtcdRevision({ main: 3, sub: 0 })));
+  const withGap = [encodePut(2), encodePut(4)];
+  await assert.rejects(openWritten(withGap), /bucket key: the history has a gap between revisions 2 and 4/);
+  await assert.rejects(openWritten([encodePut(2), encodePut(2)]), /bucket key: revisions are out of order/);
+  await assert.rejects(openWritten([encodePut(2).fill(0x0b, 17, 18)]), CorruptPageError);
+  await assert.rejects(openWritten([], Buffer.from("no")), /bucket meta/);
+  const compacted = await openWritten(withGap, encodeEtcdRevision({ main: 3, sub: 0 }));
+  assert.equal(compacted.currentRevision, 4);
 });
 
-test("reading a page that is missing in the backend is an error", async () => {
+test("reading a page that is missing on disk is an error", async () => {
   let deps = await open();
   for (let at = 0; at < 40; at++) put(deps.store, `k${at}`, Buffer.alloc(5000));
   deps = await reopen(deps, { pageCacheBytesMax: 0 });
-  const { store, backend } = deps;
-  const chunks = [];
-  for await (const chunk of backend.entries("key")) chunks.push(...chunk);
-  backend.delete("key", chunks[0]!.key);
+  const { store, disk } = deps;
+  await (await disk.files.open("/store/000001.seg", "existing")).truncate(0);
   await assert.rejects(
     store.whenLoaded(() => store.range(query("k0"))),
-    CorruptPageError,
+    { code: "corrupt" },
   );
 });

@@ -1,8 +1,8 @@
 import { assert } from "../../platform/base/index.ts";
+import { recordEnd, recordPayloadStart } from "../backend/index.ts";
 import type { Appended } from "./entry-table.ts";
 import type { History } from "./history.ts";
 import type { KeyIndex } from "./key-index.ts";
-import { recordEnd, recordPayloadStart } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
 import { readRange, readRevision, readStep, retainable, type View } from "./range.ts";
 import {

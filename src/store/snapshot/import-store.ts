@@ -84,7 +84,10 @@ async function importKeys(
   { file }: StoreImport,
   { meta, writer }: { readonly meta: ReadonlyMap<string, Buffer>; readonly writer: SlicedWriter },
 ): Promise<void> {
-  const importer = createRevisionImporter({ backend: writer, meta: (key) => meta.get(`${key}`) });
+  const importer = createRevisionImporter({
+    append: (records) => writer.append(records),
+    meta: (key) => meta.get(`${key}`),
+  });
   for await (const pairs of file.pairs("key")) {
     for (const { key, value } of pairs) importer.add(key, value);
     await writer.rest();
@@ -123,15 +126,16 @@ class SlicedWriter {
     this.#slicer = new Slicer(clock);
   }
 
-  put(bucket: Bucket, key: Buffer, value: Buffer): void {
-    this.#backend.put(bucket, key, value);
-    this.#gatheredBytes += pairOverheadBytes + key.length + value.length;
+  append(records: Buffer): void {
+    this.#backend.history.appendBlocks(records);
+    this.#gatheredBytes += records.length;
   }
 
   async copy(bucket: Bucket, pairs: readonly BoltPair[]): Promise<void> {
     for (const { key, value } of pairs) {
       if (bucket === "meta" && ownMetaKeys.has(key.toString())) continue;
-      this.put(bucket, Buffer.from(key), Buffer.from(value));
+      this.#backend.put(bucket, Buffer.from(key), Buffer.from(value));
+      this.#gatheredBytes += pairOverheadBytes + key.length + value.length;
     }
     await this.rest();
   }

@@ -1,7 +1,7 @@
 // A consistent copy of the store as a bbolt file in upstream etcd's layout, for members that start from it and for
 // backups. Besides the key-values that both formats share, it contains
 //
-//   key    one key-value per record, whereas the backend groups them into pages
+//   key    one key-value per record, whereas the backend keeps them in segments
 //   meta   consistent_index and term as 8 bytes, big-endian; confState as JSON, for members from 3.5 on;
 //          storageVersion, 3.6.0, in clusters from 3.6 on
 //   auth   authRevision as 8 bytes, big-endian: 1 if nothing was changed, as upstream members write at their start
@@ -10,7 +10,7 @@
 //
 //   v2store   the v2 store, with the file's consistent_index under `at`
 
-import { type Clock, freeBuffer } from "../../platform/base/index.ts";
+import type { Clock } from "../../platform/base/index.ts";
 import type { ConfState } from "../../raft/index.ts";
 import { type BoltBucket, planBolt } from "../backend/bolt/index.ts";
 import { type BackendSnapshot, type Bucket, type BucketEntry, buckets, storedBuckets } from "../backend/index.ts";
@@ -79,8 +79,8 @@ function boltBucket(name: Bucket, { snapshot, confState, isForAppliance }: Store
   if (name === "key") {
     return {
       name,
-      pairs: () => revisionEntries(freedAfterUse(pairs())),
-      sizes: () => revisionEntrySizes(freedAfterUse(pairs())),
+      pairs: () => revisionEntries(snapshot.records()),
+      sizes: () => revisionEntrySizes(snapshot.records()),
     };
   }
   if (name === "auth") return { name, pairs: () => authPairs(pairs()) };
@@ -88,14 +88,6 @@ function boltBucket(name: Bucket, { snapshot, confState, isForAppliance }: Store
   if (name === "meta") return { name, pairs: () => metaPairs(snapshot, confState) };
   if (name === "v2store") return { name, pairs: () => v2Pairs(snapshot) };
   return { name, pairs };
-}
-
-/** Frees each chunk's memory when the next one is requested. */
-async function* freedAfterUse(pages: Pairs): AsyncGenerator<readonly BucketEntry[]> {
-  for await (const chunk of pages) {
-    yield chunk;
-    for (const { value } of chunk) freeBuffer(value);
-  }
 }
 
 const confStateKey = Buffer.from("confState");

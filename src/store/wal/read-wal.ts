@@ -3,7 +3,7 @@ import type { Clock, Disk } from "../../platform/base/index.ts";
 import { type CorruptionCode, WalCorruptionError } from "./errors.ts";
 import { LogContents, type LogStart } from "./log-contents.ts";
 import type { SegmentEnd } from "./segment-scan.ts";
-import { listSegments, type Segment, segmentsFrom, walkSegments } from "./segments.ts";
+import { listSegments, segmentsFrom, type WalSegment, walkSegments } from "./segments.ts";
 
 export interface ReadWalOptions {
   readonly dir: string;
@@ -17,7 +17,7 @@ export interface WalScan {
   /** How the last segment ends; tail-repair.ts handles "broken" ends. */
   readonly end: SegmentEnd;
   /** All segments of the directory, oldest first. */
-  readonly segments: readonly Segment[];
+  readonly segments: readonly WalSegment[];
 }
 
 /**

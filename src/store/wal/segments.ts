@@ -6,11 +6,11 @@ import type { RecordView } from "./frame.ts";
 import { formatSegmentName, parseSegmentName, type SegmentName } from "./segment-name.ts";
 import { type RecordFault, type SegmentEnd, SegmentScan } from "./segment-scan.ts";
 
-export interface Segment extends SegmentName {
+export interface WalSegment extends SegmentName {
   readonly path: string;
 }
 
-export function segmentAt(dir: string, name: SegmentName): Segment {
+export function segmentAt(dir: string, name: SegmentName): WalSegment {
   return { ...name, path: `${dir}/${formatSegmentName(name)}` };
 }
 
@@ -18,9 +18,9 @@ export function segmentAt(dir: string, name: SegmentName): Segment {
  * All segments of `dir` by their sequence number.
  * @throws {WalMissingError} If there are none.
  */
-export async function listSegments(disk: Disk, dir: string): Promise<Segment[]> {
+export async function listSegments(disk: Disk, dir: string): Promise<WalSegment[]> {
   const names = (await disk.exists(dir)) ? await disk.readDirectory(dir) : [];
-  const segments: Segment[] = [];
+  const segments: WalSegment[] = [];
   for (const { name } of names) {
     const parsed = parseSegmentName(name);
     if (parsed !== undefined) segments.push(segmentAt(dir, parsed));
@@ -33,7 +33,7 @@ export async function listSegments(disk: Disk, dir: string): Promise<Segment[]> 
  * The segments that hold everything after `index`: from the last one that begins at or before it.
  * @throws {WalCorruptionError} If one of them is missing.
  */
-export function segmentsFrom(segments: readonly Segment[], index: number): Segment[] {
+export function segmentsFrom(segments: readonly WalSegment[], index: number): WalSegment[] {
   const first = segments.findLastIndex((segment) => segment.firstIndex <= index);
   const missing = (file: string, expected: string, found: string): never => {
     throw new WalCorruptionError({ code: "segment-missing", file, offset: 0, expected, found });
@@ -45,7 +45,7 @@ export function segmentsFrom(segments: readonly Segment[], index: number): Segme
   return wanted;
 }
 
-function checkSequence(segments: readonly Segment[]): void {
+function checkSequence(segments: readonly WalSegment[]): void {
   for (const [place, segment] of segments.entries()) {
     const seq = segments[0]!.seq + place;
     if (segment.seq === seq) continue;
@@ -60,13 +60,13 @@ function checkSequence(segments: readonly Segment[]): void {
 }
 
 /** The newest segments up to the first gap in their sequence, oldest first. */
-export function newestInSequence(segments: readonly Segment[]): Segment[] {
+export function newestInSequence(segments: readonly WalSegment[]): WalSegment[] {
   const gap = segments.findLastIndex((segment, place) => place > 0 && segment.seq !== segments[place - 1]!.seq + 1);
   return segments.slice(Math.max(gap, 0));
 }
 
 interface SegmentWalk {
-  readonly segments: readonly Segment[];
+  readonly segments: readonly WalSegment[];
   readonly clock: Clock;
   readonly beginSegment?: () => void;
   readonly visit: (record: RecordView) => RecordFault | undefined;

@@ -12,7 +12,7 @@ import { LogWriter, type WalWrite } from "./log-writer.ts";
 import { encodeSnapshotMark } from "./messages.ts";
 import { RecordEncoder } from "./record-encoder.ts";
 import { type AppendBatch, appendInRuns, isLong } from "./runs.ts";
-import { type Segment, segmentAt } from "./segments.ts";
+import { segmentAt, type WalSegment } from "./segments.ts";
 import type { SnapshotMark } from "./snapshot-mark.ts";
 import { encodeSegmentHead, type LogPosition, WriteBatch } from "./write-batch.ts";
 
@@ -41,7 +41,7 @@ interface WalParts {
   readonly dir: string;
   readonly metadata: Buffer;
   /** All segments of the directory, oldest first. */
-  readonly segments: readonly Segment[];
+  readonly segments: readonly WalSegment[];
   /** The last segment, and where the WAL ends in it. */
   readonly file: DiskFile;
   readonly position: LogPosition;
@@ -53,7 +53,7 @@ export class Wal {
   readonly #segmentBytes: number;
   readonly #runBytes: number;
   readonly #writer: LogWriter;
-  readonly #segments: Segment[];
+  readonly #segments: WalSegment[];
   #state: WalState = { kind: "open" };
   /** The batch that receives new records. */
   #filling: WriteBatch;
@@ -90,7 +90,7 @@ export class Wal {
   }
 
   /** Segment files, oldest first. */
-  get segments(): readonly Segment[] {
+  get segments(): readonly WalSegment[] {
     return this.#segments;
   }
 

@@ -3,7 +3,7 @@
 import type { HardState } from "../../raft/index.ts";
 import { recordTypes } from "./frame.ts";
 import type { RecordEncoder } from "./record-encoder.ts";
-import type { Segment } from "./segments.ts";
+import type { WalSegment } from "./segments.ts";
 
 interface Waiter {
   resolve(): void;
@@ -12,7 +12,7 @@ interface Waiter {
 
 /** The end of a WAL, where the next record goes. */
 export interface LogPosition {
-  readonly segment: Segment;
+  readonly segment: WalSegment;
   /** Byte offset in the segment's file. */
   readonly offset: number;
   /** Running checksum of all records. */

@@ -21,9 +21,11 @@ import { proposesAgain } from "./proposes-again.ts";
 import { rangesWithoutClient, rangesWithoutLimit } from "./ranges-without-limit.ts";
 import { readsBeforeApplied } from "./reads-before-applied.ts";
 import { readsBeforeFirstCommit } from "./reads-before-first-commit.ts";
+import { readsReplacedPage } from "./reads-replaced-page.ts";
 import { readsWithoutQuorum } from "./reads-without-quorum.ts";
 import { renewsRevokedLease } from "./renews-revoked-lease.ts";
-import { replacesPinnedPage } from "./replaces-pinned-page.ts";
+import { segmentNotSynced } from "./segment-not-synced.ts";
+import { segmentRemovedEarly } from "./segment-removed-early.ts";
 import { skipsDeepTxn } from "./skips-deep-txn.ts";
 import { snapshotBeforeCommitIndex } from "./snapshot-before-commit-index.ts";
 import { snapshotBeforeStore } from "./snapshot-before-store.ts";
@@ -76,7 +78,9 @@ export const allMutants: readonly Mutant[] = [
   deletedRoleStays,
   waitsForStalledSnapshot,
   renewsRevokedLease,
-  replacesPinnedPage,
+  segmentNotSynced,
+  segmentRemovedEarly,
+  readsReplacedPage,
   predictsPages,
   skipsDeepTxn,
   rangesWithoutLimit,

@@ -59,10 +59,10 @@ export class Replica {
   }
 
   /** Opens the state on disk, and replays the entries that it lacks. */
-  async start(savedIndex?: readonly Buffer[]): Promise<void> {
+  async start(): Promise<void> {
     const clock = this.#clock;
     const { settings, stepKeys, readLimits, quotaBytes = 0 } = this.condition;
-    const options = { ...stateOptions, pageCacheBytesMax: 1 << 30, ...settings, clock, savedIndex };
+    const options = { ...stateOptions, pageCacheBytesMax: 1 << 30, ...settings, clock };
     const loaded = await loadState(await this.#disk.open(), options);
     const metrics = new Metrics().etcd;
     metrics.etcd_mvcc_range_total.inc = () => void this.ranges++;
@@ -158,10 +158,8 @@ export class Replica {
       await this.start();
     } else if (upset === "restart") {
       await this.stop();
-      // With it, no page is in memory after the start.
-      const savedIndex = await store.saveIndex();
       await backend.close();
-      await this.start(savedIndex);
+      await this.start();
     } else if (upset === "snapshot" && this.#log.length > 0) {
       await this.stop();
       await this.#restoreFromSnapshot();

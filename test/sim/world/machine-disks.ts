@@ -24,8 +24,8 @@ export const healthyDisk: DiskConditions = {
   capacityBytes: Number.POSITIVE_INFINITY,
 };
 
-/** Duration of a read of the backend. */
-const readMs = [0, 10] as const;
+/** Duration of a read of a segment. */
+const readMs = [0, 5] as const;
 
 const reachesMedium: ReadonlySet<string> = new Set(["writeDurable", "sync", "syncDirectory"]);
 
@@ -79,8 +79,7 @@ export class MachineDisks {
     const disk = this.#files;
     const { writeBufferBytes, backgroundDelayMsMax } = this.#profile;
     const backgroundTurn = () => life.sleep(between(this.#random, [0, backgroundDelayMsMax]));
-    const readTurn = () => life.sleep(between(this.#random, readMs));
-    const options = { disk, dir: storeDir, clock, writeBufferBytes, backgroundTurn, readTurn };
+    const options = { disk, dir: storeDir, clock, writeBufferBytes, backgroundTurn };
     const backend = await openSimulatedBackend(options);
     return { disk, backend };
   }
@@ -112,8 +111,10 @@ export class MachineDisks {
     this.#files.configure({ capacityBytes, onOperation: (one) => this.#perform(one) });
   }
 
-  #perform({ kind }: DiskOperation): Promise<InjectedDiskFault> {
-    const range = reachesMedium.has(kind) ? this.#conditions.syncMs : this.#conditions.otherMs;
+  #perform({ kind, path }: DiskOperation): Promise<InjectedDiskFault> {
+    const { syncMs, otherMs } = this.#conditions;
+    const isSegmentRead = kind === "read" && path.endsWith(".seg");
+    const range = reachesMedium.has(kind) ? syncMs : isSegmentRead ? readMs : otherMs;
     return new Promise((resolve) => {
       const settle = (fate: InjectedDiskFault): void => resolve(fate);
       this.#pending.add(settle);

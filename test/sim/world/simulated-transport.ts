@@ -1,7 +1,13 @@
 import type { Clock, MonotonicMs, Random } from "../../../src/platform/base/index.ts";
 import type { Message, ReceivedMessage } from "../../../src/raft/index.ts";
 import { decodeMessage, encodeMessage } from "../../../src/server/peer/codec/message.ts";
-import type { PeerHandler, PeerQueries, PeerTransport, SnapshotBody } from "../../../src/server/peer/index.ts";
+import type {
+  PeerHandler,
+  PeerQueries,
+  PeerTransport,
+  SnapshotBody,
+  StoreKind,
+} from "../../../src/server/peer/index.ts";
 import { snapshotResponseTimeoutMs, snapshotSilenceMaxMs } from "../../../src/server/peer/limits.ts";
 import { chance } from "./dice.ts";
 import type { Life } from "./life.ts";
@@ -82,8 +88,8 @@ export class SimulatedTransport implements PeerTransport {
     this.#strangers.delete(id);
   }
 
-  takesFiles(id: bigint): boolean {
-    return this.#deps.network.endpoint(id)?.takesFiles ?? false;
+  findStoreKind(id: bigint): StoreKind {
+    return this.#deps.network.endpoint(id)?.takesFiles ? "same-format" : "upstream";
   }
 
   activeSinceMs(id: bigint): MonotonicMs | undefined {

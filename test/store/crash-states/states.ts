@@ -75,9 +75,10 @@ function cutsOf(
   const cuts = Array.from({ length: count }, (_, state) => {
     const replay = used[state % used.length]!;
     const isAtOnce = moments.length > 0 && random.below(100) < atOncePercent;
-    return isAtOnce
-      ? replay.nextBeginning(moments[random.below(moments.length)]!)
-      : replay.beginningOf(chooseCut(replay.operations, random));
+    if (isAtOnce) return replay.nextBeginning(moments[random.below(moments.length)]!);
+    // Adopted files were there before the recording, so no cut interrupts their creation.
+    const recorded = replay.operations.filter(({ atMs }) => atMs > 0);
+    return recorded[chooseCut(recorded, random)]?.atMs ?? Number.POSITIVE_INFINITY;
   });
   return cuts.sort((a, b) => a - b);
 }

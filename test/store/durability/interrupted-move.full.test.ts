@@ -152,7 +152,7 @@ for (const [name, argsOf] of Object.entries(commands)) {
   });
 }
 
-/** Paths under final names, without the tables of the database, whose names vary. */
+/** Paths under final names, without the files of the database, whose names vary. */
 async function filesIn(dir: string): Promise<readonly string[]> {
   const entries = await readdir(dir, { recursive: true, withFileTypes: true });
   return entries

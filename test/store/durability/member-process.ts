@@ -18,16 +18,20 @@ export class MemberProcess extends EtcdProcess {
   /** `<host>:<port>` of the client listener. */
   readonly endpoint: string;
 
-  private constructor(args: readonly string[], endpoint: string) {
-    super([...command, ...args]);
+  private constructor(args: readonly string[], { endpoint, env }: { endpoint: string; env: NodeJS.ProcessEnv }) {
+    super([...command, ...args], { env: { ...process.env, ...env } });
     this.endpoint = endpoint;
   }
 
   /** Starts the program and returns at once. The caller has to stop it. */
-  static async spawn(dataDir: string, extraArgs: readonly string[] = []): Promise<MemberProcess> {
+  static async spawn(
+    dataDir: string,
+    extraArgs: readonly string[] = [],
+    env: NodeJS.ProcessEnv = {},
+  ): Promise<MemberProcess> {
     const endpoint = await freeAddress();
     const flags = loneMemberFlags(endpoint, await freeAddress());
-    return new MemberProcess(["--data-dir", dataDir, ...flags, ...extraArgs], endpoint);
+    return new MemberProcess(["--data-dir", dataDir, ...flags, ...extraArgs], { endpoint, env });
   }
 
   /** Starts it and waits until it is healthy. */

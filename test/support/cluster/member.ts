@@ -65,7 +65,7 @@ export class ClusterMember {
   /** 0 until it is a member. */
   id = 0n;
   readonly #launcher: readonly string[];
-  readonly #program: readonly string[];
+  #program: readonly string[];
   readonly #hasChannel: boolean;
   readonly #args: readonly string[];
   readonly #settingsFile: string | undefined;
@@ -124,6 +124,11 @@ export class ClusterMember {
     this.#tls = tls;
     this.#client.close();
     this.#client = new EtcdClient(this.endpoint, tls);
+  }
+
+  /** From the next start on, it runs another build of the appliance; undefined for the one under test. */
+  install(program: string | undefined): void {
+    this.#program = program === undefined ? ownCommand("etcd") : [program];
   }
 
   /** Its entry in `--initial-cluster`. */

@@ -1,6 +1,6 @@
 import type { Cancellable, Clock, Semaphore } from "../../../platform/base/index.ts";
 import { type RangeResult, rangeQuery, shapeRange } from "../../../store/apply/index.ts";
-import type { Found, Missing, Store } from "../../../store/mvcc/index.ts";
+import type { Found, Store } from "../../../store/mvcc/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { OpenRange, sliceRecordsMax } from "./open-range.ts";
 
@@ -8,11 +8,14 @@ import { OpenRange, sliceRecordsMax } from "./open-range.ts";
 export const largeReadsMax = 8;
 export const largeReadsWaitingMax = 100_000;
 
+/** A read that lacks more pages than this counts as large. */
+const smallReadPagesMax = 4;
+
 export interface ReadDeps {
   readonly store: Store;
   readonly clock: Clock;
   readonly largeReads: Semaphore;
-  readonly caller?: Cancellable;
+  readonly caller?: Cancellable | undefined;
 }
 
 /**
@@ -27,12 +30,21 @@ export function readRange(
   const query = rangeQuery(request);
   const wanted = query.limit > 0 ? query.limit : Number.MAX_SAFE_INTEGER;
   const first = store.range({ ...query, limit: Math.min(wanted, sliceRecordsMax) });
-  if (isWhole(first, wanted)) return shapeRange(request, first);
-  return largeReads.run(() => new OpenRange(store, request).read(clock), caller);
+  if (first.kind === "found" && isWhole(first, wanted)) return shapeRange(request, first);
+  if (first.kind === "found" || first.pages.length > smallReadPagesMax) {
+    return largeReads.run(() => new OpenRange(store, request).read(clock), caller);
+  }
+  // A read of a few evicted values does not wait for its turn among the large ones.
+  return store.load(first.pages).then(({ release }) => {
+    try {
+      return readRange({ store, clock, largeReads, caller }, request);
+    } finally {
+      release();
+    }
+  });
 }
 
-function isWhole(response: Found | Missing, wanted: number): response is Found {
-  if (response.kind === "missing") return false;
+function isWhole(response: Found, wanted: number): boolean {
   const all = Math.min(response.count, wanted);
   return response.payloads.length === all || response.payloads.length === 0;
 }

@@ -15,10 +15,7 @@ interface BackendCommitterDeps {
   failed(error: unknown): void;
 }
 
-/**
- * Maximum number of bytes between them. LevelDB copies a batch into one growing piece of memory, on the event loop:
- * less than 1 ms for this size, and up to 10 ms for four times as much.
- */
+/** Maximum number of bytes between them. A short sync of a segment does not delay one of the WAL for long. */
 const bytesMax = 1024 * 1024;
 
 /** Commits the backend periodically, after the WAL. Nothing waits for it: the WAL has everything that a crash loses. */

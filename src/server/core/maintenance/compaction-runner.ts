@@ -67,7 +67,7 @@ export class CompactionRunner {
   }
 }
 
-/** Resolves when everything compacted so far is removed from the disk. @throws {EtcdError} */
+/** Resolves when everything compacted so far is durably removed. @throws {EtcdError} */
 export async function finishCompaction(state: Pick<LiveState, "store" | "backend">): Promise<void> {
   // A snapshot from the leader may replace the store meanwhile, and its compaction may be unfinished too.
   for (;;) {

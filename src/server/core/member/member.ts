@@ -303,7 +303,7 @@ export class Member {
     return readTxn({ state, clock, largeReads: this.#largeReads, caller }, request).catch(rethrowForClient);
   }
 
-  /** With `physical`, resolves once the data is also removed from this member's disk. */
+  /** With `physical`, resolves once this member has durably removed the revisions. */
   async compact(request: etcdserverpb.CompactionRequest): Promise<void> {
     const { state, proposer } = this.#deps;
     await proposer.request({ compaction: request });

@@ -9,7 +9,7 @@ export function noPeers(): PeerTransport {
     setMember: () => undefined,
     removeMember: () => undefined,
     activeSinceMs: () => undefined,
-    takesFiles: () => false,
+    findStoreKind: () => "upstream",
     queries: { version: nobody, renewLease: nobody, leaseTimeToLive: nobody, promote: nobody, hashKv: nobody },
     stop: async () => undefined,
   };

@@ -1,6 +1,6 @@
 import type { Clock, MonotonicMs } from "../../../platform/base/index.ts";
 import type { Message, RaftError, RaftNode, ReceivedMessage } from "../../../raft/index.ts";
-import type { PeerHandler, PeerQueries, PeerTransport, SnapshotBody } from "../../peer/index.ts";
+import type { PeerHandler, PeerQueries, PeerTransport, SnapshotBody, StoreKind } from "../../peer/index.ts";
 import type { RaftLoop } from "../consensus/raft-loop.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
@@ -74,8 +74,8 @@ export class Peers {
     this.#transport.send(messages);
   }
 
-  takesFiles(id: bigint): boolean {
-    return this.#transport.takesFiles(id);
+  findStoreKind(id: bigint): StoreKind {
+    return this.#transport.findStoreKind(id);
   }
 
   sendSnapshot(message: Message, body: SnapshotBody): void {

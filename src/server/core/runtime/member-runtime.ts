@@ -376,7 +376,7 @@ export class MemberRuntime {
 
   /** Commits and closes the backend. If the disk is full or has failed, it is only closed: the WAL has all it lacks. */
   async #closeState(): Promise<void> {
-    const { state, indexFile } = this.#deps;
+    const { state } = this.#deps;
     const isDiskUsable = (): boolean => this.#disk.trouble === undefined;
     // A commit waits for a full disk until the backend is closed, and the disk can become full during any step below.
     let closing = isDiskUsable() ? undefined : state.backend.close();
@@ -388,7 +388,6 @@ export class MemberRuntime {
     try {
       await store.close();
       if (isDiskUsable()) await backend.commit({ sync: true });
-      if (isDiskUsable()) await indexFile.save(store, backend.consistentIndex);
     } catch (error) {
       if (closing === undefined) throw error;
     }

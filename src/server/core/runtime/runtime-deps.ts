@@ -8,7 +8,6 @@ import type { Cluster } from "../membership/cluster.ts";
 import type { Credentials } from "../options/credentials.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
 import type { StoreFiles } from "../snapshots/store-files.ts";
-import type { IndexFile } from "../state-machine/index-file.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 import type { LoadedState, LoadOptions } from "../state-machine/load-state.ts";
 
@@ -26,7 +25,6 @@ export interface RuntimeDeps {
   /** Loads the state from a backend. */
   load(backend: Backend, options: LoadOptions): Promise<LoadedState>;
   readonly storeFiles: StoreFiles;
-  readonly indexFile: IndexFile;
   connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
   fatal(error: unknown): void;
 }

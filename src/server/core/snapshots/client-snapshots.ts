@@ -1,7 +1,7 @@
 import type { Clock, MonotonicMs } from "../../../platform/base/index.ts";
 import type { ConfState } from "../../../raft/index.ts";
 import { clientError } from "../../../store/apply/index.ts";
-import type { BackendSnapshot, BucketEntry } from "../../../store/backend/index.ts";
+import type { BackendSnapshot } from "../../../store/backend/index.ts";
 import { planStoreImage, type StoreImage } from "../../../store/snapshot/index.ts";
 import { clientSnapshotPauseMs, clientSnapshotSliceMs, clientSnapshotsMax } from "../options/limits.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
@@ -139,9 +139,7 @@ class OpenSnapshot implements ClientSnapshot {
   #whileOpen(store: BackendSnapshot): BackendSnapshot {
     const isClosed = (): boolean => this.#isClosed;
     const pause = (): Promise<void> => this.#pause();
-    async function* watched(
-      entries: AsyncIterable<readonly BucketEntry[]>,
-    ): AsyncGenerator<readonly BucketEntry[], void> {
+    async function* watched<Chunk>(entries: AsyncIterable<Chunk>): AsyncGenerator<Chunk, void> {
       for await (const chunk of entries) {
         if (isClosed()) throw new AbandonedError();
         yield chunk;
@@ -151,6 +149,7 @@ class OpenSnapshot implements ClientSnapshot {
     return {
       consistentIndex: store.consistentIndex,
       entries: (bucket) => watched(store.entries(bucket)),
+      records: () => watched(store.records()),
       close: () => store.close(),
     };
   }

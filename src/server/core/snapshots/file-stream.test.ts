@@ -5,7 +5,7 @@ import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
 import { emptyConfState } from "../../../raft/index.ts";
 import type { FilesSink, SharedFiles } from "../../../store/backend/index.ts";
 import { inPieces } from "../testing/random-state.ts";
-import { filesInMemory, type SentFiles, sentFiles } from "../testing/sent-files.ts";
+import { addIndexFrame, filesInMemory, type SentFiles, sentFiles } from "../testing/sent-files.ts";
 import { fileStreamBlockBytes } from "./limits.ts";
 import { readFileStream } from "./read-file-stream.ts";
 import { writeFileStream } from "./write-file-stream.ts";
@@ -14,12 +14,11 @@ type Files = ReadonlyMap<string, Buffer>;
 
 const confState = { ...emptyConfState, voters: [1n, 2n] };
 const snapshot = { data: Buffer.from("v2"), metadata: { index: 40, term: 6, confState } };
-const opening = {};
 let open = 0;
 
 /** Counts open files. */
-function shared(content: Files, of: object = opening): SharedFiles {
-  const files = filesInMemory(content, of);
+function shared(content: Files): SharedFiles {
+  const files = filesInMemory(content);
   return {
     ...files,
     open: async (name) => {
@@ -79,7 +78,7 @@ test("files arrive unchanged, whatever their sizes and however the stream is spl
     const bytes = await streamOf(files);
     const kept = new KeptFiles();
     const read = await readFileStream(inPieces(bytes, pieceBytes), kept);
-    assert.deepEqual(read, { bytes: bytes.length, snapshot, indexImage: undefined });
+    assert.deepEqual(read, { bytes: bytes.length, snapshot });
     assert.deepEqual(kept.whole, files);
   }
   const bytes = await streamOf(some);
@@ -88,51 +87,31 @@ test("files arrive unchanged, whatever their sizes and however the stream is spl
   assert.deepEqual(kept.whole, some);
 });
 
-test("an image of the index of any size arrives with them", async () => {
+test("the index frame of release 1.0 is skipped, whatever its size", async () => {
   const random = new SeededRandom(3);
   for (const size of [0, 1, fileStreamBlockBytes - 30, 2 * fileStreamBlockBytes + 5]) {
-    const image = [random.bytes(size), random.bytes(size > 0 ? 1_000 : 0)];
-    const bytes = await streamOf(some, { indexImage: image });
+    const bytes = addIndexFrame(await streamOf(some), random.bytes(size));
     const kept = new KeptFiles();
     const read = await readFileStream(inPieces(bytes, 65_536), kept);
     assert.deepEqual(kept.whole, some);
-    assert.deepEqual(read, { bytes: bytes.length, snapshot, indexImage: Buffer.concat(image) });
+    assert.deepEqual(read, { bytes: bytes.length, snapshot });
   }
 });
 
-test("tables sent ahead are not sent again, unless they grew or the database was reopened", async () => {
+test("segments sent ahead are not sent again, and are kept only if the snapshot has them", async () => {
   const random = new SeededRandom(4);
-  const [still, grown, reused, gone] = [random.bytes(5_000), random.bytes(4_000), random.bytes(300), random.bytes(20)];
-  const early = shared(
-    new Map([
-      ["000001.ldb", still],
-      ["000002.ldb", grown.subarray(0, 1_000)],
-      ["000003.ldb", gone],
-    ]),
-  );
-  const later = shared(
-    new Map([
-      ["000001.ldb", still],
-      ["000002.ldb", grown.subarray(0, 2_000)],
-      ["000004.ldb", reused],
-    ]),
-    {},
-  );
-  const files = new Map([
-    ["000001.ldb", still],
-    ["000002.ldb", grown],
-    ["000004.ldb", Buffer.from(reused).reverse()],
-    ["CURRENT", Buffer.from("MANIFEST-000009\n")],
-  ]);
-  const bytes = await streamOf(files, { ahead: [early, later] });
+  const still = ["000001.seg", random.bytes(5_000)] as const;
+  const gone = ["000002.seg", random.bytes(2_000)] as const;
+  const later = ["000003.seg", random.bytes(3_000)] as const;
+  const last = ["000004.seg", random.bytes(1_000)] as const;
+  const files = new Map([still, later, last]);
+  const bytes = await streamOf(files, { ahead: [shared(new Map([still, gone])), shared(new Map([still, later]))] });
   const kept = new KeptFiles();
   const read = await readFileStream(inPieces(bytes, 700), kept);
-  assert.deepEqual(kept.kept, ["000001.ldb"]);
+  assert.deepEqual(kept.kept, ["000001.seg", "000003.seg"]);
   assert.deepEqual(kept.whole, files);
   assert.deepEqual(read.snapshot, snapshot);
-  const everything = [still, grown.subarray(0, 1_000), gone, reused, grown, reused];
-  const content = everything.reduce((sum, { length }) => sum + length, 0);
-  assert.ok(bytes.length - content < 500, "each was sent once, or twice where it had changed");
+  assert.ok(bytes.length < 11_500, "each was sent once");
 });
 
 test("an image that is too large is rejected by its size, and so are frames out of order", async () => {
@@ -142,7 +121,6 @@ test("an image that is too large is rejected by its size, and so are frames out 
   const moment = whole.subarray(0, whole.length - 9).toString("hex");
   const image = `0200000000${crcText("0200000000")}`;
   await refused(`${moment}0202000001`, /the index has 33554433 bytes; expected at most 33554432/);
-  await refused(moment + image + image, /duplicate index frame/);
   await refused(image, /the index frame precedes the manifest/);
   await refused(moment + moment, /duplicate manifest frame/);
   await refused("0302000001", /the manifest has 33554433 bytes; expected at most 33554432/);
@@ -159,12 +137,11 @@ test("the bytes of the stream do not change between versions", async () => {
   const table: readonly [string, Buffer] = ["000005.ldb", Buffer.from("ab")];
   const bytes = await streamOf(new Map([table, ["CURRENT", Buffer.from("x\n")]]), {
     ahead: [shared(new Map([table]))],
-    indexImage: [Buffer.from("ab"), Buffer.from("c")],
   });
   const name = "0a3030303030352e6c6462";
   const encoded = "0a027632120c0a0608010802280010281806";
   assert.equal(
-    bytes.toString("hex"),
+    addIndexFrame(bytes, Buffer.from("abc")).toString("hex"),
     [
       `01${name}00000000000000026162${"9860c682"}`,
       `030000002100000012${encoded}${name}${"8124c450"}`,
@@ -181,7 +158,7 @@ function crcText(hex: string): string {
 
 test("a stream that is truncated, has a flipped bit, or continues after its end is rejected", async () => {
   const ahead = [shared(new Map([["000005.ldb", some.get("000005.ldb")!]]))];
-  const bytes = await streamOf(some, { indexImage: [new SeededRandom(5).bytes(700)], ahead });
+  const bytes = addIndexFrame(await streamOf(some, { ahead }), new SeededRandom(5).bytes(700));
   const refused = async (changed: Buffer, what: string) =>
     assert.rejects(readFileStream(inPieces(changed, 500), new KeptFiles()), { code: "snapshot-refused" }, what);
   for (let end = 0; end < bytes.length; end += end < 100 ? 1 : 97) {

@@ -1,17 +1,14 @@
 /** Concurrent snapshots to other members; each keeps a view of the store open, and uses some 3 MB of memory. */
 export const outgoingSnapshotsMax = 2;
 
-/**
- * Maximum size of the image of the key index that is sent with a store's files, about a million keys. Each snapshot
- * being sent or received has it in memory; for a larger index the receiver reads all pages.
- */
-export const indexImageBytesMax = 32 << 20;
+/** Maximum size of the key index that release 1.0 sends with its files. */
+export const indexFrameBytesMax = 32 << 20;
 
 /** Block size for sending files of a store; each snapshot has two blocks in memory. */
 export const fileStreamBlockBytes = 1 << 20;
 
 /**
- * Tables are sent ahead of the snapshot's manifest, and then those created meanwhile, as long as they have at least
+ * Segments are sent ahead of the snapshot's manifest, and then those created meanwhile, as long as they have at least
  * this size: with less, the receiver can soon catch up with what was written while they were sent. The second value
  * limits the rounds for a store that grows faster than it is sent.
  */
@@ -19,7 +16,7 @@ export const aheadAgainBytesMin = 16 << 20;
 export const aheadRoundsMax = 4;
 
 /**
- * Size limit for the names of the files to keep and the members in the v2 store. Enough for a million files of 2 MiB.
+ * Size limit for the names of the files to keep and the members in the v2 store. Enough for a million files.
  */
 export const manifestBytesMax = 32 << 20;
 

@@ -4,13 +4,12 @@ import type { Snapshot } from "../../../raft/index.ts";
 import type { FilesSink } from "../../../store/backend/index.ts";
 import { SnapshotRejectedError } from "../../../store/snapshot/index.ts";
 import { decodeManifest, frameKinds, lengthBytes, type SnapshotManifest, sumBytes } from "./file-frames.ts";
-import { indexImageBytesMax, manifestBytesMax } from "./limits.ts";
+import { indexFrameBytesMax, manifestBytesMax } from "./limits.ts";
 
 export interface FileStreamRead {
   /** Length of the stream. */
   readonly bytes: number;
   readonly snapshot: Snapshot;
-  readonly indexImage: Buffer | undefined;
 }
 
 /**
@@ -20,7 +19,6 @@ export interface FileStreamRead {
 export async function readFileStream(chunks: AsyncIterable<Buffer>, files: FilesSink): Promise<FileStreamRead> {
   const bytes = new ByteReader(chunks);
   let manifest: SnapshotManifest | undefined;
-  let indexImage: Buffer | undefined;
   try {
     for (let count = 0; ; ) {
       const kind = await bytes.exactly(1);
@@ -36,13 +34,12 @@ export async function readFileStream(chunks: AsyncIterable<Buffer>, files: Files
           continue;
         case frameKinds.index:
           if (manifest === undefined) throw damaged("the index frame precedes the manifest");
-          if (indexImage !== undefined) throw damaged("duplicate index frame");
-          indexImage = await readFrame(bytes, { kind, ...indexFrame });
+          await readFrame(bytes, { kind, ...indexFrame });
           continue;
         case frameKinds.end:
           if (manifest === undefined) throw damaged("missing manifest frame");
           await readEnd(bytes, { count, sum: crc32(kind) });
-          return { bytes: bytes.count, snapshot: manifest.snapshot, indexImage };
+          return { bytes: bytes.count, snapshot: manifest.snapshot };
         default:
           throw damaged(`unknown frame type ${kind[0]}`);
       }
@@ -53,7 +50,7 @@ export async function readFileStream(chunks: AsyncIterable<Buffer>, files: Files
 }
 
 const manifestFrame = { what: "the manifest", bytesMax: manifestBytesMax } as const;
-const indexFrame = { what: "the index", bytesMax: indexImageBytesMax } as const;
+const indexFrame = { what: "the index", bytesMax: indexFrameBytesMax } as const;
 
 async function readFile(bytes: ByteReader, { files, sum }: { readonly files: FilesSink; sum: number }): Promise<void> {
   const length = await bytes.exactly(1);

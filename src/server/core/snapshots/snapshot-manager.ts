@@ -112,7 +112,7 @@ function createSender(deps: SnapshotManagerDeps): SnapshotSender {
     applied: () => applier.applied,
     v2State: () => cluster.v2State(),
     v2Cluster: (of) => cluster.v2Cluster(of),
-    takesFiles: (id) => peers.takesFiles(id),
+    findStoreKind: (id) => peers.findStoreKind(id),
     send: (message, body) => peers.sendSnapshot(message, body),
     failed: (to) => {
       raft.reportSnapshot(to, false);
@@ -135,15 +135,10 @@ function createReceiver({ pageCacheBytesMax }: MemberOptions, deps: SnapshotMana
     storeFiles,
     applier,
     backend: () => state.backend,
-    load: (backend, indexImage) => {
+    load: (backend) => {
       const half = Math.floor(pageCacheBytesMax / 2);
       state.store.limitPageCache(half);
-      const onIndexImageRejected = (reason: Error): void => {
-        logger.warn("the key index received with a snapshot cannot be used: reading all pages", {
-          error: reason.message,
-        });
-      };
-      return load(backend, { pageCacheBytesMax: half, indexImage, onIndexImageRejected });
+      return load(backend, { pageCacheBytesMax: half });
     },
     replace: (loaded) => deps.replaceState(loaded),
     secondGone: () => state.store.limitPageCache(pageCacheBytesMax),

@@ -4,6 +4,7 @@ import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
 import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
 import { emptyConfState, MessageType, type ReceivedMessage, type Snapshot } from "../../../raft/index.ts";
 import { silentLogger } from "../../../store/apply/testing/key-space.ts";
+import { convertToOldFiles } from "../../../store/backend/testing/old-format.ts";
 import { encodeV2State } from "../../../store/membership/index.ts";
 import { EagerClock } from "../../../store/mvcc/testing/eager-clock.ts";
 import { planStoreImage } from "../../../store/snapshot/index.ts";
@@ -20,7 +21,7 @@ import {
   stateOptions,
   storeFilesOn,
 } from "../testing/random-state.ts";
-import { sentFiles } from "../testing/sent-files.ts";
+import { addIndexFrame, filesInMemory, sentFiles } from "../testing/sent-files.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
 
 const clock = new EagerClock();
@@ -31,8 +32,7 @@ async function leadersSnapshot(): Promise<{
   message: ReceivedMessage;
   body: Buffer;
   files: Buffer;
-  withIndex: Buffer;
-  withWrongIndex: Buffer;
+  ofRelease10: Buffer;
   withMoment(metadata: object): Promise<Buffer>;
   content: object;
 }> {
@@ -42,20 +42,14 @@ async function leadersSnapshot(): Promise<{
   const body = await bytesOf(bolt.chunks());
   bolt.close();
   await found.live.store.runCompaction();
-  const image = await found.live.store.imageIndex(1 << 20);
-  let indexImage: readonly Buffer[] | undefined;
-  const checkpoint = await found.live.backend.checkpoint(() => {
-    indexImage = image!.finish();
-  });
+  const checkpoint = await found.live.backend.checkpoint();
   const data = encodeV2State(found.loaded.membership);
   const snapshot = { data, metadata: { index, term: 3, confState } };
-  const streamWith = (withImage: readonly Buffer[] | undefined) =>
-    sentFiles({ snapshot, files: checkpoint, indexImage: withImage });
-  const files = await streamWith(undefined);
+  const files = await sentFiles({ snapshot, files: checkpoint });
   const withMoment = (metadata: object) =>
     sentFiles({ snapshot: { data, metadata: { ...snapshot.metadata, ...metadata } }, files: checkpoint });
-  const withIndex = await streamWith(indexImage!);
-  const withWrongIndex = await streamWith([...indexImage!, Buffer.from("more")]);
+  const oldFiles = filesInMemory(await convertToOldFiles(await found.live.backend.snapshot()));
+  const ofRelease10 = addIndexFrame(await sentFiles({ snapshot, files: oldFiles }), Buffer.from("an index"));
   const message: ReceivedMessage = {
     type: MessageType.snap,
     to: ownId,
@@ -70,7 +64,7 @@ async function leadersSnapshot(): Promise<{
     rejectHint: 0,
     context: undefined,
   };
-  return { message, body, files, withIndex, withWrongIndex, withMoment, content: await contentOf(found.loaded) };
+  return { message, body, files, ofRelease10, withMoment, content: await contentOf(found.loaded) };
 }
 
 const asFiles = (chunks: AsyncIterable<Buffer>) => ({ format: "files" as const, chunks });
@@ -103,12 +97,7 @@ async function makeWorld({ takes = true }: { takes?: boolean } = {}) {
       },
     },
     backend: () => found.live.backend,
-    load: (backend, indexImage) =>
-      loadState(backend, {
-        ...stateOptions,
-        indexImage,
-        onIndexImageRejected: () => void steps.push("all pages are read"),
-      }),
+    load: (backend) => loadState(backend, stateOptions),
     replace: (loaded: LoadedState) => {
       steps.push("replaced");
       found.live.replace(loaded);
@@ -129,7 +118,6 @@ const taken = (message: ReceivedMessage): Snapshot => message.snapshot as Snapsh
 const carriers: readonly {
   readonly title: string;
   bodyOf(sent: LeadersSnapshot): ReceivedSnapshotBody;
-  readonly before?: readonly string[];
 }[] = [
   {
     title: "a snapshot accepted by the core is saved, and then replaces the state",
@@ -140,17 +128,12 @@ const carriers: readonly {
     bodyOf: ({ files }: LeadersSnapshot) => asFiles(inPieces(files, 30_000)),
   },
   {
-    title: "with an image of the index most pages are not read",
-    bodyOf: ({ withIndex }: LeadersSnapshot) => asFiles(inPieces(withIndex, 30_000)),
-  },
-  {
-    title: "an unusable image of the index is ignored",
-    bodyOf: ({ withWrongIndex }: LeadersSnapshot) => asFiles(inPieces(withWrongIndex, 30_000)),
-    before: ["all pages are read"],
+    title: "files of release 1.0 are migrated on arrival, and their index frame is ignored",
+    bodyOf: ({ ofRelease10 }: LeadersSnapshot) => asFiles(inPieces(ofRelease10, 30_000)),
   },
 ];
 
-for (const { title, bodyOf, before: stepsBefore = [] } of carriers) {
+for (const { title, bodyOf } of carriers) {
   test(title, async () => {
     const sent = await leadersSnapshot();
     const { message, content } = sent;
@@ -162,7 +145,7 @@ for (const { title, bodyOf, before: stepsBefore = [] } of carriers) {
     assert.deepEqual(await contentOf(found.loaded), before, "the running state is as it was");
     await receiver.save(taken(message));
     await receiver.restore(taken(message));
-    assert.deepEqual(steps, [...stepsBefore, "file 300", "mark 300", "replaced", "alone", "applied 300"]);
+    assert.deepEqual(steps, ["file 300", "mark 300", "replaced", "alone", "applied 300"]);
     const { membership, v2 } = await loadState(found.live.backend, stateOptions);
     assert.deepEqual(await contentOf({ ...found.live, membership, v2 }), content);
     assert.deepEqual(await names(), []);

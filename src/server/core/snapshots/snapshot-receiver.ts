@@ -22,8 +22,8 @@ interface SnapshotReceiverDeps {
   readonly applier: Pick<EntryApplier, "replaceState">;
   /** The current backend. */
   backend(): Backend;
-  /** Loads another state, beside the running one. @param indexImage see `StoreOptions` */
-  load(backend: Backend, indexImage: Buffer | undefined): Promise<LoadedState>;
+  /** Loads another state, beside the running one. */
+  load(backend: Backend): Promise<LoadedState>;
   /** Replaces the running state, whose backend is superseded. */
   replace(loaded: LoadedState): void;
   /** The second state no longer exists. */
@@ -148,19 +148,19 @@ export class SnapshotReceiver {
       stored();
       const from = { snapshot, storeFiles, clock, logger };
       const successor = await successorOfStoreFile(backend(), from);
-      return { successor, bytes, snapshot, indexImage: undefined };
+      return { successor, bytes, snapshot };
     } finally {
       await storeFiles.remove(index).catch(() => undefined);
     }
   }
 
   /** Only a loaded state is known to be valid, and only then may a start after a crash use it. */
-  async #prepare({ snapshot, successor, indexImage }: Stored): Promise<Prepared> {
+  async #prepare({ snapshot, successor }: Stored): Promise<Prepared> {
     const { index, confState } = snapshot.metadata;
     try {
       // The snapshot in a stream of files is newer than the one announced.
       this.#requireNamed(confState);
-      const loaded = await this.#deps.load(successor.backend, indexImage);
+      const loaded = await this.#deps.load(successor.backend);
       await successor.complete();
       return { index, successor, loaded };
     } catch (error) {

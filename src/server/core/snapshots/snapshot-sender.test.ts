@@ -4,8 +4,12 @@ import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { emptyConfState, type Message, MessageType, type Role } from "../../../raft/index.ts";
 import { silentLogger } from "../../../store/apply/testing/key-space.ts";
 import type { Backend, FilesSink } from "../../../store/backend/index.ts";
-import type { SnapshotBody } from "../../peer/index.ts";
-import { bytesOf, emptyBackend } from "../testing/random-state.ts";
+import { encodePut } from "../../../store/backend/testing/history-records.ts";
+import { createMemoryDisk } from "../../../store/backend/testing/memory-backend.ts";
+import { loadV2Store } from "../../../store/v2store/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import type { SnapshotBody, StoreKind } from "../../peer/index.ts";
+import { bytesOf } from "../testing/random-state.ts";
 import { logHeldAfterSnapshotMs, outgoingSnapshotsMax } from "./limits.ts";
 import { readFileStream } from "./read-file-stream.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
@@ -13,29 +17,23 @@ import { SnapshotSender } from "./snapshot-sender.ts";
 const follower = 2n;
 const confState = { ...emptyConfState, voters: [1n, follower], learners: [3n] };
 
-async function makeWorld() {
+async function makeWorld({ v2Cluster }: { readonly v2Cluster?: string } = {}) {
   const clock = new ManualClock();
-  const backend: Backend = await emptyBackend();
+  const backend: Backend = await createMemoryDisk().open({ segmentBytes: 10_000 });
   backend.put("lease", Buffer.from("a lease"), Buffer.from("1"));
   backend.setConsistentIndex({ index: 40, term: 6 });
   const sent: { message: Message; body: SnapshotBody }[] = [];
   const failed: bigint[] = [];
-  const takesFiles = new Set<bigint>();
+  const storeKinds = new Map<bigint, StoreKind>();
   const raft = { role: "leader" as Role, term: 6, confState: () => confState };
-  let isCompacted = false;
-  const image = { finish: () => (isCompacted ? undefined : [Buffer.from("image")]) };
-  const store = { imageIndex: async () => image };
-  const compact = () => {
-    isCompacted = true;
-  };
-  const deps = { applied: 40, backend, store };
+  const deps = { applied: 40, backend };
   const sender = new SnapshotSender({
     raft,
     state: deps,
     applied: () => deps.applied,
     v2State: () => Buffer.from("v2"),
-    v2Cluster: () => undefined,
-    takesFiles: (id) => takesFiles.has(id),
+    v2Cluster: ({ isAppliance }) => (isAppliance ? v2Cluster : undefined),
+    findStoreKind: (id) => storeKinds.get(id) ?? "upstream",
     send: (message, body) => void sent.push({ message, body }),
     failed: (to) => void failed.push(to),
     clock,
@@ -44,7 +42,7 @@ async function makeWorld() {
   const settled = async (): Promise<void> => {
     for (let n = 0; n < 30; n++) await clock.yield();
   };
-  return { clock, raft, deps, compact, takesFiles, sender, sent, failed, settled };
+  return { clock, raft, deps, storeKinds, sender, sent, failed, settled };
 }
 
 const asked = (to = follower): Message => ({
@@ -88,8 +86,8 @@ test("the current state is sent, with its own index", async () => {
 });
 
 test("a member that supports files gets those of the database, others get a bbolt file", async () => {
-  const { sender, sent, failed, settled, takesFiles } = await makeWorld();
-  takesFiles.add(follower);
+  const { sender, sent, failed, settled, storeKinds } = await makeWorld();
+  storeKinds.set(follower, "same-format");
   sender.send(asked());
   await settled();
   sender.send(asked(3n));
@@ -106,26 +104,33 @@ test("a member that supports files gets those of the database, others get a bbol
   const names: string[] = [];
   const read = await readFileStream(received(files!.body), sinkOf(names));
   assert.deepEqual(read.snapshot, files!.message.snapshot);
-  assert.deepEqual(read.indexImage, Buffer.from("image"));
   assert.ok(names.includes("CURRENT"));
 });
 
-test("files are sent without an image of the index if there is none for the checkpoint", async () => {
-  const { sender, sent, settled, takesFiles, compact } = await makeWorld();
-  takesFiles.add(follower);
-  compact();
-  sender.send(asked());
-  await settled();
-  const read = await readFileStream(received(sent[0]!.body), sinkOf([]));
-  assert.equal(read.indexImage, undefined);
+test("an appliance of another data format gets a bbolt file, with the v2 store that upstream does not get", async () => {
+  const { sender, sent, settled, storeKinds, deps } = await makeWorld({ v2Cluster: "{}" });
+  const v2 = await loadV2Store({ backend: deps.backend, nowNs: () => 0n });
+  Array.from(v2.apply(etcdserverpb.Request.create({ method: "PUT", path: "/1/key", val: "a v2 value" }), "3.7.0"));
+  storeKinds.set(follower, "other-format");
+  for (const to of [follower, 3n]) {
+    sender.send(asked(to));
+    await settled();
+  }
+  assert.deepEqual(
+    sent.map(({ message, body }) => [message.to, body.format, `${message.snapshot!.data}`.includes("a v2 value")]),
+    [
+      [follower, "bolt", true],
+      [3n, "bolt", false],
+    ],
+  );
 });
 
-test("a snapshot of files is taken after the tables that were sent ahead", async () => {
-  const { sender, sent, settled, takesFiles, deps } = await makeWorld();
+test("a snapshot of files is taken after the segments that were sent ahead", async () => {
+  const { sender, sent, settled, storeKinds, deps } = await makeWorld();
   const { backend } = deps;
-  takesFiles.add(follower);
+  storeKinds.set(follower, "same-format");
   for (let n = 0; n < 20; n++) {
-    backend.put("key", Buffer.from([n]), Buffer.alloc(1 << 20, n));
+    backend.history.appendBlocks(encodePut(n + 2, Buffer.alloc(200_000, n)));
     await backend.commit();
   }
   sender.send(asked());
@@ -145,14 +150,14 @@ test("a snapshot of files is taken after the tables that were sent ahead", async
   assert.equal(message.snapshot?.metadata.index, 40);
   assert.equal(read.snapshot.metadata.index, 41);
   assert.deepEqual(read.snapshot.metadata.confState, confState);
-  const table = names[0]!;
-  assert.ok(table.endsWith(".ldb") && names.indexOf(table) === names.lastIndexOf(table));
+  const segment = names[0]!;
+  assert.ok(segment.endsWith(".seg") && names.indexOf(segment) === names.lastIndexOf(segment));
   body.close();
 });
 
 test("a leader deposed before the checkpoint stops sending files", async () => {
-  const { sender, sent, settled, takesFiles, raft, deps } = await makeWorld();
-  takesFiles.add(follower);
+  const { sender, sent, settled, storeKinds, raft, deps } = await makeWorld();
+  storeKinds.set(follower, "same-format");
   sender.send(asked());
   sender.send(asked());
   await settled();
@@ -163,18 +168,6 @@ test("a leader deposed before the checkpoint stops sending files", async () => {
   deps.applied = 41;
   await assert.rejects(read(1), /is still replaying its own log/);
   for (const { body } of sent) body.close();
-});
-
-test("if files cannot be shared, a bbolt file is sent", async () => {
-  const { sender, sent, settled, takesFiles, deps } = await makeWorld();
-  takesFiles.add(follower);
-  deps.backend.tables = () => Promise.reject(new Error("EXDEV"));
-  sender.send(asked());
-  await settled();
-  assert.deepEqual(
-    sent.map(({ body }) => body.format),
-    ["bolt"],
-  );
 });
 
 test("the log is not compacted while a snapshot is sent, and for a while after", async () => {

@@ -1,7 +1,6 @@
 import { type Clock, formatHexId, type Logger, type Timer } from "../../../platform/base/index.ts";
 import type { ConfState, Message, RaftNode, Snapshot } from "../../../raft/index.ts";
 import type { ConsistentIndex } from "../../../store/backend/index.ts";
-import type { Store } from "../../../store/mvcc/index.ts";
 import { planStoreImage, serializeV2State } from "../../../store/snapshot/index.ts";
 import type { PeerTransport, SnapshotBody } from "../../peer/index.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
@@ -10,14 +9,14 @@ import { logHeldAfterSnapshotMs, outgoingSnapshotsMax } from "./limits.ts";
 
 interface SnapshotSenderDeps {
   readonly raft: Pick<RaftNode, "role" | "term" | "confState">;
-  readonly state: Pick<LiveState, "backend"> & { readonly store: Pick<Store, "imageIndex"> };
+  readonly state: Pick<LiveState, "backend">;
   /** Index of the last entry applied. */
   applied(): number;
   /** The membership as a v2 tree without keys. */
   v2State(): Buffer;
   /** Node /0 of that tree. undefined if the receiver is an upstream member of a version without a v2 store. */
   v2Cluster(of: { readonly isAppliance: boolean }): string | undefined;
-  readonly takesFiles: PeerTransport["takesFiles"];
+  readonly findStoreKind: PeerTransport["findStoreKind"];
   readonly send: PeerTransport["sendSnapshot"];
   /** The snapshot was not sent. */
   failed(to: bigint): void;
@@ -83,9 +82,9 @@ export class SnapshotSender {
   }
 
   async #build(message: Message): Promise<void> {
-    const { takesFiles, send } = this.#deps;
-    const files = takesFiles(message.to) ? await this.#asFiles(message) : undefined;
-    const { snapshot, body } = files ?? (await this.#asBolt(message));
+    const { findStoreKind, send } = this.#deps;
+    const { snapshot, body } =
+      findStoreKind(message.to) === "same-format" ? this.#asFiles(message) : await this.#asBolt(message);
     try {
       this.#checkStillLeader(message);
     } catch (error) {
@@ -96,8 +95,8 @@ export class SnapshotSender {
   }
 
   async #asBolt(message: Message): Promise<Outgoing> {
-    const { state, clock, takesFiles } = this.#deps;
-    const isForAppliance = takesFiles(message.to);
+    const { state, clock, findStoreKind } = this.#deps;
+    const isForAppliance = findStoreKind(message.to) !== "upstream";
     let captured: CapturedState | undefined;
     const store = await state.backend.snapshot(() => {
       captured = this.#capture(isForAppliance);
@@ -115,10 +114,8 @@ export class SnapshotSender {
     }
   }
 
-  /** undefined: files are not available; the snapshot is sent in another form. */
-  async #asFiles(message: Message): Promise<Outgoing | undefined> {
-    const { state, logger } = this.#deps;
-    const { backend, store } = state;
+  #asFiles(message: Message): Outgoing {
+    const { backend } = this.#deps.state;
     const snapshot = this.#buildSnapshot(message, backend.consistentIndex, this.#capture());
     const snapshotAt = (): ((position: ConsistentIndex) => Snapshot) => {
       const captured = this.#capture();
@@ -127,15 +124,7 @@ export class SnapshotSender {
         return this.#buildSnapshot(message, position, captured);
       };
     };
-    try {
-      return { snapshot, body: await filesBody({ backend, store, snapshotAt }) };
-    } catch (error) {
-      logger.warn("the store's files cannot be shared, so it is sent as a bbolt file", {
-        "remote-peer-id": formatHexId(message.to),
-        error: error instanceof Error ? error.message : String(error),
-      });
-      return undefined;
-    }
+    return { snapshot, body: filesBody({ backend, snapshotAt }) };
   }
 
   #capture(isAppliance = true): CapturedState {

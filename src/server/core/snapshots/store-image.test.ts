@@ -98,16 +98,10 @@ test("an image has all of etcd's buckets, and its log position in the forms of a
 test("a damaged store has no image, and its view is closed", async () => {
   const found = await openLive();
   await fillRandomly(found, new SeededRandom(2), { requests: 50 });
-  await found.live.backend.close();
-  found.disk.tamper((pairs) => {
-    for (const [name, value] of pairs) {
-      const isPage = name.startsWith("\x06") && name.length === 13;
-      if (isPage) pairs.set(name, value.subarray(1));
-    }
-  });
-  const backend = await found.disk.open();
-  const snapshot = await backend.snapshot();
-  await assert.rejects(planStoreImage({ snapshot, confState, clock }), { code: "corrupt-page" });
+  const file = await found.disk.files.open("/store/000001.seg", "existing");
+  await file.write(Buffer.alloc(await file.size()), 0);
+  const snapshot = await found.live.backend.snapshot();
+  await assert.rejects(planStoreImage({ snapshot, confState, clock }), { code: "corrupt" });
   await assert.rejects(async () => {
     for await (const _pairs of snapshot.entries("meta"));
   });

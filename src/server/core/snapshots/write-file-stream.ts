@@ -13,17 +13,15 @@ import {
 import { fileStreamBlockBytes } from "./limits.ts";
 
 interface FileStreamSource {
-  /** Tables to send while the store stays in use: the current ones, then those created meanwhile. */
+  /** Segments to send while the store stays in use: the current ones, then those created meanwhile. */
   ahead(): AsyncIterable<SharedFiles>;
-  /** Called when the tables sent ahead are done. */
+  /** Called when the segments sent ahead are done. */
   manifest(): Promise<SourceManifest>;
 }
 
 export interface SourceManifest {
   readonly snapshot: Snapshot;
   readonly files: SharedFiles;
-  /** @default the receiver reads all pages */
-  readonly indexImage?: readonly Buffer[] | undefined;
 }
 
 /**
@@ -48,18 +46,13 @@ export async function* writeFileStream(source: FileStreamSource): AsyncGenerator
   }
 }
 
-interface Sent {
-  readonly opening: object;
-  readonly sizeBytes: number;
-}
-
 class FileStreamWriter {
   readonly #source: FileStreamSource;
   /** Two blocks are filled in turn, so each is overwritten when the next but one is requested. */
   #block = Buffer.allocUnsafeSlow(fileStreamBlockBytes);
   #other = Buffer.allocUnsafeSlow(fileStreamBlockBytes);
   #filled = 0;
-  readonly #sent = new Map<string, Sent>();
+  readonly #sent = new Set<string>();
   #files = 0;
 
   constructor(source: FileStreamSource) {
@@ -67,22 +60,18 @@ class FileStreamWriter {
   }
 
   async *blocks(): AsyncGenerator<Buffer, void> {
-    for await (const tables of this.#source.ahead()) {
-      for (const table of tables.files) {
-        if (this.#sent.has(table.name)) continue;
-        this.#sent.set(table.name, { opening: tables.opening, sizeBytes: table.sizeBytes });
-        yield* this.#file(tables, table);
+    for await (const segments of this.#source.ahead()) {
+      for (const segment of segments.files) {
+        if (this.#sent.has(segment.name)) continue;
+        this.#sent.add(segment.name);
+        yield* this.#file(segments, segment);
       }
     }
-    const { snapshot, files, indexImage } = await this.#source.manifest();
-    const isSent = ({ name, sizeBytes }: SharedFile): boolean => {
-      const sent = this.#sent.get(name);
-      return sent?.opening === files.opening && sent.sizeBytes === sizeBytes;
-    };
+    const { snapshot, files } = await this.#source.manifest();
+    const isSent = ({ name }: SharedFile): boolean => this.#sent.has(name);
     const stays = files.files.filter(isSent).map(({ name }) => name);
-    yield* this.#frame(frameKinds.manifest, [encodeManifest({ snapshot, stays })]);
+    yield* this.#manifest(encodeManifest({ snapshot, stays }));
     for (const file of files.files) if (!isSent(file)) yield* this.#file(files, file);
-    if (indexImage !== undefined) yield* this.#frame(frameKinds.index, indexImage);
     yield* this.#end();
   }
 
@@ -118,16 +107,13 @@ class FileStreamWriter {
     this.#filled = block.writeBigUInt64BE(BigInt(sizeBytes), at);
   }
 
-  *#frame(kind: number, content: readonly Buffer[]): Generator<Buffer, void> {
+  *#manifest(content: Buffer): Generator<Buffer, void> {
     const head = Buffer.alloc(1 + lengthBytes);
-    head[0] = kind;
-    head.writeUInt32BE(
-      content.reduce((sum, { length }) => sum + length, 0),
-      1,
-    );
+    head[0] = frameKinds.manifest;
+    head.writeUInt32BE(content.length, 1);
     const sum = Buffer.alloc(sumBytes);
-    sum.writeUInt32BE(content.reduce((before, piece) => crc32(piece, before), crc32(head)));
-    for (const piece of [head, ...content, sum]) yield* this.#bytes(piece);
+    sum.writeUInt32BE(crc32(content, crc32(head)));
+    for (const piece of [head, content, sum]) yield* this.#bytes(piece);
   }
 
   *#bytes(bytes: Buffer): Generator<Buffer, void> {

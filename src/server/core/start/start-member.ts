@@ -8,7 +8,6 @@ import type { MemberOptions } from "../options/member-options.ts";
 import { MemberRuntime, type RunningMember } from "../runtime/member-runtime.ts";
 import type { RuntimeDeps } from "../runtime/runtime-deps.ts";
 import { StoreFiles } from "../snapshots/store-files.ts";
-import { IndexFile } from "../state-machine/index-file.ts";
 import { LiveState } from "../state-machine/live-state.ts";
 import { loadState } from "../state-machine/load-state.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
@@ -33,20 +32,13 @@ export async function startMember(options: MemberOptions, deps: MemberDeps, dirs
     onSync: (tookMs) => metrics.etcd_snap_db_fsync_duration_seconds.observe(tookMs / 1_000),
   });
   const load: RuntimeDeps["load"] = (from, how) => loadState(from, { ...options, ...how, clock });
-  const indexFile = new IndexFile(disk, dirs.store, logger);
   const loaded = await openState(found, {
     backend: deps.backend,
     renewal: deps.renewal,
     storeFiles,
     clock,
     logger,
-    load: async (from) => {
-      const { pageCacheBytesMax } = options;
-      const savedIndex = await indexFile.take(from.consistentIndex);
-      const onIndexImageRejected = (reason: Error): void =>
-        logger.warn("the saved key index cannot be used", { reason: String(reason) });
-      return load(from, { pageCacheBytesMax, savedIndex, onIndexImageRejected });
-    },
+    load: (from) => load(from, { pageCacheBytesMax: options.pageCacheBytesMax }),
   });
   const { backend } = loaded;
   const { identity } = found;
@@ -98,7 +90,7 @@ export async function startMember(options: MemberOptions, deps: MemberDeps, dirs
     stepKeys,
   });
   metrics.etcd_server_quota_backend_bytes.readFrom(() => state.quota.limitBytes);
-  const runtime = new MemberRuntime(options, { ...deps, log, cluster, state, load, storeFiles, indexFile });
+  const runtime = new MemberRuntime(options, { ...deps, log, cluster, state, load, storeFiles });
   // A new member has no data to compare.
   if (options.initialCorruptCheck && state.store.currentRevision > 1) await runtime.checkData();
   return runtime.start();

@@ -283,7 +283,7 @@ test("requests for the whole state wait for the end of a delete", async () => {
   const { state, applier, clock } = await startDeleting();
   const asked = [
     state.store.hashAll().then(() => applier.applied),
-    state.store.imageIndex(1 << 20).then(() => applier.applied),
+    state.backend.checkpoint().then(() => applier.applied),
     Promise.resolve(state.store.whenWritten()).then(() => applier.applied),
   ];
   for (const at of await Promise.all(asked)) assert.ok(at >= 7, `asked at ${at}`);

@@ -4,7 +4,7 @@ import { type AuthStore, loadAuthStore } from "../../../store/auth/index.ts";
 import type { Backend } from "../../../store/backend/index.ts";
 import { type Lessor, loadLessor } from "../../../store/lease/index.ts";
 import { isNewer, loadMembership, type MembershipStore, type WriteListener } from "../../../store/membership/index.ts";
-import { decodeKeyValue, openEnd, openStore, type Store, type StoreOptions } from "../../../store/mvcc/index.ts";
+import { openStore, type Store } from "../../../store/mvcc/index.ts";
 import { loadV2Store, unixNs, type V2Store } from "../../../store/v2store/index.ts";
 import type { MemberOptions } from "../options/member-options.ts";
 
@@ -21,25 +21,21 @@ export interface LoadedState {
 
 export interface StateOptions
   extends Pick<
-      MemberOptions,
-      | "electionTimeoutMs"
-      | "heartbeatIntervalMs"
-      | "leaseCheckpoint"
-      | "leaseCheckpointPersist"
-      | "pageCacheBytesMax"
-      | "compactionBatchRecords"
-      | "compactionPauseMs"
-      | "learnersMax"
-    >,
-    Pick<StoreOptions, "savedIndex" | "indexImage" | "onIndexImageRejected"> {
+    MemberOptions,
+    | "electionTimeoutMs"
+    | "heartbeatIntervalMs"
+    | "leaseCheckpoint"
+    | "leaseCheckpointPersist"
+    | "pageCacheBytesMax"
+    | "compactionBatchRecords"
+    | "compactionPauseMs"
+    | "learnersMax"
+  > {
   readonly clock: Clock;
 }
 
 /** Options that differ between loads. */
-export type LoadOptions = Pick<
-  StateOptions,
-  "pageCacheBytesMax" | "savedIndex" | "indexImage" | "onIndexImageRejected"
->;
+export type LoadOptions = Pick<StateOptions, "pageCacheBytesMax">;
 
 /**
  * Loads the state from the backend.
@@ -61,18 +57,14 @@ export async function loadState(backend: Backend, options: StateOptions): Promis
     persistsCheckpoints: () => options.leaseCheckpointPersist || isNewer(membership.clusterVersion ?? "", "3.5.0"),
   });
   const { pageCacheBytesMax, compactionBatchRecords, compactionPauseMs } = options;
-  const { savedIndex, indexImage, onIndexImageRejected = () => undefined } = options;
   const store = await openStore({
     backend,
     clock,
     pageCacheBytesMax,
     compactionBatchRecords,
     compactionPauseMs,
-    savedIndex,
-    indexImage,
-    onIndexImageRejected,
+    onLeasedKey: lessor.size === 0 ? undefined : (key, lease) => lessor.attach(lease, key),
   });
-  await attachLeasedKeys({ store, lessor }, clock);
   return { backend, membership, store, lessor, alarms, auth, v2 };
 }
 
@@ -80,29 +72,4 @@ export async function loadState(backend: Backend, options: StateOptions): Promis
 function minLeaseTtlSeconds({ electionTimeoutMs, heartbeatIntervalMs }: StateOptions): number {
   const electionTicks = Math.floor(electionTimeoutMs / heartbeatIntervalMs);
   return Math.ceil((Math.floor((3 * electionTicks) / 2) * heartbeatIntervalMs) / 1_000);
-}
-
-const sliceRecords = 2_000;
-
-/** Attaches the keys of the loaded key space to their leases: reads all keys, in slices, if there are any leases. */
-async function attachLeasedKeys(
-  { store, lessor }: { readonly store: Store; readonly lessor: Lessor },
-  clock: Clock,
-): Promise<void> {
-  if (lessor.size === 0) return;
-  const everything = { key: "\0", end: openEnd, revision: 0, limit: 0, countOnly: false };
-  const cursor = store.cursor(everything);
-  try {
-    for (;;) {
-      const payloads = await cursor.next(sliceRecords);
-      if (payloads.length === 0) return;
-      for (const payload of payloads) {
-        const { key, lease } = decodeKeyValue(payload);
-        if (lease !== 0n && lessor.has(lease)) lessor.attach(lease, key);
-      }
-      await clock.yield();
-    }
-  } finally {
-    cursor.close();
-  }
 }

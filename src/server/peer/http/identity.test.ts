@@ -3,7 +3,15 @@ import type { IncomingHttpHeaders } from "node:http";
 import { test } from "node:test";
 import { formatHexId, parseHexId } from "../../../platform/base/index.ts";
 import { remoteUrlsMax } from "../limits.ts";
-import { findRejection, type PeerIdentity, readHeader, requestHeaders, senderUrls } from "./identity.ts";
+import {
+  findRejection,
+  type PeerIdentity,
+  parseStoreKind,
+  readHeader,
+  requestHeaders,
+  senderUrls,
+  storeKindHeaders,
+} from "./identity.ts";
 
 const own: PeerIdentity = {
   memberId: 0xabcn,
@@ -75,4 +83,14 @@ test("IDs are written in hex without leading zeros, and read with or without", (
   for (const text of ["", "g", "-1", "0x1", "10000000000000000", undefined]) {
     assert.equal(parseHexId(text), undefined, `${text}`);
   }
+});
+
+test("the headers distinguish upstream, release 1.0 and this data format", () => {
+  const ofRelease10 = { "X-Etcd-Appliance-Snapshot": "leveldb-files/4" };
+  const kindOf = (headers: NodeJS.Dict<string>) => parseStoreKind(received(headers));
+  assert.equal(kindOf({}), "upstream");
+  assert.equal(kindOf(ofRelease10), "other-format");
+  assert.equal(kindOf(storeKindHeaders), "same-format");
+  assert.equal(kindOf({ ...ofRelease10, "X-Etcd-Appliance-Data-Format": "4" }), "other-format");
+  assert.partialDeepStrictEqual(storeKindHeaders, ofRelease10, "release 1.0 still recognizes an appliance");
 });

@@ -6,7 +6,7 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import { formatHexId } from "../../../platform/base/index.ts";
 import { remoteUrlsMax } from "../limits.ts";
-import type { SnapshotFormat } from "../port.ts";
+import type { SnapshotFormat, StoreKind } from "../port.ts";
 
 /** This member, as the others see it. */
 export interface PeerIdentity {
@@ -82,25 +82,28 @@ export function isSameCluster(headers: IncomingHttpHeaders, own: PeerIdentity): 
   return readHeader(headers, clusterIdHeader) === formatHexId(own.clusterId);
 }
 
-// The appliance's own header says that a member accepts a store as the files of its database. It is sent with requests
-// for streams, on the streams themselves and with single messages, so that it is known after any contact with the
-// member. On `POST /raft/snapshot` it says that the store has this form. Upstream members ignore it.
+// The appliance's own headers say in which form a member accepts a store. They are sent with requests for streams, on
+// the streams themselves and with single messages, so that they are known after any contact with the member. On `POST
+// /raft/snapshot` the first one says that the store is sent as the files of its database. Upstream members ignore them.
 
 export const snapshotFormatHeader = "X-Etcd-Appliance-Snapshot";
+/** Release 1.0 does not send this one. Its files have data format 2, and are migrated on arrival. */
+const dataFormatHeader = "X-Etcd-Appliance-Data-Format";
 
-/** Increase it if the format of the files, or the meaning of the key-values in them, changes. */
+/** The version of the frames in which files are sent. */
 const filesVersion = "leveldb-files/4";
+const dataFormat = "3";
 
-/** Sent by a member that accepts files. */
-export const takesFilesHeader = { [snapshotFormatHeader]: filesVersion } as const;
+export const storeKindHeaders = { [snapshotFormatHeader]: filesVersion, [dataFormatHeader]: dataFormat } as const;
 
-export function takesFiles(headers: IncomingHttpHeaders): boolean {
-  return readHeader(headers, snapshotFormatHeader) === filesVersion;
+export function parseStoreKind(headers: IncomingHttpHeaders): StoreKind {
+  if (readHeader(headers, snapshotFormatHeader) !== filesVersion) return "upstream";
+  return readHeader(headers, dataFormatHeader) === dataFormat ? "same-format" : "other-format";
 }
 
 /** Sent with a snapshot. */
 export function formatHeader(format: SnapshotFormat): Readonly<Record<string, string>> {
-  return format === "files" ? takesFilesHeader : {};
+  return format === "files" ? storeKindHeaders : {};
 }
 
 /** undefined for an unknown format */

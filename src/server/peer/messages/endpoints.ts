@@ -7,16 +7,16 @@ import {
   clusterIdHeader,
   findRejection,
   type PeerIdentity,
+  parseStoreKind,
   readHeader,
   senderUrls,
   serverVersionHeader,
-  takesFiles,
-  takesFilesHeader,
+  storeKindHeaders,
 } from "../http/identity.ts";
 import type { PeerLogLimiter } from "../http/server.ts";
 import { type BodiesInMemory, RequestError, readBody, requireMethod, respondNoContent } from "../http/server.ts";
 import { messageBytesMax } from "../limits.ts";
-import type { PeerCandidate, PeerHandler, PeerMetrics } from "../port.ts";
+import type { PeerCandidate, PeerHandler, PeerMetrics, StoreKind } from "../port.ts";
 import type { StreamKind } from "./stream-reader.ts";
 
 /** Receives the requests of other members. */
@@ -25,7 +25,7 @@ export interface PeerDirectory {
   /** The member now reads a stream; the head of `response` has been sent. */
   attach(id: bigint, kind: StreamKind, response: ServerResponse): void;
   /** The member said whether it accepts files: see `PeerTransport`. */
-  saidTakesFiles(id: bigint, takes: boolean): void;
+  setStoreKind(id: bigint, kind: StoreKind): void;
   /** Passes a message for this member on. */
   receive(message: ReceivedMessage): void;
   /** Members that have requested votes. */
@@ -114,9 +114,9 @@ export function serveStream(options: RaftEndpointOptions, request: IncomingMessa
     logLimiter.warn("ignored streaming request; ID mismatch", formatHexId(from), wanted);
     throw new RequestError(412, "to field mismatch");
   }
-  response.writeHead(200, takesFilesHeader);
+  response.writeHead(200, storeKindHeaders);
   response.flushHeaders();
-  directory.saidTakesFiles(from, takesFiles(request.headers));
+  directory.setStoreKind(from, parseStoreKind(request.headers));
   directory.attach(from, parts[1] as StreamKind, response);
 }
 
@@ -153,7 +153,7 @@ export async function serveMessage(
     throw new RequestError(400, "a snapshot message must be sent to /raft/snapshot, with its database");
   }
   const sender = parseHexId(readHeader(request.headers, "X-Server-From"));
-  if (sender !== undefined) directory.saidTakesFiles(sender, takesFiles(request.headers));
+  if (sender !== undefined) directory.setStoreKind(sender, parseStoreKind(request.headers));
   directory.receive(message);
   respondNoContent(response);
 }

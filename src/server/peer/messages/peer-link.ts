@@ -18,10 +18,10 @@ import {
   type StreamEncoder,
 } from "../codec/msgapp.ts";
 import { exchange, type PeerDialer, peerUrl, UrlPicker } from "../http/client.ts";
-import { isSameCluster, type PeerIdentity, requestHeaders, takesFilesHeader } from "../http/identity.ts";
+import { isSameCluster, type PeerIdentity, requestHeaders, storeKindHeaders } from "../http/identity.ts";
 import type { PeerLogLimiter } from "../http/server.ts";
 import { pipelineInFlightMax, pipelineQueueMessagesMax, pipelineTimeoutMs } from "../limits.ts";
-import type { PeerMetrics } from "../port.ts";
+import type { PeerMetrics, StoreKind } from "../port.ts";
 import { Reachability } from "./reachability.ts";
 import { type StreamKind, StreamReader } from "./stream-reader.ts";
 import { StreamWriter } from "./stream-writer.ts";
@@ -57,7 +57,7 @@ export class PeerLink {
   #isStopping = false;
   readonly #readers: readonly StreamReader[];
   /** Whether the member last reported that it accepts files: see `PeerTransport`. */
-  takesFiles = false;
+  storeKind: StoreKind = "upstream";
   /** When it last requested a vote, and where its log ended. */
   lastVoteRequest: { readonly atMs: MonotonicMs; readonly index: number; readonly term: number } | undefined;
 
@@ -168,8 +168,8 @@ export class PeerLink {
       reachability: this.#reachability,
       decoder,
       deliver: receive,
-      onTakesFiles: (takes) => {
-        this.takesFiles = takes;
+      onStoreKind: (kind) => {
+        this.storeKind = kind;
       },
       onReceived: (bytes) => deps.metrics.receivedBytes(formatHexId(peerId), bytes),
       onRemoved,
@@ -247,7 +247,7 @@ export class Pipeline {
     try {
       const response = await exchange(deps, peerUrl(url, "/raft"), {
         method: "POST",
-        headers: { ...requestHeaders(own), ...takesFilesHeader, "Content-Type": "application/protobuf" },
+        headers: { ...requestHeaders(own), ...storeKindHeaders, "Content-Type": "application/protobuf" },
         body,
         timeoutMs: pipelineTimeoutMs,
         responseBytesMax,

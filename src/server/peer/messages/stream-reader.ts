@@ -16,11 +16,11 @@ import {
   clusterIdHeader,
   isSameCluster,
   type PeerIdentity,
+  parseStoreKind,
   readHeader,
   rejections,
   requestHeaders,
-  takesFiles,
-  takesFilesHeader,
+  storeKindHeaders,
 } from "../http/identity.ts";
 import {
   dialRetryFirstMs,
@@ -30,6 +30,7 @@ import {
   firstContactMs,
   silenceMaxMs,
 } from "../limits.ts";
+import type { StoreKind } from "../port.ts";
 import type { Reachability } from "./reachability.ts";
 import { isConnectionRefused } from "./reachability.ts";
 
@@ -47,7 +48,7 @@ interface StreamReaderOptions {
   readonly deliver: (message: ReceivedMessage) => void;
   readonly onReceived: (bytes: number) => void;
   /** With the stream, the member says whether it accepts files: see `PeerTransport`. */
-  readonly onTakesFiles: (takes: boolean) => void;
+  readonly onStoreKind: (kind: StoreKind) => void;
   /** The member says that this one was removed from the cluster. */
   readonly onRemoved: () => void;
   readonly deps: { readonly clock: Clock; readonly logger: Logger; readonly dial: PeerDialer };
@@ -133,7 +134,7 @@ export class StreamReader {
     try {
       return deps.dial(peerUrl(url, `/raft/stream/${kind}/${formatHexId(own.memberId)}`), {
         method: "GET",
-        headers: { ...requestHeaders(own), ...takesFilesHeader, "X-Raft-To": formatHexId(peerId) },
+        headers: { ...requestHeaders(own), ...storeKindHeaders, "X-Raft-To": formatHexId(peerId) },
         pooled: false,
       });
     } catch (error) {
@@ -190,7 +191,7 @@ export class StreamReader {
     this.#wasOpen = true;
     deps.logger.debug("established TCP streaming connection with remote peer", this.#fields());
     reachability.streamOpened();
-    this.#options.onTakesFiles(takesFiles(response.headers));
+    this.#options.onStoreKind(parseStoreKind(response.headers));
     const decode = decoder();
     response.on("data", (chunk: Buffer) => {
       reading.lastReadMs = deps.clock.monotonicMs();

@@ -81,10 +81,10 @@ test("the first contact with a member shows that it accepts files", async (t) =>
   const one = await TestPeer.start(t, 1n);
   const two = await TestPeer.start(t, 2n);
   one.transport.setMember(2n, [two.url]);
-  assert.equal(one.transport.takesFiles(2n), false);
+  assert.equal(one.transport.findStoreKind(2n), "upstream");
   // It cannot reach the other one, and so requests no stream.
   two.transport.setMember(1n, ["http://127.0.0.1:1"]);
-  await until("a stream has told it", () => one.transport.takesFiles(2n));
+  await until("a stream has told it", () => one.transport.findStoreKind(2n) === "same-format");
 });
 
 test("appliance members advertise that they accept files, and send the format of a store", async (t) => {
@@ -93,8 +93,8 @@ test("appliance members advertise that they accept files, and send the format of
     formats.push(body.format);
     await readAll(body);
   });
-  await until("the other one reads a stream", () => one.transport.takesFiles(2n));
-  assert.equal(one.transport.takesFiles(3n), false);
+  await until("the other one reads a stream", () => one.transport.findStoreKind(2n) === "same-format");
+  assert.equal(one.transport.findStoreKind(3n), "upstream");
   for (const format of ["files", "bolt"] as const) {
     one.transport.sendSnapshot(snapshotMessage(), new TestBody(100_000, undefined, format));
     await until("it has come", () => one.snapshotsSent.length === formats.length);
@@ -103,7 +103,7 @@ test("appliance members advertise that they accept files, and send the format of
   await until("both are reported", () => one.snapshotsSent.length === 2);
   assert.deepEqual(formats, ["files", "bolt"]);
   one.transport.removeMember(2n);
-  assert.equal(one.transport.takesFiles(2n), false);
+  assert.equal(one.transport.findStoreKind(2n), "upstream");
 });
 
 test("a body of unknown size arrives completely, and a truncated one is noticed", async (t) => {

@@ -5,7 +5,7 @@
 // apply changes without the earlier ones. So everything after the first gap is cut off. It was not durable, and is
 // replayed from the member's WAL.
 import { type Disk, writeFile } from "../../../platform/base/index.ts";
-import { BackendError } from "../backend.ts";
+import { BackendError } from "../backend-error.ts";
 import { isContent, isTable } from "../database-files.ts";
 import { readRecords } from "./log-records.ts";
 import { type Manifest, readManifest } from "./manifest.ts";

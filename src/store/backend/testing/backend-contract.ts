@@ -1,19 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
-import {
-  type Backend,
-  type BackendCheckpoint,
-  BackendError,
-  type BucketEntry,
-  type FilesSink,
-  type SharedFile,
-  type SharedFiles,
-} from "../backend.ts";
+import type { Backend, BackendCheckpoint, BucketEntry, FilesSink } from "../backend.ts";
+import { BackendError } from "../backend-error.ts";
+import type { SharedFile, SharedFiles } from "../shared-files.ts";
+import { encodePut, listHistory, listRecords, listRevisions } from "./history-records.ts";
 
 /** A location where a backend can be closed and opened again. */
 interface BackendHome {
-  open(): Promise<Backend>;
+  open(options?: { readonly segmentBytes: number }): Promise<Backend>;
 }
 
 async function all(entries: AsyncIterable<readonly BucketEntry[]>): Promise<string[]> {
@@ -86,19 +81,19 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
     await backend.close();
   });
 
-  test(`${name}: entries are as at the time of the call, between from and to, in byte order`, async () => {
+  test(`${name}: entries are as at the time of the call, in byte order`, async () => {
     const backend = await (await makeHome()).open();
     for (const key of ["a", "b\xff", "b", "c", ""]) backend.put("auth", bytes(key), bytes("1"));
     backend.put("authRoles", bytes("b"), bytes("other bucket"));
     await backend.commit();
     backend.put("auth", bytes("bb"), bytes("2"));
-    const before = backend.entries("auth", { from: bytes("b"), to: bytes("c") });
+    const before = backend.entries("auth");
     backend.put("auth", bytes("ba"), bytes("later"));
     backend.delete("auth", bytes("b"));
     const commit = backend.commit();
-    assert.deepEqual(await all(before), ["b=1", "bb=2", "b\xff=1"]);
+    assert.deepEqual(await all(before), ["=1", "a=1", "b=1", "bb=2", "b\xff=1", "c=1"]);
     await commit;
-    assert.deepEqual(await all(backend.entries("auth", { from: bytes("ba") })), ["ba=later", "bb=2", "b\xff=1", "c=1"]);
+    assert.deepEqual(await all(backend.entries("auth")), ["=1", "a=1", "ba=later", "bb=2", "b\xff=1", "c=1"]);
     await backend.close();
   });
 
@@ -184,7 +179,7 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
     backend.setConsistentIndex({ index: 4, term: 2 });
     await backend.commit();
     backend.put("lease", bytes("open"), bytes("1"));
-    const stop = backend.onBeforeCommit(() => backend.put("key", bytes("gathered"), bytes("1")));
+    const stop = backend.onBeforeCommit(() => backend.history.appendBlocks(encodePut(2)));
     let seen: number | undefined;
     const taking = backend.snapshot(() => {
       seen = backend.consistentIndex.index;
@@ -197,10 +192,13 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
     assert.equal(seen, 5);
     backend.put("lease", bytes("later"), bytes("1"));
     backend.delete("lease", bytes("old"));
+    backend.history.appendBlocks(encodePut(3));
+    backend.history.remove(2, 0);
+    await backend.defragment();
     await backend.commit({ sync: true });
     for (const _pass of ["first", "second"]) {
       assert.deepEqual(await all(snapshot.entries("lease")), ["old=1", "open=1", "same turn=1"]);
-      assert.deepEqual(await all(snapshot.entries("key")), ["gathered=1"]);
+      assert.deepEqual(await listRecords(snapshot), [encodePut(2)]);
       assert.equal((await all(snapshot.entries("meta"))).length, 2);
     }
     await snapshot.close();
@@ -295,8 +293,9 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
 
   test(`${name}: a checkpoint's files make a backend with the same content, also beside another one`, async () => {
     const [leader, follower] = [await makeHome(), await makeHome()];
-    const from = await leader.open();
-    for (let n = 0; n < 500; n++) from.put("key", bytes(`${n}`.padStart(3)), Buffer.alloc(30_000, n));
+    const from = await leader.open({ segmentBytes: 1 << 20 });
+    const records = Array.from({ length: 100 }, (_, n) => encodePut(n + 2, Buffer.alloc(30_000, n)));
+    for (const record of records) from.history.appendBlocks(record);
     from.setConsistentIndex({ index: 4, term: 2 });
     await from.commit();
     from.put("lease", bytes("open"), bytes("1"));
@@ -307,7 +306,7 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
     assert.deepEqual(checkpoint.consistentIndex, { index: 5, term: 2 });
     assert.equal(calls, 1);
     from.put("lease", bytes("later"), bytes("1"));
-    from.delete("key", bytes("  7"));
+    from.history.remove(7, 0);
     await from.commit({ sync: true });
     await from.defragment();
     const to = await follower.open();
@@ -317,7 +316,7 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
     await checkpoint.close();
     assert.deepEqual(copied.backend.consistentIndex, { index: 5, term: 2 });
     assert.deepEqual(await all(copied.backend.entries("lease")), ["open=1"]);
-    assert.equal((await all(copied.backend.entries("key"))).length, 500);
+    assert.deepEqual(await listHistory(copied.backend), records);
     assert.deepEqual(await all(to.entries("lease")), ["own=1"]);
     copied.backend.put("lease", bytes("more"), bytes("1"));
     await copied.complete();
@@ -326,43 +325,44 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
     const again = await follower.open();
     assert.deepEqual(again.consistentIndex, { index: 5, term: 2 });
     assert.deepEqual(await all(again.entries("lease")), ["more=1", "open=1"]);
-    assert.equal((await again.get("key", bytes("  7")))?.length, 30_000);
+    assert.deepEqual(await listHistory(again), records);
     await again.close();
     await from.close();
   });
 
-  test(`${name}: a checkpoint can reuse tables that were copied before`, async () => {
+  test(`${name}: a checkpoint can reuse segments that were copied before`, async () => {
     const [leader, follower] = [await makeHome(), await makeHome()];
-    const from = await leader.open();
+    const from = await leader.open({ segmentBytes: 1 << 20 });
     const random = new SeededRandom(5);
     let index = 0;
     const put = async (n: number): Promise<void> => {
-      from.put("key", bytes(`${n}`.padStart(3)), random.bytes(100_000));
+      from.history.appendBlocks(encodePut(n, random.bytes(100_000)));
       from.setConsistentIndex({ index: ++index, term: 2 });
       await from.commit();
     };
-    for (let n = 1; n <= 200; n++) await put(n);
-    const tables = await from.tables();
-    assert.ok(tables.files.length > 0);
-    for (let n = 150; n <= 250; n++) await put(n);
-    from.delete("key", bytes("  7"));
+    for (let n = 2; n <= 40; n++) await put(n);
+    const sealed = from.sealedSegments();
+    assert.ok(sealed.files.length > 0);
+    for (let n = 41; n <= 60; n++) await put(n);
+    from.history.remove(7, 0);
+    await from.defragment();
+    from.history.remove(17, 0);
     const to = await follower.open();
     let checkpoint: BackendCheckpoint | undefined;
     const copied = await to.successor(async (files) => {
-      await copy(tables, files);
+      await copy(sealed, files);
       checkpoint = await from.checkpoint();
-      assert.equal(checkpoint.opening, tables.opening);
-      const came = new Map(tables.files.map(({ name: file, sizeBytes }) => [file, sizeBytes]));
+      const came = new Map(sealed.files.map(({ name: file, sizeBytes }) => [file, sizeBytes]));
       const stays = ({ name: file, sizeBytes }: SharedFile) => came.get(file) === sizeBytes;
       const names = checkpoint.files.filter(stays).map(({ name: file }) => file);
-      assert.ok(names.length > 0);
+      assert.equal(names.length, sealed.files.length - 1, "one was rewritten");
       await files.keepOnly(names);
       await copy(checkpoint, files, (file) => !stays(file));
     });
-    await tables.close();
+    await sealed.close();
     await checkpoint!.close();
     assert.deepEqual(copied.backend.consistentIndex, { index, term: 2 });
-    assert.deepEqual(await all(copied.backend.entries("key")), await all(from.entries("key")));
+    assert.deepEqual(await listHistory(copied.backend), await listHistory(from));
     await copied.abandon();
     await to.close();
     await from.close();
@@ -410,14 +410,16 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
     await backend.close();
   });
 
-  test(`${name}: defragmenting, reclaiming and measuring do not change the pairs`, async () => {
+  test(`${name}: defragmenting, collecting garbage and measuring do not change the content`, async () => {
     const backend = await (await makeHome()).open();
-    backend.put("key", bytes("k"), Buffer.alloc(100_000));
-    await backend.reclaim("key", {});
+    backend.put("lease", bytes("k"), Buffer.alloc(100_000));
+    for (const main of [2, 3, 4]) backend.history.appendBlocks(encodePut(main));
+    backend.history.remove(3, 0);
+    backend.collectGarbage();
     await backend.defragment();
-    await backend.reclaim("key", { from: bytes("a"), to: bytes("z") });
     assert.ok((await backend.diskBytes()) >= 0);
-    assert.equal((await backend.get("key", bytes("k")))?.length, 100_000);
+    assert.equal((await backend.get("lease", bytes("k")))?.length, 100_000);
+    assert.deepEqual(await listRevisions(backend), [2, 4]);
     await backend.close();
   });
 
@@ -429,6 +431,7 @@ export function testBackendContract(name: string, makeHome: () => Promise<Backen
     assert.throws(() => backend.entries("key"), BackendError);
     await assert.rejects(backend.get("key", bytes("k")), BackendError);
     await assert.rejects(backend.commit(), BackendError);
-    await backend.reclaim("key", {});
+    await assert.rejects(backend.defragment(), BackendError);
+    backend.collectGarbage();
   });
 }

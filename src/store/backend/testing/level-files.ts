@@ -43,8 +43,6 @@ export interface SimulatedLevelOptions {
   readonly writeBufferBytes: number;
   /** LevelDB's background thread starts its work when it resolves. @default at once */
   readonly backgroundTurn?: () => Promise<void>;
-  /** A read of one key returns when it resolves. @default at once */
-  readonly readTurn?: () => Promise<void>;
   /** The error of the next batch, if it is to fail. */
   readonly takeFailure?: () => Error | undefined;
 }

@@ -2,7 +2,7 @@ import { MemoryLevel } from "memory-level";
 import type { LevelIterator, LevelOperation, LevelPort, LevelSnapshot, StoredBounds } from "../level-port.ts";
 
 /** The read operations of a simulated database. */
-export class LevelReads implements Pick<LevelPort, "get" | "last" | "iterate" | "snapshot" | "close"> {
+export class LevelReads implements Pick<LevelPort, "get" | "getMany" | "last" | "iterate" | "snapshot" | "close"> {
   readonly #database: MemoryLevel<Buffer, Buffer>;
 
   private constructor(database: MemoryLevel<Buffer, Buffer>) {
@@ -33,6 +33,10 @@ export class LevelReads implements Pick<LevelPort, "get" | "last" | "iterate" | 
 
   get(key: Buffer): Promise<Buffer | undefined> {
     return this.#database.get(key);
+  }
+
+  getMany(keys: Buffer[]): Promise<(Buffer | undefined)[]> {
+    return this.#database.getMany(keys);
   }
 
   async last(bounds: StoredBounds): Promise<readonly [Buffer, Buffer] | undefined> {

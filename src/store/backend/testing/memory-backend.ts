@@ -1,14 +1,16 @@
-import type { Clock, Disk } from "../../../platform/base/index.ts";
+import type { Clock, Disk, Logger } from "../../../platform/base/index.ts";
 import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
 import type { Backend } from "../backend.ts";
 import { openBackend } from "../open-backend.ts";
 import { MemoryCommits, memoryEngine } from "./memory-level.ts";
 
 interface MemoryHome {
-  /** For received and sent files, and for which database is in use. @default one that never crashes */
+  /** For everything but the commits of LevelDB. @default `files` */
   readonly disk?: Disk;
   /** @default "/store" */
   readonly dir?: string;
+  readonly segmentBytes?: number;
+  readonly logger?: Pick<Logger, "warn">;
   /** If set, the backend waits when the disk is full. */
   readonly clock?: Clock;
   /** Every write waits for it: simulates a slow disk, or one that never responds if it never resolves. */
@@ -17,6 +19,8 @@ interface MemoryHome {
 
 /** What closed backends leave behind. After a crash, commits without `sync` may be lost, newest first. */
 export interface MemoryStores {
+  /** The default disk, which never crashes. */
+  readonly files: MemoryDisk;
   /** Opens the existing content. Only one backend at a time. */
   open(home?: MemoryHome): Promise<Backend>;
   /** Commits since the last synced one: how many a crash may lose. */
@@ -43,8 +47,9 @@ export function createMemoryDisk(): MemoryStores {
     return taken;
   };
   return {
-    open: ({ disk = ownDisk, dir = defaultDir, clock, beforeWrite = async () => undefined } = {}) =>
-      openBackend({ dir, disk, engine: memoryEngine({ disk, commits, beforeWrite, takeFailure }), clock }),
+    files: ownDisk,
+    open: ({ disk = ownDisk, dir = defaultDir, clock, beforeWrite = async () => undefined, ...options } = {}) =>
+      openBackend({ ...options, dir, disk, engine: memoryEngine({ disk, commits, beforeWrite, takeFailure }), clock }),
     get unsyncedCommits() {
       return commits.unsynced;
     },

@@ -26,12 +26,6 @@ interface Commit {
   readonly operations: readonly LevelOperation[];
 }
 
-/** Two tables, which are linked before they are copied, and their combined content. */
-interface Linked {
-  readonly tables: readonly Table[];
-  readonly pairs: Pairs;
-}
-
 interface Table {
   readonly number: number;
   readonly changes: Changes;
@@ -121,11 +115,9 @@ async function openPort(path: string, pairs: Pairs, parts: Parts): Promise<Level
     await reads.apply(operations);
     commits.record({ path, operations }, sync);
   };
-  let linked: Linked = { tables: [], pairs: new Map() };
-  let lastNumber = 0;
   return {
-    opening: reads,
     get: (key) => reads.get(key),
+    getMany: (keys) => reads.getMany(keys),
     batch: async (operations, { sync }) => {
       await beforeWrite();
       const failure = takeFailure();
@@ -148,27 +140,12 @@ async function openPort(path: string, pairs: Pairs, parts: Parts): Promise<Level
     compact: () => Promise.resolve(),
     diskBytes: () => Promise.resolve([...pairs.values()].reduce((sum, v) => sum + v.length, 0)),
     copyTo: async (to) => {
-      const changes = changesSince(linked.pairs, await reads.all());
-      const all = [...linked.tables, { number: ++lastNumber, changes }];
-      await writeTables(disk, to, all);
-      await writeManifest(disk, to, all);
-    },
-    linkTablesTo: async (to) => {
-      const all = await reads.all();
-      const half = Math.ceil(all.size / 2);
-      const halves = [[...all].slice(0, half), [...all].slice(half)];
-      const tables = halves.map((some) => ({ number: ++lastNumber, changes: new Map(some) }));
-      linked = { tables, pairs: all };
+      const tables = [{ number: 1, changes: await reads.all() }];
       await writeTables(disk, to, tables);
+      await writeManifest(disk, to, tables);
     },
     close: () => reads.close(),
   };
-}
-
-function changesSince(before: Pairs, after: Pairs): Changes {
-  const gone = [...before.keys()].filter((name) => !after.has(name));
-  const puts = [...after].filter(([name, value]) => before.get(name)?.equals(value) !== true);
-  return new Map([...gone.map((name) => [name, undefined] as const), ...puts]);
 }
 
 async function writeTables(disk: Disk, path: string, tables: readonly Table[]): Promise<void> {

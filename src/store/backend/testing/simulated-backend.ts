@@ -7,6 +7,8 @@ import { simulatedEngine } from "./simulated-level.ts";
 interface SimulatedBackendOptions extends SimulatedLevelOptions {
   readonly dir: string;
   readonly clock?: Clock;
+  /** @default four memory tables, so that a test with little data has several segments */
+  readonly segmentBytes?: number;
 }
 
 /**
@@ -14,5 +16,6 @@ interface SimulatedBackendOptions extends SimulatedLevelOptions {
  * finds the rest.
  */
 export function openSimulatedBackend({ dir, clock, ...options }: SimulatedBackendOptions): Promise<Backend> {
-  return openBackend({ dir, disk: options.disk, engine: simulatedEngine(options), clock });
+  const { disk, segmentBytes = 4 * options.writeBufferBytes } = options;
+  return openBackend({ dir, disk, engine: simulatedEngine(options), clock, segmentBytes });
 }

@@ -31,21 +31,18 @@ interface Parts {
 class SimulatedLevel implements LevelPort {
   readonly #parts: Parts;
   #files: LevelFiles;
-  #opening = {};
 
   constructor(files: LevelFiles, parts: Parts) {
     this.#files = files;
     this.#parts = parts;
   }
 
-  get opening(): object {
-    return this.#opening;
+  get(key: Buffer) {
+    return this.#parts.reads.get(key);
   }
 
-  async get(key: Buffer) {
-    const value = await this.#parts.reads.get(key);
-    await this.#parts.options.readTurn?.();
-    return value;
+  getMany(keys: Buffer[]) {
+    return this.#parts.reads.getMany(keys);
   }
 
   last(bounds: StoredBounds) {
@@ -93,7 +90,6 @@ class SimulatedLevel implements LevelPort {
       if (isDiskFull(error)) return false;
       throw error;
     }
-    this.#opening = {};
     return true;
   }
 
@@ -108,10 +104,6 @@ class SimulatedLevel implements LevelPort {
     for (const name of names.filter(isOf("manifest"))) await this.#copy(name, to);
     await this.#copy(currentName, to);
     await this.#linkTables(to, linked);
-  }
-
-  async linkTablesTo(to: string): Promise<void> {
-    await this.#linkTables(to, new Set());
   }
 
   async #linkTables(to: string, linked: Set<string>): Promise<Set<string>> {

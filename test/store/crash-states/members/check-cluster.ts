@@ -73,7 +73,7 @@ async function withServers(
     places.map((place) => Server.spawn({ bin, dataDir: dataDirs[place]!, flags: members[place]!.flags })),
   );
   try {
-    const problems = await check(servers);
+    const problems = [...(await check(servers)), ...servers.flatMap(({ damageReports }) => damageReports)];
     return problems.map((problem) => `members ${places.join(" and ")}: ${problem}`);
   } catch (error) {
     return [`members ${places.join(" and ")}: ${(error as Error).message}`];

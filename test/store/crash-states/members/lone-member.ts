@@ -72,7 +72,7 @@ export async function checkAlone(dataDir: string, { bin, flags, history, cutMs }
   const server = await spawnAlone({ bin, dataDir, flags });
   try {
     if (!(await server.ready())) return [`${doesNotStart}: ${server.problem}`];
-    return await findStoreProblems(server.client, { history, cutMs });
+    return [...(await findStoreProblems(server.client, { history, cutMs })), ...server.damageReports];
   } catch (error) {
     return [`${(error as Error).message}; ${server.problem}`];
   } finally {

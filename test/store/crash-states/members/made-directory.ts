@@ -12,16 +12,23 @@ import { checkAlone, doesNotStart, startAlone } from "./lone-member.ts";
 import type { Server } from "./server.ts";
 
 const writes = 300;
-const valueBytesMax = 10_000;
 const lease = 7n;
 
-/** An unrecorded member with data of all kinds. @param bin programs of upstream etcd, or those under test */
+interface FillOptions {
+  /** The programs of upstream etcd, or those under test. */
+  readonly bin: string;
+  readonly history: History;
+  readonly flags?: readonly string[];
+  readonly valueBytesMax?: number;
+}
+
+/** An unrecorded member with data of all kinds. */
 export async function filledMember(
   { scratch, random }: Workbench,
-  { bin, history }: { readonly bin: string; readonly history: History },
+  { bin, history, flags = [], valueBytesMax = 10_000 }: FillOptions,
 ): Promise<Server & { readonly dataDir: string }> {
   const dataDir = join(scratch, "source");
-  const server = await startAlone({ bin, dataDir, flags: [] });
+  const server = await startAlone({ bin, dataDir, flags });
   const writer = new Writer(history, { name: "writer", random, valueBytesMax });
   await writer.lease(server.client, lease);
   await writer.write(server.client, writes);

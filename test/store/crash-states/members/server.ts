@@ -121,6 +121,12 @@ export class Server {
     return held;
   }
 
+  /** A member rebuilds a damaged store from its WAL or from a peer, so its data alone would not show the damage. */
+  get damageReports(): string[] {
+    const reports = this.log.filter(({ text }) => /(store|backend) is damaged|damaged store aside/.test(text));
+    return reports.map(({ text }) => text.slice(0, complaintLineCharactersMax));
+  }
+
   /** Saves its log next to the data, for the inspection of a kept state. */
   keepLog(): void {
     writeFileSync(`${this.#dataDir}.log`, this.log.map(({ text }) => `${text}\n`).join(""));

@@ -3,8 +3,11 @@ import { backup } from "./backup.ts";
 import { catchingUp } from "./catching-up.ts";
 import { compaction } from "./compaction.ts";
 import { firstStart } from "./first-start.ts";
+import { garbageCollection } from "./garbage-collection.ts";
 import { importing, takingOver } from "./import.ts";
+import { levelLogs } from "./level-logs.ts";
 import { membership } from "./membership.ts";
+import { migration } from "./migration.ts";
 import { restarts } from "./restarts.ts";
 import { restore } from "./restore.ts";
 import { rotation } from "./rotation.ts";
@@ -17,7 +20,10 @@ export const workloads: readonly Workload[] = [
   firstStart,
   steadyWrites,
   rotation,
+  garbageCollection,
   compaction,
+  levelLogs,
+  migration,
   restarts,
   restore,
   importing,

@@ -11,7 +11,7 @@ const valueBytesMax = 1_000_000;
 const flags = ["--snapshot-count", "20", "--snapshot-catchup-entries", "5"];
 const keeping = ["--max-wals", "1", "--max-snapshots", "1"];
 
-/** Large values, so that the log and LevelDB begin new files and remove old ones. */
+/** Large values, so that the WAL and the history begin new segments, and old WAL files are removed. */
 export const rotation: Workload = {
   name: "rotation",
   async record(workbench) {

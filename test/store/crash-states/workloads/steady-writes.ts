@@ -8,7 +8,7 @@ const rounds = 5;
 const writesEach = 50;
 /** Longer than the store delays a batch: after a pause everything before it has been written. */
 const pauseMs = 150;
-/** LevelDB begins a new log every 2 MiB: some ten times in a run. */
+/** Some values are larger than a block of a segment, and others share one. */
 const valueBytesMax = 30_000;
 
 /** Several clients write concurrently, with pauses, while leases are granted and revoked. */

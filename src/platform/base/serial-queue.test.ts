@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SerialQueue } from "./mvcc-store.ts";
+import { SerialQueue } from "./serial-queue.ts";
 
 test("jobs run one at a time, even after one fails", async () => {
   const exclusive = new SerialQueue();

@@ -1,0 +1,152 @@
+import { type Disk, type DiskFile, freeBuffer } from "../../../platform/base/index.ts";
+import { BackendError } from "../backend-error.ts";
+
+/** Appended pieces are joined into writes of this size. */
+const writeBytes = 1 << 20;
+
+/** What the files of one database share. */
+export interface SegmentHost {
+  readonly disk: Disk;
+  readonly dir: string;
+  /** @throws {BackendError} once the database is closed or replaced */
+  assertReadable(): void;
+  /** A read has found damage. */
+  onDamage(error: BackendError): void;
+}
+
+function formatSegmentName(number: number): string {
+  return `${`${number}`.padStart(6, "0")}.seg`;
+}
+
+/** undefined if it is not the name of a segment. */
+export function parseSegmentName(name: string): number | undefined {
+  const number = Number(/^(\d{6,10})\.seg$/.exec(name)?.[1]);
+  return formatSegmentName(number) === name ? number : undefined;
+}
+
+/**
+ * A file that is only appended to, and only by the process that created it. So copies of a database may share it.
+ * Appended bytes can be read at once; they stay in memory until `writeUpTo` has made them durable. The file stays open
+ * while anybody has retained it, even after it was removed.
+ */
+export class SegmentFile {
+  readonly name: string;
+  readonly #host: SegmentHost;
+  #file: DiskFile | undefined;
+  #durableBytes = 0;
+  #byteLength = 0;
+  /** The bytes after `#durableBytes`. */
+  readonly #pending: Buffer[] = [];
+  #references = 1;
+
+  constructor(host: SegmentHost, number: number) {
+    this.#host = host;
+    this.name = formatSegmentName(number);
+  }
+
+  get #path(): string {
+    return `${this.#host.dir}/${this.name}`;
+  }
+
+  get byteLength(): number {
+    return this.#byteLength;
+  }
+
+  get pendingBytes(): number {
+    return this.#byteLength - this.#durableBytes;
+  }
+
+  get isClosed(): boolean {
+    return this.#references <= 0;
+  }
+
+  /** Opens an existing file. Anything after `byteLength` was written after the last commit, and is ignored. */
+  async open(byteLength: number): Promise<void> {
+    if (!(await this.#host.disk.exists(this.#path))) throw this.damaged("the file is missing");
+    this.#file = await this.#host.disk.open(this.#path, "existing");
+    this.#durableBytes = byteLength;
+    this.#byteLength = byteLength;
+  }
+
+  /** The bytes must not change afterwards. */
+  append(bytes: Buffer): void {
+    this.#pending.push(bytes);
+    this.#byteLength += bytes.length;
+  }
+
+  /**
+   * Makes the file durable up to an earlier `byteLength`, with its name. Only one call may be in progress. After a full
+   * disk it can be called again, and then writes the same bytes again.
+   */
+  async writeUpTo(byteLength: number): Promise<void> {
+    if (byteLength <= this.#durableBytes) return;
+    const { disk, dir } = this.#host;
+    this.#file ??= await disk.open(this.#path, "create");
+    let pieces = 0;
+    for (let position = this.#durableBytes; position < byteLength; ) {
+      const first = pieces;
+      let bytes = this.#pending[pieces++]!.length;
+      while (position + bytes < byteLength && bytes + this.#pending[pieces]!.length <= writeBytes) {
+        bytes += this.#pending[pieces++]!.length;
+      }
+      const joined = pieces - first > 1 ? Buffer.concat(this.#pending.slice(first, pieces), bytes) : undefined;
+      await this.#file.write(joined ?? this.#pending[first]!, position);
+      if (joined !== undefined) freeBuffer(joined);
+      position += bytes;
+    }
+    await this.#file.sync();
+    if (this.#durableBytes === 0) await disk.syncDirectory(dir);
+    this.#pending.splice(0, pieces);
+    this.#durableBytes = byteLength;
+  }
+
+  /** Fills `into` with the bytes from `position` on, unverified. @throws {BackendError} */
+  async read(into: Buffer, position: number): Promise<void> {
+    this.#host.assertReadable();
+    const end = position + into.length;
+    const storedBytes = Math.min(end, this.#durableBytes) - position;
+    for (let at = this.#durableBytes, n = 0; at < end; at += this.#pending[n++]!.length) {
+      const piece = this.#pending[n]!;
+      if (at + piece.length > position) piece.copy(into, Math.max(0, at - position), Math.max(0, position - at));
+    }
+    if (storedBytes <= 0) return;
+    let found: number;
+    try {
+      found = await this.#file!.read(storedBytes === into.length ? into : into.subarray(0, storedBytes), position);
+    } catch (cause) {
+      this.#host.assertReadable();
+      throw new BackendError("read", `Cannot read ${this.#path} at offset ${position}`, { cause });
+    }
+    if (found < storedBytes)
+      throw this.damaged(`it ends at offset ${position + found}; expected ${this.#durableBytes}`);
+  }
+
+  /** Reports damage, and returns the error to throw. */
+  damaged(reason: string): BackendError {
+    const error = new BackendError("corrupt", `Segment ${this.#path} is damaged: ${reason}`);
+    this.#host.onDamage(error);
+    return error;
+  }
+
+  retain(): void {
+    this.#references++;
+  }
+
+  /** The creator holds the first reference. */
+  async release(): Promise<void> {
+    if (--this.#references === 0) await this.close();
+  }
+
+  /** Closes it whoever has retained it. */
+  async close(): Promise<void> {
+    const file = this.#file;
+    this.#references = 0;
+    this.#file = undefined;
+    // Everything that counts was synced, so an error loses nothing.
+    await file?.close().catch(() => undefined);
+  }
+
+  async remove(): Promise<void> {
+    if (await this.#host.disk.exists(this.#path)) await this.#host.disk.remove(this.#path);
+  }
+}

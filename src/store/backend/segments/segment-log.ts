@@ -1,0 +1,277 @@
+import { assert, type Disk, type Logger } from "../../../platform/base/index.ts";
+import type { BackendError } from "../backend-error.ts";
+import { findByRevision } from "./directory.ts";
+import { HistoryView } from "./history-view.ts";
+import { cutBlocks } from "./records.ts";
+import { Segment } from "./segment.ts";
+import { parseSegmentName, type SegmentFile, type SegmentHost } from "./segment-file.ts";
+
+/** A segment is sealed at this size. A start reads the one that is not, and each takes a file descriptor. */
+export const segmentBytesDefault = 32 << 20;
+/** It is also sealed at this many records, so that sealing and replacing it do not block the event loop. */
+export const segmentRecordsMax = 1 << 17;
+
+/** This file says that a read has found damage: the next start then verifies every segment. */
+export const suspectName = "VERIFY";
+
+/** The user of the history, who keeps a tail of it in memory and refers to its blocks. */
+export interface HistoryObserver {
+  /** Must append all records that it has kept back. Its next append must begin a block. */
+  flush(): void;
+  /**
+   * Adjacent segments were replaced by one with their live records, or by none. They cannot be read once the returned
+   * promise is settled.
+   */
+  replaced(segments: readonly Segment[], successor: Segment | undefined): Promise<void>;
+}
+
+/** The records of all revisions. Changes become durable with the backend's next commit. */
+export interface HistoryLog {
+  /** In revision order. */
+  readonly segments: readonly Segment[];
+  /**
+   * Appends whole records, as a new block or to the last one. The bytes must not change afterwards.
+   * @returns the segment whose last block has them
+   */
+  append(records: Buffer, isNewBlock: boolean): Segment;
+  /** Like `append`, for any amount of records. */
+  appendBlocks(records: Buffer): void;
+  /** Removes a live record, and returns its size. The space is returned later, by garbage collection. */
+  remove(main: number, sub: number): number;
+  isRemoved(main: number, sub: number): boolean;
+  view(): HistoryView;
+  /** Replaces the previous observer. Returns an unsubscribe function. */
+  observe(observer: HistoryObserver): () => void;
+  /** Reads all segments if an earlier read has found damage. @throws {BackendError} "corrupt" if it is still there */
+  verifyIfSuspect(): Promise<void>;
+}
+
+export interface SegmentLogOptions {
+  readonly disk: Disk;
+  readonly dir: string;
+  readonly segmentBytes: number;
+  readonly logger: Pick<Logger, "warn"> | undefined;
+}
+
+/** The changes of the history since the last batch. */
+export interface SegmentChanges {
+  /** For the batch. The value is undefined for a segment that no longer exists. */
+  readonly descriptors: readonly { readonly key: Buffer; readonly value: Buffer | undefined }[];
+  readonly bytes: number;
+  /** Makes durable what the descriptors describe. It must succeed before the batch is written, and may be retried. */
+  write(): Promise<void>;
+}
+
+/** The segments of one database. See docs/storage.md. */
+export class SegmentLog implements HistoryLog {
+  readonly segments: Segment[] = [];
+  readonly #options: SegmentLogOptions;
+  readonly #host: SegmentHost;
+  /** Includes the files of removed segments that a view still reads. */
+  readonly #files = new Set<SegmentFile>();
+  readonly #changed = new Set<Segment>();
+  #removed: Segment[] = [];
+  #active: Segment | undefined;
+  #observer: HistoryObserver | undefined;
+  #lastNumber = 0;
+  #appendedBytes = 0;
+  #closedBy: (() => BackendError) | undefined;
+  #markingSuspect: Promise<void> | undefined;
+
+  constructor(options: SegmentLogOptions) {
+    this.#options = options;
+    this.#host = {
+      disk: options.disk,
+      dir: options.dir,
+      assertReadable: () => {
+        if (this.#closedBy !== undefined) throw this.#closedBy();
+      },
+      onDamage: (error) => {
+        this.#markingSuspect ??= this.#markSuspect(error);
+      },
+    };
+  }
+
+  /** Opens the stored segments. @throws {BackendError} */
+  async load(descriptors: AsyncIterable<readonly { readonly key: Buffer; readonly value: Buffer }[]>): Promise<void> {
+    // A stale descriptor is detected only after the last one was read.
+    for (const { key, value } of (await Array.fromAsync(descriptors)).flat()) {
+      const segment = this.#track(new Segment(this.#host, key.readUInt32BE()));
+      await segment.load(value);
+      this.segments.push(segment);
+    }
+    this.segments.sort(({ directory: a }, { directory: b }) => a.mains[0]! - b.mains[0]! || a.subs[0]! - b.subs[0]!);
+    for (const { number } of await this.#listFiles()) this.#lastNumber = Math.max(this.#lastNumber, number);
+  }
+
+  /**
+   * Removes the files that a crash or an error has left before they were listed, or after they no longer were. The list
+   * on disk must not name them, and no rewrite may be in progress.
+   */
+  async removeUnlisted(): Promise<void> {
+    const { disk, dir } = this.#options;
+    const files = await this.#listFiles();
+    // An append may have added a segment meanwhile.
+    const listed = new Set(this.segments.map(({ number }) => number));
+    for (const { name, number } of files) {
+      if (!listed.has(number)) await disk.remove(`${dir}/${name}`);
+    }
+  }
+
+  async #listFiles(): Promise<{ readonly name: string; readonly number: number }[]> {
+    return (await this.#options.disk.readDirectory(this.#options.dir)).flatMap(({ name }) => {
+      const number = parseSegmentName(name);
+      return number === undefined ? [] : [{ name, number }];
+    });
+  }
+
+  get segmentBytes(): number {
+    return this.#options.segmentBytes;
+  }
+
+  /** The segment that receives appends; undefined until the first one. */
+  get active(): Segment | undefined {
+    return this.#active;
+  }
+
+  /** Bytes appended since `takeChanges`. */
+  get appendedBytes(): number {
+    return this.#appendedBytes;
+  }
+
+  append(records: Buffer, isNewBlock: boolean): Segment {
+    const full = this.#active;
+    if (isNewBlock && full !== undefined && this.#isFull(full)) {
+      full.seal();
+      this.#changed.add(full);
+      this.#active = undefined;
+    }
+    if (this.#active === undefined) {
+      assert(isNewBlock, "a segment begins with a block");
+      this.#active = this.createSegment();
+      this.segments.push(this.#active);
+    }
+    this.#active.append(records, isNewBlock);
+    this.#changed.add(this.#active);
+    this.#appendedBytes += records.length;
+    return this.#active;
+  }
+
+  #isFull({ directory }: Segment): boolean {
+    return directory.dataBytes >= this.#options.segmentBytes || directory.records >= segmentRecordsMax;
+  }
+
+  appendBlocks(records: Buffer): void {
+    for (const block of cutBlocks(records)) this.append(block, true);
+  }
+
+  remove(main: number, sub: number): number {
+    const segment = findByRevision(this.segments, main, sub)!;
+    this.#changed.add(segment);
+    return segment.remove(segment.directory.find(main, sub));
+  }
+
+  isRemoved(main: number, sub: number): boolean {
+    const segment = findByRevision(this.segments, main, sub);
+    const ordinal = segment?.directory.find(main, sub) ?? -1;
+    return ordinal >= 0 && segment!.dead.has(ordinal);
+  }
+
+  view(): HistoryView {
+    return new HistoryView(this.segments);
+  }
+
+  /** The segments that no longer change. */
+  viewSealed(): HistoryView {
+    return new HistoryView(this.segments.filter(({ isSealed }) => isSealed));
+  }
+
+  observe(observer: HistoryObserver): () => void {
+    this.#observer = observer;
+    return () => {
+      if (this.#observer === observer) this.#observer = undefined;
+    };
+  }
+
+  takeChanges(): SegmentChanges {
+    const changed = [...this.#changed];
+    const ends = changed.map(({ file }) => ({ file, end: file.byteLength }));
+    const descriptors = [
+      ...changed.map((segment) => ({ key: descriptorKey(segment), value: segment.describe() })),
+      ...this.#removed.map((segment) => ({ key: descriptorKey(segment), value: undefined })),
+    ];
+    const bytes = this.#appendedBytes;
+    this.#changed.clear();
+    this.#removed = [];
+    this.#appendedBytes = 0;
+    const write = async (): Promise<void> => {
+      for (const { file, end } of ends) await file.writeUpTo(end);
+    };
+    return { descriptors, bytes, write };
+  }
+
+  /** An empty segment that is not part of the history yet. */
+  createSegment(): Segment {
+    return this.#track(new Segment(this.#host, ++this.#lastNumber));
+  }
+
+  #track(segment: Segment): Segment {
+    for (const file of this.#files) if (file.isClosed) this.#files.delete(file);
+    this.#files.add(segment.file);
+    return segment;
+  }
+
+  /** Ends the appends to the active segment, so that it can be rewritten. */
+  endActive(): void {
+    this.#observer?.flush();
+    this.#active = undefined;
+  }
+
+  /**
+   * Replaces adjacent segments by one with their live records, whose file is durable. The caller removes the old files
+   * once the next batch is durable.
+   */
+  async replace(segments: readonly Segment[], successor: Segment | undefined): Promise<void> {
+    const successors = successor === undefined ? [] : [successor];
+    this.segments.splice(this.segments.indexOf(segments[0]!), segments.length, ...successors);
+    for (const segment of segments) this.#changed.delete(segment);
+    for (const segment of successors) this.#changed.add(segment);
+    this.#removed.push(...segments);
+    await this.#observer?.replaced(segments, successor);
+  }
+
+  async #markSuspect(error: BackendError): Promise<void> {
+    const { disk, dir, logger } = this.#options;
+    logger?.warn("the backend is damaged; the next start will verify all of it", { error: error.message });
+    // Without the file, the next start notices the damage only when it reads that block.
+    await disk.open(`${dir}/${suspectName}`, "create").then(
+      (file) => file.close(),
+      () => undefined,
+    );
+  }
+
+  async verifyIfSuspect(): Promise<void> {
+    const { disk, dir } = this.#options;
+    if (!(await disk.exists(`${dir}/${suspectName}`))) return;
+    for (const segment of this.segments) await segment.verify();
+    await disk.remove(`${dir}/${suspectName}`);
+  }
+
+  /** @param error creates the error for later reads */
+  rejectReads(error: () => BackendError): void {
+    this.#closedBy ??= error;
+  }
+
+  /** Closes all files, and rejects later reads. */
+  async close(error: () => BackendError): Promise<void> {
+    this.rejectReads(error);
+    await this.#markingSuspect;
+    await Promise.all([...this.#files].map((file) => file.close()));
+  }
+}
+
+function descriptorKey({ number }: Segment): Buffer {
+  const key = Buffer.allocUnsafe(4);
+  key.writeUInt32BE(number);
+  return key;
+}

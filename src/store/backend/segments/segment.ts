@@ -1,0 +1,182 @@
+// A segment holds the records of a range of revisions. Its file has:
+//
+//   the records        see records.ts
+//   their heads        see heads.ts        only if the segment is sealed
+//   its directory      see directory.ts    only if the segment is sealed
+//
+// Its descriptor is stored in LevelDB, and says how much of the file counts. Numbers are u32, little-endian:
+//
+//   0   flags: 1 = sealed      4   bytes of records      8   number of records      12  number of blocks
+//   16  bytes of heads         20  CRC-32 of the heads
+//   24  CRC-32 of the directory, or of all records if the segment is not sealed
+//   28  a bitmap of the records that compaction has removed
+import { crc32 } from "node:zlib";
+import { assert, freeBuffer } from "../../../platform/base/index.ts";
+import { Bitmap } from "./bitmap.ts";
+import { directoryBytes, SegmentDirectory } from "./directory.ts";
+import { HeadWriter } from "./heads.ts";
+import { cutBlocks, recordEnd } from "./records.ts";
+import { SegmentFile, type SegmentHost } from "./segment-file.ts";
+
+const bitmapAt = 28;
+
+/** Scans read this much at a time. */
+export const scanBytes = 256 << 10;
+
+type State =
+  | { readonly kind: "unsealed"; readonly heads: HeadWriter; dataCrc: number }
+  | { readonly kind: "sealed"; readonly headsBytes: number; readonly headsCrc: number; readonly directoryCrc: number };
+
+export class Segment {
+  readonly number: number;
+  readonly file: SegmentFile;
+  directory = new SegmentDirectory();
+  /** Records that compaction has removed. They stay in the file until the segment is rewritten. */
+  dead = new Bitmap();
+  deadRecords = 0;
+  deadBytes = 0;
+  #state: State = { kind: "unsealed", heads: new HeadWriter(), dataCrc: 0 };
+
+  constructor(host: SegmentHost, number: number) {
+    this.number = number;
+    this.file = new SegmentFile(host, number);
+  }
+
+  /** Loads the directory of a stored segment. Only an unsealed one is read in full. @throws {BackendError} */
+  async load(descriptor: Buffer): Promise<void> {
+    const number = (at: number): number => descriptor.readUInt32LE(at);
+    const dataBytes = number(4);
+    if (number(0) === 1) {
+      const size = { records: number(8), blocks: number(12) };
+      this.#state = { kind: "sealed", headsBytes: number(16), headsCrc: number(20), directoryCrc: number(24) };
+      await this.file.open(dataBytes + number(16) + directoryBytes(size));
+      this.directory = SegmentDirectory.decode(await this.#readDirectory(dataBytes + number(16), number(24)), size);
+    } else {
+      await this.file.open(dataBytes);
+      const records = await this.#readChecked("its records", { start: 0, end: dataBytes, crc: number(24) });
+      for (const block of cutBlocks(records)) this.#index(block, true);
+      freeBuffer(records);
+    }
+    for (const ordinal of new Bitmap(descriptor.subarray(bitmapAt)).without(this.dead)) this.remove(ordinal);
+  }
+
+  describe(): Buffer {
+    const state = this.#state;
+    const { dataBytes, records, blocks } = this.directory;
+    const numbers =
+      state.kind === "sealed"
+        ? [1, dataBytes, records, blocks, state.headsBytes, state.headsCrc, state.directoryCrc]
+        : [0, dataBytes, records, 0, 0, 0, state.dataCrc];
+    const fields = Buffer.allocUnsafe(bitmapAt);
+    for (const [at, number] of numbers.entries()) fields.writeUInt32LE(number, 4 * at);
+    return Buffer.concat([fields, this.dead.bytes]);
+  }
+
+  get isSealed(): boolean {
+    return this.#state.kind === "sealed";
+  }
+
+  get liveBytes(): number {
+    return this.directory.dataBytes - this.deadBytes;
+  }
+
+  get liveRecords(): number {
+    return this.directory.records - this.deadRecords;
+  }
+
+  /** Adds whole records, as a new block or to the last one. The bytes must not change afterwards. */
+  append(records: Buffer, isNewBlock: boolean): void {
+    this.#index(records, isNewBlock);
+    this.file.append(records);
+  }
+
+  #index(records: Buffer, isNewBlock: boolean): void {
+    const state = this.#state;
+    assert(state.kind === "unsealed", "nothing is appended to a sealed segment");
+    this.directory.append(records, isNewBlock);
+    state.dataCrc = crc32(records, state.dataCrc);
+    for (let offset = 0; offset < records.length; offset = recordEnd(records, offset)) state.heads.add(records, offset);
+  }
+
+  /** Appends the heads and the directory. */
+  seal(): void {
+    const state = this.#state;
+    assert(state.kind === "unsealed", "a segment is sealed once");
+    let headsCrc = 0;
+    for (const chunk of state.heads.chunks) {
+      headsCrc = crc32(chunk, headsCrc);
+      this.file.append(chunk);
+    }
+    const directory = this.directory.encode();
+    this.file.append(directory);
+    // The decoded form has no spare capacity.
+    this.directory = SegmentDirectory.decode(directory, this.directory);
+    this.#state = { kind: "sealed", headsBytes: state.heads.byteLength, headsCrc, directoryCrc: crc32(directory) };
+  }
+
+  /** Marks a live record as removed, and returns its size. */
+  remove(ordinal: number): number {
+    assert(ordinal >= 0 && ordinal < this.directory.records && !this.dead.has(ordinal), "a removed record is live");
+    const bytes = this.directory.start(ordinal + 1) - this.directory.start(ordinal);
+    this.dead.add(ordinal, this.directory.records);
+    this.deadRecords++;
+    this.deadBytes += bytes;
+    return bytes;
+  }
+
+  /**
+   * The verified bytes of the blocks from `first` on and before `end`, in memory of their own.
+   * @throws {BackendError}
+   */
+  async readBlocks(first: number, end: number): Promise<Buffer> {
+    const { directory } = this;
+    const start = directory.blockStart(first);
+    const bytes = Buffer.allocUnsafeSlow(directory.blockStart(end) - start);
+    // The last block may grow during the read.
+    const lastCrc = directory.blockCrc(end - 1);
+    await this.file.read(bytes, start);
+    for (let block = first; block < end; block++) {
+      const isLast = block === end - 1;
+      const from = directory.blockStart(block) - start;
+      const found = crc32(bytes.subarray(from, isLast ? bytes.length : directory.blockStart(block + 1) - start));
+      if (found === (isLast ? lastCrc : directory.blockCrc(block))) continue;
+      throw this.file.damaged(`checksum mismatch in the block at offset ${start + from}`);
+    }
+    return bytes;
+  }
+
+  /** The heads of all records, including removed ones, in memory of their own. @throws {BackendError} */
+  async readHeads(): Promise<Buffer> {
+    const state = this.#state;
+    if (state.kind === "unsealed") return Buffer.concat(state.heads.chunks);
+    const start = this.directory.dataBytes;
+    return this.#readChecked("its keys", { start, end: start + state.headsBytes, crc: state.headsCrc });
+  }
+
+  /** Reads and checks the whole file. @throws {BackendError} */
+  async verify(): Promise<void> {
+    const { blocks } = this.directory;
+    for (let first = 0, end = 1; first < blocks; first = end++) {
+      while (end < blocks && this.directory.blockStart(end) - this.directory.blockStart(first) < scanBytes) end++;
+      freeBuffer(await this.readBlocks(first, end));
+    }
+    const state = this.#state;
+    if (state.kind === "unsealed") return;
+    freeBuffer(await this.readHeads());
+    await this.#readDirectory(this.directory.dataBytes + state.headsBytes, state.directoryCrc);
+  }
+
+  #readDirectory(start: number, crc: number): Promise<Buffer> {
+    return this.#readChecked("its directory", { start, end: this.file.byteLength, crc });
+  }
+
+  async #readChecked(
+    what: string,
+    { start, end, crc }: Readonly<Record<"start" | "end" | "crc", number>>,
+  ): Promise<Buffer> {
+    const bytes = Buffer.allocUnsafeSlow(end - start);
+    await this.file.read(bytes, start);
+    if (crc32(bytes) !== crc) throw this.file.damaged(`checksum mismatch in ${what}`);
+    return bytes;
+  }
+}
