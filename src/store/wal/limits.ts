@@ -34,12 +34,6 @@ export const readSliceBytes = 512 * 1024;
 /** How much a disk that was full must accept before the WAL is written again. */
 export const recoverProbeBytes = 1024 * 1024;
 
-/** Zeros are written ahead of the WAL's end up to this many. */
-export const zeroAheadBytes = 2 * 1024 * 1024;
-
-/** Zeros written and synced at once: few enough that a concurrent durable write hardly waits. */
-export const zeroStepBytes = 256 * 1024;
-
 /** The smallest unit that a disk writes atomically; etcd's rule for torn writes uses it. */
 export const sectorBytes = 512;
 

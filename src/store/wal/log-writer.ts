@@ -4,7 +4,6 @@ import { WalError } from "./errors.ts";
 import { FilePipeline } from "./file-pipeline.ts";
 import { recoverProbeBytes, writeBytesMax } from "./limits.ts";
 import type { LogPosition, WriteBatch } from "./write-batch.ts";
-import { ZeroAhead } from "./zero-ahead.ts";
 
 /** A slower write is logged as a warning, as in etcd. */
 const slowWriteMs = 1000;
@@ -28,7 +27,6 @@ export class LogWriter {
   readonly #options: LogWriterOptions;
   readonly #pipeline: FilePipeline;
   #file: DiskFile;
-  #zeros: ZeroAhead;
   #durable: LogPosition;
 
   /** Takes over `file`, whose log ends at `position`. */
@@ -37,7 +35,6 @@ export class LogWriter {
     this.#durable = position;
     this.#options = options;
     this.#pipeline = new FilePipeline(options.disk, options);
-    this.#zeros = this.#zerosFrom(position.offset);
   }
 
   /** Where the WAL ends on disk. */
@@ -58,7 +55,6 @@ export class LogWriter {
     const bytes = batch.encoder.bytes(batch.writtenBytes);
     const position = batch.start.offset + batch.writtenBytes;
     batch.writtenBytes += bytes.length;
-    await this.#zeros.makeWay(position + bytes.length);
     const startMs = this.#options.clock.monotonicMs();
     await this.#file.write(bytes, position);
     this.#report({ bytes: bytes.length, startMs, durable: false });
@@ -67,12 +63,10 @@ export class LogWriter {
   /** Makes the whole batch durable, in a new segment if it begins one. */
   async writeDurably(batch: WriteBatch): Promise<void> {
     const bytes = batch.encoder.bytes();
-    await this.#zeros.makeWay(batch.start.offset + bytes.length);
     const startMs = this.#options.clock.monotonicMs();
     if (batch.opensSegment) await this.#writeSegment(batch, bytes);
     else await writeDurable(this.#file, bytes, batch.start.offset);
     this.#durable = batch.end;
-    this.#zeros.follow(batch.end.offset);
     this.#report({ bytes: bytes.length, startMs, durable: true });
   }
 
@@ -82,20 +76,15 @@ export class LogWriter {
    */
   async recover(): Promise<void> {
     const { offset } = this.#durable;
-    await this.#zeros.stop();
-    // A background sync may have failed since then; its error must still be thrown.
-    await this.#zeros.makeWay(offset);
     await this.#pipeline.discard();
     await this.#file.truncate(offset);
     await this.#file.sync();
     await this.#file.writeDurable(Buffer.alloc(recoverProbeBytes), offset);
     await this.#file.truncate(Math.max(this.#options.segmentBytes, offset));
     await this.#file.sync();
-    this.#zeros = this.#zerosFrom(offset);
   }
 
   async close(): Promise<void> {
-    await this.#zeros.stop();
     await this.#pipeline.discard();
     await this.#file.close();
   }
@@ -120,16 +109,7 @@ export class LogWriter {
       // Either name may be on disk now: which one survives a crash is unknown.
       throw new WalError("io", `Cannot make a segment's name durable in ${dir}`, { cause });
     });
-    await this.#zeros.stop();
     await full.close();
-    this.#zeros = this.#zerosFrom(bytes.length);
-  }
-
-  #zerosFrom(from: number): ZeroAhead {
-    const { dir, logger, segmentBytes } = this.#options;
-    const onFull = (error: unknown): void =>
-      logger?.warn("the disk is too full for the rest of the WAL segment", { dir, error: String(error) });
-    return new ZeroAhead(this.#file, { from, to: segmentBytes, onFull });
   }
 
   #report(write: { bytes: number; startMs: number; durable: boolean }): void {

@@ -6,7 +6,7 @@ import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
 import type { Entry, HardState } from "../../raft/index.ts";
 import { WalError, WalMissingError } from "./errors.ts";
 import type { OpenedWal } from "./open-wal.ts";
-import { clock, create, dir, entries, entry, firstSegment, hardState, newDisk, open } from "./testing/log-fixture.ts";
+import { create, dir, entries, entry, firstSegment, hardState, newDisk, open } from "./testing/log-fixture.ts";
 
 const segmentBytes = 2048;
 /** So small that most appends are written in runs. */
@@ -159,8 +159,6 @@ test("a full disk is reported, and once there is space the WAL continues from wh
   const wal = await create(disk, { segmentBytes: 16_384 });
   await wal.append({ entries: entries(1, 10), hardState: hardState(5) });
   await wal.append({ entries: [], hardState: hardState(7) });
-  // The rest of the segment is full of zeros by now.
-  await clock.yield();
   disk.configure({ capacityBytes: disk.usedBytes + 8192 });
   const big = { ...entry(11), data: Buffer.alloc(40_000, 9) };
   const kind = (wanted: string) => (error: unknown) => error instanceof WalError && error.kind === wanted;

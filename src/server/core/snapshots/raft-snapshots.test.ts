@@ -119,24 +119,26 @@ test("the log is not compacted while a member receives a snapshot, unless it gro
   assert.ok((deps.lastIndex - deps.base) * entryBytes <= logBytesMax / 2);
 });
 
-test("the size of entries in memory is limited, and a snapshot is taken at the limit", async () => {
+test("the size of entries in memory is limited, and snapshots for their size do not drop any", async () => {
   const entryBytes = 1024 * 1024;
-  const counts = { snapshotEntries: 1_000_000, catchUpEntries: 5_000 };
+  const counts = { snapshotEntries: 1_000_000, catchUpEntries: 5 };
   const { apply, deps, steps } = makeWorld({ entryBytes, ...counts });
-  await apply(256);
+  await apply(32);
   assert.deepEqual([deps.base, steps], [0, []]);
+  await apply(33);
+  assert.ok(steps.includes("mark 33"));
+  await apply(256);
+  assert.equal(deps.base, 0);
   await apply(257);
   assert.equal(deps.base, 257 - 128);
-  assert.ok(steps.includes("mark 257"));
-  steps.length = 0;
   deps.base = 257;
   deps.lastIndex = 600;
   await apply(257);
-  assert.deepEqual([deps.base, steps], [257, []], "entries that are not applied are not dropped");
+  assert.equal(deps.base, 257, "entries that are not applied are not dropped");
 });
 
 test("entries stay in memory until all members have them, and the newest ones longer", async () => {
-  const { apply, deps, steps } = makeWorld({ entryBytes: mib, snapshotEntries: 1_000_000 });
+  const { apply, deps } = makeWorld({ entryBytes: mib, snapshotEntries: 1_000_000 });
   deps.replicated = 10;
   await apply(100);
   assert.equal(deps.base, 10, "a member is behind");
@@ -149,20 +151,19 @@ test("entries stay in memory until all members have them, and the newest ones lo
   deps.replicated = deps.lastIndex = 250;
   await apply(210);
   assert.equal(deps.base, 210, "entries that are not applied stay");
-  assert.deepEqual(steps, []);
 });
 
 for (const [name, confState] of Object.entries({ three, alone })) {
   test(`large entries cause snapshots although they do not stay in memory: ${name}`, async () => {
     const { apply, deps, steps } = makeWorld({ entryBytes: mib, snapshotEntries: 1_000_000 });
-    for (let index = 1; index <= 600; index++) {
+    for (let index = 1; index <= 70; index++) {
       deps.replicated = index - 1;
       await apply(index, confState);
       assert.ok(index - deps.base <= 4);
     }
     assert.deepEqual(
       steps.filter((step) => step.startsWith("mark")),
-      ["mark 257", "mark 514"],
+      ["mark 33", "mark 66"],
     );
   });
 }

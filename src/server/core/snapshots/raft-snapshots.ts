@@ -49,6 +49,9 @@ const aloneEntries = 1_000;
  * needs no snapshot. Entries are dropped in steps of the same size.
  */
 const tailShare = 1 / 128;
+/** A snapshot is also due after entries of this size, which bounds the time and the memory of a start. */
+const snapshotBytes = 32 << 20;
+
 const noData = Buffer.alloc(0);
 
 /**
@@ -82,11 +85,13 @@ export class RaftSnapshots {
     if (this.#isCutDue) this.#forget(position, position.index);
     if (!this.#isDue(position) || this.#running !== undefined) return;
     const isCut = this.#isCutDue;
+    // A snapshot that is due only by size keeps the entries in memory, as a follower may lag by more than that.
+    const keepsLog = !isCut && position.index - this.#lastIndex <= this.#options.snapshotEntries;
     this.#isCutDue = false;
     const before = this.#lastIndex;
     this.#lastIndex = position.index;
     this.#bytesAtSnapshot = this.#deps.raft.logBytes;
-    this.#running = this.#save(position)
+    this.#running = this.#save(position, { keepsLog })
       .catch((error: unknown) => {
         if (!isNoSpace(error)) {
           this.#deps.failed(error);
@@ -124,7 +129,7 @@ export class RaftSnapshots {
   /** A start reads all entries after the last snapshot into memory, so their size counts as well as their number. */
   #isDue({ index }: AppliedPosition): boolean {
     const { snapshotEntries, logBytesMax } = this.#options;
-    const isLarge = this.#deps.raft.logBytes - this.#bytesAtSnapshot > logBytesMax;
+    const isLarge = this.#deps.raft.logBytes - this.#bytesAtSnapshot > Math.min(logBytesMax, snapshotBytes);
     return this.#isCutDue || index - this.#lastIndex > (isLarge ? 0 : snapshotEntries);
   }
 
@@ -157,7 +162,7 @@ export class RaftSnapshots {
     return true;
   }
 
-  async #save(position: AppliedPosition): Promise<void> {
+  async #save(position: AppliedPosition, { keepsLog }: { readonly keepsLog: boolean }): Promise<void> {
     const { index, term, confState } = position;
     const { wal, files, state, logger } = this.#deps;
     const data = this.#deps.v2State();
@@ -170,7 +175,7 @@ export class RaftSnapshots {
     if (hardState.commit < index) await wal.append({ entries: [], hardState: { ...hardState, commit: index } });
     await wal.saveSnapshot({ index, term, confState });
     logger.info("saved snapshot", { "snapshot-index": index });
-    this.#compact(position);
+    if (!keepsLog) this.#compact(position);
     await files.purge(this.#options.snapshotsKept);
     await wal.purge({ index, keepMin: this.#options.walsKept });
   }
