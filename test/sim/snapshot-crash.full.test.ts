@@ -77,16 +77,11 @@ async function imageOf({ live }: Found, confState: ConfState): Promise<Buffer> {
   return body;
 }
 
-/** Most of it is sent ahead. */
 async function filesOf({ live }: Found, snapshot: Snapshot): Promise<Buffer> {
   await live.store.runCompaction();
-  const ahead = await live.backend.tables();
-  const image = await live.store.imageIndex(1 << 20);
-  let indexImage: readonly Buffer[] | undefined;
-  const files = await live.backend.checkpoint(() => {
-    indexImage = image!.finish();
-  });
-  const sent = await sentFiles({ ahead: [ahead], snapshot, files, indexImage });
+  const ahead = live.backend.sealedSegments();
+  const files = await live.backend.checkpoint();
+  const sent = await sentFiles({ ahead: [ahead], snapshot, files });
   await ahead.close();
   await files.close();
   return sent;

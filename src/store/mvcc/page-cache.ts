@@ -10,8 +10,10 @@ const loadsMax = 8;
  */
 export class PageCache {
   #bytesMax: number;
-  /** The clock as a queue: the hand is at the front, skipped pages go to the back. */
-  readonly #resident = new Set<Page>();
+  /** The cached pages, each at its `slot`. The hand goes round them. */
+  readonly #resident: (Page | undefined)[] = [];
+  readonly #freeSlots: number[] = [];
+  #hand = 0;
   readonly #loading = new Map<Page, Promise<void>>();
   #bytes = 0;
   #hasEvicted = false;
@@ -38,34 +40,35 @@ export class PageCache {
   /** Registers a page whose bytes are now in memory. */
   admit(page: Page): void {
     assert(page.bytes !== undefined, "only a page with bytes is admitted");
-    this.#resident.add(page);
+    // The slot that was freed last is just behind the hand, which therefore reaches the new page last.
+    page.slot = this.#freeSlots.pop() ?? this.#resident.length;
+    this.#resident[page.slot] = page;
     this.#bytes += page.bytes.length;
     page.wasUsed = true;
     this.#evict();
   }
 
-  /** Drops a replaced page; readers that still use its bytes keep them. */
+  /** Drops a page; readers that still use its bytes keep them. */
   forget(page: Page): void {
-    if (!this.#resident.delete(page)) return;
-    this.#bytes -= page.bytes?.length ?? 0;
+    if (page.bytes === undefined) return;
+    this.#resident[page.slot] = undefined;
+    this.#freeSlots.push(page.slot);
+    this.#bytes -= page.bytes.length;
     page.bytes = undefined;
   }
 
   /** At most two sweeps: the first clears the reference bits. */
   #evict(): void {
-    if (this.#bytes <= this.#bytesMax) return;
-    let steps = this.#resident.size * 2;
-    for (const page of this.#resident) {
-      if (this.#bytes <= this.#bytesMax || steps-- === 0) return;
-      this.#resident.delete(page);
+    const resident = this.#resident;
+    for (let steps = 2 * resident.length; steps > 0 && this.#bytes > this.#bytesMax; steps--) {
+      const page = resident[this.#hand];
+      this.#hand = (this.#hand + 1) % resident.length;
+      if (page === undefined) continue;
       if (page.segment !== undefined && page.pins === 0 && !page.wasUsed) {
-        this.#bytes -= page.bytes?.length ?? 0;
-        page.bytes = undefined;
+        this.forget(page);
         this.#hasEvicted = true;
-      } else {
-        page.wasUsed = false;
-        this.#resident.add(page);
       }
+      page.wasUsed = false;
     }
   }
 

@@ -14,6 +14,8 @@ export class Page implements PageRef {
   block = 0;
   /** Number of readers that have pinned the bytes in memory. */
   pins = 0;
+  /** Its place in the cache, while it has bytes. */
+  slot = -1;
   /** Used since the eviction hand last passed. */
   wasUsed = true;
   /** Garbage collection has moved its records to other pages. */

@@ -58,14 +58,15 @@ function payloadAt(page: Page, offset: number): Payload | undefined {
 
 /**
  * Payloads for a reader that collects many. Each refers to its whole page, and a page that is evicted and loaded again
- * is a new buffer. So if the cache is too small, the payloads are copied: otherwise a small key-value could retain a
- * whole page.
+ * is a new buffer. So if the cache is too small, payloads that fill less than half of their page are copied.
  */
 export function retainable(payloads: readonly Payload[], cache: PageCache): readonly Payload[] {
   if (payloads.length === 0 || !cache.isOverflowing) return payloads;
-  const bytes = Buffer.allocUnsafe(payloads.reduce((sum, { start, end }) => sum + end - start, 0));
+  const copiedBytes = ({ bytes, start, end }: Payload): number => (2 * (end - start) < bytes.length ? end - start : 0);
+  const bytes = Buffer.allocUnsafe(payloads.reduce((sum, payload) => sum + copiedBytes(payload), 0));
   let end = 0;
   return payloads.map((payload) => {
+    if (copiedBytes(payload) === 0) return payload;
     const start = end;
     end += payload.bytes.copy(bytes, start, payload.start, payload.end);
     return { bytes, start, end };
