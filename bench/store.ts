@@ -10,6 +10,8 @@ import { openStore, type Store } from "../src/store/mvcc/index.ts";
 const keys = Number(process.argv[2] ?? 1_000_000);
 const valueBytes = 256;
 const commitEveryPuts = 10_000;
+/** The ranges measure the index, so their values must be cached. */
+const pageCacheBytesMax = 1 << 30;
 
 const clock: Clock = {
   monotonicMs: () => performance.now(),
@@ -96,7 +98,7 @@ function rangeMicroseconds(store: Store, rounds: number, revision: number): numb
 async function main(): Promise<void> {
   const path = process.argv[3] ?? mkdtempSync(join(tmpdir(), "bench-store-"));
   let backend = await openLevelBackend({ path, disk: hostDisk() });
-  let store = await openStore({ backend, clock });
+  let store = await openStore({ backend, clock, pageCacheBytesMax });
   report("empty", await memory());
   const startMs = performance.now();
   const putMs = await putAll(store, backend);
@@ -108,7 +110,9 @@ async function main(): Promise<void> {
   });
   report("loaded", await memory());
   report("range", { microseconds: rangeMicroseconds(store, 200_000, 0) });
-  report("range at an old revision", { microseconds: rangeMicroseconds(store, 10_000, Math.max(2, keys)) });
+  // The revision before the newest lacks the last key.
+  const oldRanges = Math.min(10_000, keys - 1);
+  report("range at an old revision", { microseconds: rangeMicroseconds(store, oldRanges, Math.max(2, keys)) });
   report("overwrite", { putMicroseconds: ((await putAll(store, backend)) * 1000) / keys });
   report("overwritten", await memory());
   const compactMs = performance.now();
@@ -124,7 +128,7 @@ async function main(): Promise<void> {
   await backend.close();
   const restartMs = performance.now();
   backend = await openLevelBackend({ path, disk: hostDisk() });
-  store = await openStore({ backend, clock });
+  store = await openStore({ backend, clock, pageCacheBytesMax });
   report("restart", { seconds: (performance.now() - restartMs) / 1000, keys: store.keyCount });
   report("restarted", await memory());
   await store.close();
