@@ -1,6 +1,6 @@
 import type { Cancellable, Clock, Semaphore } from "../../../platform/base/index.ts";
 import { type RangeResult, rangeQuery, shapeRange } from "../../../store/apply/index.ts";
-import type { Found, Store } from "../../../store/mvcc/index.ts";
+import { type Found, isMissing, type Missing, type Store } from "../../../store/mvcc/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { OpenRange, sliceRecordsMax } from "./open-range.ts";
 
@@ -23,25 +23,27 @@ export interface ReadDeps {
  * revision, and pages that are not in memory are loaded, while other requests are served.
  * @throws {EtcdError | CompactedError | FutureRevisionError}
  */
-export function readRange(
+export function readRange(deps: ReadDeps, request: etcdserverpb.RangeRequest): RangeResult | Promise<RangeResult> {
+  const result = tryRead(deps, request);
+  return isMissing(result) ? readCold(deps, request) : result;
+}
+
+/** A read of a few evicted values does not wait for its turn among the large ones. */
+async function readCold(deps: ReadDeps, request: etcdserverpb.RangeRequest): Promise<RangeResult> {
+  return await deps.store.whenLoaded(() => tryRead(deps, request));
+}
+
+/** @returns `Missing` only for a small read */
+function tryRead(
   { store, clock, largeReads, caller }: ReadDeps,
   request: etcdserverpb.RangeRequest,
-): RangeResult | Promise<RangeResult> {
+): RangeResult | Promise<RangeResult> | Missing {
   const query = rangeQuery(request);
   const wanted = query.limit > 0 ? query.limit : Number.MAX_SAFE_INTEGER;
   const first = store.range({ ...query, limit: Math.min(wanted, sliceRecordsMax) });
   if (first.kind === "found" && isWhole(first, wanted)) return shapeRange(request, first);
-  if (first.kind === "found" || first.pages.length > smallReadPagesMax) {
-    return largeReads.run(() => new OpenRange(store, request).read(clock), caller);
-  }
-  // A read of a few evicted values does not wait for its turn among the large ones.
-  return store.load(first.pages).then(({ release }) => {
-    try {
-      return readRange({ store, clock, largeReads, caller }, request);
-    } finally {
-      release();
-    }
-  });
+  if (first.kind === "missing" && first.pages.length <= smallReadPagesMax) return first;
+  return largeReads.run(() => new OpenRange(store, request).read(clock), caller);
 }
 
 function isWhole(response: Found, wanted: number): boolean {
