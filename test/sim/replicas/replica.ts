@@ -154,6 +154,7 @@ export class Replica {
     const { store, backend } = this.state;
     if (upset === "crash") {
       await store.close();
+      await backend.close();
       this.#disk.crash(this.#random.below(this.#disk.unsyncedCommits + 1));
       await this.start();
     } else if (upset === "restart") {

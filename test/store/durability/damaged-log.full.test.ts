@@ -147,10 +147,11 @@ test("a WAL with missing bytes before its end is rejected with file and offset, 
 });
 
 test("a WAL whose earlier segment is damaged or missing is rejected", async () => {
-  const stopped = await stoppedMember({ writes: 50, valueBytes: 1_400_000, settled: true });
+  // More than a segment of 64 MB, and less than the 64 MiB after which the second snapshot makes it unnecessary.
+  const stopped = await stoppedMember({ writes: 47, valueBytes: 1_400_000, settled: true });
   try {
     const [first, second] = await segmentsOf(stopped.dataDir);
-    assert.ok(second !== undefined, "70 MB take two segments");
+    assert.ok(second !== undefined, "66 MB take two segments");
     const record = (await recordsOf(first!)).at(-1)!;
     await flipBit(first!, between(record.offset, record.end));
     const damaged = await rejectionOf(stopped.dataDir);

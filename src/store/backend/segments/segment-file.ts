@@ -115,7 +115,8 @@ export class SegmentFile {
       found = await this.#file!.read(storedBytes === into.length ? into : into.subarray(0, storedBytes), position);
     } catch (cause) {
       this.#host.assertReadable();
-      throw new BackendError("read", `Cannot read ${this.#path} at offset ${position}`, { cause });
+      const reason = (cause as Error).message;
+      throw new BackendError("read", `Cannot read ${this.#path} at offset ${position}: ${reason}`, { cause });
     }
     if (found < storedBytes)
       throw this.damaged(`it ends at offset ${position + found}; expected ${this.#durableBytes}`);

@@ -26,7 +26,8 @@ export interface MemoryStores {
   /** Commits since the last synced one: how many a crash may lose. */
   readonly unsyncedCommits: number;
   /**
-   * Loses the newest `lostCommits` (at most `unsyncedCommits`) and everything not committed; the open backend is dead.
+   * Loses the newest `lostCommits` (at most `unsyncedCommits`) and everything not committed. Close the backend first if
+   * its garbage collection may be running: that commits nothing, and ends its writes.
    */
   crash(lostCommits: number): void;
   /** The next write fails with this error. */
