@@ -31,6 +31,11 @@ test("a range is covered if each of its keys is in a granted range", () => {
   );
 });
 
+test("a range that ends before it begins is covered if its key is", () => {
+  const ranges = joined([{ key: "d", end: "" }]);
+  assert.deepEqual([ranges.covers({ key: "d", end: "c" }), ranges.covers({ key: "e", end: "d" })], [true, false]);
+});
+
 test("a permission can be for a key, a non-empty range, or everything from a key on", () => {
   const isGranted = (key: string, end: string) => isGrantable({ key, end });
   assert.ok(isGranted("a", "") && isGranted("a", "b") && isGranted("a", "\0"));

@@ -83,9 +83,10 @@ const ending: readonly Step[] = [
 export function drawProgram(seed: number, length: number): readonly Step[] {
   const random = new SeededRandom(seed);
   const pick = <Value>(values: readonly Value[]): Value => values[random.below(values.length)]!;
+  /** Never ends before it begins: whether upstream permits that depends on the shape of its tree of permissions. */
   const span = () => {
-    const key = Buffer.from(pick(keys));
-    return { key, rangeEnd: Buffer.from(pick(["", "", "c", "d", "e", "\0"])) };
+    const [key, end] = [pick(keys), pick(["", "", "c", "d", "e", "\0"])];
+    return { key: Buffer.from(key), rangeEnd: Buffer.from(end > "\0" && end < key ? key : end) };
   };
   /** Not for an empty range, which 3.4 grants and later versions reject. */
   const perm = (): authpb.Permission => {
