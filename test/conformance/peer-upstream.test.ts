@@ -183,6 +183,9 @@ test("an upstream member responds to this member's queries", async (t) => {
   assert.deepEqual(await queries.leaseTimeToLive(upstream, none), { ttl: -1n, grantedTtl: 0n, keys: [] });
   await assert.rejects(queries.renewLease(upstream, 1n), { kind: "LeaseNotFound" });
   await assert.rejects(queries.promote(upstream, 1n), { kind: "MemberNotFound" });
+  // Upstream responds to a membership change before its raft counts it as applied, and drops one that arrives in
+  // between. After a later write, raft has counted it.
+  await pair.ctl("lease", "grant", "60");
   await assert.rejects(queries.promote(upstream, upstream), { kind: "MemberNotLearner" });
   const { hash, revision, compactRevision } = await queries.hashKv(upstream, 2);
   assert.ok(hash > 0 && revision === 2 && compactRevision <= 0, `${hash} ${revision} ${compactRevision}`);
