@@ -1,4 +1,5 @@
 import type { Random } from "../../../src/platform/base/index.ts";
+import { type Message, MessageType } from "../../../src/raft/index.ts";
 import { between, chance, pick, pickSome } from "../world/dice.ts";
 import type { Machine } from "../world/machine.ts";
 import { healthyDisk } from "../world/machine-disks.ts";
@@ -38,6 +39,7 @@ const faults: readonly (readonly [weight: number, fault: Fault])[] = [
   [4, (nemesis) => nemesis.falseAlarm()],
   [6, (nemesis) => nemesis.hound()],
   [6, (nemesis) => nemesis.pinch()],
+  [6, (nemesis) => nemesis.interruptReplication()],
 ];
 const weights = faults.reduce((sum, [weight]) => sum + weight, 0);
 
@@ -47,6 +49,8 @@ export class Nemesis {
   #isWell = false;
   /** Until when the first snapshot after the end of the faults may stall. */
   #lastStallUntilMs = 0;
+  /** See `interruptReplication`. `acknowledgements`: how many the leader of `term` may still get; -1 once isolated. */
+  #interruption = { untilMs: -1, term: 0, acknowledgements: 0 };
 
   constructor(deps: NemesisDeps) {
     this.#deps = deps;
@@ -203,7 +207,6 @@ export class Nemesis {
     const { loop, random } = this.#deps;
     const untilMs = loop.nowMs + between(random, [3_000, 15_000]);
     this.#note("every new leader is hit", []);
-    // Isolated one after the other, each comes back to what the next one has left (raft paper, figure 8).
     const cutPerMille = pick(random, [400, 1_000]);
     let struckTerm = 0;
     const poll = (): void => {
@@ -219,6 +222,36 @@ export class Nemesis {
       loop.after(2, poll);
     };
     poll();
+  }
+
+  /**
+   * For a while, each leader is isolated after a few acknowledgements of its entries, or none, and its predecessor
+   * returns. So logs end in uncommitted entries of different terms, as in figure 8 of the raft paper.
+   */
+  interruptReplication(): void {
+    const { loop, random } = this.#deps;
+    const term = this.#leader()?.running?.member.raft.term ?? 0;
+    this.#interruption = { untilMs: loop.nowMs + between(random, [5_000, 15_000]), term, acknowledgements: 0 };
+    this.#note("leaders are isolated while they replicate", []);
+  }
+
+  /** Called with every message before it is sent. */
+  observe({ type, from, term, entries, reject }: Message): void {
+    const { loop, random, network, machines } = this.#deps;
+    const state = this.#interruption;
+    if (this.#isWell || loop.nowMs > state.untilMs || term < state.term) return;
+    if (type === MessageType.appResp && !reject && state.acknowledgements > 0) state.acknowledgements--;
+    if (type !== MessageType.app || entries.length === 0) return;
+    if (term > state.term) {
+      state.term = term;
+      state.acknowledgements = pick(random, [0, 0, 1, 1, 2]);
+    }
+    if (state.acknowledgements !== 0) return;
+    state.acknowledgements = -1;
+    const leader = machines.filter(({ id }) => id === from);
+    network.setConditions(healthyLink);
+    this.#separate(leader, { bothWays: true });
+    this.#note("replicating leader cut off", leader);
   }
 
   /**
@@ -273,6 +306,12 @@ export class Nemesis {
   tookSnapshot(machine: Machine): void {
     const fault = "power cut after a snapshot";
     this.#cutSoon(machine, { perMille: 600, withinMs: [5, 50], fault });
+  }
+
+  /** The power fails while LevelDB has unsynced batches in two logs. */
+  beginsStoreLog(machine: Machine): void {
+    const fault = "power cut after a new log of the store";
+    this.#cutSoon(machine, { perMille: 100, withinMs: [150, 400], fault });
   }
 
   #cutSoon(

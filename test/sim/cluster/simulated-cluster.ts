@@ -90,7 +90,10 @@ export class SimulatedCluster {
       count,
       random: this.#branch(),
       encodes: this.#plan.encodes,
-      observe: (message) => this.#guard(() => this.#log.observe(message)),
+      observe: (message) => {
+        this.#guard(() => this.#log.observe(message));
+        this.#nemesis.observe(message);
+      },
     });
     for (let number = 1; number <= this.#plan.memberCount; number++) {
       this.#machines.push(this.#createMachine(number));
@@ -237,6 +240,7 @@ export class SimulatedCluster {
       count: (fault: string) => this.#count(fault),
       firstStart: (machine: Machine) => this.#nemesis.firstStart(machine),
       takesSnapshot: (machine: Machine) => this.#nemesis.takesSnapshot(machine),
+      beginsStoreLog: (machine: Machine) => this.#nemesis.beginsStoreLog(machine),
       started: (machine: Machine, running: Running) => this.#started(machine, running),
       failed: ({ name }: Machine, error: unknown) => {
         const detail = error instanceof Error ? (error.stack ?? String(error)) : String(error);

@@ -5,5 +5,5 @@ export const believesBehindGap: Mutant = {
   file: "src/store/backend/recovery/repair-database.ts",
   find: "const end: number = isBroken ? 0 : unbroken.read(bytes);",
   replace: "const end: number = bytes.length;",
-  seeds: 300,
+  seeds: 600,
 };

@@ -5,5 +5,5 @@ export const commitsEarlierTerm: Mutant = {
   file: "src/raft/replication.ts",
   find: "if (!core.log.matches(index, core.term)) return false;",
   replace: "",
-  seeds: 1_500,
+  seeds: 400,
 };

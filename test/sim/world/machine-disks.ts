@@ -42,6 +42,7 @@ export interface StoreProfile {
 export class MachineDisks {
   readonly #random: Random;
   readonly #profile: StoreProfile;
+  readonly #beginsStoreLog: () => void;
   #files = new MemoryDisk();
   #conditions = healthyDisk;
   #life: Life | undefined;
@@ -49,7 +50,8 @@ export class MachineDisks {
   readonly #pending = new Set<(fate: InjectedDiskFault) => void>();
   #failNext = false;
 
-  constructor(random: Random, profile: StoreProfile) {
+  constructor(random: Random, profile: StoreProfile, beginsStoreLog: () => void) {
+    this.#beginsStoreLog = beginsStoreLog;
     this.#random = random;
     this.#profile = profile;
   }
@@ -113,6 +115,7 @@ export class MachineDisks {
 
   #perform({ kind, path }: DiskOperation): Promise<InjectedDiskFault> {
     const { syncMs, otherMs } = this.#conditions;
+    if (kind === "open" && path.endsWith(".log")) this.#beginsStoreLog();
     const isSegmentRead = kind === "read" && path.endsWith(".seg");
     const range = reachesMedium.has(kind) ? syncMs : isSegmentRead ? readMs : otherMs;
     return new Promise((resolve) => {

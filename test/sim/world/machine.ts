@@ -25,6 +25,8 @@ export interface MachineDeps {
   firstStart(machine: Machine): void;
   /** Its member is about to install a leader's snapshot. */
   takesSnapshot(machine: Machine): void;
+  /** The LevelDB of its running member has filled a log, and creates the next. */
+  beginsStoreLog(machine: Machine): void;
   /** A member runs; nothing has been applied yet in this incarnation. */
   started(machine: Machine, running: Running): void;
   /** A process exited without a fault that explains it. */
@@ -87,7 +89,9 @@ export class Machine {
     this.#takesFiles = takesFiles;
     this.#random = deps.random;
     const random = new SeededRandom(deps.random.below(1 << 30));
-    this.disks = new MachineDisks(random, storeHabits);
+    this.disks = new MachineDisks(random, storeHabits, () => {
+      if (this.running !== undefined) deps.beginsStoreLog(this);
+    });
   }
 
   /** Id of its member; undefined until it has run. */
