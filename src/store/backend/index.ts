@@ -4,6 +4,7 @@ export { isDamage } from "./damage.ts";
 export type { MigrationProgress } from "./migrate.ts";
 export { findAside, moveAside, removeTree } from "./move-aside.ts";
 export { openLevelBackend } from "./open-level.ts";
+export { findByRevision } from "./segments/directory.ts";
 export { headEnd, headIsTombstone, headPayloadStart } from "./segments/heads.ts";
 export type { HistoryView } from "./segments/history-view.ts";
 export {

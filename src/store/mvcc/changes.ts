@@ -2,7 +2,7 @@ import { recordEnd, recordIsTombstone, recordMain, recordPayloadStart, recordSub
 import { CompactedError } from "./errors.ts";
 import type { History } from "./history.ts";
 import { createRevisionOf, payloadKey } from "./key-value.ts";
-import { findRecord } from "./page.ts";
+import { findRecord, type PageRef } from "./page.ts";
 import type { MissingPages, View } from "./range.ts";
 import type { Change, ChangesFound, ChangesLimits } from "./store-contract.ts";
 
@@ -31,21 +31,23 @@ function changeAt(bytes: Buffer, offset: number): Change {
 /** @throws {CompactedError} */
 export function readChanges(view: View, from: number, limits: ChangesLimits): ChangesFound | MissingPages {
   if (from < view.compactRevision) throw new CompactedError(from, view.compactRevision);
-  const { pages } = view.history;
+  const { history } = view;
   const changes: Change[] = [];
   let revisions = 0;
   let bytesRead = 0;
   let last = -1;
-  for (let place = view.history.placeOf(from, 0); place < pages.length; place++) {
-    const page = pages[place]!;
+  for (let ref = history.findPage(from, 0); ref !== undefined; ref = history.pageAfter(ref)) {
+    const page = history.cache.get(ref);
+    if (page === undefined) return stopAtMissing(history, ref, changes);
     const { bytes } = page;
-    if (bytes === undefined) return stopAtMissing(view.history, place, changes);
-    page.wasUsed = true;
-    let offset = page.firstMain < from ? findRecord(bytes, page.byteLength, { main: from, sub: 0 }) : 0;
-    for (; offset < page.byteLength; offset = recordEnd(bytes, offset)) {
+    for (
+      let offset = findRecord(page, { main: from, sub: 0 });
+      offset < page.byteLength;
+      offset = recordEnd(bytes, offset)
+    ) {
       const main = recordMain(bytes, offset);
       // A transaction at the compact revision may have superseded its own records, which are still in the page.
-      if (main === view.compactRevision && view.history.isRemoved(main, recordSub(bytes, offset))) continue;
+      if (main === view.compactRevision && history.isRemoved(main, recordSub(bytes, offset))) continue;
       if (main !== last) {
         // This revision is still being written and incomplete.
         if (main > view.currentRevision) return { kind: "found", changes, next: main };
@@ -64,12 +66,18 @@ export function readChanges(view: View, from: number, limits: ChangesLimits): Ch
 }
 
 /** The complete revisions before the missing page, if any; a revision that may continue on that page is omitted. */
-function stopAtMissing(history: History, place: number, changes: readonly Change[]): ChangesFound | MissingPages {
+function stopAtMissing(history: History, missing: PageRef, changes: readonly Change[]): ChangesFound | MissingPages {
   const cut = changes.at(-1)?.main;
   if (cut !== undefined && changes[0]!.main !== cut) {
     return { kind: "found", changes: changes.filter(({ main }) => main !== cut), next: cut };
   }
+  const pages: PageRef[] = [];
   // A revision that spans pages also needs the pages it began on.
-  const first = cut === undefined ? place : history.placeOf(cut, 0);
-  return { kind: "missing", pages: history.pages.slice(first, place + readAheadPages) };
+  let ref = cut === undefined ? missing : history.findPage(cut, 0);
+  for (; ref !== missing; ref = history.pageAfter(ref!)) pages.push(ref!);
+  for (const end = pages.length + readAheadPages; ref !== undefined && pages.length < end; ) {
+    pages.push(ref);
+    ref = history.pageAfter(ref);
+  }
+  return { kind: "missing", pages };
 }

@@ -1,5 +1,4 @@
 import type { Slicer } from "../../platform/base/index.ts";
-import type { PageCache } from "./page-cache.ts";
 import { readStep, retainable, type StepBounds, type View } from "./range.ts";
 import type { Cursor, Payload, RangeQuery } from "./store-contract.ts";
 
@@ -8,7 +7,6 @@ const stepEntries = 4096;
 
 interface CursorParts {
   readonly view: View;
-  readonly cache: PageCache;
   readonly slicer: Slicer;
   readonly reader: OpenReader;
 }
@@ -42,7 +40,8 @@ export class StoreCursor implements Cursor {
   }
 
   async #step(key: string, bounds: Pick<StepBounds, "recordsMax" | "bytesMax">): Promise<readonly Payload[]> {
-    const { view, cache } = this.#parts;
+    const { view } = this.#parts;
+    const { cache } = view.history;
     // A single key's range is not continued: its end would move with it.
     const end = this.#query.end === "" ? `${this.#query.key}\0` : this.#query.end;
     const query = { ...this.#query, key, end };

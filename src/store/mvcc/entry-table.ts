@@ -1,6 +1,6 @@
 import { assert } from "../../platform/base/index.ts";
 import { OlderRevisionLists, packOlder } from "./older-revision-lists.ts";
-import type { Page } from "./page.ts";
+import { blockBits, blockOf, type PageRef, pageRef, segmentNumberOf } from "./page.ts";
 
 // The metadata of all keys with a history, in rows of numbers outside the JavaScript heap: a third of the size of
 // objects, and nothing for the garbage collector to scan. A row is 40 bytes:
@@ -8,8 +8,8 @@ import type { Page } from "./page.ts";
 //   0   f64  mod        main revision of the newest record
 //   8   f64  created    create revision of a live key; 0 when deleted
 //   16  f64  version    0 when deleted
-//   24  u32  page       number of the page with the newest record
-//   28  u32  offset     of the record in that page
+//   24  u32  segment    number of the segment with the newest record
+//   28  u32  place      its block in that segment, and in the low 14 bits its offset in that block
 //   32  u32  sub        sub revision of the newest record
 //   36  u32  older      handle of the list of earlier revisions; 0 for most keys, which have none
 
@@ -18,10 +18,12 @@ const rowWords = 10;
 const modAt = 0;
 const createdAt = 1;
 const versionAt = 2;
-const pageAt = 6;
-const offsetAt = 7;
+const segmentAt = 6;
+const placeAt = 7;
 const subAt = 8;
 const olderAt = 9;
+/** Every record begins in the first 16 KiB of its block. */
+const offsetBits = 32 - blockBits;
 
 /** 320 KiB a chunk: large enough that malloc maps it separately, so that only the pages in use take memory. */
 const chunkShift = 13;
@@ -34,7 +36,7 @@ export type EntryId = number;
 
 /** A record that was just appended. */
 export interface Appended {
-  readonly page: Page;
+  readonly page: PageRef;
   readonly offset: number;
   readonly main: number;
   readonly sub: number;
@@ -111,11 +113,11 @@ export class EntryTable {
   }
 
   /** Updates where the newest record is. */
-  move(id: EntryId, page: Page, offset: number): void {
+  move(id: EntryId, page: PageRef, offset: number): void {
     const words = this.#words[id >>> chunkShift]!;
     const row = (id & rowMask) * rowWords;
-    words[row + pageAt] = page.number;
-    words[row + offsetAt] = offset;
+    words[row + segmentAt] = segmentNumberOf(page);
+    words[row + placeAt] = (blockOf(page) << offsetBits) | offset;
   }
 
   mod(id: EntryId): number {
@@ -130,12 +132,14 @@ export class EntryTable {
     return this.#doubles[id >>> chunkShift]![(id & rowMask) * rowDoubles + versionAt]!;
   }
 
-  pageNumber(id: EntryId): number {
-    return this.#words[id >>> chunkShift]![(id & rowMask) * rowWords + pageAt]!;
+  page(id: EntryId): PageRef {
+    const words = this.#words[id >>> chunkShift]!;
+    const row = (id & rowMask) * rowWords;
+    return pageRef(words[row + segmentAt]!, words[row + placeAt]! >>> offsetBits);
   }
 
   offset(id: EntryId): number {
-    return this.#words[id >>> chunkShift]![(id & rowMask) * rowWords + offsetAt]!;
+    return this.#words[id >>> chunkShift]![(id & rowMask) * rowWords + placeAt]! & ((1 << offsetBits) - 1);
   }
 
   sub(id: EntryId): number {

@@ -94,7 +94,6 @@ test("reads, watches and writes work while the index does not know the new place
   await compactAll(store);
   stall.resume();
   await defragmenting;
-  // The new pages get the numbers of the replaced ones.
   const more = { d: pad("d"), e: pad("e"), f: pad("f"), g: pad("g"), h: pad("h"), i: pad("i") };
   writeKeys(store, more);
   assert.deepEqual(await readKeys(store), { a: "a3", b: current.b, ...more });

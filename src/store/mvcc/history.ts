@@ -1,6 +1,7 @@
 import { assert } from "../../platform/base/index.ts";
 import {
   blockBytesMax,
+  findByRevision,
   type HistoryLog,
   type HistoryView,
   type Revision,
@@ -9,33 +10,43 @@ import {
   writeRecordHeader,
 } from "../backend/index.ts";
 import type { Appended } from "./entry-table.ts";
-import { IdTable } from "./id-table.ts";
 import { type KeyValueFields, keyValueBytes, tombstoneBytes, writeKeyValue, writeTombstone } from "./key-value.ts";
-import { Page } from "./page.ts";
-import type { PageCache } from "./page-cache.ts";
+import { blockOf, type Page, type PageLease, type PageRef, pageRef, segmentNumberOf } from "./page.ts";
+import { PageCache, type PageSource } from "./page-cache.ts";
 import type { Key } from "./store-contract.ts";
 
 /** The newest page, still growing. Each commit passes its new records to the backend. */
 interface Tail {
+  readonly ref: PageRef;
   readonly page: Page;
-  readonly slab: Buffer;
+  /** The revision of its first record. */
+  readonly first: Revision;
+  /** It cannot be read back until it is complete. */
+  readonly lease: PageLease;
   storedBytes: number;
-  /** The segment with the stored bytes. */
-  segment: Segment | undefined;
+}
+
+/** A record that was just appended, and the bytes of its page. */
+export interface Written extends Appended {
+  readonly bytes: Buffer;
 }
 
 /** All records in revision order: a page for each block of the backend's segments, of which the last one grows. */
-export class History {
-  readonly pages: Page[] = [];
+export class History implements PageSource {
+  readonly cache: PageCache;
   readonly #log: HistoryLog;
-  readonly #cache: PageCache;
-  readonly #numbered = new IdTable<Page>();
+  /** The segments of the history, and that of the tail, by their numbers. */
+  readonly #segments = new Map<number, Segment>();
   #tail: Tail | undefined;
   #bytes = 0;
 
-  constructor(log: HistoryLog, cache: PageCache) {
+  constructor(log: HistoryLog, cacheBytesMax: number) {
     this.#log = log;
-    this.#cache = cache;
+    this.cache = new PageCache(this, cacheBytesMax);
+    for (const segment of log.segments) {
+      this.#segments.set(segment.number, segment);
+      this.#bytes += segment.liveBytes;
+    }
   }
 
   /** Size of the records that compaction has not removed. It does not depend on garbage collection. */
@@ -43,28 +54,24 @@ export class History {
     return this.#bytes;
   }
 
-  pageNumbered(number: number): Page {
-    return this.#numbered.get(number);
-  }
-
-  appendPut({ main, sub }: Revision, pair: KeyValueFields): Appended {
+  appendPut({ main, sub }: Revision, pair: KeyValueFields): Written {
     const length = keyValueBytes(pair);
-    const { page, slab } = this.#reserve({ main, sub }, length);
-    const offset = page.byteLength;
-    writeRecordHeader(slab, offset, { main, sub, isTombstone: false, length });
-    const end = writeKeyValue(slab, pair, offset + recordHeaderBytes);
+    const { ref, page } = this.#reserve({ main, sub }, length);
+    const { bytes, byteLength: offset } = page;
+    writeRecordHeader(bytes, offset, { main, sub, isTombstone: false, length });
+    const end = writeKeyValue(bytes, pair, offset + recordHeaderBytes);
     assert(end === offset + recordHeaderBytes + length, "a key-value has its precomputed length");
     this.#grow(page, end);
-    return { page, offset, main, sub };
+    return { page: ref, offset, main, sub, bytes };
   }
 
-  appendTombstone({ main, sub }: Revision, key: Key): Appended {
+  appendTombstone({ main, sub }: Revision, key: Key): Written {
     const length = tombstoneBytes(key);
-    const { page, slab } = this.#reserve({ main, sub }, length);
-    const offset = page.byteLength;
-    writeRecordHeader(slab, offset, { main, sub, isTombstone: true, length });
-    this.#grow(page, writeTombstone(slab, key, offset + recordHeaderBytes));
-    return { page, offset, main, sub };
+    const { ref, page } = this.#reserve({ main, sub }, length);
+    const { bytes, byteLength: offset } = page;
+    writeRecordHeader(bytes, offset, { main, sub, isTombstone: true, length });
+    this.#grow(page, writeTombstone(bytes, key, offset + recordHeaderBytes));
+    return { page: ref, offset, main, sub, bytes };
   }
 
   #grow(page: Page, end: number): void {
@@ -73,18 +80,18 @@ export class History {
   }
 
   /** The tail page, with room for a record of this payload length. */
-  #reserve(revision: Revision, payloadLength: number): Tail {
+  #reserve(first: Revision, payloadLength: number): Tail {
     const needed = recordHeaderBytes + payloadLength;
-    if (this.#tail !== undefined && this.#tail.page.byteLength + needed > this.#tail.slab.length) this.seal();
-    if (this.#tail !== undefined) return this.#tail;
+    const tail = this.#tail;
+    if (tail !== undefined && tail.page.byteLength + needed <= tail.page.bytes.length) return tail;
+    this.seal();
+    const segment = this.#log.prepareBlock();
+    this.#segments.set(segment.number, segment);
+    const ref = pageRef(segment.number, segment.directory.blocks);
+    const lease = this.cache.pin([ref]);
     // A second record of this size would not fit, so the rest of a whole block would mostly stay unused.
-    const slab = Buffer.allocUnsafeSlow(needed > blockBytesMax / 2 ? needed : blockBytesMax);
-    const page = new Page(revision);
-    page.bytes = slab;
-    page.number = this.#numbered.add(page);
-    this.pages.push(page);
-    this.#cache.admit(page);
-    this.#tail = { page, slab, storedBytes: 0, segment: undefined };
+    const bytes = Buffer.allocUnsafeSlow(needed > blockBytesMax / 2 ? needed : blockBytesMax);
+    this.#tail = { ref, page: this.cache.admit(ref, { bytes, byteLength: 0 }), first, lease, storedBytes: 0 };
     return this.#tail;
   }
 
@@ -92,17 +99,19 @@ export class History {
   store(): void {
     const tail = this.#tail;
     if (tail === undefined || tail.storedBytes === tail.page.byteLength) return;
-    const { page, slab, storedBytes } = tail;
-    tail.segment = this.#log.append(slab.subarray(storedBytes, page.byteLength), storedBytes === 0);
-    page.block = tail.segment.directory.blocks - 1;
+    const { page, storedBytes } = tail;
+    const { number, directory } = this.#log.append(
+      page.bytes.subarray(storedBytes, page.byteLength),
+      storedBytes === 0,
+    );
+    assert(pageRef(number, directory.blocks - 1) === tail.ref, "a page is stored as the block that it is named after");
     tail.storedBytes = page.byteLength;
   }
 
   /** Stores the tail page, and ends it. The next record starts a new page. */
   seal(): void {
     this.store();
-    if (this.#tail === undefined) return;
-    this.#tail.page.segment = this.#tail.segment;
+    this.#tail?.lease.release();
     this.#tail = undefined;
   }
 
@@ -123,68 +132,60 @@ export class History {
     return this.#log.view();
   }
 
-  /** Index in `pages` of the page that contains the revision, if any does; 0 if the revision is before them all. */
-  placeOf(main: number, sub: number): number {
-    const { pages } = this;
-    let low = 0;
-    let high = pages.length;
-    while (high - low > 1) {
-      const middle = (low + high) >>> 1;
-      const page = pages[middle]!;
-      const isAtOrBefore = page.firstMain < main || (page.firstMain === main && page.firstSub <= sub);
-      if (isAtOrBefore) low = middle;
-      else high = middle;
-    }
-    return low;
-  }
-
-  /** Adds the pages of a segment when the store is opened, and returns them. Segments must come in order. */
-  adopt(segment: Segment): readonly Page[] {
-    const pages = this.#createPages(segment);
-    for (const page of pages) this.pages.push(page);
-    this.#bytes += segment.liveBytes;
-    return pages;
-  }
-
   /**
-   * Replaces the pages of adjacent segments by those of their successor. The index may still refer to the replaced
-   * pages: their numbers stay reserved until `forget`.
+   * The page that contains the revision, if any does; the first one if the revision is before them all.
+   * @returns undefined if the history is empty
    */
-  replace(
-    segments: readonly Segment[],
-    successor: Segment | undefined,
-  ): { readonly replaced: readonly Page[]; readonly added: readonly Page[] } {
-    const { mains, subs } = segments[0]!.directory;
-    const place = this.placeOf(mains[0]!, subs[0]!);
-    const count = segments.reduce((sum, { directory }) => sum + directory.blocks, 0);
-    const added = successor === undefined ? [] : this.#createPages(successor);
-    const replaced = this.pages.splice(place, count, ...added);
-    assert(
-      replaced[0]?.segment === segments[0] && replaced.at(-1)?.segment === segments.at(-1),
-      "each block has a page",
-    );
-    for (const page of replaced) {
-      page.isReplaced = true;
-      this.#cache.forget(page);
+  findPage(main: number, sub: number): PageRef | undefined {
+    const tail = this.#tail;
+    const isInTail = tail !== undefined && (tail.first.main - main || tail.first.sub - sub) <= 0;
+    const segment = isInTail ? undefined : findByRevision(this.#log.segments, main, sub);
+    return segment === undefined ? tail?.ref : pageRef(segment.number, segment.directory.findBlock(main, sub));
+  }
+
+  /** undefined after the last page. */
+  pageAfter(page: PageRef): PageRef | undefined {
+    if (page === this.#tail?.ref) return undefined;
+    const segment = this.#segmentOf(page);
+    if (blockOf(page) + 1 < segment.directory.blocks) return page + 1;
+    const { segments } = this.#log;
+    const next = segments[segments.lastIndexOf(segment) + 1];
+    return next === undefined ? this.#tail?.ref : pageRef(next.number, 0);
+  }
+
+  has(page: PageRef): boolean {
+    return this.#segments.has(segmentNumberOf(page));
+  }
+
+  /** The size of a page that is not the tail. */
+  sizeOf(page: PageRef): number {
+    const { directory } = this.#segmentOf(page);
+    return directory.blockStart(blockOf(page) + 1) - directory.blockStart(blockOf(page));
+  }
+
+  /** @throws {BackendError} */
+  async read(page: PageRef): Promise<Buffer> {
+    const segment = this.#segmentOf(page);
+    segment.file.retain();
+    try {
+      return await segment.readBlocks(blockOf(page), blockOf(page) + 1);
+    } finally {
+      void segment.file.release();
     }
-    return { replaced, added };
   }
 
-  /** Frees the numbers of replaced pages, to which the index no longer refers. */
-  forget(pages: readonly Page[]): void {
-    for (const page of pages) this.#numbered.remove(page.number);
+  #segmentOf(page: PageRef): Segment {
+    const segment = this.#segments.get(segmentNumberOf(page));
+    assert(segment !== undefined, "the page is part of the history");
+    return segment;
   }
 
-  #createPages(segment: Segment): Page[] {
-    const { directory } = segment;
-    return Array.from({ length: directory.blocks }, (_, block) => {
-      const first = directory.firstOfBlock(block);
-      const page = new Page({ main: directory.mains[first]!, sub: directory.subs[first]! });
-      page.segment = segment;
-      page.block = block;
-      page.byteLength = directory.blockStart(block + 1) - directory.blockStart(block);
-      page.number = this.#numbered.add(page);
-      return page;
-    });
+  /** Garbage collection has replaced adjacent segments. The index may still refer to their pages. */
+  replace(segments: readonly Segment[], successor: Segment | undefined): void {
+    for (const { number, directory } of segments) {
+      this.#segments.delete(number);
+      for (let block = 0; block < directory.blocks; block++) this.cache.forget(pageRef(number, block));
+    }
+    if (successor !== undefined) this.#segments.set(successor.number, successor);
   }
 }

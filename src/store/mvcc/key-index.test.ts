@@ -3,12 +3,12 @@ import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
 import { entryOf, KeyIndex } from "./key-index.ts";
 import { KeyTree } from "./key-tree.ts";
-import { Page } from "./page.ts";
+import { pageRef } from "./page.ts";
 import { listLeaves } from "./testing/list-leaves.ts";
 
 /** Entries of a 4 KiB leaf with the shortest keys. */
 const leafEntriesMax = 337;
-const page = new Page({ main: 2, sub: 0 });
+const page = pageRef(1, 0);
 
 /** Some are prefixes of others, some are long, and some share a long prefix. */
 function keyOf(n: number): string {

@@ -1,13 +1,12 @@
 import { type Clock, Slicer } from "../../platform/base/index.ts";
-import type { Backend } from "../backend/index.ts";
+import type { Backend, Segment } from "../backend/index.ts";
 import { CorruptPageError } from "./errors.ts";
-import type { History } from "./history.ts";
 import { KeyBatch } from "./key-batch.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { decodeKeyValue, isBlank, readDeletion, readPut } from "./key-value.ts";
 import { emptyStoreRevision, encodeEtcdRevision, neverCompacted, readEtcdRevision } from "./revision.ts";
 import type { StoreOptions } from "./store-contract.ts";
-import { findIfNewest, type PagedSegment, type StoredHead, visitHeads } from "./stored-heads.ts";
+import { findIfNewest, type StoredHead, visitHeads } from "./stored-heads.ts";
 
 export const scheduledCompactKey = Buffer.from("scheduledCompactRev");
 export const finishedCompactKey = Buffer.from("finishedCompactRev");
@@ -16,7 +15,6 @@ interface LoadTarget extends Pick<StoreOptions, "onLeasedKey"> {
   readonly backend: Backend;
   readonly clock: Clock;
   readonly index: KeyIndex;
-  readonly history: History;
 }
 
 export interface Loaded {
@@ -30,18 +28,17 @@ export interface Loaded {
  * Builds the index from the keys and revisions that the segments keep apart from their values.
  * @throws {BackendError | CorruptPageError} also if the history has a gap above the compact revision
  */
-export async function load({ backend, clock, index, history, onLeasedKey }: LoadTarget): Promise<Loaded> {
+export async function load({ backend, clock, index, onLeasedKey }: LoadTarget): Promise<Loaded> {
   await backend.history.verifyIfSuspect();
   const finishedRevision = await readCompactRevision(backend, finishedCompactKey);
   const compactRevision = Math.max(finishedRevision, await readCompactRevision(backend, scheduledCompactKey));
   const slicer = new Slicer(clock);
   const collector = new RecordCollector(index, compactRevision);
-  const withLeases: PagedSegment[] = [];
+  const withLeases: Segment[] = [];
   for (const segment of backend.history.segments) {
-    const paged = { segment, pages: history.adopt(segment) };
     const { leased } = collector;
-    await visitHeads(paged, { slicer, visit: (head) => collector.add(head) });
-    if (collector.leased > leased) withLeases.push(paged);
+    await visitHeads(segment, { slicer, visit: (head) => collector.add(head) });
+    if (collector.leased > leased) withLeases.push(segment);
     if (collector.batch.isFull) await index.recordAll(collector.batch, slicer);
   }
   await index.recordAll(collector.batch, slicer);
@@ -52,7 +49,7 @@ export async function load({ backend, clock, index, history, onLeasedKey }: Load
     const { key, lease } = decodeKeyValue(head);
     onLeasedKey?.(key, lease);
   };
-  for (const paged of onLeasedKey === undefined ? [] : withLeases) await visitHeads(paged, { slicer, visit });
+  for (const segment of onLeasedKey === undefined ? [] : withLeases) await visitHeads(segment, { slicer, visit });
   const currentRevision = Math.max(collector.lastMain, compactRevision, emptyStoreRevision);
   return { currentRevision, compactRevision, finishedRevision };
 }

@@ -8,8 +8,7 @@ import { hashBuckets, hashRecords } from "./hash.ts";
 import { History } from "./history.ts";
 import { KeyIndex } from "./key-index.ts";
 import { finishedCompactKey, type Loaded, load, scheduledCompactKey } from "./load.ts";
-import { Page, type PageLease, type PageRef } from "./page.ts";
-import { PageCache } from "./page-cache.ts";
+import type { PageLease, PageRef } from "./page.ts";
 import { keyValueAt, readRange, readRevision } from "./range.ts";
 import { encodeEtcdRevision } from "./revision.ts";
 import type {
@@ -42,7 +41,6 @@ type ChangesListener = (written: WriteResult) => void;
 interface StoreParts {
   readonly backend: Backend;
   readonly clock: Clock;
-  readonly cache: PageCache;
   readonly index: KeyIndex;
   readonly history: History;
   readonly compactionBatchRecords: number;
@@ -52,17 +50,17 @@ interface StoreParts {
 /** Opens the store in the backend. @throws {CorruptPageError | BackendError} */
 export async function openStore(options: StoreOptions): Promise<Store> {
   const { backend, clock } = options;
-  const cache = new PageCache(options.pageCacheBytesMax ?? pageCacheBytesDefault);
-  const parts: StoreParts = {
-    backend,
-    clock,
-    cache,
-    index: new KeyIndex(),
-    history: new History(backend.history, cache),
-    compactionBatchRecords: options.compactionBatchRecords ?? 1000,
-    compactionPauseMs: options.compactionPauseMs ?? 10,
-  };
-  return backend.withoutGarbageCollection(async () => new MvccStore(parts, await load({ ...options, ...parts })));
+  return backend.withoutGarbageCollection(async () => {
+    const parts: StoreParts = {
+      backend,
+      clock,
+      index: new KeyIndex(),
+      history: new History(backend.history, options.pageCacheBytesMax ?? pageCacheBytesDefault),
+      compactionBatchRecords: options.compactionBatchRecords ?? 1000,
+      compactionPauseMs: options.compactionPauseMs ?? 10,
+    };
+    return new MvccStore(parts, await load({ ...options, ...parts }));
+  });
 }
 
 class MvccStore implements Store {
@@ -94,7 +92,6 @@ class MvccStore implements Store {
     this.#writeTarget = {
       index: parts.index,
       history: parts.history,
-      cache: parts.cache,
       compactRevision: () => this.compactRevision,
       finish: (result) => this.#finishWrite(result),
     };
@@ -109,14 +106,12 @@ class MvccStore implements Store {
   /** Garbage collection has replaced segments. Until the index is updated, readers find records by their revision. */
   async #moveRecords(segments: readonly Segment[], successor: Segment | undefined): Promise<void> {
     const { history, index, clock } = this.#parts;
-    const { replaced, added } = history.replace(segments, successor);
+    history.replace(segments, successor);
     const visit = (head: StoredHead): void => {
       const id = findIfNewest(index, head);
       if (id !== undefined) index.table.move(id, head.page, head.offset);
     };
-    if (successor !== undefined)
-      await visitHeads({ segment: successor, pages: added }, { slicer: new Slicer(clock), visit });
-    history.forget(replaced);
+    if (successor !== undefined) await visitHeads(successor, { slicer: new Slicer(clock), visit });
   }
 
   get index(): KeyIndex {
@@ -202,7 +197,6 @@ class MvccStore implements Store {
       { ...query, revision },
       {
         view: this,
-        cache: this.#parts.cache,
         slicer: new Slicer(this.#parts.clock),
         reader: this.#readers.open(revision),
       },
@@ -222,12 +216,7 @@ class MvccStore implements Store {
   }
 
   load(pages: readonly PageRef[]): Promise<PageLease> {
-    return this.#parts.cache.load(
-      pages.map((page) => {
-        assert(page instanceof Page, "pages to load come from this store");
-        return page;
-      }),
-    );
+    return this.history.cache.load(pages);
   }
 
   async whenLoaded<T>(attempt: () => T | Missing): Promise<T> {
@@ -343,7 +332,7 @@ class MvccStore implements Store {
   }
 
   limitPageCache(bytesMax: number): void {
-    this.#parts.cache.limit(bytesMax);
+    this.history.cache.limit(bytesMax);
   }
 
   async close(): Promise<void> {

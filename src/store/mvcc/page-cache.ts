@@ -1,24 +1,43 @@
-import { assert } from "../../platform/base/index.ts";
-import type { Page, PageLease } from "./page.ts";
+import type { Page, PageLease, PageRef } from "./page.ts";
 
 /** Evicted pages read concurrently. */
 const loadsMax = 8;
 
+interface CachedPage extends Page {
+  readonly ref: PageRef;
+  /** Its place among the resident pages. */
+  readonly slot: number;
+  /** Used since the eviction hand last passed. */
+  wasUsed: boolean;
+}
+
+/** Where evicted pages come from. */
+export interface PageSource {
+  /** Whether the page is part of the history, which ends when garbage collection moves its records. */
+  has(page: PageRef): boolean;
+  read(page: PageRef): Promise<Buffer>;
+}
+
 /**
- * Decides which pages' bytes stay in memory: the growing one, those in use, and as many others as
- * the budget allows, chosen by the CLOCK algorithm: pages used since the hand's last sweep are skipped.
+ * Decides which pages stay in memory: those that are pinned, and as many others as the budget allows, chosen by the
+ * CLOCK algorithm: pages used since the hand's last sweep are skipped.
  */
 export class PageCache {
+  readonly #source: PageSource;
   #bytesMax: number;
-  /** The cached pages, each at its `slot`. The hand goes round them. */
-  readonly #resident: (Page | undefined)[] = [];
+  readonly #pages = new Map<PageRef, CachedPage>();
+  /** The same pages, each at its `slot`. The hand goes round them. */
+  readonly #resident: (CachedPage | undefined)[] = [];
   readonly #freeSlots: number[] = [];
   #hand = 0;
-  readonly #loading = new Map<Page, Promise<void>>();
+  /** The number of leases on each pinned page. */
+  readonly #pins = new Map<PageRef, number>();
+  readonly #loading = new Map<PageRef, Promise<void>>();
   #bytes = 0;
   #hasEvicted = false;
 
-  constructor(bytesMax: number) {
+  constructor(source: PageSource, bytesMax: number) {
+    this.#source = source;
     this.#bytesMax = bytesMax;
   }
 
@@ -37,24 +56,33 @@ export class PageCache {
     this.#evict();
   }
 
-  /** Registers a page whose bytes are now in memory. */
-  admit(page: Page): void {
-    assert(page.bytes !== undefined, "only a page with bytes is admitted");
+  /** undefined if it is not in memory. */
+  get(ref: PageRef): Page | undefined {
+    const page = this.#pages.get(ref);
+    if (page !== undefined) page.wasUsed = true;
+    return page;
+  }
+
+  /** Adds a page that is not in memory. Unless it is pinned, it may be evicted at once. */
+  admit(ref: PageRef, { bytes, byteLength }: Page): Page {
     // The slot that was freed last is just behind the hand, which therefore reaches the new page last.
-    page.slot = this.#freeSlots.pop() ?? this.#resident.length;
-    this.#resident[page.slot] = page;
-    this.#bytes += page.bytes.length;
-    page.wasUsed = true;
+    const slot = this.#freeSlots.pop() ?? this.#resident.length;
+    const page = { bytes, byteLength, ref, slot, wasUsed: true };
+    this.#resident[slot] = page;
+    this.#pages.set(ref, page);
+    this.#bytes += bytes.length;
     this.#evict();
+    return page;
   }
 
   /** Drops a page; readers that still use its bytes keep them. */
-  forget(page: Page): void {
-    if (page.bytes === undefined) return;
+  forget(ref: PageRef): void {
+    const page = this.#pages.get(ref);
+    if (page === undefined) return;
+    this.#pages.delete(ref);
     this.#resident[page.slot] = undefined;
     this.#freeSlots.push(page.slot);
     this.#bytes -= page.bytes.length;
-    page.bytes = undefined;
   }
 
   /** At most two sweeps: the first clears the reference bits. */
@@ -64,28 +92,39 @@ export class PageCache {
       const page = resident[this.#hand];
       this.#hand = (this.#hand + 1) % resident.length;
       if (page === undefined) continue;
-      if (page.segment !== undefined && page.pins === 0 && !page.wasUsed) {
-        this.forget(page);
+      if (!page.wasUsed && !this.#pins.has(page.ref)) {
+        this.forget(page.ref);
         this.#hasEvicted = true;
       }
       page.wasUsed = false;
     }
   }
 
-  /**
-   * Loads pages and pins them. A page that garbage collection replaces meanwhile stays without bytes: a new search
-   * finds its successor.
-   * @throws {BackendError}
-   */
-  async load(pages: readonly Page[]): Promise<PageLease> {
-    for (const page of pages) page.pins++;
+  /** Prevents the eviction of these pages, whether they are in memory yet or not. */
+  pin(refs: readonly PageRef[]): PageLease {
+    const pins = this.#pins;
+    for (const ref of refs) pins.set(ref, (pins.get(ref) ?? 0) + 1);
     let isReleased = false;
     const release = (): void => {
       if (isReleased) return;
       isReleased = true;
-      for (const page of pages) page.pins--;
+      for (const ref of refs) {
+        const left = pins.get(ref)! - 1;
+        if (left === 0) pins.delete(ref);
+        else pins.set(ref, left);
+      }
     };
-    const waiting = pages.filter((page) => page.bytes === undefined);
+    return { release };
+  }
+
+  /**
+   * Loads pages and pins them. A page that garbage collection has replaced is left out: a new search finds its
+   * successor.
+   * @throws {BackendError}
+   */
+  async load(refs: readonly PageRef[]): Promise<PageLease> {
+    const lease = this.pin(refs);
+    const waiting = refs.filter((ref) => !this.#pages.has(ref));
     let next = 0;
     const worker = async (): Promise<void> => {
       while (next < waiting.length) await this.#loadOne(waiting[next++]!);
@@ -93,32 +132,24 @@ export class PageCache {
     try {
       await Promise.all(Array.from({ length: Math.min(loadsMax, waiting.length) }, worker));
     } catch (error) {
-      release();
+      lease.release();
       throw error;
     }
-    return { release };
+    return lease;
   }
 
-  #loadOne(page: Page): Promise<void> {
-    let loading = this.#loading.get(page);
+  #loadOne(ref: PageRef): Promise<void> {
+    let loading = this.#loading.get(ref);
     if (loading === undefined) {
-      loading = this.#read(page).finally(() => this.#loading.delete(page));
-      this.#loading.set(page, loading);
+      loading = this.#read(ref).finally(() => this.#loading.delete(ref));
+      this.#loading.set(ref, loading);
     }
     return loading;
   }
 
-  async #read(page: Page): Promise<void> {
-    if (page.bytes !== undefined || page.isReplaced) return;
-    const { file } = page.segment!;
-    file.retain();
-    try {
-      const bytes = await page.segment!.readBlocks(page.block, page.block + 1);
-      if (page.isReplaced) return;
-      page.bytes = bytes;
-      this.admit(page);
-    } finally {
-      void file.release();
-    }
+  async #read(ref: PageRef): Promise<void> {
+    if (this.#pages.has(ref) || !this.#source.has(ref)) return;
+    const bytes = await this.#source.read(ref);
+    if (this.#source.has(ref)) this.admit(ref, { bytes, byteLength: bytes.length });
   }
 }

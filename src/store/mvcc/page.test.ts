@@ -45,12 +45,12 @@ test("a page returns its records and finds them by revision", () => {
         assert.equal(recordMain(bytes, offset), record.main);
         assert.equal(recordSub(bytes, offset), record.sub);
         assert.equal(recordIsTombstone(bytes, offset), record.isTombstone);
-        assert.equal(findRecord(bytes, bytes.length, record), offset);
+        assert.equal(findRecord({ bytes, byteLength: bytes.length }, record), offset);
         offset = recordEnd(bytes, offset);
       }
       assert.equal(offset, bytes.length);
       const beyond = { main: all.at(-1)!.main, sub: all.at(-1)!.sub + 1 };
-      assert.equal(findRecord(bytes, bytes.length, beyond), bytes.length);
+      assert.equal(findRecord({ bytes, byteLength: bytes.length }, beyond), bytes.length);
     }),
   );
 });

@@ -1,36 +1,38 @@
-import { type Revision, recordEnd, recordMain, recordSub, type Segment } from "../backend/index.ts";
+import { type Revision, recordEnd, recordMain, recordSub } from "../backend/index.ts";
 
-/** A block of the history as the store sees it. Its bytes never change; the newest page is only appended to. */
-export class Page implements PageRef {
-  readonly firstMain: number;
-  readonly firstSub: number;
-  /** undefined while it is not cached. At least `byteLength` long. */
-  bytes: Buffer | undefined;
+/**
+ * Names a block of the history: its segment's number, followed by `blockBits` of its position there. It is a number, so
+ * that V8's heap does not grow with the database. Segment numbers are not reused, so it never names other records.
+ * Callers outside the store only pass it to `Store.load`.
+ */
+export type PageRef = number;
+
+/** A segment has fewer blocks than this, as it has fewer records. */
+export const blockBits = 18;
+const blocksMax = 2 ** blockBits;
+
+export function pageRef(segmentNumber: number, block: number): PageRef {
+  return segmentNumber * blocksMax + block;
+}
+
+export function segmentNumberOf(page: PageRef): number {
+  return Math.floor(page / blocksMax);
+}
+
+export function blockOf(page: PageRef): number {
+  return page & (blocksMax - 1);
+}
+
+/** A block in memory. Its bytes never change; the newest page is only appended to. */
+export interface Page {
+  /** At least `byteLength` long. */
+  readonly bytes: Buffer;
   /** Bytes of records, including those that compaction has removed. */
-  byteLength = 0;
-  /** The segment with all of its records. undefined while the page grows: until then it cannot be evicted. */
-  segment: Segment | undefined;
-  /** Its block in that segment. */
-  block = 0;
-  /** Number of readers that have pinned the bytes in memory. */
-  pins = 0;
-  /** Its place in the cache, while it has bytes. */
-  slot = -1;
-  /** Used since the eviction hand last passed. */
-  wasUsed = true;
-  /** Garbage collection has moved its records to other pages. */
-  isReplaced = false;
-  /** Assigned by the history: the index refers to the page by it. */
-  number = -1;
-
-  constructor(first: Revision) {
-    this.firstMain = first.main;
-    this.firstSub = first.sub;
-  }
+  byteLength: number;
 }
 
 /** Offset of the first record at or after the revision; `byteLength` if all are before it. */
-export function findRecord(bytes: Buffer, byteLength: number, revision: Revision): number {
+export function findRecord({ bytes, byteLength }: Page, revision: Revision): number {
   let offset = 0;
   while (offset < byteLength) {
     const main = recordMain(bytes, offset);
@@ -39,12 +41,6 @@ export function findRecord(bytes: Buffer, byteLength: number, revision: Revision
     offset = recordEnd(bytes, offset);
   }
   return offset;
-}
-
-/** A page of the history, opaque to callers, who pass it to `Store.load`. */
-export interface PageRef {
-  readonly firstMain: number;
-  readonly firstSub: number;
 }
 
 /** Keeps loaded pages in memory until released. Releasing twice is harmless. */

@@ -4,7 +4,7 @@ import { CompactedError, FutureRevisionError } from "./errors.ts";
 import type { History } from "./history.ts";
 import { entryOf, type KeyIndex } from "./key-index.ts";
 import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
-import { findRecord, type Page } from "./page.ts";
+import { findRecord, type Page, type PageRef } from "./page.ts";
 import type { PageCache } from "./page-cache.ts";
 import type { Found, Payload, RangeQuery, RangeStep } from "./store-contract.ts";
 
@@ -27,33 +27,27 @@ export function readRevision(view: View, requested: number): number {
 /** Internal form of `Missing`. */
 export interface MissingPages {
   readonly kind: "missing";
-  readonly pages: readonly Page[];
+  readonly pages: readonly PageRef[];
 }
 
 /** Collects payloads, or the missing pages that hold them. */
 class PayloadCollector {
   readonly payloads: Payload[] = [];
-  readonly missing = new Set<Page>();
+  readonly missing = new Set<PageRef>();
   /** Bytes of the payloads and the missing pages. */
   bytes = 0;
 
-  add(page: Page, offset: number): void {
-    const payload = payloadAt(page, offset);
-    if (payload !== undefined) {
-      this.payloads.push(payload);
-      this.bytes += payload.end - payload.start;
-    } else if (!this.missing.has(page)) {
-      this.missing.add(page);
-      this.bytes += page.byteLength;
-    }
+  add({ bytes }: Page, offset: number): void {
+    const payload = { bytes, start: recordPayloadStart(offset), end: recordEnd(bytes, offset) };
+    this.payloads.push(payload);
+    this.bytes += payload.end - payload.start;
   }
-}
 
-function payloadAt(page: Page, offset: number): Payload | undefined {
-  const { bytes } = page;
-  if (bytes === undefined) return undefined;
-  page.wasUsed = true;
-  return { bytes, start: recordPayloadStart(offset), end: recordEnd(bytes, offset) };
+  addMissing(history: History, page: PageRef): void {
+    if (this.missing.has(page)) return;
+    this.missing.add(page);
+    this.bytes += history.sizeOf(page);
+  }
 }
 
 /**
@@ -87,9 +81,14 @@ function gather({ index, history }: View, id: EntryId, revision: number, into: P
   const { table } = index;
   let at: Revision;
   if (table.mod(id) <= revision) {
-    const newest = history.pageNumbered(table.pageNumber(id));
-    if (!newest.isReplaced) {
+    const ref = table.page(id);
+    const newest = history.cache.get(ref);
+    if (newest !== undefined) {
       into.add(newest, table.offset(id));
+      return;
+    }
+    if (history.has(ref)) {
+      into.addMissing(history, ref);
       return;
     }
     // Garbage collection has moved the record, and the index does not know its new place yet.
@@ -98,8 +97,10 @@ function gather({ index, history }: View, id: EntryId, revision: number, into: P
     const older = table.older(id)!;
     at = olderRevision(older, olderAt(older, revision));
   }
-  const page = history.pages[history.placeOf(at.main, at.sub)]!;
-  into.add(page, page.bytes === undefined ? 0 : findRecord(page.bytes, page.byteLength, at));
+  const ref = history.findPage(at.main, at.sub)!;
+  const page = history.cache.get(ref);
+  if (page === undefined) into.addMissing(history, ref);
+  else into.add(page, findRecord(page, at));
 }
 
 /** Reads one key at a revision that is neither compacted nor in the future. */

@@ -3,7 +3,7 @@ import { headEnd, headIsTombstone, headPayloadStart, type Segment } from "../bac
 import type { Appended, EntryId } from "./entry-table.ts";
 import type { KeyIndex } from "./key-index.ts";
 import type { RecordHead } from "./key-value.ts";
-import type { Page } from "./page.ts";
+import { type PageRef, pageRef } from "./page.ts";
 import type { Payload } from "./store-contract.ts";
 
 /** Records visited between two checks of the clock. */
@@ -18,7 +18,7 @@ export class StoredHead implements Appended, Payload, RecordHead {
   start = 0;
   end = 0;
   isTombstone = false;
-  page: Page;
+  page: PageRef = 0;
   offset = 0;
   main = 0;
   sub = 0;
@@ -29,30 +29,23 @@ export class StoredHead implements Appended, Payload, RecordHead {
   version = 0;
   isLeased = false;
 
-  constructor(bytes: Buffer, page: Page) {
+  constructor(bytes: Buffer) {
     this.bytes = bytes;
-    this.page = page;
   }
-}
-
-/** A segment, and a page for each of its blocks. */
-export interface PagedSegment {
-  readonly segment: Segment;
-  readonly pages: readonly Page[];
 }
 
 /** Visits the live records of a segment in order, without reading their values. @throws {BackendError} */
 export async function visitHeads(
-  { segment, pages }: PagedSegment,
+  segment: Segment,
   { slicer, visit }: { readonly slicer: Slicer; visit(head: StoredHead): void },
 ): Promise<void> {
   const { directory } = segment;
-  const head = new StoredHead(await segment.readHeads(), pages[0]!);
+  const head = new StoredHead(await segment.readHeads());
   let ordinal = 0;
-  for (const page of pages) {
+  for (let block = 0; block < directory.blocks; block++) {
     const pageStart = directory.start(ordinal);
-    head.page = page;
-    for (const end = directory.firstOfBlock(page.block + 1); ordinal < end; ordinal++) {
+    head.page = pageRef(segment.number, block);
+    for (const end = directory.firstOfBlock(block + 1); ordinal < end; ordinal++) {
       const at = head.end;
       head.end = headEnd(head.bytes, at);
       if (ordinal % recordsPerClockCheck === 0 && slicer.isDue) await slicer.pause();

@@ -1,9 +1,7 @@
 import { assert } from "../../platform/base/index.ts";
 import { recordEnd, recordPayloadStart } from "../backend/index.ts";
-import type { Appended } from "./entry-table.ts";
-import type { History } from "./history.ts";
+import type { History, Written } from "./history.ts";
 import type { KeyIndex } from "./key-index.ts";
-import type { PageCache } from "./page-cache.ts";
 import { readRange, readRevision, readStep, retainable, type View } from "./range.ts";
 import {
   type Change,
@@ -24,7 +22,6 @@ import {
 export interface WriteTarget {
   readonly index: KeyIndex;
   readonly history: History;
-  readonly cache: PageCache;
   compactRevision(): number;
   /** Called once by `end`. */
   finish(result: WriteResult): void;
@@ -86,7 +83,7 @@ export class StoreWriteTxn implements WriteTxn {
   range(query: RangeQuery): Found | Missing {
     const result = readRange(this.#view(), query);
     if (result.kind === "missing") return result;
-    return { ...result, payloads: retainable(result.payloads, this.#target.cache) };
+    return { ...result, payloads: retainable(result.payloads, this.#target.history.cache) };
   }
 
   rangeStep(query: RangeQuery, pairsMax: number): RangeStep | Missing {
@@ -96,7 +93,7 @@ export class StoreWriteTxn implements WriteTxn {
     const bounds = { recordsMax: pairsMax, bytesMax: stepBytesMax, entriesMax };
     const result = readStep(view, { ...query, revision }, bounds);
     if ("kind" in result) return result;
-    return { ...result, payloads: retainable(result.payloads, this.#target.cache) };
+    return { ...result, payloads: retainable(result.payloads, this.#target.history.cache) };
   }
 
   #view(): View {
@@ -125,7 +122,7 @@ export class StoreWriteTxn implements WriteTxn {
   }
 
   #recordChange(
-    { page, offset, main, sub }: Appended,
+    { bytes, offset, main, sub }: Written,
     { kind, key, isCreate }: Pick<Change, "kind" | "key" | "isCreate">,
   ): void {
     this.#written++;
@@ -139,8 +136,6 @@ export class StoreWriteTxn implements WriteTxn {
       this.#changes = [];
       return;
     }
-    const { bytes } = page;
-    assert(bytes !== undefined, "the growing page is in memory");
     const payload = { bytes, start: recordPayloadStart(offset), end: recordEnd(bytes, offset) };
     const change: Change = { kind, key, main, sub, isCreate, payload };
     // Pushing to an empty array would reserve room for seventeen elements, and usually there is just one.

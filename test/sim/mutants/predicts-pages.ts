@@ -27,7 +27,7 @@ export const predictsPages: Mutant = {
     {
       file: "src/store/mvcc/mvcc-store.ts",
       find: "    this.#isWriting = true;",
-      replace: "    this.#isWriting = true; this.#parts.cache.isHeld = () => this.#isWriting;",
+      replace: "    this.#isWriting = true; this.history.cache.isHeld = () => this.#isWriting;",
     },
     {
       file: "src/store/mvcc/page-cache.ts",

@@ -104,6 +104,19 @@ export class SegmentDirectory implements DirectorySize {
     return this.#blockCrcs[block]!;
   }
 
+  /** The block that would contain the revision: the last one that begins at or before it, or else the first. */
+  findBlock(main: number, sub: number): number {
+    let low = 0;
+    let high = this.blocks;
+    while (high - low > 1) {
+      const middle = (low + high) >>> 1;
+      const first = this.#blockFirsts[middle]!;
+      if ((this.mains[first]! - main || this.subs[first]! - sub) <= 0) low = middle;
+      else high = middle;
+    }
+    return low;
+  }
+
   /** The ordinal of the record with this revision; -1 if there is none. */
   find(main: number, sub: number): number {
     const { mains, subs } = this;

@@ -11,7 +11,7 @@ const tombstoneFlag = 1;
 
 /**
  * Records are read, verified and cached in blocks of this size. A larger record is a block of its own. Reading one
- * value costs a whole block, and each block costs about 100 bytes of memory.
+ * value costs a whole block, and each block costs 8 bytes of memory.
  */
 export const blockBytesMax = 16 << 10;
 

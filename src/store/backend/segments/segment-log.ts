@@ -29,6 +29,8 @@ export interface HistoryObserver {
 export interface HistoryLog {
   /** In revision order. */
   readonly segments: readonly Segment[];
+  /** Ends the last block, and returns the segment that will have the next. It is listed once it has a record. */
+  prepareBlock(): Segment;
   /**
    * Appends whole records, as a new block or to the last one. The bytes must not change afterwards.
    * @returns the segment whose last block has them
@@ -139,22 +141,25 @@ export class SegmentLog implements HistoryLog {
     return this.#appendedBytes;
   }
 
-  append(records: Buffer, isNewBlock: boolean): Segment {
+  prepareBlock(): Segment {
     const full = this.#active;
-    if (isNewBlock && full !== undefined && this.#isFull(full)) {
+    if (full !== undefined && this.#isFull(full)) {
       full.seal();
       this.#changed.add(full);
       this.#active = undefined;
     }
-    if (this.#active === undefined) {
-      assert(isNewBlock, "a segment begins with a block");
-      this.#active = this.createSegment();
-      this.segments.push(this.#active);
-    }
-    this.#active.append(records, isNewBlock);
-    this.#changed.add(this.#active);
-    this.#appendedBytes += records.length;
+    this.#active ??= this.createSegment();
     return this.#active;
+  }
+
+  append(records: Buffer, isNewBlock: boolean): Segment {
+    const segment = isNewBlock ? this.prepareBlock() : this.#active;
+    assert(segment !== undefined, "a segment begins with a block");
+    if (segment.directory.records === 0) this.segments.push(segment);
+    segment.append(records, isNewBlock);
+    this.#changed.add(segment);
+    this.#appendedBytes += records.length;
+    return segment;
   }
 
   #isFull({ directory }: Segment): boolean {
