@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { mkdtemp, rm, stat } from "node:fs/promises";
+import { randomBytes } from "node:crypto";
+import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -13,6 +14,40 @@ async function temporaryDirectory(t: { after(run: () => Promise<void>): void }):
 }
 
 testDiskContract("host disk", async (t) => ({ disk: hostDisk(), dir: await temporaryDirectory(t) }));
+testDiskContract("host disk with cached reads", async (t) => ({
+  disk: hostDisk({ hasCachedReads: true }),
+  dir: await temporaryDirectory(t),
+}));
+
+test("cached reads return the same bytes as others, at any position and size", async (t) => {
+  const path = `${await temporaryDirectory(t)}/file`;
+  const content = randomBytes(200_000);
+  await writeFile(path, content);
+  const file = await hostDisk({ hasCachedReads: true }).open(path, "existing");
+  t.after(() => file.close());
+  for (const position of [0, 1, 4095, 150_000, 199_999, 200_000, 2 ** 32]) {
+    for (const length of [0, 1, 5_000, 64 << 10, (64 << 10) + 1]) {
+      const memory = Buffer.alloc(length + 6);
+      const expected = content.subarray(position, position + length);
+      assert.equal(await file.read(memory.subarray(3, 3 + length), position), expected.length);
+      assert.deepEqual(memory, Buffer.concat([Buffer.alloc(3), expected], memory.length));
+    }
+  }
+});
+
+test("a long sequence of cached reads lets other work run", async (t) => {
+  const path = `${await temporaryDirectory(t)}/file`;
+  await writeFile(path, "content");
+  const file = await hostDisk({ hasCachedReads: true }).open(path, "existing");
+  t.after(() => file.close());
+  let hasRun = false;
+  setImmediate(() => {
+    hasRun = true;
+  });
+  let reads = 0;
+  for (; !hasRun && reads < 1_000; reads++) await file.read(Buffer.alloc(7), 0);
+  assert.ok(hasRun, `after ${reads} reads`);
+});
 
 test("files and directories are for their owner only", async (t) => {
   const dir = await temporaryDirectory(t);

@@ -3,6 +3,7 @@
 import { close, constants, fdatasync, fstat, ftruncate, open, promises, read, write } from "node:fs";
 import { promisify } from "node:util";
 import { type Disk, type DiskEntry, type DiskFile, memoryPageBytes, type OpenMode } from "../base/index.ts";
+import { type CachedRead, loadCachedRead } from "./cached-reads.ts";
 import { syncDirectory } from "./names.ts";
 
 const openFile = promisify(open);
@@ -53,10 +54,12 @@ function readFully(fd: number, into: Buffer, position: number): Promise<number> 
 class HostFile implements DiskFile {
   readonly #path: string;
   readonly #fd: number;
+  readonly #readCached: CachedRead | undefined;
   #durableFd: Promise<number> | undefined;
   #directFd: number | undefined;
 
-  constructor(path: string, fd: number) {
+  constructor(path: string, fd: number, readCached: CachedRead | undefined) {
+    this.#readCached = readCached;
     this.#path = path;
     this.#fd = fd;
   }
@@ -102,6 +105,7 @@ class HostFile implements DiskFile {
   }
 
   read(into: Buffer, position: number): Promise<number> {
+    if (this.#readCached?.(this.#fd, into, position)) return Promise.resolve(into.length);
     return readFully(this.#fd, into, position);
   }
 
@@ -148,12 +152,18 @@ async function readDirectory(path: string): Promise<DiskEntry[]> {
   return entries.map((entry) => ({ name: entry.name, isDirectory: entry.isDirectory() }));
 }
 
+interface HostDiskOptions {
+  /** Small reads of what the kernel has cached do not use the thread pool. @default false */
+  readonly hasCachedReads?: boolean;
+}
+
 /** The file system of this machine. Files are created with mode 0600, directories with 0700. */
-export function hostDisk(): Disk {
+export function hostDisk({ hasCachedReads = false }: HostDiskOptions = {}): Disk {
+  const readCached = hasCachedReads ? loadCachedRead() : undefined;
   return {
     async open(path, mode: OpenMode) {
       const create = mode === "existing" ? 0 : constants.O_CREAT | constants.O_EXCL;
-      const file = new HostFile(path, await openFile(path, constants.O_RDWR | create, fileMode));
+      const file = new HostFile(path, await openFile(path, constants.O_RDWR | create, fileMode), readCached);
       if (mode === "bulk") await file.writeDirectly();
       return file;
     },

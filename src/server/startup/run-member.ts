@@ -314,7 +314,8 @@ async function openMember(
   const store = join(dataDir, storeDir);
   const logger = deps.log.logger("server");
   const credentials = await openCredentials(settings, { clock: deps.clock, logger });
-  const disk = settings.unsafeNoFsync ? withoutFsync(hostDisk()) : hostDisk();
+  const syncedDisk = hostDisk({ hasCachedReads: true });
+  const disk = settings.unsafeNoFsync ? withoutFsync(syncedDisk) : syncedDisk;
   const opened = await openStore({
     path: store,
     disk,
