@@ -4,6 +4,7 @@ import { rows as manyKeysRows } from "./many-keys.ts";
 import { rows as proxyRows } from "./proxy.ts";
 import type { Row } from "./row.ts";
 import { rows as memberRows } from "./rows.ts";
+import { rows as largeDatabaseRows } from "./steady/large-database.ts";
 import { rows as steadyRows } from "./steady/rows.ts";
 import { rows as tlsRows } from "./tls.ts";
 import { rows as toolRows } from "./tools.ts";
@@ -13,6 +14,7 @@ export const allRows: readonly Row[] = [
   everydayRows,
   memberRows,
   steadyRows,
+  largeDatabaseRows,
   manyKeysRows,
   tlsRows,
   userRows,

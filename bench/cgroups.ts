@@ -14,9 +14,11 @@ export function findOwnGroup(controller: "cpu" | "memory"): string {
   throw new Error(`the cgroup v1 ${controller} controller is not available`);
 }
 
+let groupsCreated = 0;
+
 /** The memory limit of a container. */
 export class MemoryLimit {
-  readonly #group = join(findOwnGroup("memory"), `etcd-bench-${process.pid}`);
+  readonly #group = join(findOwnGroup("memory"), `etcd-bench-${process.pid}-${groupsCreated++}`);
 
   /** @throws {Error} If this process may not create control groups, or they are of version 2. */
   constructor(bytes: number) {

@@ -10,7 +10,7 @@ const { values, tokens } = parseArgs({
     only: { type: "string", multiple: true, default: [""] },
     /** By default three, and one for rows that take long. */
     rounds: { type: "string" },
-    /** Rows that take minutes: ten million keys. */
+    /** Rows that take minutes: ten million keys, and a database of 20 GiB. */
     large: { type: "boolean", default: false },
     /** For a store of many keys, skips deletion and compaction. */
     brief: { type: "boolean", default: false },

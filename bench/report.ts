@@ -5,7 +5,7 @@ import type { Row } from "./row.ts";
 export interface Outcome {
   readonly row: Omit<Row, "run">;
   readonly rounds: number;
-  /** undefined with `--alone` */
+  /** undefined if only the appliance was measured */
   readonly upstream: Measured | undefined;
   readonly appliance: Measured;
 }

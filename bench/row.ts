@@ -15,6 +15,8 @@ export interface Row {
   readonly rounds?: number;
   /** Not measured with these options: see `--large` and `--brief`. */
   readonly isLeftOut?: boolean;
+  /** Upstream is not measured. */
+  readonly isAlone?: boolean;
   /** Why it cannot be measured on this machine; undefined if it can. */
   unavailable?(): string | undefined;
   /** Starts the servers, measures them, and cleans up. */

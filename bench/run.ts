@@ -13,17 +13,18 @@ import { formatRow, type Outcome, ratioOf, tableHead } from "./report.ts";
 import type { Row } from "./row.ts";
 import { type ServerKind, upstreamVersion } from "./servers.ts";
 
-const kinds: readonly ServerKind[] = options.alone ? ["appliance"] : ["upstream", "appliance"];
 const roundsDefault = 3;
 
 async function measure(row: Row): Promise<Outcome> {
   const runs: Record<ServerKind, Measured[]> = { upstream: [], appliance: [] };
+  const isAlone = options.alone || row.isAlone;
+  const kinds: readonly ServerKind[] = isAlone ? ["appliance"] : ["upstream", "appliance"];
   const rounds = options.rounds ?? row.rounds ?? roundsDefault;
   // Interleaved, so that changes in the machine's speed affect both.
   for (let round = 0; round < rounds; round++) {
     for (const kind of kinds) runs[kind].push(await row.run(kind, round));
   }
-  const upstream = options.alone ? undefined : medianOfRuns(runs.upstream);
+  const upstream = isAlone ? undefined : medianOfRuns(runs.upstream);
   return { row, rounds, upstream, appliance: medianOfRuns(runs.appliance) };
 }
 
@@ -48,7 +49,7 @@ function isChosen({ name, isLeftOut }: Row): boolean {
 const chosen = allRows.filter(isChosen);
 if (chosen.length === 0) {
   const names = allRows.map(({ name }) => name).join("\n");
-  console.error(`--only matches no row. Those of ten million keys need --large. The rows are:\n${names}`);
+  console.error(`--only matches no row. Those of ten million keys and of 20 GiB need --large. The rows are:\n${names}`);
   process.exit(2);
 }
 const conditions = describeConditions();

@@ -33,8 +33,8 @@ export interface ClusterOptions {
   readonly hasPeerTls?: boolean;
   /** Where the data directories are created. @default the directory for temporary files */
   readonly dataParent?: string;
-  /** A command that replaces itself with the program that follows it. */
-  readonly launcher?: readonly string[];
+  /** For a member's number, a command that replaces itself with the program that follows it. */
+  readonly launcher?: (member: number) => readonly string[];
   /** Called with every process when it is started, and with the member's number from 0 on. */
   readonly started?: (pid: number, member: number) => void;
 }
@@ -75,7 +75,17 @@ export class Server {
   }
 
   /** Resolves when all of them are healthy. */
-  static async startCluster(
+  static async startCluster(kind: ServerKind, options: ClusterOptions): Promise<Server[]> {
+    const servers = await Server.prepareCluster(kind, options);
+    const starts = await Promise.allSettled(servers.map((server) => server.run()));
+    const failure = starts.find((result) => result.status === "rejected");
+    if (failure === undefined) return servers;
+    await Promise.all(servers.map((server) => server.remove()));
+    throw failure.reason;
+  }
+
+  /** Gives them addresses and directories, and starts none. */
+  static async prepareCluster(
     kind: ServerKind,
     {
       members,
@@ -83,7 +93,7 @@ export class Server {
       hasTls = false,
       hasPeerTls = false,
       dataParent = tmpdir(),
-      launcher = [],
+      launcher = () => [],
       started,
     }: ClusterOptions,
   ): Promise<Server[]> {
@@ -98,18 +108,17 @@ export class Server {
     for (const [n, server] of servers.entries()) {
       server.#clusterFlags = [`--initial-cluster=${cluster}`, ...flags];
       server.#hasTls = hasTls;
-      server.#launcher = launcher;
+      server.#launcher = launcher(n);
       if (started !== undefined) server.#started = (pid) => started(pid, n);
     }
-    const starts = await Promise.allSettled(servers.map((server) => server.run()));
-    const failure = starts.find((result) => result.status === "rejected");
-    if (failure === undefined) return servers;
-    await Promise.all(servers.map((server) => server.remove()));
-    throw failure.reason;
+    return servers;
   }
 
-  /** Starts the process with the existing data directory. Resolves when `/health` is true, with the seconds it took. */
-  async run(): Promise<number> {
+  /**
+   * Starts the process with the existing data directory. Resolves when `/health` is true, with the seconds it took.
+   * @param flags override the cluster's, for this start only
+   */
+  async run(flags: readonly string[] = []): Promise<number> {
     const client = `http://127.0.0.1:${this.port}`;
     const startedMs = performance.now();
     const [program, ...args] = [...this.#launcher, programOf(this.kind)];
@@ -125,6 +134,7 @@ export class Server {
         `--initial-advertise-peer-urls=${this.peerUrl}`,
         "--quota-backend-bytes=8589934592",
         ...this.#clusterFlags,
+        ...flags,
         ...(this.kind === "appliance" ? ["--log-level=error"] : ["--logger=zap", "--log-level=error"]),
       ],
       // Upstream etcd logs every disconnected client, thousands of times.

@@ -9,7 +9,7 @@ const { Status } = services["etcdserverpb.Maintenance"];
 export const members = 3;
 const askTimeoutMs = 2_000;
 const leaderTimeoutMs = 60_000;
-const catchUpTimeoutMs = 180_000;
+const catchUpTimeoutMs = 600_000;
 const pollMs = 10;
 
 /** Three members of one kind on one machine. */

@@ -59,7 +59,7 @@ async function measurePeak(subject: { readonly port: number; usage(): Usage }): 
 async function measureMember(kind: ServerKind, launcher: readonly string[]): Promise<Measured> {
   // So that it takes raft snapshots too.
   const flags = ["--snapshot-count=5000"];
-  const server = (await Server.startCluster(kind, { members: 1, flags, launcher }))[0]!;
+  const server = (await Server.startCluster(kind, { members: 1, flags, launcher: () => launcher }))[0]!;
   return measurePeak(server).finally(() => server.kill().then(() => server.remove()));
 }
 

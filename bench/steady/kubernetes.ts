@@ -7,6 +7,8 @@ const { Compare, CompareResult, CompareTarget, PutRequest, RangeRequest, Request
 const { Put, Range, Txn } = services["etcdserverpb.KV"];
 
 const podsPerNode = 25;
+/** The most that Kubernetes supports. */
+const nodesMax = 5_000;
 const namespaces = 500;
 const nodeRenewalSeconds = 10;
 
@@ -33,7 +35,7 @@ async function updatePod(call: Call, { pod, revision }: { pod: number; revision:
 }
 
 export function kubernetesTraffic(pods: number): Traffic {
-  const nodes = Math.ceil(pods / podsPerNode);
+  const nodes = Math.min(nodesMax, Math.ceil(pods / podsPerNode));
   const revisions = new Float64Array(pods);
   const [created, updated] = [keyOrder(pods), keyOrder(pods, 1)];
   const create = async (call: Call, n: number): Promise<void> => {
