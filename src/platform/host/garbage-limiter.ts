@@ -2,6 +2,7 @@
 // memory, the process requests collections itself.
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { adaptHeapHeadroom } from "./heap-headroom.ts";
 import { memoryLimitBytes } from "./memory.ts";
 
 interface Heap {
@@ -56,10 +57,13 @@ export class GarbageLimiter {
   }
 }
 
-/** For a server, before it loads its data. Does nothing if there is enough memory. */
+/** For a server, before it loads its data. With enough memory, it allows more garbage instead of less. */
 export function limitGarbage(): void {
   const limitBytes = memoryLimitBytes();
-  if (limitBytes >= ampleMemoryBytes) return;
+  if (limitBytes >= ampleMemoryBytes) {
+    adaptHeapHeadroom();
+    return;
+  }
   const limiter = new GarbageLimiter(v8Heap(), limitBytes);
   const poll = (): void => void setTimeout(poll, limiter.poll()).unref();
   poll();

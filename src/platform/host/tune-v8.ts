@@ -7,9 +7,6 @@ const flags = [
   // this, the top tier costs more than it saves below saturation.
   "--invocation-count-for-maglev=100",
   "--invocation-count-for-turbofan=8000",
-  // V8 counts new buffers towards the heap's limit, which it may set only 8 MB above the live objects. Then it collects
-  // the whole heap several times a second. This lets the heap double first, as V8 does when many objects are created.
-  "--heap-growing-percent=100",
 ];
 
 /** Below this memory limit, the young generation stays as small as it starts. That saves 20 MB. */
