@@ -9,6 +9,7 @@ import { bumpRevision } from "./compaction.ts";
 import { RevisionPairError } from "./errors.ts";
 import { type HashSource, hashRevisionEntries } from "./hash.ts";
 import { openStore } from "./mvcc-store.ts";
+import { encodeEtcdRevision } from "./revision.ts";
 import { revisionEntries } from "./revision-entries.ts";
 import { EagerClock } from "./testing/eager-clock.ts";
 
@@ -65,6 +66,14 @@ test("an empty store has a hash; key-values that are not records are rejected", 
     meta: () => undefined,
   };
   await assert.rejects(hashRevisionEntries(odd, 0), RevisionPairError);
+  const pair = { key: encodeEtcdRevision({ main: 2, sub: 0 }), value: Buffer.alloc(0) };
+  const repeated: HashSource = {
+    ...odd,
+    async *pairs() {
+      yield [pair, pair];
+    },
+  };
+  await assert.rejects(hashRevisionEntries(repeated, 0), /not greater than the previous one/);
 });
 
 test("a store with a bumped revision continues above it, and has the same hash as in etcd", async () => {

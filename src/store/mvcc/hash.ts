@@ -13,11 +13,12 @@ import {
 import type { EntryId, EntryTable } from "./entry-table.ts";
 import { CompactedError, FutureRevisionError, RevisionPairError } from "./errors.ts";
 import type { History } from "./history.ts";
-import { entryOf, isStale, type KeyIndex } from "./key-index.ts";
+import { entryOf, isStale, KeyIndex } from "./key-index.ts";
 import { readPutHead, readTombstone } from "./key-value.ts";
 import { finishedCompactKey, scheduledCompactKey } from "./load.ts";
 import { olderAt, olderIsTombstone, olderRevision } from "./older-revision-lists.ts";
 import {
+  compareRevisions,
   emptyStoreRevision,
   etcdRevisionBytes,
   neverCompacted,
@@ -191,12 +192,11 @@ interface RevisionRecord extends Revision {
  */
 export async function hashRevisionEntries(source: HashSource, revision: number): Promise<KeyValueHash> {
   const compactRevision = readCompactRevision(source);
-  const currentRevision = Math.max(await lastRevision(source), compactRevision, emptyStoreRevision);
+  const { lastMain, seen } = await indexRecords(source, compactRevision > 0 ? revision || Number.POSITIVE_INFINITY : 0);
+  const currentRevision = Math.max(lastMain, compactRevision, emptyStoreRevision);
   const hashRevision = revision === 0 ? currentRevision : revision;
   if (hashRevision < compactRevision) throw new CompactedError(hashRevision, compactRevision);
   if (hashRevision > currentRevision) throw new FutureRevisionError(hashRevision, currentRevision);
-  const seen = compactRevision > 0 ? await seenAt(source, hashRevision) : new Map();
-  const keepsAny = [...seen.values()].some(({ isTombstone }) => !isTombstone);
   let hash = crc32c(0, Buffer.from("key"));
   for await (const pairs of source.pairs()) {
     for (const { key, value } of pairs) {
@@ -205,7 +205,7 @@ export async function hashRevisionEntries(source: HashSource, revision: number):
       if (record.main <= compactRevision) {
         // Older members removed this tombstone during the compaction and newer ones keep it, so neither hashes it.
         if (record.isTombstone && record.main === compactRevision) continue;
-        if (keepsAny && !isKept(record, seen.get(decodeKey(key, value, record))!)) continue;
+        if (seen.alive > 0 && !isKept(seen, decodeKey(key, value, record), record)) continue;
       }
       hash = crc32c(crc32c(hash, key), value);
     }
@@ -224,26 +224,30 @@ function readCompactRevision({ meta }: HashSource): number {
   return Math.max(...revisions);
 }
 
-async function lastRevision({ pairs }: HashSource): Promise<number> {
-  let last = 0;
-  for await (const some of pairs()) last = parseRevisionKey(some.at(-1)!.key).main;
-  return last;
-}
-
-async function seenAt({ pairs }: HashSource, revision: number): Promise<Map<string, RevisionRecord>> {
-  const seen = new Map<string, RevisionRecord>();
+/** Indexes the records up to a revision. A `Map` holds at most 2^24 keys, and slows V8's collector long before that. */
+async function indexRecords({ pairs }: HashSource, revision: number): Promise<{ lastMain: number; seen: KeyIndex }> {
+  const seen = new KeyIndex();
+  let last: Revision = { main: 0, sub: -1 };
   for await (const some of pairs()) {
     for (const { key, value } of some) {
       const record = parseRevisionKey(key);
-      if (record.main > revision) return seen;
-      seen.set(decodeKey(key, value, record), record);
+      if (compareRevisions(record, last) <= 0) {
+        throw new RevisionPairError("its revision is not greater than the previous one", key);
+      }
+      last = record;
+      const { main, sub, isTombstone } = record;
+      if (main > revision) continue;
+      const made = { created: 0, version: isTombstone ? 0 : 1 };
+      seen.record(decodeKey(key, value, record), { page: 0, offset: 0, main, sub }, made);
     }
   }
-  return seen;
+  return { lastMain: last.main, seen };
 }
 
-function isKept(record: RevisionRecord, newest: RevisionRecord): boolean {
-  return !newest.isTombstone && newest.main === record.main && newest.sub === record.sub;
+/** Whether the record is the newest one of a key that exists. */
+function isKept(seen: KeyIndex, key: Key, { main, sub }: Revision): boolean {
+  const id = seen.find(key)!;
+  return seen.table.version(id) > 0 && seen.table.isAt(id, main, sub);
 }
 
 function parseRevisionKey(key: Buffer): RevisionRecord {
