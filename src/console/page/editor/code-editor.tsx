@@ -19,20 +19,17 @@ export function CodeEditor(props: CodeEditorProps) {
   const handle = useRef<EditorHandle>(undefined);
   const latest = useLatest(props);
   useEffect(() => {
-    let isGone = false;
     import("./code-mirror.ts").then(({ openEditor }) => {
-      if (isGone) return;
-      handle.current = openEditor(parent.current!, {
+      // The reference is cleared at once when the editor is removed; this effect's cleanup may run later.
+      if (parent.current === null) return;
+      handle.current = openEditor(parent.current, {
         ...latest.current,
         phrases: t.editorPhrases,
         onInput: (text) => latest.current.onInput?.(text),
       });
       if (latest.current.hasFocus) handle.current.focus();
     });
-    return () => {
-      isGone = true;
-      handle.current?.close();
-    };
+    return () => handle.current?.close();
   }, []);
   useEffect(() => {
     if (isReadOnly) handle.current?.setText(text);
