@@ -7,6 +7,7 @@ import type { DatabasesOptions } from "./databases.ts";
 import { findFreeBytes, isDatabase, LevelDatabase } from "./level-database.ts";
 import type { LevelEngine } from "./level-port.ts";
 import { openBackend } from "./open-backend.ts";
+import { verifyTables } from "./recovery/verify-tables.ts";
 
 interface LevelOptions extends Pick<DatabasesOptions, "segmentBytes" | "onMigration"> {
   /** Created with mode 0700 if it does not exist. */
@@ -53,6 +54,7 @@ function levelEngine(options: LevelOptions): LevelEngine {
   };
   return {
     async open(path, { create }) {
+      await verifyTables(options.disk, path);
       const database = new Level<Buffer, Buffer>(path, encodings);
       assert(isDatabase(database), "level on Node.js is LevelDB");
       await database.open({ ...tuning, createIfMissing: create });

@@ -66,7 +66,7 @@ function fragmentAt(file: Buffer, at: number): Fragment | undefined {
 }
 
 /** Masks a checksum of data that may contain checksums: rotated, plus a constant. */
-function maskedCrc(bytes: Buffer, start: number, end: number): number {
+export function maskedCrc(bytes: Buffer, start: number, end: number): number {
   const crc = crc32c(0, bytes, start, end);
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0;
 }

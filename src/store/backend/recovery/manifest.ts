@@ -1,6 +1,7 @@
 // Reads a manifest of LevelDB: each record is an edit, each edit a list of fields, each with its tag first. Numbers are
 // varints, keys and names are length-prefixed.
 import { hasRecordsAfter, readRecords } from "./log-records.ts";
+import { Varints } from "./varints.ts";
 
 const comparatorTag = 1;
 const logNumberTag = 2;
@@ -15,6 +16,8 @@ export interface Manifest {
   /** Logs with lower numbers are in the tables, except `previousLog`, if there is one. */
   readonly logNumber: number;
   readonly previousLog: number;
+  /** Numbers of the tables that belong to the database. */
+  readonly tables: ReadonlySet<number>;
   /** Length of the valid edits. What follows was being written when power failed. */
   readonly end: number;
 }
@@ -22,8 +25,9 @@ export interface Manifest {
 interface Edit {
   /** Numeric fields by tag. */
   readonly numbers: ReadonlyMap<number, number>;
-  /** Numbers of the tables that the edit adds. */
-  readonly tables: readonly number[];
+  /** Numbers of tables. One that moves to another level is both removed and added. */
+  readonly removed: readonly number[];
+  readonly added: readonly number[];
   readonly end: number;
 }
 
@@ -41,62 +45,55 @@ export function readManifest(file: Buffer, isThere: (table: number) => boolean):
   }
   // Edits are written and synced one at a time: an invalid one with another after it is damage, and hides tables.
   if (hasRecordsAfter(file, edits.at(-1)?.end ?? 0)) return undefined;
-  if (edits.at(-1)?.tables.every(isThere) === false) edits.pop();
+  if (edits.at(-1)?.added.every(isThere) === false) edits.pop();
   const found = new Map(edits.flatMap(({ numbers }) => [...numbers]));
   const logNumber = found.get(logNumberTag);
   if (logNumber === undefined || !found.has(nextFileTag) || !found.has(lastSequenceTag)) {
     return undefined;
   }
-  return { logNumber, previousLog: found.get(previousLogTag) ?? 0, end: edits.at(-1)!.end };
+  const tables = new Set<number>();
+  for (const { removed, added } of edits) {
+    for (const table of removed) tables.delete(table);
+    for (const table of added) tables.add(table);
+  }
+  return { logNumber, previousLog: found.get(previousLogTag) ?? 0, tables, end: edits.at(-1)!.end };
 }
 
 function readEdit(edit: Buffer): Omit<Edit, "end"> | undefined {
   const numbers = new Map<number, number>();
-  const tables: number[] = [];
-  let at = 0;
-  const number = (): number => {
-    let value = 0;
-    for (let factor = 1; at < edit.length; factor *= 128) {
-      const byte = edit[at++]!;
-      value += (byte & 127) * factor;
-      if (byte < 128) return value;
-    }
-    return Number.NaN;
-  };
-  const skipText = (): void => {
-    const length = number();
-    at += length;
-  };
-  while (at < edit.length) {
-    const tag = number();
+  const added: number[] = [];
+  const removed: number[] = [];
+  const fields = new Varints(edit);
+  while (fields.at < edit.length) {
+    const tag = fields.next();
     switch (tag) {
       case comparatorTag:
-        skipText();
+        fields.skipText();
         break;
       case logNumberTag:
       case nextFileTag:
       case lastSequenceTag:
       case previousLogTag:
-        numbers.set(tag, number());
+        numbers.set(tag, fields.next());
         break;
       case compactPointerTag:
-        number();
-        skipText();
+        fields.next();
+        fields.skipText();
         break;
       case deletedFileTag:
-        number();
-        number();
+        fields.next();
+        removed.push(fields.next());
         break;
       case newFileTag:
-        number();
-        tables.push(number());
-        number();
-        skipText();
-        skipText();
+        fields.next();
+        added.push(fields.next());
+        fields.next();
+        fields.skipText();
+        fields.skipText();
         break;
       default:
         return undefined;
     }
   }
-  return at === edit.length ? { numbers, tables } : undefined;
+  return fields.at === edit.length ? { numbers, removed, added } : undefined;
 }

@@ -1,0 +1,27 @@
+/** Reads LevelDB's numbers in order: 7 bits per byte, the lowest first. The top bit says that another byte follows. */
+export class Varints {
+  readonly #bytes: Buffer;
+  /** Offset of the next byte. It is NaN after skipping a length that the bytes end in. */
+  at = 0;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+  }
+
+  /** NaN if the bytes end first. */
+  next(): number {
+    let value = 0;
+    for (let factor = 1; this.at < this.#bytes.length; factor *= 128) {
+      const byte = this.#bytes[this.at++]!;
+      value += (byte & 127) * factor;
+      if (byte < 128) return value;
+    }
+    return Number.NaN;
+  }
+
+  /** Skips a length, and that many bytes. */
+  skipText(): void {
+    const length = this.next();
+    this.at += length;
+  }
+}
