@@ -18,14 +18,15 @@ export function serverCommand(kind: ServerKind, nodeArgs: readonly string[] = []
 }
 
 /**
- * The cluster version is the last entry that a new member itself proposes; 3.0 is only its first guess. A member
- * without space still serves reads.
+ * The cluster version is the last entry that a new member itself proposes; 3.0 is only its first guess. From 3.6 on,
+ * upstream then raises its storage version in the background. A member without space still serves reads.
  */
 async function isReady(endpoint: string): Promise<boolean> {
   const health = await getText(`http://${endpoint}/health?exclude=NOSPACE`);
   if (health?.status !== 200 || !health.body.includes("true")) return false;
   const version = await getText(`http://${endpoint}/version`);
-  return version !== undefined && /"etcdcluster":"3\.[1-9]/.test(version.body);
+  const body = version?.body ?? "";
+  return /"etcdcluster":"3\.[1-9]/.test(body) && !/"storage":"(3\.5\.0|unknown)"/.test(body);
 }
 
 export class TestServer {
