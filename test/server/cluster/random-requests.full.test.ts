@@ -102,7 +102,8 @@ test(`an upstream member and appliances apply random requests as the model does 
       if (n % 200 !== 150) continue;
       await restarted!.stop();
       restarted!.start();
-      await cluster.ready();
+      // A member is not healthy while an alarm is raised, and the requests raise some.
+      await cluster.leader();
     }
     await agreement(cluster.members);
     const everything = etcdserverpb.RangeRequest.create({ key: Buffer.of(0), rangeEnd: Buffer.of(0) });
