@@ -5,5 +5,5 @@ export const deletedRoleStays: Mutant = {
   file: "src/store/auth/accounts.ts",
   find: "if (changed !== user) this.putUser(changed);",
   replace: "if (changed !== user) this.putUser(user);",
-  seeds: 20,
+  seeds: 100,
 };
