@@ -117,6 +117,7 @@ export class AuditLog {
         return call.sendEncoded(pieces);
       },
       send: (message) => call.send(message),
+      sendLarge: (message) => call.sendLarge(message),
       onEnd: (listener) => call.onEnd(listener),
       onDrain: (listener) => call.onDrain(listener),
       onceWritten: (written) => call.onceWritten(written),

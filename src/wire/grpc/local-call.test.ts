@@ -13,6 +13,7 @@ import {
   streaming,
   unary,
 } from "./index.ts";
+import { LateSource } from "./testing/late-source.ts";
 import { rawMethod } from "./testing/raw-methods.ts";
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
@@ -151,4 +152,29 @@ test("a call that is abandoned is cancelled", async () => {
   assert.deepEqual(heard, ["client"]);
   assert.equal(await call.next(), undefined);
   assert.equal(reports[0]?.code, StatusCode.cancelled);
+});
+
+test("a stream's large message waits for its source, whose error ends the call", async () => {
+  const { begin, chats, clock } = setUp();
+  const call = begin("/t.T/Chat");
+  const [first, second] = [new LateSource(4), new LateSource(4)];
+  chats[0]!.sendLarge(new LargeMessage(first));
+  first.supply("ab");
+  await clock.yield();
+  first.supply("cd");
+  assert.equal(String(await call.next()), "abcd");
+  chats[0]!.sendLarge(new LargeMessage(second));
+  second.supply(etcdError("Compacted"));
+  await assert.rejects(call.next(), { code: StatusCode.outOfRange });
+  assert.deepEqual([first.closes, second.closes], [1, 1]);
+});
+
+test("a source that waits is closed when the call is cancelled", async () => {
+  const { begin, chats, clock } = setUp();
+  const call = begin("/t.T/Chat");
+  const source = new LateSource(4);
+  chats[0]!.sendLarge(new LargeMessage(source));
+  call.cancel();
+  await clock.yield();
+  assert.equal(source.closes, 1);
 });

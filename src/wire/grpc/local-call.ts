@@ -1,6 +1,6 @@
 // A gRPC call from within the process, without a connection. Gateways use it for requests in other protocols. Methods
 // see no difference, so size limits, deadlines, metrics and errors are the same.
-import { assert } from "../../platform/base/index.ts";
+import { assert, EtcdError } from "../../platform/base/index.ts";
 import {
   Http2Stream,
   type InPlaceBody,
@@ -56,7 +56,10 @@ export class LocalCall implements StreamHost {
    */
   #current: QueuedResponse | undefined;
   #unreadBytes = 0;
+  /** The large response that is being assembled. */
   #source: PullSource | undefined;
+  /** Resolves when that source has data again, or the call ends. */
+  #sourceReady: PromiseWithResolvers<void> | undefined;
   #end: End | undefined;
   /** Resolves with the next response, or when the call ends. */
   #responseReady: PromiseWithResolvers<void> | undefined;
@@ -142,7 +145,7 @@ export class LocalCall implements StreamHost {
 
   /** @throws {EtcdError} see `ResponseBudget` */
   sendPieces(_stream: Http2Stream, pieces: readonly Buffer[]): void {
-    assert(this.#source === undefined, "nothing follows a large response");
+    assert(this.#source === undefined, "nothing is sent before a large response is complete");
     const [prefix, ...rest] = pieces;
     assert(prefix?.length === prefixBytes, "a message begins with its prefix");
     // A prefix alone announces a source.
@@ -174,6 +177,10 @@ export class LocalCall implements StreamHost {
       throw error;
     }
     this.#source = source;
+    this.#gather(source).catch((error: unknown) => {
+      if (!(error instanceof EtcdError)) this.fail(error);
+      else this.#abandon(new StatusError(this.#context.findErrorCode(error), error.message));
+    });
   }
 
   /** A response counts as written when the caller has moved on to the next one. */
@@ -190,8 +197,8 @@ export class LocalCall implements StreamHost {
 
   finish(stream: Http2Stream, trailers: OutgoingHeaders | undefined): void {
     stream.output = "ended";
-    if (this.#source === undefined) this.#complete(parseTrailerError(trailers));
-    else this.#gather(this.#source).catch((error: unknown) => this.fail(error));
+    const error = parseTrailerError(trailers);
+    if (this.#source === undefined || error !== undefined) this.#complete(error);
   }
 
   reset(): void {
@@ -209,7 +216,7 @@ export class LocalCall implements StreamHost {
   }
 
   wake(): void {
-    assert(false, "large responses are complete when they are sent");
+    this.#sourceReady?.resolve();
   }
 
   #reserve(bytes: number): void {
@@ -247,15 +254,17 @@ export class LocalCall implements StreamHost {
     try {
       const bytes = Buffer.allocUnsafeSlow(source.length);
       for (let filled = 0; filled < bytes.length && this.#end === undefined; ) {
+        this.#sourceReady = Promise.withResolvers();
         const slice = source.pull(sliceBytes);
-        assert(slice !== undefined, "large responses are complete when they are sent");
-        filled += slice.copy(bytes, filled);
-        if (filled < bytes.length) await this.#context.clock.yield();
+        filled += slice?.copy(bytes, filled) ?? 0;
+        if (slice === undefined) await this.#sourceReady.promise;
+        else if (filled < bytes.length) await this.#context.clock.yield();
       }
       isQueued = this.#end === undefined;
       if (isQueued) this.#push(bytes);
-      this.#complete(undefined);
+      if (this.#stream.output === "ended") this.#complete(undefined);
     } finally {
+      this.#source = undefined;
       if (!isQueued) this.#release(source.length);
       source.close?.();
     }
@@ -269,6 +278,7 @@ export class LocalCall implements StreamHost {
 
   #complete(error: StatusError | undefined): void {
     this.#end ??= { error };
+    this.#sourceReady?.resolve();
     this.#responseReady?.resolve();
     this.#requestsDrained?.resolve();
   }

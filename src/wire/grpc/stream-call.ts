@@ -3,6 +3,7 @@ import type { Http2Stream, StreamReceiver } from "../http2/index.ts";
 import { Call, type CallContext, type CallHead, type ServerCall } from "./call.ts";
 import { decodeFailure } from "./decode-failure.ts";
 import { compressMessage, gzipBytesMax } from "./gzip.ts";
+import type { LargeMessage } from "./large-message.ts";
 import { MessageAssembler, tooManyUnfinished } from "./message-assembler.ts";
 import {
   type MessageCodec,
@@ -11,7 +12,7 @@ import {
   PrefixedWriter,
   piecesWriter,
 } from "./message-codec.ts";
-import { prefixBytes, writePrefix } from "./message-prefix.ts";
+import { prefixBytes, sendBytesMax, writePrefix } from "./message-prefix.ts";
 import type { ServerMethod } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
@@ -28,6 +29,8 @@ export interface ResponseStream<Response> extends ServerCall {
    * Like `send`, for an encoded message. Its pieces now belong to the call and must not change before they are written.
    */
   sendEncoded(pieces: readonly Buffer[]): boolean;
+  /** Sends a message in slices. Nothing else may be sent until its source is closed, which happens in any case. */
+  sendLarge(message: LargeMessage): void;
   /** `written` runs when everything sent so far has left the process; never if the call ends before. */
   onceWritten(written: () => void): void;
   /** `listener` runs each time the queue is short again after `send` returned false. */
@@ -247,6 +250,26 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
     }
   }
 
+  sendLarge({ source }: LargeMessage): void {
+    try {
+      if (!this.isOver) this.#count(source.length);
+    } catch (error) {
+      this.abort(error);
+    }
+    if (this.isOver) {
+      source.close?.();
+      return;
+    }
+    const prefix = Buffer.allocUnsafe(prefixBytes);
+    writePrefix(prefix, 0, source.length);
+    try {
+      this.stream.sendPieces([prefix]);
+      this.stream.sendSource(source);
+    } catch (error) {
+      this.abort(error);
+    }
+  }
+
   #send(message: Response): boolean {
     const size = this.#response.size(message);
     this.#count(size);
@@ -302,7 +325,7 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
 
   #count(size: number): void {
     const { maxSendBytes } = this.context;
-    if (size > maxSendBytes) {
+    if (size > Math.min(maxSendBytes, sendBytesMax)) {
       throw new StatusError(
         StatusCode.resourceExhausted,
         `grpc: trying to send message larger than max (${size} vs. ${maxSendBytes})`,

@@ -1,4 +1,4 @@
-import { assert, TransientMap } from "../../platform/base/index.ts";
+import { assert, EtcdError, TransientMap } from "../../platform/base/index.ts";
 import { ConnectionError, ErrorCode, StreamError } from "./error-code.ts";
 import type { FirstHeads } from "./first-heads.ts";
 import type { FloodGuard } from "./flood-guard.ts";
@@ -213,7 +213,7 @@ export class Requests implements StreamHost {
 
   /** The code that serves this stream has thrown. */
   failInternally(stream: Http2Stream, error: unknown, path?: string): void {
-    this.#onInternalError(error, path);
+    if (!(error instanceof EtcdError)) this.#onInternalError(error, path);
     if (stream.isClosed) return;
     this.reset(stream, ErrorCode.internalError);
     this.#abandon(stream, ErrorCode.internalError);

@@ -38,9 +38,12 @@ export interface PullSource {
   readonly length: number;
   /**
    * The next 1 to `maxBytes` bytes, which must never change again; undefined: none yet, `stream.wake()` will follow. An
-   * error resets the stream with INTERNAL_ERROR, as the announced length cannot be kept.
+   * error resets the stream with INTERNAL_ERROR, as the announced length cannot be kept. An `EtcdError` is expected,
+   * and any other is reported as a bug.
    */
   pull(maxBytes: number): Buffer | undefined;
+  /** Called before the first pull with the stream's `wake`, for a source that may have to wait for its data. */
+  onReady?(wake: () => void): void;
   /** Called once when nothing more will be pulled: everything was read, or the stream ended early. */
   close?(): void;
 }
@@ -162,6 +165,7 @@ export class Http2Stream {
   }
 
   sendSource(source: PullSource): void {
+    source.onReady?.(() => this.wake());
     this.#host.sendSource(this, source);
   }
 

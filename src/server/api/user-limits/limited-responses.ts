@@ -1,3 +1,4 @@
+import { LargeMessage } from "../../../wire/grpc/index.ts";
 import type { Caller, Method, Responses } from "../method.ts";
 import { largeResponseBytes } from "../response-source.ts";
 import { limitExceeded, type User } from "./user-load.ts";
@@ -66,6 +67,26 @@ export function limitResponses(
         pieces.reduce((sum, piece) => sum + piece.length, 0),
         () => responses.sendEncoded(pieces),
       ),
+    sendLarge(message) {
+      const { source } = message;
+      if (!fits(source.length)) {
+        caller.abort(limitExceeded(user.name, "bytes-in-flight", max));
+        source.close?.();
+        return;
+      }
+      recount(unreadBytes + source.length);
+      responses.sendLarge(
+        new LargeMessage({
+          length: source.length,
+          pull: (maxBytes) => source.pull(maxBytes),
+          onReady: (wake) => source.onReady?.(wake),
+          close() {
+            if (!isClosed) recount(unreadBytes - source.length);
+            source.close?.();
+          },
+        }),
+      );
+    },
     onDrain(listener) {
       onDrain = listener;
       responses.onDrain(listener);
