@@ -54,7 +54,7 @@ export class TlsAcceptor {
   /** The state for one of `copies` copies, which share the limits on handshakes. */
   exportState(copies: number): AcceptorState {
     const { reloader, requiresClientCert, allowed, protocols, names } = this.#options;
-    const { atOnceMax = handshakesMax, queuedMax = waitingMax } = this.#options;
+    const { atOnceMax = handshakesMax(), queuedMax = waitingMax() } = this.#options;
     assert(names === undefined, "a copy cannot check source addresses");
     const { identity, caBundle, trust } = reloader.current;
     const limits = { atOnceMax: Math.ceil(atOnceMax / copies), queuedMax: Math.ceil(queuedMax / copies) };

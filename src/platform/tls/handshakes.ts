@@ -82,7 +82,7 @@ export class Handshakes {
 
   constructor(options: HandshakesOptions) {
     this.#options = options;
-    this.#atOnceMax = options.atOnceMax ?? handshakesMax;
+    this.#atOnceMax = options.atOnceMax ?? handshakesMax();
     this.#throttle = new HandshakeThrottle(options.clock);
   }
 
@@ -90,7 +90,7 @@ export class Handshakes {
   accept(raw: Socket, onSocket: (socket: TLSSocket) => void): void {
     // A client may disconnect while it waits.
     raw.on("error", () => raw.destroy());
-    if (this.#waiting.length >= (this.#options.queuedMax ?? waitingMax)) {
+    if (this.#waiting.length >= (this.#options.queuedMax ?? waitingMax())) {
       raw.destroy();
       return;
     }
