@@ -50,7 +50,7 @@ export const requestSettings = {
   ioThreads: setting({
     flag: "io-threads",
     kind: threadCount,
-    default: "auto",
+    default: "0",
     group: "client",
     help: "Threads for the sockets and TLS of client connections; 0 for none. With auto, a member with at least 4 cores and 1 GiB uses up to 4 for the connections beyond its first 128",
   }),
