@@ -13,6 +13,7 @@ import {
   internalErrorReporter,
   type Listener,
   type Log,
+  limitConnections,
   limitGarbage,
   lockDataDir,
   Metrics,
@@ -79,7 +80,7 @@ async function serve(
   const options = await loadProxyOptions(resolution, { clock, logger: log.logger("proxy"), file });
   const certs = settings.autoRenewCerts ? await import("../../server/certs/index.ts") : undefined;
   const proxy = new ClusterProxy(options, deps);
-  const listeners = await listen(settings, { proxy, tls, clock });
+  const listeners = await listen(settings, { proxy, tls, clock, logger, metrics });
   for (const { url } of listeners) logger.info("serving client traffic", { address: url });
   proxy.start();
   const renewer = certs?.ProxyRenewer.start(settings, {
@@ -222,7 +223,7 @@ function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file
 /** @throws {ListenError} naming the setting and the address */
 async function listen(
   settings: Settings,
-  { proxy, tls, clock }: Pick<Environment, "tls" | "clock"> & { readonly proxy: ClusterProxy },
+  { proxy, tls, clock, logger, metrics }: Omit<Environment, "file"> & { readonly proxy: ClusterProxy },
 ): Promise<Listener[]> {
   const wanted = [
     ...groupByAddress(settings.listenClientUrls).map((address) => ({ address, setting: "--listen-client-urls" })),
@@ -232,13 +233,16 @@ async function listen(
     })),
     ...groupByAddress(settings.listenMetricsUrls).map((address) => ({ address, setting: "--listen-metrics-urls" })),
   ];
+  // A request over HTTP/1.1 takes a connection to a member.
+  const limiters = limitConnections({ clock, logger, metrics: metrics.etcd }, 2);
   const listeners: Listener[] = [];
   for (const { address, setting } of wanted) {
-    const accept = (socket: Socket): void =>
-      setting === "--listen-metrics-urls" ? proxy.acceptForMetrics(socket) : proxy.accept(socket);
+    const isForMetrics = setting === "--listen-metrics-urls";
+    const limiter = isForMetrics ? limiters.metrics : limiters.client;
+    const accept = (socket: Socket): void => (isForMetrics ? proxy.acceptForMetrics(socket) : proxy.accept(socket));
     const onConnection = (socket: Socket) => acceptAt(address, socket, { accept, tls: tls.clients, clock });
     const reusePort = settings.socketReusePort;
-    listeners.push(await openListener(address[0].href, { setting, onConnection, reusePort }));
+    listeners.push(await openListener(address[0].href, { setting, onConnection, reusePort, limiter }));
   }
   return listeners;
 }

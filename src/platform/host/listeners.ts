@@ -1,5 +1,6 @@
 import { rm, stat } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, isIP, type Server, type Socket } from "node:net";
+import type { ConnectionLimiter } from "./descriptors.ts";
 
 /** Connections the kernel queues until they are accepted (etcd on Linux: net.core.somaxconn, at most this). */
 const backlogMax = 4_096;
@@ -63,8 +64,8 @@ export interface ListenOptions {
   readonly setting: string;
   /** Owns the socket from then on, including its "error" event. TCP_NODELAY is already set. */
   readonly onConnection: (socket: Socket) => void;
-  /** Maximum number of open connections; further ones are closed at once. Default: only the limit of descriptors. */
-  readonly connectionsMax?: number;
+  /** Closes connections beyond its limit before `onConnection` sees them. */
+  readonly limiter?: ConnectionLimiter | undefined;
   /** Sets SO_REUSEPORT. Default false. */
   readonly reusePort?: boolean;
   /** A client that has half-closed its connection can still be sent data. Default false. */
@@ -169,9 +170,10 @@ export async function openListener(url: string, options: ListenOptions): Promise
       allowHalfOpen: options.allowHalfOpen ?? false,
       pauseOnConnect: options.pauseOnConnect ?? false,
     },
-    options.onConnection,
+    (socket) => {
+      if (options.limiter?.admit(socket) ?? true) options.onConnection(socket);
+    },
   );
-  if (options.connectionsMax !== undefined) server.maxConnections = options.connectionsMax;
   try {
     await bind(server, target, options.reusePort ?? false);
   } catch (error) {

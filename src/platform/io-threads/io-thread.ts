@@ -1,3 +1,4 @@
+import { closeSync, openSync } from "node:fs";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { deserialize } from "node:v8";
@@ -66,6 +67,8 @@ export class IoThread {
 
   /** @throws {Error} if the socket cannot be moved; it may be destroyed then */
   take(socket: Socket, transport: Transport): void {
+    // Moving a socket takes a second descriptor. Without one, Node reports no error and never closes the socket.
+    closeSync(openSync("/", "r"));
     do this.#lastId = (this.#lastId % idMax) + 1;
     while (this.#sockets.has(this.#lastId));
     const id = this.#lastId;

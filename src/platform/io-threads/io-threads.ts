@@ -32,6 +32,13 @@ export class IoThreads {
     });
   }
 
+  /** Connections that the threads have. */
+  get connections(): number {
+    let count = 0;
+    for (const thread of this.#threads.keys()) count += thread.connections;
+    return count;
+  }
+
   /**
    * @param socket - a TCP socket from which nothing has been read
    * @returns false if the caller has to serve it
@@ -46,7 +53,6 @@ export class IoThreads {
         this.#threads.get(thread)?.cancel();
         return true;
       } catch (error) {
-        // Moving a socket takes a second file descriptor for a moment.
         if (this.#logLimiter.admit("") !== undefined) {
           logger.warn("cannot pass a connection to an I/O thread", { error: String(error) });
         }

@@ -4,8 +4,10 @@ import { discoverServers, formatRecordUrl } from "../../client/srv/index.ts";
 import type { Logger } from "../../platform/base/index.ts";
 import { CliError, type CliInvocation, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
 import {
+  type ConnectionLimiter,
   internalErrorReporter,
   Log,
+  limitConnections,
   limitGarbage,
   Metrics,
   onReloadSignal,
@@ -113,16 +115,18 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
     },
   });
   server.addService(methods);
+  const limiters = limitConnections({ clock, logger, metrics: metrics.etcd });
   const listeners = [
     await openListener(url, {
       setting: listenSetting,
+      limiter: limiters.client,
       onConnection: acceptWith((socket) => server.accept(socket), tls),
     }),
   ];
   const metricsUrl = flags.text("metrics-addr");
   if (metricsUrl !== "") {
     const page = http1Server(endpoints, logger, { onInternalError });
-    listeners.push(await listenForMetrics(metricsUrl, page, tls));
+    listeners.push(await listenForMetrics(metricsUrl, { page, tls, limiter: limiters.metrics }));
     logger.info("listening for metrics", { address: metricsUrl });
   }
   await metrics.prepare();
@@ -188,8 +192,14 @@ async function resolveEndpoints(flags: FlagValues, logger: Logger): Promise<read
   throw new Error("no endpoints found (--endpoints); expected host:port,...");
 }
 
+interface MetricsListener {
+  readonly page: Server;
+  readonly tls: ListenerTls | undefined;
+  readonly limiter: ConnectionLimiter;
+}
+
 /** @throws {Error} that names the flag */
-async function listenForMetrics(url: string, page: Server, tls: ListenerTls | undefined) {
+async function listenForMetrics(url: string, { page, tls, limiter }: MetricsListener) {
   try {
     parseListenUrl(url);
   } catch (error) {
@@ -201,6 +211,7 @@ async function listenForMetrics(url: string, page: Server, tls: ListenerTls | un
   }
   return openListener(url, {
     setting: "--metrics-addr",
+    limiter,
     onConnection: acceptWith((socket) => void page.emit("connection", socket), isSecure ? tls : undefined),
   });
 }

@@ -5,6 +5,7 @@ import { CliError, type CliInvocation, exitCodes, type FlagValues } from "../../
 import {
   internalErrorReporter,
   Log,
+  limitConnections,
   openListener,
   parseHostPort,
   parseListenUrl,
@@ -58,6 +59,8 @@ async function serve(flags: FlagValues, { clock, log, logger }: Deps): Promise<v
     setting: listenSetting,
     onConnection: (socket) => forwarder.accept(socket),
     allowHalfOpen: true,
+    // Each client takes a connection to an endpoint.
+    limiter: limitConnections({ clock, logger }, 2).client,
   });
   const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
   const address = listener.url.replace(/^http:\/\//, "");

@@ -4,8 +4,11 @@ import type { Duplex } from "node:stream";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import { type EtcdUrl, etcdVersion, type Settings } from "../../platform/config/index.ts";
 import {
+  type ConnectionLimiter,
+  type ConnectionLimiterDeps,
   internalErrorReporter,
   type Listener,
+  limitConnections,
   type Metrics,
   memoryLimitBytes,
   openListener,
@@ -61,11 +64,14 @@ type Serving = Parameters<typeof acceptAt>[2] & { readonly threads?: IoThreads }
 /** Accepts the connections of one kind of listener. Until the member serves them, they wait unread. */
 class PendingListener {
   readonly setting: string;
+  /** undefined for peers, whose server has its own limit. */
+  readonly limiter: ConnectionLimiter | undefined;
   #waiting: (readonly [ListenAddress, Socket])[] = [];
   #serving: Serving | undefined;
 
-  constructor(setting: string) {
+  constructor(setting: string, limiter?: ConnectionLimiter) {
     this.setting = setting;
+    this.limiter = limiter;
   }
 
   accept(address: ListenAddress, socket: Socket): void {
@@ -76,6 +82,7 @@ class PendingListener {
 
   open(serving: Serving): void {
     this.#serving = serving;
+    this.limiter?.include(() => serving.threads?.connections ?? 0);
     for (const [address, socket] of this.#waiting) dispatch(address, socket, serving);
     this.#waiting = [];
   }
@@ -104,13 +111,19 @@ export class Listeners {
   readonly #listeners: Bound[] = [];
   readonly #peerListeners: Bound[] = [];
   readonly #peers = new PendingListener("--listen-peer-urls");
-  readonly #clients = new PendingListener("--listen-client-urls");
-  readonly #metrics = new PendingListener("--listen-metrics-urls");
+  readonly #clients: PendingListener;
+  readonly #metrics: PendingListener;
   #close: (graceMs: number) => Promise<void> = async () => {};
 
+  private constructor(deps: ConnectionLimiterDeps) {
+    const limiters = limitConnections(deps);
+    this.#clients = new PendingListener("--listen-client-urls", limiters.client);
+    this.#metrics = new PendingListener("--listen-metrics-urls", limiters.metrics);
+  }
+
   /** @throws {ListenError} naming the setting and the address */
-  static async bind(settings: Settings): Promise<Listeners> {
-    const bound = new Listeners();
+  static async bind(settings: Settings, deps: ConnectionLimiterDeps): Promise<Listeners> {
+    const bound = new Listeners(deps);
     const wanted: readonly { urls: readonly EtcdUrl[]; pending: PendingListener; setting?: string }[] = [
       { urls: settings.listenPeerUrls, pending: bound.#peers },
       { urls: settings.listenClientUrls, pending: bound.#clients },
@@ -125,6 +138,7 @@ export class Listeners {
           setting,
           onConnection,
           reusePort,
+          limiter: pending.limiter,
           pauseOnConnect: true,
         });
         (pending === bound.#peers ? bound.#peerListeners : bound.#listeners).push({ listener, address });

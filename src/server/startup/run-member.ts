@@ -146,7 +146,7 @@ async function serve(
   if (isNew) notify.status([...tls.listInvalidCertificates(), "looking for the cluster"].join(", "));
   const routes = tls.peerRoutes;
   const found = isNew ? await findClusterFor(resolution, { clock, logger, routes }) : undefined;
-  const listeners = await Listeners.bind(settings);
+  const listeners = await Listeners.bind(settings, { clock, logger, metrics: metrics.etcd });
   const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
   const moved = isNew ? undefined : await MovedMembers.read(settings.dataDir);
   const running = await openMember(settings, {

@@ -9,6 +9,11 @@ export const networkMetrics = {
     help: "Watch/keepalive stream errors; Type receive|send.",
     labels: ["Type", "API"],
   },
+  etcd_network_connections_refused_total: {
+    type: "counter",
+    help: "Connections closed for lack of file descriptors; listener client|metrics.",
+    labels: ["listener"],
+  },
   etcd_network_active_peers: { type: "gauge", help: "Live peer connections by pair.", labels: ["Local", "Remote"] },
   etcd_network_disconnected_peers_total: {
     type: "counter",
