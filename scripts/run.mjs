@@ -118,6 +118,9 @@ switch (task) {
   case "fuzz":
     step(node, ["scripts/fuzz.ts", ...args]);
     break;
+  case "overload":
+    foreground(node, [join(root, "test/overload/run.ts"), ...args]);
+    break;
   case "sim":
     step(node, ["test/sim/run.ts", ...args]);
     break;
@@ -146,6 +149,6 @@ switch (task) {
     break;
   default:
     fail(
-      `Unknown task ${JSON.stringify(task)}: allowed are start, test, test:gate, test:all, lint, format, build, package, image, release, bench, fuzz, sim, sim:replicas, sim:mutants, crash-states, upstream, mixed-versions, record, codegen`,
+      `Unknown task ${JSON.stringify(task)}: allowed are start, test, test:gate, test:all, lint, format, build, package, image, release, bench, fuzz, overload, sim, sim:replicas, sim:mutants, crash-states, upstream, mixed-versions, record, codegen`,
     );
 }

@@ -1,0 +1,163 @@
+// A well-behaved client on one connection: it writes, watches its writes and holds a lease.
+import { setTimeout as sleep } from "node:timers/promises";
+import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
+import { eventually } from "../support/cluster/eventually.ts";
+import { type CallError, EtcdClient } from "../support/etcd-client.ts";
+
+const { LeaseGrantRequest, LeaseKeepAliveRequest, LeaseTimeToLiveRequest, PutRequest } = etcdserverpb;
+const { WatchCreateRequest, WatchRequest } = etcdserverpb;
+const { LeaseGrant, LeaseKeepAlive, LeaseTimeToLive } = services["etcdserverpb.Lease"];
+const { Put } = services["etcdserverpb.KV"];
+const { Watch } = services["etcdserverpb.Watch"];
+
+const ttlSeconds = 5;
+/** As in upstream's client: the interval of renewals, and the pause before a stream is opened again. */
+const renewalMs = (ttlSeconds * 1_000) / 3;
+const reopenMs = 500;
+const writePauseMs = 50;
+
+/** UNAVAILABLE, DEADLINE_EXCEEDED, or a request to slow down. */
+function isRetryable({ code, details }: CallError): boolean {
+  return code === 14 || code === 4 || (code === 8 && details === "etcdserver: too many requests");
+}
+
+export class LightClient {
+  readonly name: string;
+  /** From the first attempt of each write until one has succeeded. */
+  readonly latenciesMs: number[] = [];
+  /** Retryable errors, by their text. */
+  readonly errors = new Map<string, number>();
+  /** The watch has received everything up to here. */
+  watchedRevision = 0;
+  readonly #client: EtcdClient;
+  readonly #key: Buffer;
+  readonly #fail: (text: string) => void;
+  #metadata: Readonly<Record<string, string>> = {};
+  #streams = new AbortController();
+  #writer: Promise<void> | undefined;
+  #lease = 0n;
+  #writtenRevision = 0;
+  /** Of the key in the last event; undefined if unknown. */
+  #version: number | undefined;
+
+  constructor(server: { readonly name: string; readonly endpoint: string }, fail: (text: string) => void) {
+    this.name = server.name;
+    this.#client = new EtcdClient(server.endpoint);
+    this.#key = Buffer.from(`light/${server.name}`);
+    this.#fail = (text) => fail(`the light client of ${server.name} ${text}`);
+  }
+
+  /** Starts, or continues after `pause` with the same lease and at the same revision. */
+  async resume(metadata: Readonly<Record<string, string>>): Promise<void> {
+    this.#metadata = metadata;
+    this.#streams = new AbortController();
+    await this.#holdLease();
+    this.#watch();
+    this.#renew();
+    this.#writer = this.#write(this.#streams.signal);
+  }
+
+  async pause(): Promise<void> {
+    this.#streams.abort();
+    await this.#writer;
+  }
+
+  /** Checks that the lease exists, and that the watch receives the last acknowledged write. */
+  async check(): Promise<void> {
+    const revision = this.#writtenRevision;
+    await eventually("the watch catches up", async () => this.watchedRevision >= revision).catch(() => {
+      this.#fail(`did not get the event of revision ${revision}`);
+    });
+    const request = LeaseTimeToLiveRequest.create({ id: this.#lease });
+    if (this.#lease !== 0n && (await this.#ask(LeaseTimeToLive, request)).ttl < 0) this.#loseLease(request.id);
+    await this.#holdLease();
+  }
+
+  close(): void {
+    this.#streams.abort();
+    this.#client.close();
+  }
+
+  #ask<Request, Response>(method: MethodDescriptor<Request, Response>, request: Request): Promise<Response> {
+    return eventually(method.name, () => this.#client.ask(method, request, { metadata: this.#metadata }));
+  }
+
+  async #holdLease(): Promise<void> {
+    if (this.#lease !== 0n) return;
+    this.#lease = (await this.#ask(LeaseGrant, LeaseGrantRequest.create({ ttl: BigInt(ttlSeconds) }))).id;
+  }
+
+  #loseLease(id: bigint): void {
+    if (id !== this.#lease) return;
+    this.#lease = 0n;
+    this.#fail("lost its lease");
+  }
+
+  #noteError(action: string, error: CallError): void {
+    const text = `${action}: code ${error.code}: ${error.details.replace(/[\d.]{3,}/g, "N").slice(0, 100)}`;
+    if (isRetryable(error)) this.errors.set(text, (this.errors.get(text) ?? 0) + 1);
+    else this.#fail(`got an error that is not retryable: ${text}`);
+  }
+
+  async #write(signal: AbortSignal): Promise<void> {
+    const request = PutRequest.create({ key: this.#key, value: Buffer.alloc(100) });
+    for (let startMs: number | undefined; !signal.aborted; await sleep(writePauseMs)) {
+      startMs ??= performance.now();
+      const outcome = await this.#client.call(Put, request, { metadata: this.#metadata, withinMs: 10_000 });
+      if (outcome.kind === "failed") {
+        if (!signal.aborted) this.#noteError("put", outcome.error);
+        continue;
+      }
+      this.latenciesMs.push(performance.now() - startMs);
+      startMs = undefined;
+      this.#writtenRevision = outcome.response.header!.revision;
+    }
+  }
+
+  /** Opens a stream, and calls `reopen` after it has ended, unless the client is paused. */
+  #open<Request, Response>(method: MethodDescriptor<Request, Response>, reopen: () => void) {
+    const { signal } = this.#streams;
+    const stream = this.#client.stream(method, { metadata: this.#metadata });
+    const cancel = (): void => stream.cancel();
+    signal.addEventListener("abort", cancel);
+    stream.on("error", (error) => signal.aborted || this.#noteError(method.name, error as unknown as CallError));
+    stream.on("status", () => {
+      signal.removeEventListener("abort", cancel);
+      setTimeout(() => signal.aborted || reopen(), reopenMs);
+    });
+    return stream;
+  }
+
+  #renew(): void {
+    const stream = this.#open(LeaseKeepAlive, () => this.#renew());
+    const send = () => this.#lease === 0n || stream.write(LeaseKeepAliveRequest.create({ id: this.#lease }));
+    const timer = setInterval(send, renewalMs);
+    stream.on("status", () => clearInterval(timer));
+    stream.on("data", ({ id, ttl }: etcdserverpb.LeaseKeepAliveResponse) => ttl > 0 || this.#loseLease(id));
+    send();
+  }
+
+  #watch(): void {
+    const { signal } = this.#streams;
+    const stream = this.#open(Watch, () => this.#watch());
+    const create = (): void => {
+      const startRevision = BigInt(this.watchedRevision === 0 ? 0 : this.watchedRevision + 1);
+      const createRequest = WatchCreateRequest.create({ key: this.#key, startRevision });
+      stream.write(WatchRequest.create({ createRequest }));
+    };
+    stream.on("data", ({ canceled, cancelReason, compactRevision, events }: etcdserverpb.WatchResponse) => {
+      if (signal.aborted) return;
+      for (const { kv } of events) {
+        const [expected, version] = [this.#version, Number(kv!.version)];
+        if (expected !== undefined && version !== expected + 1) this.#fail(`got version ${version} after ${expected}`);
+        this.#version = version;
+        this.watchedRevision = Number(kv!.modRevision);
+      }
+      if (!canceled) return;
+      this.#fail(`had its watch canceled: ${cancelReason || `compacted at ${compactRevision}`}`);
+      [this.watchedRevision, this.#version] = [0, undefined];
+      setTimeout(() => signal.aborted || stream.writableEnded || create(), reopenMs);
+    });
+    create();
+  }
+}
