@@ -9,6 +9,9 @@ import { type Steps, whenLoaded } from "./steps.ts";
 
 type PutRequest = etcdserverpb.PutRequest;
 
+/** Copying this much of a value is as much work as touching a key. */
+const valueBytesPerKey = 2048;
+
 /** Whether a client of this member waits for the response to an entry. */
 export interface ClientPresence {
   readonly hasClient: boolean;
@@ -143,6 +146,7 @@ export class KeyTxn {
     if (needsExisting(request)) {
       assert(previous[0] !== undefined, "puts are checked before anything is written");
       const existing = decode(previous[0]);
+      this.#work += Math.floor(existing.value.length / valueBytesPerKey);
       if (request.ignoreValue) value = existing.value;
       if (request.ignoreLease) lease = existing.lease;
     }

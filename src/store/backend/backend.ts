@@ -50,6 +50,11 @@ export interface Backend {
    */
   hold(): () => void;
   /**
+   * During a hold, moves the records appended so far from memory to their segment files. They count only with the next
+   * commit, so a crash before it loses all of them. Call it again only after it has resolved.
+   */
+  spill(): Promise<void>;
+  /**
    * Called when a commit hits a full disk, and with undefined when it has succeeded. Returns an unsubscribe function.
    */
   onDiskFull(listener: (error: Error | undefined) => void): () => void;

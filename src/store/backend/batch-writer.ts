@@ -46,13 +46,23 @@ export class BatchWriter {
    * Retries until the disk has free space.
    * @throws LevelDB's error; for a full disk only after `stop` was called
    */
-  async write({ segments, operations, bytes }: PreparedBatch, sync: boolean): Promise<void> {
-    for (;;) {
-      try {
+  write({ segments, operations, bytes }: PreparedBatch, sync: boolean): Promise<void> {
+    return this.retry({
+      bytes,
+      write: async () => {
         // LevelDB's log may become durable at any time, and must never describe records that are not.
         await segments.write();
         await this.#level.batch(operations, { sync });
         if (sync) await this.#makeDurable();
+      },
+    });
+  }
+
+  /** The same for any write of this size that can be repeated. */
+  async retry({ bytes, write }: Pick<SegmentChanges, "bytes" | "write">): Promise<void> {
+    for (;;) {
+      try {
+        await write();
         break;
       } catch (error) {
         if (this.#clock === undefined || !isDiskFull(error)) throw error;

@@ -63,6 +63,8 @@ export class LevelBackend implements Backend {
   readonly #writer: BatchWriter;
   readonly #collector: GarbageCollector;
   readonly #writes = new SerialQueue();
+  /** Batches and spills. A spill cannot wait in `#writes`, where commits wait for the end of its hold. */
+  readonly #fileWrites = new SerialQueue();
   readonly #levelCompactions = new SerialQueue();
   #state: State = { kind: "open" };
   #open = new Batch();
@@ -169,6 +171,12 @@ export class LevelBackend implements Backend {
       this.#held = undefined;
       held.resolve();
     };
+  }
+
+  async spill(): Promise<void> {
+    assert(this.#held !== undefined, "records are spilled during a hold");
+    this.#assertUsable();
+    await this.#writeFiles(() => this.#writer.retry(this.history.takeAppends()));
   }
 
   commit(options: { readonly sync: boolean } = { sync: false }): Promise<void> {
@@ -337,6 +345,7 @@ export class LevelBackend implements Backend {
   async #closeFiles(error: () => BackendError): Promise<void> {
     await this.#collector.stop();
     await this.#writes.run(() => Promise.resolve());
+    await this.#fileWrites.run(() => Promise.resolve());
     await this.#removing;
     await this.history.close(error);
     await this.#level.close();
@@ -371,15 +380,13 @@ export class LevelBackend implements Backend {
     this.#open = new Batch();
     this.#writing = { batch, bytes };
     try {
-      const operations = await this.#checksums.prepare(batch, this.#level, this.#clock);
-      await this.#writer.write({ segments, operations, bytes }, sync);
-      this.#checksums.written();
-      this.#isUnsynced = !sync;
-    } catch (cause) {
-      if (this.#state.kind === "closed") throw closedError(cause);
-      const error = new BackendError("write", "Cannot write a batch to the backend", { cause });
-      this.#state = { kind: "failed", error };
-      throw error;
+      // In this tick, as late values must be those of this batch.
+      const operations = this.#checksums.prepare(batch, this.#level, this.#clock);
+      await this.#writeFiles(async () => {
+        await this.#writer.write({ segments, operations: await operations, bytes }, sync);
+        this.#checksums.written();
+        this.#isUnsynced = !sync;
+      });
     } finally {
       this.#writing = undefined;
     }
@@ -387,6 +394,21 @@ export class LevelBackend implements Backend {
     // Each process that writes leaves an unsealed segment, and the next one rewrites it.
     this.#hasAppended = true;
     this.collectGarbage();
+  }
+
+  #writeFiles(write: () => Promise<void>): Promise<void> {
+    return this.#fileWrites.run(async () => {
+      // After a failed write, the content of a file is unknown.
+      if (this.#state.kind === "failed") throw this.#state.error;
+      try {
+        await write();
+      } catch (cause) {
+        if (this.#state.kind === "closed") throw closedError(cause);
+        const error = new BackendError("write", "Cannot write a batch to the backend", { cause });
+        this.#state = { kind: "failed", error };
+        throw error;
+      }
+    });
   }
 
   #recordPosition(): void {

@@ -27,6 +27,9 @@ export const applySliceMs = 5;
 /** Keys that a request deletes before yielding to the event loop: less than a millisecond. */
 export const stepKeysDefault = 1_000;
 
+/** An entry that is applied in steps waits for the disk whenever it has written this much. */
+export const entrySpillBytes: number = 8 * 1024 * 1024;
+
 /** An entry that is still being applied after this time is logged. */
 export const longEntryMs = 2_000;
 

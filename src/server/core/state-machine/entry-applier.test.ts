@@ -7,7 +7,7 @@ import type { DeleteRangeResult, ReplicatedCluster } from "../../../store/apply/
 import { type KeySpaceOptions, openState, silentLogger } from "../../../store/apply/testing/key-space.ts";
 import { etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
 import { type Proposal, Proposals } from "../consensus/proposals.ts";
-import { longEntryMs } from "../options/limits.ts";
+import { entrySpillBytes, longEntryMs } from "../options/limits.ts";
 import { EntryApplier } from "./entry-applier.ts";
 
 const {
@@ -378,4 +378,28 @@ test("a replacement that fails, or is prevented by a stop, is reported to the ca
   never.resolve();
   await clock.yield();
   assert.deepEqual(failures, []);
+});
+
+test("a transaction that rewrites large values keeps only a few of them in memory", async (t) => {
+  const { state, applier, clock } = await startApplier({ pageCacheBytesMax: 64 << 20 });
+  const { backend, store } = state;
+  const keys = Array.from({ length: 30 }, (_, n) => `k${n}`);
+  applier.enqueue(keys.map((key, n) => entryOf(n + 1, put(key, Buffer.alloc(1 << 20, n)))));
+  await backend.commit();
+  const success = keys.map((key) =>
+    etcdserverpb.RequestOp.create({ requestPut: PutRequest.create({ key: Buffer.from(key), ignoreValue: true }) }),
+  );
+  const txn = etcdserverpb.TxnRequest.create({ success });
+  const spills = t.mock.method(backend, "spill");
+  let listed: number | undefined;
+  store.onChanges(({ changes }) => {
+    listed = changes.length;
+  });
+  applier.enqueue([entryOf(31, InternalRaftRequest.encode(InternalRaftRequest.create({ txn })))]);
+  while (applier.applied < 31) {
+    assert.ok(backend.pendingBytes < 1.5 * entrySpillBytes, `${backend.pendingBytes} bytes`);
+    await clock.yield();
+  }
+  assert.deepEqual([spills.mock.callCount(), listed], [3, 0]);
+  assert.deepEqual(store.state("k29"), { createRevision: 31, modRevision: 32, version: 2 });
 });

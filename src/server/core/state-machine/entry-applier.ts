@@ -11,7 +11,7 @@ import {
 import type { PageLease } from "../../../store/mvcc/index.ts";
 import { decodeEntry, type EntryContent, etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
 import type { Proposal, Proposals } from "../consensus/proposals.ts";
-import { applySliceMs, longEntryMs } from "../options/limits.ts";
+import { applySliceMs, entrySpillBytes, longEntryMs } from "../options/limits.ts";
 import { ApplyError, describeEntry } from "./apply-error.ts";
 
 type InternalRaftRequest = etcdserverpb.InternalRaftRequest;
@@ -239,7 +239,8 @@ export class EntryApplier {
   }
 
   /**
-   * The backend is held until the last step. If a step fails it stays held: the partial entry must not reach the disk.
+   * The backend is held until the last step. If a step fails it stays held: the partial entry must not be committed.
+   * Its records go to their files meanwhile, so that its memory does not depend on what it writes.
    */
   async #applyRest(taken: PendingEntry, unfinished: Unfinished): Promise<void> {
     const { clock, logger, state } = this.#deps;
@@ -250,8 +251,14 @@ export class EntryApplier {
     let warnAtMs = clock.monotonicMs() + longEntryMs;
     // Pinned until the read succeeds: otherwise each load could evict the pages of the one before, forever.
     const pages: PageLease[] = [];
+    const spillBytes = Math.min(entrySpillBytes, this.#deps.backendBacklogBytesMax);
+    let spillAtBytes = spillBytes;
     let result: unknown = unfinished;
     while (result instanceof Unfinished) {
+      if (state.backend.pendingBytes > spillAtBytes) {
+        await state.backend.spill();
+        spillAtBytes = state.backend.pendingBytes + spillBytes;
+      }
       if (result.missing === undefined) await clock.yield();
       else pages.push(await state.store.load(result.missing.pages));
       result = stepOf(result);

@@ -1,8 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { MemoryDisk } from "../../../platform/base/testing/memory-disk.ts";
+import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
+import { testSeed } from "../../../platform/base/testing/test-run.ts";
+import { collectCrashPoints } from "../testing/crash-points.ts";
 import { encodePut, listHistory, listRecords, listRevisions } from "../testing/history-records.ts";
 import { createMemoryDisk } from "../testing/memory-backend.ts";
+import { openSimulatedBackend } from "../testing/simulated-backend.ts";
 import { changeFile, flipBit, listSegmentFiles, stallSegment, whenCollected } from "../testing/store-files.ts";
 import { segmentRecordsMax } from "./segment-log.ts";
 
@@ -200,4 +205,33 @@ test("a start rejects a missing file, a damaged directory and damaged unsealed r
     await assert.rejects(stores.open(home), { code: "corrupt", message });
     assert.equal(disk.openFiles, 0);
   }
+});
+
+test("spilled records leave the memory, and a crash keeps all of them or none", async () => {
+  const random = new SeededRandom(testSeed);
+  const open = (disk: MemoryDisk) => openSimulatedBackend({ ...home, disk, dir: "/store", writeBufferBytes: 4096 });
+  const disk = new MemoryDisk();
+  const backend = await open(disk);
+  backend.history.appendBlocks(records[0]!);
+  await backend.commit({ sync: true });
+  let isReleased = false;
+  const run = async (): Promise<void> => {
+    const release = backend.hold();
+    const committed = backend.commit({ sync: true });
+    for (const record of records.slice(1)) {
+      backend.history.appendBlocks(record);
+      await backend.spill();
+      assert.ok(backend.history.segments.every(({ file }) => file.pendingBytes === 0));
+    }
+    isReleased = true;
+    release();
+    await committed;
+  };
+  const counts = new Set<number>();
+  for (const point of await collectCrashPoints(disk, { random, note: () => isReleased, run })) {
+    const found = await listHistory(await open(point.disk));
+    assert.deepEqual(found, point.note && found.length > 1 ? records : records.slice(0, 1), point.name);
+    counts.add(found.length);
+  }
+  assert.deepEqual([...counts], [1, records.length]);
 });

@@ -136,7 +136,7 @@ export class SegmentLog implements HistoryLog {
     return this.#active;
   }
 
-  /** Bytes appended since `takeChanges`. */
+  /** Bytes appended since `takeChanges` or `takeAppends`. */
   get appendedBytes(): number {
     return this.#appendedBytes;
   }
@@ -200,19 +200,25 @@ export class SegmentLog implements HistoryLog {
 
   takeChanges(): SegmentChanges {
     const changed = [...this.#changed];
-    const ends = changed.map(({ file }) => ({ file, end: file.byteLength }));
     const descriptors = [
       ...changed.map((segment) => ({ key: descriptorKey(segment), value: segment.describe() })),
       ...this.#removed.map((segment) => ({ key: descriptorKey(segment), value: undefined })),
     ];
-    const bytes = this.#appendedBytes;
+    const appends = this.takeAppends();
     this.#changed.clear();
     this.#removed = [];
+    return { descriptors, ...appends };
+  }
+
+  /** The bytes that the files lack. The segments stay changed: a file counts only as far as its descriptor says. */
+  takeAppends(): Omit<SegmentChanges, "descriptors"> {
+    const ends = [...this.#changed].map(({ file }) => ({ file, end: file.byteLength }));
+    const bytes = this.#appendedBytes;
     this.#appendedBytes = 0;
     const write = async (): Promise<void> => {
       for (const { file, end } of ends) await file.writeUpTo(end);
     };
-    return { descriptors, bytes, write };
+    return { bytes, write };
   }
 
   /** An empty segment that is not part of the history yet. */
