@@ -2,12 +2,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { Metrics } from "../../platform/host/index.ts";
+import { createWatchFixture } from "../../store/watch/testing/fixture.ts";
 import { LocalCalls, Metadata } from "../../wire/grpc/index.ts";
-import { services } from "../../wire/protobuf/index.ts";
+import { FrameType, frame, uint32Bytes } from "../../wire/http2/testing/raw-client.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
+import { createPacer } from "../core/testing/pacer.ts";
 import { grpcMethods } from "./grpc-methods.ts";
 import { openCall } from "./testing/caller.ts";
-import { openGate } from "./testing/raw-call.ts";
+import { callOnce, messagesOf, openGate, openWindows } from "./testing/raw-call.ts";
 import { watchService } from "./watch.ts";
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -28,3 +31,49 @@ test("a watch stream that fails on an invalid request releases its watchers", as
   await assert.rejects(call.next(), /failed to unmarshal/);
   assert.equal(closes, 1);
 });
+
+const { WatchCreateRequest, WatchRequest, WatchResponse } = etcdserverpb;
+
+/** A client that has read nothing yet of a delete of 10 MB, which a put follows. */
+async function watchLargeDelete(fragment: boolean) {
+  const fixture = await createWatchFixture({ pageCacheBytesMax: 0, requestBytesMax: 0 });
+  for (let n = 0; n < 100; n++) fixture.put(`k${n}`, "v".repeat(100_000));
+  const range = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
+  const createRequest = WatchCreateRequest.create({ ...range, prevKv: true, fragment });
+  const { client, clock } = callOnce(
+    (clock) => {
+      const openWatchStream: Member["openWatchStream"] = (sink) =>
+        fixture.hub.openStream(sink, { progressIntervalMs: 1 });
+      const member = { openWatchStream, pace: createPacer(clock), users: { check() {} } } as unknown as Member;
+      return watchService(member, { clock, metrics: new Metrics().etcd })[0]!;
+    },
+    WatchRequest.encode(WatchRequest.create({ createRequest })),
+  );
+  await client.settled();
+  fixture.delete("k", "l");
+  fixture.put("k", "later");
+  const turn = () => fixture.settle().then(() => clock.yield());
+  for (let n = 0; n < 50; n++) await turn();
+  return { fixture, client, turn };
+}
+
+for (const fragment of [false, true]) {
+  const form = fragment ? "in fragments" : "as one message";
+  test(`a large revision is read as fast as its client takes it, ${form}`, async () => {
+    const { fixture, client, turn } = await watchLargeDelete(fragment);
+    assert.ok(fixture.hub.eventsSent <= 5);
+    openWindows(client);
+    while (!client.received.at(-1)!.payload.includes("later")) await turn();
+    const responses = messagesOf(client, WatchResponse).slice(1);
+    assert.equal(responses.length, fragment ? 21 : 2);
+    const lengths = responses.flatMap(({ events }) => events.map(({ prevKv }) => prevKv?.value.length));
+    assert.deepEqual(lengths, [...Array(100).fill(100_000), undefined]);
+  });
+
+  test(`a client that leaves in a large revision ${form} does not delay compactions`, async () => {
+    const { fixture, client } = await watchLargeDelete(fragment);
+    client.write(frame(FrameType.rstStream, 0, 1, uint32Bytes(8)));
+    fixture.store.compact(fixture.store.currentRevision);
+    assert.equal((await fixture.store.runCompaction()).removedRecords, 200);
+  });
+}

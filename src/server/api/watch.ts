@@ -1,8 +1,9 @@
 import { type Clock, EtcdError, type EtcdErrorKind, statusNames } from "../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../platform/host/index.ts";
-import type { StatusError } from "../../wire/grpc/index.ts";
+import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import { type etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type Member, watchedRange } from "../core/index.ts";
+import { LargeRevisionSender } from "./large-revision-sender.ts";
 import { type Caller, type Method, streaming } from "./method.ts";
 import type { UserLimits } from "./user-limits/user-limits.ts";
 
@@ -20,11 +21,21 @@ export function watchService(member: Member, { clock, metrics, limits }: WatchDe
   const controlSeconds = metrics.etcd_debugging_server_watch_send_loop_control_stream_duration_seconds;
   return [
     streaming(services["etcdserverpb.Watch"].Watch, (exchange, caller) => {
+      const sender = new LargeRevisionSender({ member, responses: exchange, caller });
+      const resume = (): void => {
+        if (sender.isSending) return;
+        exchange.resume();
+        stream.drained();
+      };
       const stream = member.openWatchStream({
         send(pieces) {
           const hasRoom = exchange.sendEncoded(pieces);
           if (!hasRoom) exchange.pause();
           return hasRoom;
+        },
+        sendLarge(large) {
+          exchange.pause();
+          sender.send(large).then(resume, (error: unknown) => caller.abort(toResumable(error)));
         },
       });
       exchange.sendHead();
@@ -40,15 +51,17 @@ export function watchService(member: Member, { clock, metrics, limits }: WatchDe
         else if (progressRequest !== undefined) stream.requestProgress();
         controlSeconds.observe((clock.monotonicMs() - startMs) / 1_000);
       });
-      exchange.onDrain(() => {
-        exchange.resume();
-        stream.drained();
-      });
+      exchange.onDrain(resume);
       caller.onOver(() => stream.close());
       // A client that ends its requests keeps watching until it cancels the call.
       exchange.onEnd(() => undefined);
     }),
   ];
+}
+
+/** Clients resume a watch after Unavailable. If its revision was compacted meanwhile, they learn that then. */
+function toResumable(error: unknown): unknown {
+  return error instanceof EtcdError ? new StatusError(StatusCode.unavailable, error.message) : error;
 }
 
 /** Why a watch lacks permission, in the form in which grpc-go prints an error. */

@@ -9,7 +9,7 @@ export {
 } from "../../store/apply/index.ts";
 export { isNewer, isVersionDecided } from "../../store/membership/index.ts";
 export type { Payload } from "../../store/mvcc/index.ts";
-export { watchedRange } from "../../store/watch/index.ts";
+export { type LargeOutput, type LargeRevision, watchedRange } from "../../store/watch/index.ts";
 export { partBytes, partRecordsMax } from "./kv/range-parts.ts";
 export { Member } from "./member/member.ts";
 export type { ClusterMember } from "./membership/cluster.ts";

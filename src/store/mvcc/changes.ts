@@ -6,14 +6,14 @@ import { findRecord, type PageRef } from "./page.ts";
 import type { MissingPages, View } from "./range.ts";
 import type { Change, ChangesFound, ChangesLimits } from "./store-contract.ts";
 
-/** Pages read ahead when a reader of the history needs an evicted one: 512 KiB. */
-const readAheadPages = 32;
+/** Read ahead when a reader of the history needs an evicted page. */
+const readAheadBytes = 512 * 1024;
 
 /** Fixed cost of reading a change, expressed in payload bytes. */
 const changeOverheadBytes = 256;
 
 /** The change recorded at this offset. */
-function changeAt(bytes: Buffer, offset: number): Change {
+export function changeAt(bytes: Buffer, offset: number): Change {
   const main = recordMain(bytes, offset);
   const start = recordPayloadStart(offset);
   const payload = { bytes, start, end: recordEnd(bytes, offset) };
@@ -36,6 +36,10 @@ export function readChanges(view: View, from: number, limits: ChangesLimits): Ch
   let revisions = 0;
   let bytesRead = 0;
   let last = -1;
+  /** `bytesRead` and the number of changes before the last revision. */
+  let bytesBefore = 0;
+  let changesBefore = 0;
+  const { revisionBytesMax = Number.POSITIVE_INFINITY } = limits;
   for (let ref = history.findPage(from, 0); ref !== undefined; ref = history.pageAfter(ref)) {
     const page = history.cache.get(ref);
     if (page === undefined) return stopAtMissing(history, ref, changes);
@@ -56,6 +60,10 @@ export function readChanges(view: View, from: number, limits: ChangesLimits): Ch
         }
         revisions++;
         last = main;
+        bytesBefore = bytesRead;
+        changesBefore = changes.length;
+      } else if (bytesRead - bytesBefore > revisionBytesMax) {
+        return { kind: "found", changes: changes.slice(0, changesBefore), next: main };
       }
       const change = changeAt(bytes, offset);
       changes.push(change);
@@ -71,13 +79,23 @@ function stopAtMissing(history: History, missing: PageRef, changes: readonly Cha
   if (cut !== undefined && changes[0]!.main !== cut) {
     return { kind: "found", changes: changes.filter(({ main }) => main !== cut), next: cut };
   }
-  const pages: PageRef[] = [];
   // A revision that spans pages also needs the pages it began on.
-  let ref = cut === undefined ? missing : history.findPage(cut, 0);
-  for (; ref !== missing; ref = history.pageAfter(ref!)) pages.push(ref!);
-  for (const end = pages.length + readAheadPages; ref !== undefined && pages.length < end; ) {
+  const first = cut === undefined ? missing : history.findPage(cut, 0)!;
+  return { kind: "missing", pages: pagesFrom(history, first, { readAheadFrom: missing, bytes: readAheadBytes }) };
+}
+
+/** The pages from `first` on, up to the one that reaches `bytes` bytes counted from `readAheadFrom`. */
+export function pagesFrom(
+  history: History,
+  first: PageRef,
+  { readAheadFrom, bytes }: { readonly readAheadFrom: PageRef; readonly bytes: number },
+): PageRef[] {
+  const pages: PageRef[] = [];
+  let ref: PageRef | undefined = first;
+  for (; ref !== readAheadFrom; ref = history.pageAfter(ref!)) pages.push(ref!);
+  for (let left = bytes; ref !== undefined && left > 0; ref = history.pageAfter(ref)) {
     pages.push(ref);
-    ref = history.pageAfter(ref);
+    left -= history.cache.get(ref)?.byteLength ?? history.sizeOf(ref);
   }
-  return { kind: "missing", pages };
+  return pages;
 }

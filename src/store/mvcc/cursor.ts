@@ -1,5 +1,6 @@
 import type { Slicer } from "../../platform/base/index.ts";
 import { readStep, retainable, type StepBounds, type View } from "./range.ts";
+import type { OpenReader } from "./readers.ts";
 import type { Cursor, Payload, RangeQuery } from "./store-contract.ts";
 
 /** Index entries examined between two checks of the clock. */
@@ -63,35 +64,5 @@ export class StoreCursor implements Cursor {
   close(): void {
     this.#nextKey = undefined;
     this.#parts.reader.close();
-  }
-}
-
-/** A read that spans several event loop ticks and still needs a revision. */
-interface OpenReader {
-  close(): void;
-}
-
-/** Delays compaction until readers that started earlier no longer need what it removes. */
-export class Readers {
-  readonly #open = new Map<OpenReader, number>();
-  #waiting: (() => void)[] = [];
-
-  /** @param revision the lowest revision that the reader needs intact */
-  open(revision: number): OpenReader {
-    const reader: OpenReader = {
-      close: () => {
-        if (!this.#open.delete(reader)) return;
-        for (const wake of this.#waiting.splice(0)) wake();
-      },
-    };
-    this.#open.set(reader, revision);
-    return reader;
-  }
-
-  /** Resolves once no open reader needs anything below the revision. */
-  async passed(revision: number): Promise<void> {
-    while ([...this.#open.values()].some((needed) => needed < revision)) {
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    }
   }
 }

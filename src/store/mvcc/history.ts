@@ -163,6 +163,13 @@ export class History implements PageSource {
     return directory.blockStart(blockOf(page) + 1) - directory.blockStart(blockOf(page));
   }
 
+  /** The size of a record's payload on a page that is not the tail, without reading the page. */
+  payloadBytes(page: PageRef, { main, sub }: Revision): number {
+    const { directory } = this.#segmentOf(page);
+    const ordinal = directory.find(main, sub);
+    return directory.start(ordinal + 1) - directory.start(ordinal) - recordHeaderBytes;
+  }
+
   /** @throws {BackendError} */
   async read(page: PageRef): Promise<Buffer> {
     const segment = this.#segmentOf(page);

@@ -2,14 +2,16 @@ import { assert, type Clock, SerialQueue, Slicer } from "../../platform/base/ind
 import type { Backend, Segment } from "../backend/index.ts";
 import { readChanges } from "./changes.ts";
 import { type CompactionJob, CompactionQueue, removeSuperseded } from "./compaction.ts";
-import { Readers, StoreCursor } from "./cursor.ts";
+import { StoreCursor } from "./cursor.ts";
 import { CompactedError, FutureRevisionError } from "./errors.ts";
 import { hashBuckets, hashRecords } from "./hash.ts";
+import { StoreHeldHistory } from "./held-history.ts";
 import { History } from "./history.ts";
 import { KeyIndex } from "./key-index.ts";
 import { finishedCompactKey, type Loaded, load, scheduledCompactKey } from "./load.ts";
 import type { PageLease, PageRef } from "./page.ts";
 import { keyValueAt, readRange, readRevision } from "./range.ts";
+import { Readers } from "./readers.ts";
 import { encodeEtcdRevision } from "./revision.ts";
 import type {
   ChangesFound,
@@ -17,6 +19,7 @@ import type {
   CompactionResult,
   Cursor,
   Found,
+  HeldHistory,
   Key,
   KeyState,
   KeyValueHash,
@@ -65,7 +68,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
 
 class MvccStore implements Store {
   readonly #parts: StoreParts;
-  readonly #readers = new Readers();
+  readonly #readers: Readers;
   /** Hashing and compaction are mutually exclusive: a hash must not see records that the index has already dropped. */
   readonly #exclusive = new SerialQueue();
   readonly #compactions: CompactionQueue;
@@ -86,6 +89,7 @@ class MvccStore implements Store {
 
   constructor(parts: StoreParts, loaded: Loaded) {
     this.#parts = parts;
+    this.#readers = new Readers(parts.clock);
     this.#blankKeys = parts.index.state("") === undefined ? 0 : 1;
     this.#currentRevision = loaded.currentRevision;
     this.#compactions = new CompactionQueue(loaded.compactRevision, loaded.finishedRevision);
@@ -203,6 +207,14 @@ class MvccStore implements Store {
     );
   }
 
+  hold(revision: number): HeldHistory {
+    return new StoreHeldHistory(this, this.#readers.open(revision, { isRevocable: true }));
+  }
+
+  sizeOf(page: PageRef): number {
+    return this.history.sizeOf(page);
+  }
+
   missingFor(queries: readonly RangeQuery[]): readonly PageRef[] {
     const pages = new Set<PageRef>();
     for (const query of queries) {
@@ -261,6 +273,7 @@ class MvccStore implements Store {
       const job = this.#compactions.first;
       if (job === undefined || this.#isClosed) break;
       await this.#readers.passed(job.revision);
+      if (this.#isClosed) break;
       const result = await this.#exclusive.run(() => this.#compactOnce(job));
       if (result === undefined) break;
       removed.removedRecords += result.records;
@@ -337,6 +350,7 @@ class MvccStore implements Store {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#readers.stop();
     // Others may append to the backend's history from now on.
     this.#parts.history.seal();
     this.#stopObserving();

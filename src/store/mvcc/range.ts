@@ -31,7 +31,7 @@ export interface MissingPages {
 }
 
 /** Collects payloads, or the missing pages that hold them. */
-class PayloadCollector {
+export class PayloadCollector {
   readonly payloads: Payload[] = [];
   readonly missing = new Set<PageRef>();
   /** Bytes of the payloads and the missing pages. */

@@ -75,6 +75,8 @@ export interface ChangesLimits {
    * always returned whole.
    */
   readonly bytesMax: number;
+  /** Stops before a revision that goes on after this many bytes, even if it is the first. @default no limit */
+  readonly revisionBytesMax?: number;
 }
 
 export interface ChangesFound {
@@ -132,14 +134,15 @@ export interface ChangedSpan {
   readonly last: Key;
 }
 
-/** If a transaction makes more changes, they are not listed: readers find them in the history. */
+/** If a transaction makes more changes, or larger ones, they are not listed: readers find them in the history. */
 export const listedChangesMax = 10_000;
+export const listedBytesMax: number = 8 * 1024 * 1024;
 
 export interface WriteResult {
   readonly revision: number;
   /** In order; empty if nothing was written, or if there is a `span`. */
   readonly changes: readonly Change[];
-  /** Set if there are more than `listedChangesMax` changes. */
+  /** Set if the changes exceed `listedChangesMax` or `listedBytesMax`. */
   readonly span: ChangedSpan | undefined;
 }
 
@@ -153,6 +156,75 @@ export interface Cursor {
   next(recordsMax: number, bytesMax?: number): Promise<readonly Payload[]>;
   /** Must be called: while a cursor is open, compaction does not remove what it may still read. */
   close(): void;
+}
+
+/** A point in the history. */
+export interface Moment {
+  /** Not 0. */
+  readonly revision: number;
+  /** Only this many changes of the revision have been made. @default all */
+  readonly sub?: number | undefined;
+}
+
+export type KeyBounds = Pick<RangeQuery, "key" | "end">;
+
+/** Some changes of a revision, by their sub revisions, both ends included. */
+export interface SubRange {
+  readonly first: number;
+  readonly last: number;
+}
+
+export interface ChangesStep {
+  readonly changes: readonly Change[];
+  /** Where the next step starts; undefined at the end. */
+  readonly nextSub: number | undefined;
+}
+
+/** A step of `HeldHistory` ends with the key-value or the missing page that reaches one of these. */
+export const heldStepRecords = 1_000;
+export const heldStepBytes: number = 128 * 1024;
+
+/**
+ * The history from some revision on, for a client that reads at its own pace. Compactions wait until it is released,
+ * but not for a reader that stalls or takes very long (see readers.ts). After either, reads throw a `CompactedError`.
+ */
+export interface HeldHistory {
+  /** Also holds an earlier revision, which must not be compacted. */
+  include(revision: number): void;
+  /** The number of keys in the range. `query.revision` must not be 0. */
+  count(query: RangeQuery): number;
+  /** One step of a range. With `sizesOnly`, no page is needed, and only the lengths of the payloads are valid. */
+  range(
+    range: KeyBounds & Moment,
+    bounds: { readonly recordsMax: number; readonly sizesOnly: boolean },
+  ): RangeStep | Missing;
+  /** The key-values of the first keys, at least one; undefined for a key that is not alive. */
+  keys(keys: readonly Key[], moment: Moment): readonly (Payload | undefined)[] | Missing;
+  /** One step of the changes of a revision. */
+  changes(main: number, subs: SubRange): ChangesStep | Missing;
+  /** A part of the revision that has all its changes of the range, and possibly others; undefined if it has none. */
+  findChanges(main: number, range: KeyBounds): SubRange | undefined;
+  /** The same payloads, in a form that does not keep evicted pages in memory. */
+  retain(payloads: readonly Payload[]): readonly Payload[];
+  /** See `Store.load`. */
+  load(pages: readonly PageRef[]): Promise<PageLease>;
+  /** Releasing twice is harmless. */
+  release(): void;
+}
+
+/**
+ * Reads from a `HeldHistory` in steps. A step yields an item, or undefined if it has none. `Missing`: these pages must
+ * be in memory during the next step.
+ */
+export type Reading<Item, Result = void> = Generator<Item | Missing | undefined, Result, undefined>;
+
+/** Repeats a read of a `HeldHistory` until its pages are in memory. */
+export function* readLoaded<Result>(read: () => Result | Missing): Reading<never, Result> {
+  for (;;) {
+    const result = read();
+    if (!isMissing(result)) return result;
+    yield result;
+  }
 }
 
 export interface KeyValueHash {
@@ -200,7 +272,11 @@ export interface Store {
   changesFrom(revision: number, limits: ChangesLimits): ChangesFound | Missing;
   /** @throws {CompactedError | FutureRevisionError} */
   cursor(query: RangeQuery): Cursor;
+  /** Keeps everything that reads at this revision or a later one need. The caller must release it. */
+  hold(revision: number): HeldHistory;
 
+  /** The size of a page that a read has just reported as missing. */
+  sizeOf(page: PageRef): number;
   /** Pages these queries need that are not in memory; mostly []. Queries that must fail need none. */
   missingFor(queries: readonly RangeQuery[]): readonly PageRef[];
   /** Loads the pages and keeps them in memory until the lease is released. */

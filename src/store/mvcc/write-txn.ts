@@ -10,6 +10,7 @@ import {
   type Found,
   type Key,
   type KeyState,
+  listedBytesMax,
   listedChangesMax,
   type Missing,
   type RangeEnd,
@@ -39,6 +40,7 @@ export class StoreWriteTxn implements WriteTxn {
   #changes: Change[] = [];
   #span: ChangedSpan | undefined;
   #written = 0;
+  #listedBytes = 0;
   #isEnded = false;
 
   constructor(target: WriteTarget, currentRevision: number) {
@@ -130,13 +132,14 @@ export class StoreWriteTxn implements WriteTxn {
       this.#span = widened(this.#span, key);
       return;
     }
-    if (this.#changes.length === listedChangesMax) {
+    if (this.#changes.length === listedChangesMax || this.#listedBytes > listedBytesMax) {
       const start: ChangedSpan = { first: key, last: key };
       this.#span = this.#changes.reduce((span, change) => widened(span, change.key), start);
       this.#changes = [];
       return;
     }
     const payload = { bytes, start: recordPayloadStart(offset), end: recordEnd(bytes, offset) };
+    this.#listedBytes += payload.end - payload.start;
     const change: Change = { kind, key, main, sub, isCreate, payload };
     // Pushing to an empty array would reserve room for seventeen elements, and usually there is just one.
     if (this.#changes.length === 0) this.#changes = [change];

@@ -41,7 +41,7 @@ export class WatchEvent {
   }
 }
 
-function encodeField({ kind, main, payload }: Change, previous: Payload | undefined): Buffer {
+export function encodeField({ kind, main, payload }: Change, previous: Payload | undefined): Buffer {
   const isDelete = kind === "delete";
   const kvBytes = payload.end - payload.start + (isDelete ? 1 + sizeVarint(main) : 0);
   const previousBytes = previous === undefined ? 0 : previous.end - previous.start;

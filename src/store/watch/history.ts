@@ -1,6 +1,6 @@
 import type { Missing, PageRef, Store } from "../mvcc/index.ts";
 import { WatchEvent } from "./event.ts";
-import { catchUpBytesMax, catchUpPagesMax, catchUpRevisionsMax } from "./limits.ts";
+import { catchUpBytesMax, catchUpRevisionsMax, sharedEventBytesMax, wholeRevisionBytesMax } from "./limits.ts";
 import type { WatchGroup } from "./watcher.ts";
 
 /** The events that a group missed from some revision on. */
@@ -12,13 +12,25 @@ interface MissedEvents {
   readonly next: number;
 }
 
+/** The next revision with events for the group is too large to build whole. */
+interface LargeAhead {
+  readonly kind: "large";
+  readonly revision: number;
+}
+
 interface HistorySlice {
   readonly from: number;
   readonly next: number;
   readonly events: readonly WatchEvent[];
+  /** At least the size of the encodings with previous key-values that its events keep. */
+  encodedBytes: number;
 }
 
-const changesLimits = { revisionsMax: catchUpRevisionsMax, bytesMax: catchUpBytesMax };
+const changesLimits = {
+  revisionsMax: catchUpRevisionsMax,
+  bytesMax: catchUpBytesMax,
+  revisionBytesMax: wholeRevisionBytesMax,
+};
 
 /**
  * The history as read by unsynced watchers. Many of them tend to need the same part of it, one after the other, so the
@@ -28,6 +40,8 @@ export class WatchHistory {
   readonly #store: Store;
   #slice: HistorySlice | undefined;
   #last: { group: WatchGroup; from: number; missed: MissedEvents } | undefined;
+  /** The last revision that was too large for a slice. */
+  #large: LargeAhead | undefined;
 
   constructor(store: Store) {
     this.#store = store;
@@ -40,23 +54,30 @@ export class WatchHistory {
   }
 
   /** `from` must be neither compacted nor in the future. */
-  missedBy(group: WatchGroup, from: number): MissedEvents | Missing {
+  missedBy(group: WatchGroup, from: number): MissedEvents | LargeAhead | Missing {
     if (this.#last?.group === group && this.#last.from === from) return this.#last.missed;
+    if (this.#large?.revision === from) return this.#large;
     const slice = this.#sliceAt(from);
     if ("kind" in slice) return slice;
     const missed = this.#select(slice, group, from);
+    // The slice stays while pages are missing: it has the events whose pages were loaded before.
+    if (missed.kind !== "missing" && slice.encodedBytes > sharedEventBytesMax) this.#slice = undefined;
     if (missed.kind === "missed") this.#last = { group, from, missed };
     return missed;
   }
 
-  #sliceAt(from: number): HistorySlice | Missing {
+  #sliceAt(from: number): HistorySlice | LargeAhead | Missing {
     const kept = this.#slice;
     if (kept !== undefined && kept.from <= from && from < kept.next) return kept;
     const read = this.#store.changesFrom(from, changesLimits);
     if (read.kind === "missing") return read;
+    if (read.changes.length === 0 && read.next <= this.#store.currentRevision) {
+      this.#large = { kind: "large", revision: read.next };
+      return this.#large;
+    }
     const events = read.changes.map((change) => new WatchEvent(change));
     this.#last = undefined;
-    this.#slice = { from, next: read.next, events };
+    this.#slice = { from, next: read.next, events, encodedBytes: 0 };
     return this.#slice;
   }
 
@@ -64,30 +85,45 @@ export class WatchHistory {
    * Ends before the first revision whose previous key-value is not in memory; if that is the first one, returns the
    * missing pages.
    */
-  #select(slice: HistorySlice, group: WatchGroup, from: number): MissedEvents | Missing {
+  #select(slice: HistorySlice, group: WatchGroup, from: number): MissedEvents | LargeAhead | Missing {
+    const { prevKv } = group.options;
     const fields: Buffer[] = [];
     const pages = new Set<PageRef>();
-    let wholeFields = 0;
-    let missingRevision: number | undefined;
-    let revision = from;
+    let bytes = 0;
+    /** The revision being read, and where it began. */
+    let current = { revision: 0, bytes: 0, fields: 0 };
+    let firstMissing: typeof current | undefined;
+    let next = slice.next;
     for (const event of slice.events) {
       const { main } = event.change;
       if (main < from || !group.wants(event.change)) continue;
-      if (main !== revision) {
-        if (missingRevision !== undefined && pages.size >= catchUpPagesMax) break;
-        revision = main;
-        if (missingRevision === undefined) wholeFields = fields.length;
+      if (main !== current.revision) {
+        if (prevKv && bytes >= catchUpBytesMax) {
+          next = main;
+          break;
+        }
+        current = { revision: main, bytes, fields: fields.length };
+      } else if (bytes - current.bytes > wholeRevisionBytesMax) {
+        if (current.bytes === 0) return { kind: "large", revision: main };
+        fields.length = current.fields;
+        next = main;
+        break;
       }
-      const field = group.options.prevKv ? event.fieldWithPrevious(this.#store) : event.field();
+      const field = prevKv ? event.fieldWithPrevious(this.#store) : event.field();
       if ("kind" in field) {
-        missingRevision ??= main;
-        for (const page of field.pages) pages.add(page);
-      } else if (missingRevision === undefined) {
-        fields.push(field);
+        firstMissing ??= current;
+        for (const page of field.pages) {
+          if (!pages.has(page)) bytes += this.#store.sizeOf(page);
+          pages.add(page);
+        }
+        continue;
       }
+      fields.push(field);
+      bytes += field.length;
+      if (prevKv) slice.encodedBytes += field.length;
     }
-    if (missingRevision === undefined) return { kind: "missed", fields, next: slice.next };
-    if (wholeFields === 0) return { kind: "missing", pages: [...pages] };
-    return { kind: "missed", fields: fields.slice(0, wholeFields), next: missingRevision };
+    if (firstMissing === undefined) return { kind: "missed", fields, next };
+    if (firstMissing.fields === 0) return { kind: "missing", pages: [...pages] };
+    return { kind: "missed", fields: fields.slice(0, firstMissing.fields), next: firstMissing.revision };
   }
 }

@@ -2,7 +2,8 @@ import { assert } from "../../platform/base/index.ts";
 import type { Change, ChangedSpan, Missing, Store, WriteResult } from "../mvcc/index.ts";
 import { WatchEvent } from "./event.ts";
 import { WatchHistory } from "./history.ts";
-import { fragmentOverheadBytes, syncNotifyWatchersMax, watchersPerStep } from "./limits.ts";
+import { LargeRevision } from "./large-revision.ts";
+import { fragmentOverheadBytes, syncNotifyWatchersMax, watchersPerStep, wholeRevisionBytesMax } from "./limits.ts";
 import { eventsResponse, fragmentedResponses, ResponseHeaders, type WatchIdentity } from "./response.ts";
 import { type WatchHost, type WatchSink, WatchStream } from "./stream.ts";
 import type { Watcher, WatchGroup, WatchOptions, WatchRange } from "./watcher.ts";
@@ -180,14 +181,17 @@ export class WatchHub {
     }
   }
 
-  /** The encoded events for a group. undefined: previous key-values must be read from the disk first. */
+  /** The encoded events for a group. undefined: they are large, or previous key-values are not in memory. */
   #fieldsFor(options: WatchOptions, events: readonly WatchEvent[]): readonly Buffer[] | undefined {
     const fields: Buffer[] = [];
+    let bytes = 0;
     for (const event of events) {
       if (!(event.change.kind === "put" ? options.puts : options.deletes)) continue;
+      if (bytes > wholeRevisionBytesMax) return undefined;
       const field = options.prevKv ? event.fieldWithPrevious(this.#store) : event.field();
       if ("kind" in field) return undefined;
       fields.push(field);
+      bytes += field.length;
     }
     return fields;
   }
@@ -237,12 +241,34 @@ export class WatchHub {
     } else {
       const missed = this.#history.missedBy(group, nextRevision);
       if (missed.kind === "missing") return missed;
-      if (missed.fields.length > 0) this.#send(watcher, missed.fields);
+      if (missed.kind === "large") this.#sendLarge(watcher, missed.revision);
+      else if (missed.fields.length > 0) this.#send(watcher, missed.fields);
       if (watcher.state.kind === "cancelled") return undefined;
-      if (missed.next > this.#revision) this.#caughtUp(watcher, missed.next);
-      else this.#registry.lag(watcher, missed.next);
+      const next = missed.kind === "large" ? missed.revision + 1 : missed.next;
+      if (next > this.#revision) this.#caughtUp(watcher, next);
+      else this.#registry.lag(watcher, next);
     }
     return undefined;
+  }
+
+  /** The stream sends nothing else meanwhile, so the watcher can move on to the next revision at once. */
+  #sendLarge(watcher: Watcher, revision: number): void {
+    const { stream, group, idField, allowsFragments } = watcher;
+    const hasPrevious = group.options.prevKv && revision > this.#store.compactRevision;
+    const held = this.#store.hold(hasPrevious ? revision - 1 : revision);
+    const subs = held.findChanges(revision, group.range);
+    if (subs === undefined) {
+      held.release();
+      return;
+    }
+    const onSent = (events: number): void => {
+      watcher.isQuiet = false;
+      this.#eventsSent += events;
+    };
+    const headerField = this.#headers.field(this.#revision);
+    const fragmentBytes = allowsFragments ? this.#fragmentBytes : undefined;
+    const options = { revision, subs, group, hasPrevious, headerField, idField, fragmentBytes, onSent };
+    stream.sendLarge(new LargeRevision(held, options));
   }
 
   #caughtUp(watcher: Watcher, fromRevision: number): void {

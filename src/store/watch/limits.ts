@@ -4,13 +4,19 @@ import { assert } from "../../platform/base/index.ts";
 export const catchUpRevisionsMax = 1_000;
 
 /**
- * Payload bytes after which such a step ends, or a few thousand small changes. One revision is never split, so a step
- * may read more.
+ * Such a step ends with the revision that reaches this many bytes, or a few thousand small changes. Previous key-values
+ * count, and so do the pages that they are loaded with.
  */
 export const catchUpBytesMax = 1024 * 1024;
 
-/** Evicted pages that one step loads. A revision that needs more gets them. */
-export const catchUpPagesMax = 64;
+/** A revision that goes on after this many bytes is large: it is not built whole, but sent as the client takes it. */
+export const wholeRevisionBytesMax: number = 2 * 1024 * 1024;
+
+/** If a watcher wants no more than this of a large revision, it is read only once. */
+export const gatheredBytesMax: number = 256 * 1024;
+
+/** Events with previous key-values that are kept for other watchers that lag as far. */
+export const sharedEventBytesMax: number = 8 * 1024 * 1024;
 
 /**
  * Maximum number of watchers notified synchronously, in the tick that applies a change. Any others read the change from

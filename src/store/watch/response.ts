@@ -19,6 +19,7 @@ export interface WatchIdentity {
 export type WatchPieces = readonly Buffer[];
 
 const fragmentField = Buffer.from([0x38, 0x01]);
+export const fragmentFieldBytes: number = fragmentField.length;
 
 /** Watch id of responses that concern no watcher, or one that could not be created. */
 export const noWatchId = -1n;

@@ -1,5 +1,6 @@
 import { etcdErrors } from "../../platform/base/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
+import type { LargeRevision } from "./large-revision.ts";
 import { watchersPerStep, watchersPerStreamMax } from "./limits.ts";
 import { parseWatch, type WatchSpec } from "./request.ts";
 import { encodeWatchIdField, noWatchId, type ResponseHeaders, type WatchPieces } from "./response.ts";
@@ -14,6 +15,11 @@ import type { WatcherRegistry } from "./watcher-registry.ts";
  */
 export interface WatchSink {
   send(response: WatchPieces): boolean;
+  /**
+   * Sends a revision at the client's pace, and calls `WatchStream.drained` after all of it and not before. It must not
+   * read requests meanwhile. If that fails, it must close the stream.
+   */
+  sendLarge(large: LargeRevision): void;
 }
 
 /** The hub operations that a stream uses. */
@@ -177,6 +183,11 @@ export class WatchStream implements WatcherStream {
 
   sendEvents(response: WatchPieces): void {
     this.#send(response);
+  }
+
+  sendLarge(large: LargeRevision): void {
+    this.#isFull = true;
+    this.#sink.sendLarge(large);
   }
 
   #control(fields: Partial<etcdserverpb.WatchResponse>): void {

@@ -1,6 +1,7 @@
 import type { Change, ChangedSpan, Key, RangeEnd } from "../mvcc/index.ts";
 import type { WatchEvent } from "./event.ts";
 import { aboveAllKeys, type Interval } from "./intervals.ts";
+import type { LargeRevision } from "./large-revision.ts";
 import type { WatchPieces } from "./response.ts";
 
 /** Which events of a range a client wants. */
@@ -88,6 +89,8 @@ export interface WatcherStream {
   readonly parked: Set<Watcher>;
   /** Only while not full. */
   sendEvents(response: WatchPieces): void;
+  /** Only while not full. The stream is then full until all of it is sent. */
+  sendLarge(large: LargeRevision): void;
   /** Cancels a watcher whose next event is compacted. */
   cancelCompacted(watcher: Watcher, compactRevision: number): void;
   /** A watcher has caught up: a progress response may be due. */

@@ -1,4 +1,6 @@
 import type { Member } from "../../../src/server/core/index.ts";
+import type { LargeRevision } from "../../../src/store/watch/index.ts";
+import { readLargeResponses } from "../../../src/store/watch/testing/large-responses.ts";
 import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import type { WatchEventRecord, WatchRecord } from "../../support/history/records.ts";
 import { between, chance } from "../world/dice.ts";
@@ -109,7 +111,17 @@ export class WatchClient {
         });
         return false;
       };
-      const stream = member.openWatchStream({ send });
+      const sendLarge = (large: LargeRevision): void => {
+        const deliver = (responses: readonly Buffer[]): void => {
+          life.after(0.2, () => {
+            for (const bytes of responses) if (isCurrent()) this.#received(WatchResponse.decode(bytes));
+            if (isCurrent()) stream.drained();
+          });
+        };
+        // The state was replaced, or the member has stopped.
+        readLargeResponses(large).then(deliver, () => isCurrent() && this.#disconnect());
+      };
+      const stream = member.openWatchStream({ send, sendLarge });
       this.#connected = { machine, isAlive: () => !life.isOver, stream };
       stream.create(this.#request());
     });

@@ -6,7 +6,6 @@ import {
   type MonotonicMs,
   neverCancelled,
   type Random,
-  Semaphore,
 } from "../../../platform/base/index.ts";
 import type { Histogram, Metrics } from "../../../platform/host/index.ts";
 import type { RaftStatus } from "../../../raft/index.ts";
@@ -16,15 +15,13 @@ import {
   clientError,
   costOf,
   type DeleteRangeResult,
-  needOfRange,
-  needsOfTxn,
   type PutResult,
   type RangeResult,
   type RequestKind,
   type ResultOf,
   type TxnResult,
 } from "../../../store/apply/index.ts";
-import { anonymous, type Identity, type Need } from "../../../store/auth/index.ts";
+import { anonymous, type Identity } from "../../../store/auth/index.ts";
 import {
   type Downgrade,
   findLineage,
@@ -34,7 +31,7 @@ import {
   type Sha1,
   storageVersionOf,
 } from "../../../store/membership/index.ts";
-import type { KeyState, KeyValueHash } from "../../../store/mvcc/index.ts";
+import type { HeldHistory, KeyState, KeyValueHash, Reading } from "../../../store/mvcc/index.ts";
 import type { WatchHub, WatchSink, WatchStream } from "../../../store/watch/index.ts";
 import { etcdserverpb, PlainPuts } from "../../../wire/protobuf/index.ts";
 import type { PeerHash, PeerQueries } from "../../peer/index.ts";
@@ -44,10 +41,8 @@ import type { Proposer } from "../consensus/proposer.ts";
 import type { RaftView } from "../consensus/raft-view.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { RequestIds } from "../consensus/request-id.ts";
-import { RangeParts } from "../kv/range-parts.ts";
-import { largeReadsMax, largeReadsWaitingMax, readRange } from "../kv/read.ts";
-import { readTxn } from "../kv/read-txn.ts";
-import { RequestTimer, RequestTimers } from "../kv/request-timer.ts";
+import type { PacedReader } from "../kv/paced-reader.ts";
+import type { RangeParts } from "../kv/range-parts.ts";
 import { withRevisionChecks } from "../kv/revision-checks.ts";
 import type { EarlyElection } from "../leadership/early-election.ts";
 import { moveLeader } from "../leadership/leader-transfer.ts";
@@ -68,6 +63,7 @@ import { MemberUsers } from "../users/member-users.ts";
 import { PasswordQueue } from "../users/password-queue.ts";
 import { MemberV2 } from "../v2/member-v2.ts";
 import { MemberAlarms } from "./member-alarms.ts";
+import { MemberReads } from "./member-reads.ts";
 
 type Header = etcdserverpb.ResponseHeader;
 const { AlarmType, DeleteRangeRequest, ResponseHeader } = etcdserverpb;
@@ -140,19 +136,12 @@ export class Member {
   readonly users: MemberUsers;
   readonly v2: MemberV2;
   readonly #deps: MemberComponents;
-  readonly #largeReads = new Semaphore(largeReadsMax, largeReadsWaitingMax);
-  readonly #timers: Readonly<Record<"range" | "readonlyTxn" | "storeRead", RequestTimer>>;
+  readonly #reads: MemberReads;
 
   constructor(deps: MemberComponents) {
     this.#deps = deps;
-    const { id: ownId, state, clock } = deps;
-    const { metrics } = state;
-    const timers = new RequestTimers(clock, metrics);
-    this.#timers = {
-      range: timers.find("range"),
-      readonlyTxn: timers.find("readonlyTxn"),
-      storeRead: new RequestTimer(clock, (success) => metrics.etcd_server_range_duration_seconds.labels(success)),
-    };
+    const { id: ownId, state } = deps;
+    this.#reads = new MemberReads(deps);
     this.alarms = new MemberAlarms(deps);
     const passwords = new PasswordQueue(deps.credentials);
     this.users = new MemberUsers({ ...deps, passwords });
@@ -199,77 +188,17 @@ export class Member {
     who: Identity = anonymous,
     caller: Cancellable = neverCancelled,
   ): RangeResult | Promise<RangeResult> {
-    const { barrier, clock } = this.#deps;
-    const startedMs = clock.monotonicMs();
-    const timer = this.#timers.range;
-    const read = () => timer.measure(startedMs, () => this.#rangeNow(request, who, caller));
-    const ready = request.serializable ? undefined : barrier.wait();
-    if (ready === undefined) return read();
-    return ready.then(read, (error: unknown) => {
-      timer.failed(startedMs);
-      throw error;
-    });
-  }
-
-  #rangeNow(
-    request: etcdserverpb.RangeRequest,
-    who: Identity,
-    caller: Cancellable,
-  ): RangeResult | Promise<RangeResult> {
-    if (!this.#deps.state.auth.isEnabled) return this.#read(request, caller);
-    return this.#readFor(who, [needOfRange(request)], () => this.#read(request, caller));
-  }
-
-  /**
-   * Checks the caller's permissions, then reads. Fails if the auth revision has changed by the time the result is
-   * ready.
-   */
-  #readFor<Result>(
-    who: Identity,
-    needs: readonly Need[],
-    read: () => Result | Promise<Result>,
-  ): Result | Promise<Result> {
-    const { state } = this.#deps;
-    const { revision } = who;
-    for (const need of needs) state.auth.check(who, need);
-    const isCurrent = (result: Result): Result => {
-      if (revision !== state.auth.revision) throw etcdError("AuthOldRevision");
-      return result;
-    };
-    const result = read();
-    return result instanceof Promise ? result.then(isCurrent) : isCurrent(result);
-  }
-
-  #read(request: etcdserverpb.RangeRequest, caller: Cancellable): RangeResult | Promise<RangeResult> {
-    const { state, clock } = this.#deps;
-    state.metrics.etcd_mvcc_range_total.inc();
-    try {
-      const deps = { store: state.store, clock, largeReads: this.#largeReads, caller };
-      const result = this.#timers.storeRead.measure(clock.monotonicMs(), () => readRange(deps, request));
-      return result instanceof Promise ? this.#timedRead(result).catch(rethrowForClient) : result;
-    } catch (error) {
-      throw clientError(error);
-    }
-  }
-
-  /** An asynchronous read involves many pages. */
-  async #timedRead<T>(read: Promise<T>): Promise<T> {
-    const { clock, metrics } = this.#deps;
-    const startMs = clock.monotonicMs();
-    const result = await read;
-    const nowMs = clock.monotonicMs();
-    metrics.stages.took("read", nowMs - startMs, nowMs);
-    return result;
+    return this.#reads.range(request, who, caller);
   }
 
   /** The response in parts, for a request that neither sorts nor filters. The caller must release it. */
-  async rangeParts(request: etcdserverpb.RangeRequest, who: Identity = anonymous): Promise<RangeParts> {
-    const { barrier, state } = this.#deps;
-    if (!request.serializable) await barrier.wait();
-    const checkAccess = (): void => state.auth.check(who, needOfRange(request));
-    checkAccess();
-    state.metrics.etcd_mvcc_range_total.inc();
-    return new RangeParts(state.store, request, checkAccess);
+  rangeParts(request: etcdserverpb.RangeRequest, who: Identity = anonymous): Promise<RangeParts> {
+    return this.#reads.rangeParts(request, who);
+  }
+
+  /** Runs a large read in turns with all others. */
+  pace<Item>(reading: Reading<Item>, held: HeldHistory): PacedReader<Item> {
+    return this.#reads.pace(reading, held);
   }
 
   put(request: etcdserverpb.PutRequest, who?: Identity): Promise<PutResult> {
@@ -287,20 +216,7 @@ export class Member {
     caller: Cancellable = neverCancelled,
   ): Promise<TxnResult> {
     if (!isReadOnly(request)) return withRevisionChecks(request, (txn) => this.#write({ txn }, who));
-    const startedMs = this.#deps.clock.monotonicMs();
-    return this.#timers.readonlyTxn.measure(startedMs, () => this.#readonlyTxn(request, who, caller));
-  }
-
-  async #readonlyTxn(request: etcdserverpb.TxnRequest, who: Identity, caller: Cancellable): Promise<TxnResult> {
-    if (!isSerializable(request)) await this.#deps.barrier.wait();
-    const { auth, lessor } = this.#deps.state;
-    if (!auth.isEnabled) return this.#readTxn(request, caller);
-    return this.#readFor(who, needsOfTxn(request, lessor), () => this.#readTxn(request, caller));
-  }
-
-  #readTxn(request: etcdserverpb.TxnRequest, caller: Cancellable): Promise<TxnResult> {
-    const { state, clock } = this.#deps;
-    return readTxn({ state, clock, largeReads: this.#largeReads, caller }, request).catch(rethrowForClient);
+    return this.#reads.txn(request, who, caller);
   }
 
   /** With `physical`, resolves once this member has durably removed the revisions. */
@@ -498,8 +414,4 @@ function rethrowForClient(error: unknown): never {
 function isReadOnly(request: etcdserverpb.TxnRequest): boolean {
   if (request instanceof PlainPuts) return false;
   return [...request.success, ...request.failure].every((op) => op.requestRange !== undefined);
-}
-
-function isSerializable(request: etcdserverpb.TxnRequest): boolean {
-  return [...request.success, ...request.failure].every((op) => op.requestRange?.serializable);
 }

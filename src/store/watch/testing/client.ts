@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { etcdserverpb, type mvccpb } from "../../../wire/protobuf/index.ts";
 import type { WatchHub } from "../hub.ts";
+import type { LargeRevision } from "../large-revision.ts";
 import type { WatchPieces } from "../response.ts";
 import type { WatchSink, WatchStream } from "../stream.ts";
+import { readLargeResponses } from "./large-responses.ts";
 
 const { WatchCreateRequest, WatchResponse } = etcdserverpb;
 
@@ -12,6 +14,8 @@ export class WatchClient implements WatchSink {
   readonly responses: etcdserverpb.WatchResponse[] = [];
   /** Responses accepted before the sink reports that it is full, from the next `drain` on. */
   roomMax: number;
+  /** A revision that the hub has begun to send. */
+  large: LargeRevision | undefined;
   #room: number;
 
   constructor(hub: WatchHub, options: { roomMax?: number; progressIntervalMs?: number } = {}) {
@@ -29,9 +33,21 @@ export class WatchClient implements WatchSink {
     return --this.#room > 0;
   }
 
+  sendLarge(large: LargeRevision): void {
+    assert.ok(this.#room > 0 && this.large === undefined, "no events are sent to a client that is full");
+    this.large = large;
+  }
+
+  /** Reads all of `large`. */
+  async takeLarge(): Promise<void> {
+    for (const bytes of await readLargeResponses(this.large!)) this.responses.push(WatchResponse.decode(bytes));
+    this.large = undefined;
+    this.drain();
+  }
+
   drain(): void {
     this.#room = this.roomMax;
-    this.stream.drained();
+    if (this.large === undefined) this.stream.drained();
   }
 
   create(request: Partial<Omit<etcdserverpb.WatchCreateRequest, "key" | "rangeEnd">> & WatchedRange) {

@@ -36,6 +36,7 @@ export async function createWatchFixture(
     ...(pageCacheBytesMax === undefined ? {} : { pageCacheBytesMax }),
   });
   let lags = 0;
+  const clients: WatchClient[] = [];
   const hub = createWatchHub({
     store,
     identity: () => ({ clusterId: 1n, memberId: 2n, raftTerm: 3 }),
@@ -57,7 +58,10 @@ export async function createWatchFixture(
     store,
     hub,
     lags: () => lags,
-    client: (clientOptions) => new WatchClient(hub, clientOptions),
+    client: (clientOptions) => {
+      clients.push(new WatchClient(hub, clientOptions));
+      return clients.at(-1)!;
+    },
     txn,
     put: (key, value) => txn({ [key]: value }),
     delete: (key, end = "") => {
@@ -65,7 +69,7 @@ export async function createWatchFixture(
       write.deleteRange(key, end);
       write.end();
     },
-    settle: () => settle(hub, store),
+    settle: () => settle(hub, { store, clients }),
     close: async () => {
       await store.close();
       await backend.close();
@@ -73,9 +77,15 @@ export async function createWatchFixture(
   };
 }
 
-async function settle(hub: WatchHub, store: Store): Promise<number> {
+async function settle(
+  hub: WatchHub,
+  { store, clients }: { store: Store; clients: readonly WatchClient[] },
+): Promise<number> {
   for (let steps = 0; ; steps++) {
     const result = await store.whenLoaded(() => hub.catchUp());
-    if (result.kind === "idle") return steps;
+    if (result.kind !== "idle") continue;
+    const reading = clients.filter(({ large }) => large !== undefined);
+    if (reading.length === 0) return steps;
+    for (const client of reading) await client.takeLarge();
   }
 }

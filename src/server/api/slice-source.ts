@@ -1,0 +1,70 @@
+import { assert } from "../../platform/base/index.ts";
+import type { PullSource } from "../../wire/http2/index.ts";
+
+interface Slices {
+  /** Bytes of all slices together. */
+  readonly length: number;
+  /** The next slice; a promise only if it must wait. */
+  next(): Buffer | Promise<Buffer>;
+  /** Called once, when everything was read or is no longer wanted. */
+  onClose(): void;
+}
+
+/** A message that is produced one slice at a time, when the client has taken the previous one. */
+export class SliceSource implements PullSource {
+  readonly length: number;
+  readonly #slices: Slices;
+  #rest: Buffer = Buffer.alloc(0);
+  #state: "ready" | "waiting" | { readonly error: unknown } = "ready";
+  #wake: () => void = () => undefined;
+
+  constructor(slices: Slices) {
+    this.length = slices.length;
+    this.#slices = slices;
+  }
+
+  onReady(wake: () => void): void {
+    this.#wake = wake;
+  }
+
+  pull(maxBytes: number): Buffer | undefined {
+    if (typeof this.#state === "object") throw this.#state.error;
+    while (this.#rest.length === 0) {
+      if (this.#state === "waiting") return undefined;
+      const next = this.#slices.next();
+      if (next instanceof Promise) void this.#await(next);
+      else this.#rest = next;
+    }
+    const part = this.#rest.subarray(0, maxBytes);
+    this.#rest = this.#rest.subarray(part.length);
+    return part;
+  }
+
+  async #await(next: Promise<Buffer>): Promise<void> {
+    this.#state = "waiting";
+    try {
+      this.#rest = await next;
+      this.#state = "ready";
+    } catch (error) {
+      this.#state = { error };
+    }
+    this.#wake();
+  }
+
+  close(): void {
+    this.#slices.onClose();
+  }
+}
+
+/** The next item of a reader that must have one, converted to a slice. */
+export function nextSlice<Item>(
+  reader: { next(): Item | undefined | Promise<Item | undefined> },
+  encode: (item: Item) => Buffer,
+): Buffer | Promise<Buffer> {
+  const toSlice = (item: Item | undefined): Buffer => {
+    assert(item !== undefined, "a message has its announced length");
+    return encode(item);
+  };
+  const next = reader.next();
+  return next instanceof Promise ? next.then(toSlice) : toSlice(next);
+}

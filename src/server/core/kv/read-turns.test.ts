@@ -1,0 +1,17 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ReadTurns, turnsPerIteration } from "./read-turns.ts";
+
+test("each iteration of the event loop has a fixed number of turns, which go to those who asked first", async () => {
+  let iteration = Promise.withResolvers<void>();
+  const turns = new ReadTurns({ yield: () => iteration.promise });
+  const served: number[] = [];
+  for (let n = 0; n < 3 * turnsPerIteration; n++) void Promise.resolve(turns.take()).then(() => served.push(n));
+  for (let iterations = 1; iterations <= 3; iterations++) {
+    await new Promise((resolve) => setImmediate(resolve));
+    assert.deepEqual(served, [...Array(iterations * turnsPerIteration).keys()]);
+    const { resolve } = iteration;
+    iteration = Promise.withResolvers();
+    resolve();
+  }
+});

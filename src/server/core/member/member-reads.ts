@@ -1,0 +1,148 @@
+import { type Cancellable, type Clock, etcdError, Semaphore } from "../../../platform/base/index.ts";
+import type { Metrics } from "../../../platform/host/index.ts";
+import { clientError, needOfRange, needsOfTxn, type RangeResult, type TxnResult } from "../../../store/apply/index.ts";
+import type { Identity, Need } from "../../../store/auth/index.ts";
+import type { HeldHistory, Reading } from "../../../store/mvcc/index.ts";
+import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import type { ReadBarrier } from "../consensus/read-barrier.ts";
+import { PacedReader } from "../kv/paced-reader.ts";
+import { RangeParts } from "../kv/range-parts.ts";
+import { largeReadsMax, largeReadsWaitingMax, readRange } from "../kv/read.ts";
+import { ReadTurns } from "../kv/read-turns.ts";
+import { readTxn } from "../kv/read-txn.ts";
+import { RequestTimer, RequestTimers } from "../kv/request-timer.ts";
+import type { LiveState } from "../state-machine/live-state.ts";
+
+interface MemberReadsDeps {
+  readonly state: LiveState;
+  readonly barrier: ReadBarrier;
+  readonly clock: Clock;
+  readonly metrics: Pick<Metrics, "stages">;
+}
+
+/** The requests for keys that need no log entry. */
+export class MemberReads {
+  readonly #deps: MemberReadsDeps;
+  readonly #largeReads = new Semaphore(largeReadsMax, largeReadsWaitingMax);
+  readonly #turns: ReadTurns;
+  readonly #timers: Readonly<Record<"range" | "readonlyTxn" | "storeRead", RequestTimer>>;
+
+  constructor(deps: MemberReadsDeps) {
+    this.#deps = deps;
+    const { state, clock } = deps;
+    const { metrics } = state;
+    const timers = new RequestTimers(clock, metrics);
+    this.#timers = {
+      range: timers.find("range"),
+      readonlyTxn: timers.find("readonlyTxn"),
+      storeRead: new RequestTimer(clock, (success) => metrics.etcd_server_range_duration_seconds.labels(success)),
+    };
+    this.#turns = new ReadTurns(clock);
+  }
+
+  /** Returns synchronously if possible, and returns a promise only if it must wait. */
+  range(request: etcdserverpb.RangeRequest, who: Identity, caller: Cancellable): RangeResult | Promise<RangeResult> {
+    const { barrier, clock } = this.#deps;
+    const startedMs = clock.monotonicMs();
+    const timer = this.#timers.range;
+    const read = () => timer.measure(startedMs, () => this.#rangeNow(request, who, caller));
+    const ready = request.serializable ? undefined : barrier.wait();
+    if (ready === undefined) return read();
+    return ready.then(read, (error: unknown) => {
+      timer.failed(startedMs);
+      throw error;
+    });
+  }
+
+  #rangeNow(
+    request: etcdserverpb.RangeRequest,
+    who: Identity,
+    caller: Cancellable,
+  ): RangeResult | Promise<RangeResult> {
+    if (!this.#deps.state.auth.isEnabled) return this.#read(request, caller);
+    return this.#readFor(who, [needOfRange(request)], () => this.#read(request, caller));
+  }
+
+  /**
+   * Checks the caller's permissions, then reads. Fails if the auth revision has changed by the time the result is
+   * ready.
+   */
+  #readFor<Result>(
+    who: Identity,
+    needs: readonly Need[],
+    read: () => Result | Promise<Result>,
+  ): Result | Promise<Result> {
+    const { state } = this.#deps;
+    const { revision } = who;
+    for (const need of needs) state.auth.check(who, need);
+    const isCurrent = (result: Result): Result => {
+      if (revision !== state.auth.revision) throw etcdError("AuthOldRevision");
+      return result;
+    };
+    const result = read();
+    return result instanceof Promise ? result.then(isCurrent) : isCurrent(result);
+  }
+
+  #read(request: etcdserverpb.RangeRequest, caller: Cancellable): RangeResult | Promise<RangeResult> {
+    const { state, clock } = this.#deps;
+    state.metrics.etcd_mvcc_range_total.inc();
+    try {
+      const deps = { store: state.store, clock, largeReads: this.#largeReads, caller };
+      const result = this.#timers.storeRead.measure(clock.monotonicMs(), () => readRange(deps, request));
+      return result instanceof Promise ? this.#timedRead(result).catch(rethrowForClient) : result;
+    } catch (error) {
+      throw clientError(error);
+    }
+  }
+
+  /** An asynchronous read involves many pages. */
+  async #timedRead<T>(read: Promise<T>): Promise<T> {
+    const { clock, metrics } = this.#deps;
+    const startMs = clock.monotonicMs();
+    const result = await read;
+    const nowMs = clock.monotonicMs();
+    metrics.stages.took("read", nowMs - startMs, nowMs);
+    return result;
+  }
+
+  /** The response in parts, for a request that neither sorts nor filters. The caller must release it. */
+  async rangeParts(request: etcdserverpb.RangeRequest, who: Identity): Promise<RangeParts> {
+    const { barrier, state } = this.#deps;
+    if (!request.serializable) await barrier.wait();
+    const checkAccess = (): void => state.auth.check(who, needOfRange(request));
+    checkAccess();
+    state.metrics.etcd_mvcc_range_total.inc();
+    return new RangeParts(state.store, request, checkAccess);
+  }
+
+  /** A transaction with only ranges. */
+  txn(request: etcdserverpb.TxnRequest, who: Identity, caller: Cancellable): TxnResult | Promise<TxnResult> {
+    const startedMs = this.#deps.clock.monotonicMs();
+    return this.#timers.readonlyTxn.measure(startedMs, () => this.#readonlyTxn(request, who, caller));
+  }
+
+  async #readonlyTxn(request: etcdserverpb.TxnRequest, who: Identity, caller: Cancellable): Promise<TxnResult> {
+    if (!isSerializable(request)) await this.#deps.barrier.wait();
+    const { auth, lessor } = this.#deps.state;
+    if (!auth.isEnabled) return this.#readTxn(request, caller);
+    return this.#readFor(who, needsOfTxn(request, lessor), () => this.#readTxn(request, caller));
+  }
+
+  #readTxn(request: etcdserverpb.TxnRequest, caller: Cancellable): Promise<TxnResult> {
+    const { state, clock } = this.#deps;
+    return readTxn({ state, clock, largeReads: this.#largeReads, caller }, request).catch(rethrowForClient);
+  }
+
+  /** Runs a large read in turns with all others. */
+  pace<Item>(reading: Reading<Item>, held: HeldHistory): PacedReader<Item> {
+    return new PacedReader(reading, { held, turns: this.#turns });
+  }
+}
+
+function isSerializable(request: etcdserverpb.TxnRequest): boolean {
+  return [...request.success, ...request.failure].every((op) => op.requestRange?.serializable);
+}
+
+function rethrowForClient(error: unknown): never {
+  throw clientError(error);
+}
