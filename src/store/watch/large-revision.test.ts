@@ -23,7 +23,7 @@ function sizeOf(response: etcdserverpb.WatchResponse): number {
 }
 
 /** The keys of the events, each of which must have its previous value. */
-function deletedKeys(responses: readonly etcdserverpb.WatchResponse[]): string[] {
+function deletedKeys(responses: readonly Pick<etcdserverpb.WatchResponse, "events">[]): string[] {
   return responses.flatMap(({ events }) =>
     events.map(({ kv, prevKv }) => {
       assert.ok(String(prevKv!.value) === "".padEnd(valueBytes, String(kv!.key)));
@@ -57,11 +57,12 @@ for (const [name, cacheBytes] of Object.entries(caches)) {
     fixture.put("k07", "later");
     await fixture.settle();
     for (const client of [whole, fragments, narrow]) {
-      assert.equal(String(client.responses.pop()!.events[0]!.kv!.value), "later");
-      assert.deepEqual(deletedKeys(client.responses), client === narrow ? ["k07"] : keys);
+      const events = client.responses.flatMap((response) => response.events);
+      assert.equal(String(events.pop()!.kv!.value), "later");
+      assert.deepEqual(deletedKeys([{ events }]), client === narrow ? ["k07"] : keys);
     }
-    assert.equal(whole.responses.length, 1);
-    const parts = fragments.responses;
+    assert.equal(whole.responses.length, 2);
+    const parts = fragments.responses.slice(0, -1);
     assert.ok(parts.every((part) => sizeOf(part) < fragmentOverheadBytes && part.fragment === (part !== parts.at(-1))));
     assert.equal(fixture.hub.eventsSent, 2 * keys.length + 4);
   });
