@@ -1,6 +1,7 @@
 // Every decoder of external bytes, with its samples and the only errors that it may throw.
 
 import { X509Certificate } from "node:crypto";
+import { unlimitedReservation } from "../../src/platform/base/index.ts";
 import { ManualClock } from "../../src/platform/base/testing/manual-clock.ts";
 import { MemoryDisk } from "../../src/platform/base/testing/memory-disk.ts";
 import { ConfigError } from "../../src/platform/config/index.ts";
@@ -15,7 +16,7 @@ import { BoltError, openBolt, planBolt } from "../../src/store/backend/bolt/inde
 import { bucketOf, bytesOf, numberedPairs, pairsOf, sourceOf } from "../../src/store/backend/bolt/testing/fixture.ts";
 import { SnapshotFiles, WalCorruptionError } from "../../src/store/wal/index.ts";
 import { diskWith, open, segmentOf } from "../../src/store/wal/testing/log-fixture.ts";
-import { MessageAssembler } from "../../src/wire/grpc/message-assembler.ts";
+import { MessageInput } from "../../src/wire/grpc/message-input.ts";
 import { StatusError } from "../../src/wire/grpc/status.ts";
 import { ConnectionError } from "../../src/wire/http2/error-code.ts";
 import { FrameReader } from "../../src/wire/http2/frame-reader.ts";
@@ -70,14 +71,20 @@ function wire(): readonly FuzzTarget[] {
       samples: [Buffer.concat([prefix, put, prefix, put])],
       refusals: [StatusError],
       decode(bytes) {
-        const assembler = new MessageAssembler(
-          { onMessage: () => true },
-          { hold: () => true },
+        const input = new MessageInput(
+          {
+            onMessage() {},
+            onInputEnd() {},
+            onInputError(error) {
+              throw error;
+            },
+          },
+          { memory: unlimitedReservation(), consume() {}, expect() {} },
           { maxBytes: 4096, isGzipped: true },
         );
         const cut = (bytes[0] ?? 0) % (bytes.length + 1);
-        assembler.push(bytes, 0, cut);
-        assembler.push(bytes, cut, bytes.length);
+        input.push(bytes, 0, cut);
+        input.push(bytes, cut, bytes.length);
       },
     },
     {

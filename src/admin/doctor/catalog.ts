@@ -83,6 +83,14 @@ export const doctorCatalog = {
     text: `${p.open} of ${p.limit} file descriptors are in use`,
     remedy: "raise the limit (LimitNOFILE= in the unit), or find the client that opens so many connections",
   }),
+  "client-memory-high": (p: { budgetBytes: number; clients: readonly string[]; clientBytes: readonly number[] }) => ({
+    severity: "warning",
+    text: `clients used more than half of their ${humanBytes(p.budgetBytes)} of memory in the last five minutes: ${p.clients
+      .map((client, at) => `${client} (${humanBytes(p.clientBytes[at]!)})`)
+      .join(", ")}`,
+    remedy:
+      "make these clients read in pages and read their responses, or raise the server's memory limit (MemoryMax=)",
+  }),
 
   // This machine.
   "tls-verification-disabled": () => ({

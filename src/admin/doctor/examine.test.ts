@@ -131,3 +131,12 @@ test("a lost quorum names the members that do not respond", () => {
   const found = issues(examineCluster(cluster({ members: listed, servers, quorumFailure: "no leader" })));
   assert.equal(found[0], "problem: no quorum: no leader; no response from b");
 });
+
+test("the clients that use most of a short memory budget are named, the largest first", () => {
+  const metrics = parseMetrics(`etcd_client_memory_budget_bytes 67108864
+etcd_client_memory_largest_bytes{client="[::1]"} 1048576
+etcd_client_memory_largest_bytes{client="10.0.0.7"} 41943040`);
+  const found = examineServer(server({ metrics }), now).find(({ code }) => code === "client-memory-high");
+  assert.deepEqual(found?.params?.clients, ["10.0.0.7", "[::1]"]);
+  assert.match(found.text, /half of their 67 MB .*: 10\.0\.0\.7 \(42 MB\), \[::1\]/);
+});

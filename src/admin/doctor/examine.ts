@@ -78,7 +78,20 @@ function examineMetrics(endpoint: string, metrics: Metrics): Finding[] {
   if (open !== undefined && openMax !== undefined && open > openMax * openFilesShareMax) {
     findings.push(finding("file-descriptors-high", endpoint, { open, limit: openMax }));
   }
-  return findings;
+  return [...findings, ...examineClientMemory(endpoint, metrics)];
+}
+
+/** A server lists its largest clients only while, and shortly after, its memory budget is short. */
+function examineClientMemory(endpoint: string, metrics: Metrics): Finding[] {
+  const largest = [...metrics].flatMap(([name, bytes]) => {
+    const client = /^etcd_client_memory_largest_bytes\{client="(.*)"\}$/.exec(name)?.[1];
+    return client === undefined ? [] : [{ client, bytes }];
+  });
+  if (largest.length === 0) return [];
+  largest.sort((a, b) => b.bytes - a.bytes);
+  const budgetBytes = metrics.get("etcd_client_memory_budget_bytes") ?? 0;
+  const [clients, clientBytes] = [largest.map(({ client }) => client), largest.map(({ bytes }) => bytes)];
+  return [finding("client-memory-high", endpoint, { budgetBytes, clients, clientBytes })];
 }
 
 // Findings about the client's own settings, and the backups on this machine.

@@ -1,4 +1,5 @@
 export * from "./account.ts";
+export { openClientMemory } from "./client-memory.ts";
 export * from "./clock.ts";
 export * from "./data-dir.ts";
 export * from "./data-dir-lock.ts";

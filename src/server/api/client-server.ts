@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import type { Clock, EtcdError, Logger } from "../../platform/base/index.ts";
+import type { Clock, EtcdError, Logger, MemoryBudget, Turns } from "../../platform/base/index.ts";
 import type { Metrics } from "../../platform/host/index.ts";
 import {
   type CallHooks,
@@ -35,6 +35,8 @@ import { watchService } from "./watch.ts";
 interface ClientServerOptions {
   readonly member: Member;
   readonly clock: Clock;
+  readonly budget: MemoryBudget;
+  readonly turns: Turns;
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly onInternalError: OnInternalError;
@@ -63,7 +65,7 @@ interface ClientServer {
 }
 
 export function createClientServer(options: ClientServerOptions): ClientServer {
-  const { clock, logger, member, receiveBytesMax, onInternalError } = options;
+  const { clock, budget, turns, logger, member, receiveBytesMax, onInternalError } = options;
   const slow = createSlowCallLog(options);
   const gate = new Gate({ member, metrics: options.metrics.etcd });
   const revision = (): number => member.header().revision;
@@ -80,17 +82,19 @@ export function createClientServer(options: ClientServerOptions): ClientServer {
   };
   const endpoints = options.http(
     jsonGateway({
-      clock,
+      clock: turns.clock,
       receiveBytesMax,
       calls: new LocalCalls(methods, calls),
       isAuthEnabled: () => member.users.isAuthEnabled,
     }),
   );
-  const http1 = http1Server(endpoints, logger, { onInternalError });
+  const http1 = http1Server(endpoints, logger, { onInternalError, turns });
   const server = createGrpcServer({
     ...calls,
+    budget,
+    turns,
     http1,
-    onPlainRequest: http2Handler(endpoints.handle, logger, { onInternalError }),
+    onPlainRequest: http2Handler(endpoints.handle, logger, { onInternalError, turns }),
     maxConcurrentStreams: options.concurrentStreamsMax,
     keepalive: options.keepalive,
   });
@@ -131,7 +135,7 @@ function createHooks(
 }
 
 function allMethods(
-  { member, version, clock, logger, metrics, limits }: ClientServerOptions,
+  { member, version, turns: { clock }, logger, metrics, limits }: ClientServerOptions,
   slow: SlowCallLog,
 ): readonly Method[] {
   const lists = new LongLists(clock);

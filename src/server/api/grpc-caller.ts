@@ -36,6 +36,10 @@ export class GrpcCaller implements Caller {
     return this.#call.peer;
   }
 
+  get memory(): Caller["memory"] {
+    return this.#call.memory;
+  }
+
   get requestBytes(): number {
     return this.#call.receivedBytes;
   }

@@ -1,6 +1,6 @@
 // A method of the API: a plain function of a request and its caller. `grpc-methods.ts` serves them over gRPC.
 
-import type { MonotonicMs } from "../../platform/base/index.ts";
+import type { MonotonicMs, Reservation } from "../../platform/base/index.ts";
 import type { Identity } from "../../store/auth/index.ts";
 import {
   type BidiCall,
@@ -21,6 +21,8 @@ export interface Caller {
   readonly metadata: { get(name: string): string | undefined };
   /** The client's address and certificate. */
   readonly peer: ServerCall["peer"];
+  /** For what the handler keeps besides the request and queued responses. It is released when the call is closed. */
+  readonly memory: Reservation;
   /** Size of what the client has sent. */
   readonly requestBytes: number;
   /** On the server's clock; undefined if the client sets none. */

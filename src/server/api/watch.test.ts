@@ -24,7 +24,7 @@ test("a watch stream that fails on an invalid request releases its watchers", as
   );
   const call = new LocalCalls(methods, { clock: new ManualClock(), logger }).begin(
     services["etcdserverpb.Watch"].Watch.path,
-    { metadata: new Metadata([]), timeoutMs: undefined, peer: openCall().peer },
+    { metadata: new Metadata([]), timeoutMs: undefined, peer: openCall().peer, memory: openCall().memory },
   )!;
   assert.equal(closes, 0);
   await call.send(Buffer.from([0xff]), { isLast: false });

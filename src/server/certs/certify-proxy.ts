@@ -36,10 +36,10 @@ class Rejection extends Error {
 }
 
 export function serveProxyCertificates(deps: CertifyDeps): HttpHandler {
-  return async ({ method, body }) => {
-    if (method !== "POST") return methodNotAllowed("POST");
+  return async (request) => {
+    if (request.method !== "POST") return methodNotAllowed("POST");
     try {
-      return jsonResponse(200, await certify(parseRequest(await readBody(body, proxyRequestBytesMax)), deps));
+      return jsonResponse(200, await certify(parseRequest(await readBody(request, proxyRequestBytesMax)), deps));
     } catch (error) {
       return textResponse(error instanceof Rejection ? error.status : 503, `${(error as Error).message}\n`);
     }

@@ -1,4 +1,5 @@
 // Renewal at a member and for a proxy, in states that a running cluster rarely reaches. test/lifecycle has the rest.
+
 import assert from "node:assert/strict";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { appendFile, mkdtemp, readFile, rm } from "node:fs/promises";
@@ -12,6 +13,7 @@ import { FileWriter } from "../../admin/certs/file-writer.ts";
 import { filesIn, loadCertificates, writePairs, writeTrust } from "../../admin/certs/holder-files.ts";
 import { createMachineId } from "../../admin/certs/machine-id.ts";
 import { createSigner, dayMs, generateKey } from "../../admin/certs/signing.ts";
+import { unlimitedReservation } from "../../platform/base/index.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { findMachineId } from "../../platform/tls/index.ts";
 import type { HttpRequest } from "../../wire/http/index.ts";
@@ -114,7 +116,12 @@ test("a member certifies a proxy, but nobody else, and not without limit", async
       { certificate, trusted: local.last!.trusted, publicKey, ...more },
       createPrivateKey(key),
     );
-    return serve({ method: "POST", body: Readable.from([body]) } as HttpRequest);
+    return serve({
+      method: "POST",
+      headers: new Map(),
+      memory: unlimitedReservation(),
+      body: Readable.from([body]),
+    } as HttpRequest);
   };
   const [p1, p2, admin] = [await issue("p1", "proxy"), await issue("p2", "proxy"), await issue("m1", "admin")];
   const renewed = new X509Certificate(JSON.parse(String((await post(p1)).body)).certificate);

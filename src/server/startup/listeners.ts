@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { availableParallelism } from "node:os";
 import type { Duplex } from "node:stream";
-import type { Clock, Logger } from "../../platform/base/index.ts";
+import { type Clock, type Logger, Turns } from "../../platform/base/index.ts";
 import { type EtcdUrl, etcdVersion, type Settings } from "../../platform/config/index.ts";
 import {
   type ConnectionLimiter,
@@ -11,6 +11,7 @@ import {
   limitConnections,
   type Metrics,
   memoryLimitBytes,
+  openClientMemory,
   openListener,
   startReading,
 } from "../../platform/host/index.ts";
@@ -37,6 +38,7 @@ import {
   type MemberTls,
 } from "../service/index.ts";
 import type { Tracing } from "../tracing/index.ts";
+import { runtimeBytes } from "./cache-sizes.ts";
 import { debugVars } from "./debug-vars.ts";
 
 interface ListenersDeps {
@@ -161,8 +163,13 @@ export class Listeners {
     const limits = deps.limits && new UserLimits(deps, deps.limits.table);
     if (limits !== undefined) deps.limits?.follow((table) => limits.use(table));
     const onInternalError = internalErrorReporter({ ...deps, metrics: deps.metrics.etcd });
+    const receiveBytesMax = settings.maxRequestBytes + grpcOverheadBytes;
+    const size = { configuredBytes: settings.clientMemoryBytes, runtimeBytes, requestBytesMax: receiveBytesMax };
+    const turns = new Turns(clock);
     const clients = createClientServer({
       ...deps,
+      budget: openClientMemory(size, { clock, logger, metrics: deps.metrics.etcd }),
+      turns,
       onInternalError,
       limits,
       version: etcdVersion,
@@ -175,12 +182,18 @@ export class Listeners {
             console: deps.console?.(gateway),
             proxyCertificates: deps.proxyCertificates,
             v2: settings.enableV2
-              ? v2Endpoints({ ...deps, name: settings.name, areCertificatesUsers, userLimits: limits })
+              ? v2Endpoints({
+                  ...deps,
+                  clock: turns.clock,
+                  name: settings.name,
+                  areCertificatesUsers,
+                  userLimits: limits,
+                })
               : undefined,
           },
           rules,
         ),
-      receiveBytesMax: settings.maxRequestBytes + grpcOverheadBytes,
+      receiveBytesMax,
       concurrentStreamsMax: settings.maxConcurrentStreams,
       warnUnaryMs: settings.warningUnaryRequestDurationMs,
       keepalive: {

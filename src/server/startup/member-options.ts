@@ -2,7 +2,7 @@ import { etcdVersion, isFeatureEnabled, type Settings } from "../../platform/con
 import { memoryLimitBytes } from "../../platform/host/index.ts";
 import type { FoundCluster } from "../bootstrap/index.ts";
 import type { MemberOptions } from "../core/index.ts";
-import { memoryBudget } from "./memory-budget.ts";
+import { cacheSizes } from "./cache-sizes.ts";
 
 /**
  * A member's options from the settings.
@@ -37,7 +37,7 @@ export function memberOptions(settings: Settings, found: FoundCluster | undefine
     compactionPauseMs: settings.compactionSleepIntervalMs,
     watchProgressNotifyMs: settings.watchProgressNotifyIntervalMs,
     warnApplyMs: settings.warningApplyDurationMs,
-    ...memoryBudget(memoryLimitBytes()),
+    ...cacheSizes(memoryLimitBytes()),
     leaseCheckpoint: settings.enableLeaseCheckpoint,
     leaseCheckpointPersist: settings.enableLeaseCheckpointPersist,
     prioritizesRevocations: isFeatureEnabled(settings, "PriorityRequest"),

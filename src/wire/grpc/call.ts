@@ -1,9 +1,9 @@
-import type { Clock, MonotonicMs, Timer } from "../../platform/base/index.ts";
+import type { Clock, MonotonicMs, Reservation, Timer } from "../../platform/base/index.ts";
 import { EtcdError } from "../../platform/base/index.ts";
 import type { HeaderPair, Http2Stream, OnInternalError, OutgoingHeaders, Peer } from "../http2/index.ts";
+import { classifyCall } from "./call-classes.ts";
 import { gzipHeader } from "./gzip.ts";
 import type { Metadata } from "./metadata.ts";
-import type { ResponseBudget } from "./response-budget.ts";
 import { errorTrailers, okTrailersWith, responseHeadWith } from "./response-headers.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
@@ -45,7 +45,6 @@ export interface CallHooks {
 export interface CallContext {
   readonly clock: Clock;
   readonly onInternalError: OnInternalError;
-  readonly responses: ResponseBudget;
   readonly maxReceiveBytes: number;
   readonly maxSendBytes: number;
   readonly hooks: CallHooks;
@@ -75,6 +74,8 @@ export interface ServerCall {
   readonly peer: Peer;
   /** On the server's clock; undefined: no deadline. */
   readonly deadlineMs: MonotonicMs | undefined;
+  /** For what the handler keeps besides the request and queued responses. It is released when the call is closed. */
+  readonly memory: Reservation;
   /** Message bytes so far. */
   readonly receivedBytes: number;
   /** The caller no longer waits for the response; sending does nothing. */
@@ -126,6 +127,9 @@ export abstract class Call implements ServerCall {
     const isTimed = head.timeoutMs !== undefined || context.hooks.onCallEnd !== undefined;
     this.#startMs = isTimed ? context.clock.monotonicMs() : 0;
     this.deadlineMs = head.timeoutMs === undefined ? undefined : this.#startMs + head.timeoutMs;
+    const { kind, isEssential } = classifyCall(head.path);
+    stream.memory.classify(kind);
+    stream.memory.isEssential = isEssential;
     if (head.isGzipped) this.addHeader(gzipHeader);
     context.hooks.onCallStart?.(head.path);
     this.#meter = context.hooks.findMeter?.(head.path);
@@ -141,6 +145,10 @@ export abstract class Call implements ServerCall {
 
   get peer(): Peer {
     return this.stream.peer;
+  }
+
+  get memory(): Reservation {
+    return this.stream.memory;
   }
 
   get isCancelled(): boolean {

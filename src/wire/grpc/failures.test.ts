@@ -4,14 +4,13 @@ import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { InvariantError } from "../../platform/base/index.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
+import { testBudget } from "../../platform/base/testing/test-budget.ts";
 import { ErrorCode, type HeaderPair } from "../http2/index.ts";
 import { Flag, type Frame, FrameType, frame, RawClient } from "../http2/testing/raw-client.ts";
 import {
   createGrpcServer,
   type GrpcServerOptions,
   LargeMessage,
-  LocalCalls,
-  Metadata,
   type ResponseStream,
   type ServerMethod,
   serverStreaming,
@@ -141,12 +140,12 @@ test("unread responses beyond the budget are rejected before they are encoded, b
     return method.response.writeBefore(...args);
   };
   const large = unary({ ...method, response: { ...method.response, writeBefore } }, () => megabyte);
-  const { connect } = setUp(large, { unreadResponseBytesMax: 3 * megabyte.length });
+  const { connect } = setUp(large, { budget: testBudget(3.5 * megabyte.length).budget });
   const hog = connect({ isReading: false });
   const ids = [1, 3, 5, 7, 9, 11];
   for (const id of ids) hog.open(id, method.path);
   for (const id of ids) hog.finish(id);
-  assert.match(await hog.outcome(11), /too many requests/);
+  assert.match(await hog.outcome(11), /request timed out/);
   assert.equal(encoded, 3);
   assert.match(await connect().call(1, echo.path), ok);
 
@@ -162,7 +161,7 @@ for (const [kind, tested] of [
   ["server-streaming", serverStreaming(method, (_, call) => call.end())],
 ] as const) {
   test(`compressed ${kind} requests whose body does not end count with their full size`, async () => {
-    const { connect } = setUp(tested, { limits: { heldBodyBytes: 2_500_000 } });
+    const { connect } = setUp(tested, { budget: testBudget(6_000_000).budget });
     const { client, open, outcome } = connect();
     const body = framed(gzipSync(Buffer.alloc(1_000_000)));
     body[0] = 1;
@@ -170,40 +169,41 @@ for (const [kind, tested] of [
       open(id, method.path, [["grpc-encoding", "gzip"]]);
       client.write(frame(FrameType.data, 0, id, body));
     }
-    assert.match(await outcome(5), /too many unfinished messages/);
+    assert.match(await outcome(5), /too many requests/);
   });
 }
 
-test("a local call's large response is rejected before it is built, until earlier ones are released", async () => {
-  const length = 100_000;
-  let [pulled, closed] = [0, 0];
-  const source = {
-    length,
-    pull() {
-      pulled++;
-      return Buffer.alloc(length);
-    },
-    close: () => void closed++,
-  };
-  const calls = new LocalCalls([unary(method, () => new LargeMessage(source)), echo], {
-    clock: new ManualClock(),
-    logger,
-    unreadResponseBytesMax: 2 * length,
-  });
-  const peer = { remoteAddress: "a", localAddress: "b", isEncrypted: false, commonNames: [] };
-  const begin = (path: string) => {
-    const call = calls.begin(path, { metadata: new Metadata([]), timeoutMs: undefined, peer })!;
-    void call.send(Buffer.from("x"), { isLast: true });
-    return call;
-  };
-  const [first, second, third] = [begin(method.path), begin(method.path), begin(method.path)];
-  assert.equal((await first.next())?.length, length);
-  assert.equal(await first.next(), undefined);
-  assert.equal((await second.next())?.length, length);
-  await assert.rejects(third.next(), { message: "etcdserver: too many requests" });
-  await assert.rejects(begin(method.path).next(), { message: "etcdserver: too many requests" });
-  assert.deepEqual([pulled, closed], [2, 4]);
-  assert.equal(String(await begin(echo.path).next()), "x");
-  first.cancel();
-  assert.equal((await begin(method.path).next())?.length, length);
+test("a request stays reserved while its handler runs, even after the client has left", async () => {
+  const { budget } = testBudget(10_000_000);
+  const handled = Promise.withResolvers<Buffer>();
+  const { client, open, finish } = setUp(
+    unary(method, () => handled.promise),
+    { budget },
+  ).connect();
+  open(1, method.path);
+  finish(1);
+  await client.settled();
+  client.hangUp();
+  await client.closed;
+  assert.deepEqual([budget.bytesOf("connections"), budget.bytesOf("other") > 0], [0, true]);
+  handled.resolve(Buffer.alloc(0));
+  await handled.promise;
+  assert.equal(budget.usedBytes, 0);
+});
+
+test("a large request waits with a closed window, while a small one on its connection is served", async () => {
+  const { budget, call: hold } = testBudget(4_000_000);
+  const other = hold("other", 2_900_000);
+  const { client, open, call } = setUp(
+    unary(method, (request) => request),
+    { budget },
+  ).connect();
+  open(1, method.path);
+  client.write(frame(FrameType.data, 0, 1, framed(Buffer.alloc(500_000)).subarray(0, 10_000)));
+  assert.match(await call(3, echo.path), ok);
+  const isUpdate = ({ type, streamId }: Frame) => type === FrameType.windowUpdate && streamId === 1;
+  assert.equal(client.received.some(isUpdate), false);
+  other.close();
+  const { payload } = await client.frameWhere(isUpdate);
+  assert.equal(payload.readUInt32BE(0), 500_005 - 64 * 1024, "the whole message may be sent at once");
 });

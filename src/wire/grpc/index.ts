@@ -7,7 +7,7 @@ export type {
   TrafficMeter,
 } from "./call.ts";
 export { LargeMessage } from "./large-message.ts";
-export type { LocalCall } from "./local-call.ts";
+export type { LocalCall, LocalResponse } from "./local-call.ts";
 export { LocalCalls } from "./local-calls.ts";
 export type { MessageCodec, MessageEncoder, MethodShape } from "./message-codec.ts";
 export { Metadata } from "./metadata.ts";

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { etcdError } from "../../platform/base/index.ts";
+import { etcdError, unlimitedReservation } from "../../platform/base/index.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import {
   type BidiCall,
   type CallReport,
   LargeMessage,
   LocalCalls,
+  type LocalResponse,
   Metadata,
   StatusCode,
   serverStreaming,
@@ -67,8 +68,13 @@ function setUp() {
     hooks: { onCallEnd: (report) => reports.push(report) },
   });
   const begin = (path: string, timeoutMs?: number) =>
-    calls.begin(path, { metadata: new Metadata([]), timeoutMs, peer })!;
+    calls.begin(path, { metadata: new Metadata([]), timeoutMs, peer, memory: unlimitedReservation() })!;
   return { clock, reports, chats, heard, begin };
+}
+
+async function join(response: LocalResponse | undefined): Promise<Buffer> {
+  assert.ok(response !== undefined && !Buffer.isBuffer(response));
+  return Buffer.concat(await Array.fromAsync(response.slices));
 }
 
 test("a request gets a response, and counted like others", async () => {
@@ -102,11 +108,13 @@ test("a deadline ends the call", async () => {
   await assert.rejects(call.next(), { code: StatusCode.deadlineExceeded });
 });
 
-test("a large response is assembled", async () => {
+test("a large response is built while it is read", async () => {
   const { begin, heard } = setUp();
   const call = begin("/t.T/Large");
   await call.send(Buffer.alloc(0), { isLast: true });
-  assert.deepEqual(await call.next(), Buffer.alloc(1_000_000, 7));
+  const response = await call.next();
+  assert.deepEqual(heard.slice(), []);
+  assert.deepEqual(await join(response), Buffer.alloc(1_000_000, 7));
   assert.equal(await call.next(), undefined);
   assert.deepEqual(heard, ["closed"]);
 });
@@ -159,12 +167,14 @@ test("a stream's large message waits for its source, whose error ends the call",
   const call = begin("/t.T/Chat");
   const [first, second] = [new LateSource(4), new LateSource(4)];
   chats[0]!.sendLarge(new LargeMessage(first));
+  const joined = call.next().then(join);
   first.supply("ab");
   await clock.yield();
   first.supply("cd");
-  assert.equal(String(await call.next()), "abcd");
+  assert.equal(String(await joined), "abcd");
   chats[0]!.sendLarge(new LargeMessage(second));
   second.supply(etcdError("Compacted"));
+  await assert.rejects(call.next().then(join), { code: StatusCode.outOfRange });
   await assert.rejects(call.next(), { code: StatusCode.outOfRange });
   assert.deepEqual([first.closes, second.closes], [1, 1]);
 });

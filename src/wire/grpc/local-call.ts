@@ -1,6 +1,6 @@
 // A gRPC call from within the process, without a connection. Gateways use it for requests in other protocols. Methods
 // see no difference, so size limits, deadlines, metrics and errors are the same.
-import { assert, EtcdError } from "../../platform/base/index.ts";
+import { assert, EtcdError, type Reservation } from "../../platform/base/index.ts";
 import {
   Http2Stream,
   type InPlaceBody,
@@ -10,65 +10,64 @@ import {
   type StreamHost,
 } from "../http2/index.ts";
 import type { CallContext, CallHead } from "./call.ts";
-import type { LocalQueues } from "./local-queues.ts";
 import { prefixBytes, writePrefix } from "./message-prefix.ts";
 import type { ServerMethod } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
 /** Limit for requests that the method has not read. Beyond it the sender waits. */
-const unreadBytesMax = 1024 * 1024;
-/** Bytes of a large response that are built per event loop iteration. */
-const sliceBytes = 256 * 1024;
-/** Smaller responses are not limited by the `ResponseBudget`, so that most requests succeed while it is used up. */
-const freeResponseBytes = 64 * 1024;
+const unreadBytesMax = 64 * 1024;
+/** Responses that a call may queue before its method must wait. */
+const queuedBytesMax = 1024 * 1024;
+/** Bytes of a large response that are built at a time. */
+const sliceBytes = 64 * 1024;
 
 export interface LocalHead extends Pick<CallHead, "metadata" | "timeoutMs"> {
   readonly peer: Peer;
+  /** The reservation of the request that the call serves. Its owner closes it. */
+  readonly memory: Reservation;
 }
 
-export interface LocalContext extends CallContext {
-  readonly queues: LocalQueues;
-}
+/**
+ * An encoded response. A large one is built while its slices are read, which must happen before the next response is
+ * requested. If the call fails meanwhile, they end with its `StatusError`.
+ */
+export type LocalResponse = Buffer | { readonly length: number; readonly slices: AsyncIterable<Buffer> };
 
 interface QueuedResponse {
-  readonly bytes: Buffer;
+  readonly response: LocalResponse;
+  /** What is charged for it. */
+  readonly bytes: number;
   readonly onWritten: (() => void)[];
 }
 
 type End = { readonly error: StatusError | undefined };
 
-/**
- * The caller must call `cancel` when it is done with the call, however it ended: until then its responses count as
- * unread.
- */
+/** The caller must call `cancel` when it is done with the call, however it ended. */
 export class LocalCall implements StreamHost {
   readonly peer: Peer;
-  /** There is no connection. Responses are counted in `#reserve`. */
+  /** There is no connection. */
   readonly queuedBytes = 0;
-  readonly #context: LocalContext;
+  readonly #context: CallContext;
+  readonly #memory: Reservation;
   readonly #stream: Http2Stream;
   readonly #method: ReturnType<ServerMethod["begin"]>;
-  #responses: QueuedResponse[] = [];
+  readonly #responses: QueuedResponse[] = [];
   #responseBytes = 0;
-  /**
-   * The response that the caller got last. It is in use until the caller requests the next one; the final one until
-   * `cancel`.
-   */
+  /** The response that the caller got last. It is in use until the caller requests the next one, or cancels. */
   #current: QueuedResponse | undefined;
   #unreadBytes = 0;
-  /** The large response that is being assembled. */
+  /** The large response that has not been read to its end. */
   #source: PullSource | undefined;
-  /** Resolves when that source has data again, or the call ends. */
-  #sourceReady: PromiseWithResolvers<void> | undefined;
   #end: End | undefined;
-  /** Resolves with the next response, or when the call ends. */
+  /** Resolves when a response or a slice may be ready, or the call ends. */
   #responseReady: PromiseWithResolvers<void> | undefined;
   /** Resolves when the method has read requests, or the call ends. */
   #requestsDrained: PromiseWithResolvers<void> | undefined;
 
-  constructor(method: ServerMethod, { metadata, timeoutMs, peer }: LocalHead, context: LocalContext) {
+  constructor(method: ServerMethod, { metadata, timeoutMs, peer, memory }: LocalHead, context: CallContext) {
     this.peer = peer;
     this.#context = context;
+    this.#memory = memory;
     this.#stream = new Http2Stream(1, this, { sendBytes: 0, receiveBytes: 0 });
     const head = { path: method.path, metadata, timeoutMs, isGzipped: false };
     this.#method = method.begin(this.#stream, head, context);
@@ -79,6 +78,7 @@ export class LocalCall implements StreamHost {
     const bytes = Buffer.allocUnsafeSlow(prefixBytes + request.length);
     request.copy(bytes, writePrefix(bytes, 0, request.length));
     this.#unreadBytes += bytes.length;
+    this.#memory.charge(bytes.length);
     try {
       this.#method.onData(bytes, 0, bytes.length, isLast);
     } catch (error) {
@@ -96,36 +96,33 @@ export class LocalCall implements StreamHost {
   }
 
   /**
-   * The next encoded response.
-   * @returns undefined after the last one
+   * @returns undefined after the last response
    * @throws {StatusError} if the call has failed
    */
-  async next(): Promise<Buffer | undefined> {
+  async next(): Promise<LocalResponse | undefined> {
     if (this.#end === undefined || this.#responses.length > 0) this.#releaseCurrent();
-    while (this.#responses.length === 0 && this.#end === undefined) {
-      this.#responseReady = Promise.withResolvers();
-      await this.#responseReady.promise;
-    }
-    const response = this.#responses.shift();
-    if (response === undefined) {
+    while (this.#responses.length === 0 && this.#end === undefined) await this.#whenReady();
+    const queued = this.#responses.shift();
+    if (queued === undefined) {
       if (this.#end?.error !== undefined) throw this.#end.error;
       return undefined;
     }
-    this.#current = response;
-    this.#countQueued(-response.bytes.length);
-    if (this.#stream.isDrainWanted && this.#responseBytes <= this.#context.queues.callBytesMax / 2) {
+    this.#current = queued;
+    this.#responseBytes -= queued.bytes;
+    if (this.#stream.isDrainWanted && this.#responseBytes <= this.#queuedBytesMax / 2) {
       this.#stream.isDrainWanted = false;
       this.#method.onDrain();
     }
-    return response.bytes;
+    return queued.response;
   }
 
   /** Releases the responses. A call that is still running is cancelled, as when a client disconnects. */
   cancel(): void {
     this.#abandon(undefined);
-    this.#countQueued(-this.#responseBytes);
-    for (const { bytes } of this.#responses.splice(0)) this.#release(bytes.length);
-    if (this.#current !== undefined) this.#release(this.#current.bytes.length);
+    this.#closeSource();
+    this.#responses.length = 0;
+    this.#memory.shrink(this.#responseBytes + (this.#current?.bytes ?? 0));
+    this.#responseBytes = 0;
     this.#current = undefined;
     this.#stream.isClosed = true;
     this.#stream.notifyClosed();
@@ -139,48 +136,33 @@ export class LocalCall implements StreamHost {
 
   // StreamHost: called by the method. Each call of a `send` function carries one whole message.
 
+  reserve(): Reservation {
+    return this.#memory;
+  }
+
   sendHeaders(stream: Http2Stream): void {
     stream.output = "open";
   }
 
-  /** @throws {EtcdError} see `ResponseBudget` */
   sendPieces(_stream: Http2Stream, pieces: readonly Buffer[]): void {
     assert(this.#source === undefined, "nothing is sent before a large response is complete");
     const [prefix, ...rest] = pieces;
     assert(prefix?.length === prefixBytes, "a message begins with its prefix");
     // A prefix alone announces a source.
-    if (this.#end !== undefined || rest.length === 0) return;
-    this.#reserve(rest.reduce((sum, piece) => sum + piece.length, 0));
-    this.#push(Buffer.concat(rest));
+    if (this.#end === undefined && rest.length > 0) this.#push(Buffer.concat(rest));
   }
 
-  /** @throws {EtcdError} see `ResponseBudget` */
   sendInPlace<T>(_stream: Http2Stream, { length, writer, value }: InPlaceBody<T>): void {
     if (this.#end !== undefined) return;
-    this.#reserve(length - prefixBytes);
-    try {
-      const bytes = Buffer.allocUnsafeSlow(length);
-      writer.write(value, bytes, 0, length);
-      this.#push(bytes.subarray(prefixBytes));
-    } catch (error) {
-      this.#release(length - prefixBytes);
-      throw error;
-    }
+    const bytes = Buffer.allocUnsafeSlow(length);
+    writer.write(value, bytes, 0, length);
+    this.#push(bytes.subarray(prefixBytes));
   }
 
-  /** @throws {EtcdError} see `ResponseBudget` */
   sendSource(_stream: Http2Stream, source: PullSource): void {
-    try {
-      this.#reserve(source.length);
-    } catch (error) {
-      source.close?.();
-      throw error;
-    }
     this.#source = source;
-    this.#gather(source).catch((error: unknown) => {
-      if (!(error instanceof EtcdError)) this.fail(error);
-      else this.#abandon(new StatusError(this.#context.findErrorCode(error), error.message));
-    });
+    if (this.#end === undefined) this.#push({ length: source.length, slices: this.#pull(source) });
+    else this.#closeSource();
   }
 
   /** A response counts as written when the caller has moved on to the next one. */
@@ -197,8 +179,7 @@ export class LocalCall implements StreamHost {
 
   finish(stream: Http2Stream, trailers: OutgoingHeaders | undefined): void {
     stream.output = "ended";
-    const error = parseTrailerError(trailers);
-    if (this.#source === undefined || error !== undefined) this.#complete(error);
+    this.#complete(parseTrailerError(trailers));
   }
 
   reset(): void {
@@ -207,67 +188,79 @@ export class LocalCall implements StreamHost {
 
   consume(_stream: Http2Stream, bytes: number): void {
     this.#unreadBytes -= bytes;
+    this.#memory.shrink(bytes);
     this.#requestsDrained?.resolve();
   }
 
-  /** One call holds one request at most, whose size is limited. */
-  hold(): boolean {
-    return true;
-  }
-
   wake(): void {
-    this.#sourceReady?.resolve();
+    this.#responseReady?.resolve();
   }
 
-  #reserve(bytes: number): void {
-    if (bytes <= freeResponseBytes) return;
-    this.#context.responses.check(bytes);
-    this.#context.responses.add(bytes);
+  get #queuedBytesMax(): number {
+    return this.#memory.isShort ? 0 : queuedBytesMax;
   }
 
-  #release(bytes: number): void {
-    if (bytes > freeResponseBytes) this.#context.responses.remove(bytes);
+  #whenReady(): Promise<void> {
+    this.#responseReady = Promise.withResolvers();
+    return this.#responseReady.promise;
   }
 
   #releaseCurrent(): void {
     const current = this.#current;
     if (current === undefined) return;
     this.#current = undefined;
-    this.#release(current.bytes.length);
+    this.#memory.shrink(current.bytes);
     for (const written of current.onWritten) written();
   }
 
-  #countQueued(bytes: number): void {
+  #push(response: LocalResponse): void {
+    // Of a large response, the caller holds a slice and what it makes of it.
+    const bytes = Buffer.isBuffer(response) ? response.length : 2 * sliceBytes;
+    this.#responses.push({ response, bytes, onWritten: [] });
     this.#responseBytes += bytes;
-    this.#context.queues.add(bytes);
-  }
-
-  #push(bytes: Buffer): void {
-    this.#responses.push({ bytes, onWritten: [] });
-    this.#countQueued(bytes.length);
-    this.#stream.isDrainWanted ||= this.#responseBytes > this.#context.queues.callBytesMax;
+    this.#memory.charge(bytes);
+    // The method learns from its source, not from `onDrain`, when it may go on after a large response.
+    if (Buffer.isBuffer(response)) this.#stream.isDrainWanted ||= this.#responseBytes > this.#queuedBytesMax;
     this.#responseReady?.resolve();
   }
 
-  async #gather(source: PullSource): Promise<void> {
-    let isQueued = false;
-    try {
-      const bytes = Buffer.allocUnsafeSlow(source.length);
-      for (let filled = 0; filled < bytes.length && this.#end === undefined; ) {
-        this.#sourceReady = Promise.withResolvers();
-        const slice = source.pull(sliceBytes);
-        filled += slice?.copy(bytes, filled) ?? 0;
-        if (slice === undefined) await this.#sourceReady.promise;
-        else if (filled < bytes.length) await this.#context.clock.yield();
+  async *#pull(source: PullSource): AsyncGenerator<Buffer, void> {
+    for (let leftBytes = source.length; leftBytes > 0; ) {
+      if (this.#end?.error !== undefined) throw this.#end.error;
+      if (this.#source !== source) throw new StatusError(StatusCode.cancelled, "context canceled");
+      const ready = this.#whenReady();
+      const slice = this.#pullSlice(source, Math.min(sliceBytes, leftBytes));
+      if (slice === undefined) {
+        await ready;
+        continue;
       }
-      isQueued = this.#end === undefined;
-      if (isQueued) this.#push(bytes);
-      if (this.#stream.output === "ended") this.#complete(undefined);
-    } finally {
-      this.#source = undefined;
-      if (!isQueued) this.#release(source.length);
-      source.close?.();
+      leftBytes -= slice.length;
+      if (leftBytes === 0) this.#closeSource();
+      yield slice;
     }
+  }
+
+  /** @throws {StatusError} */
+  #pullSlice(source: PullSource, bytesMax: number): Buffer | undefined {
+    try {
+      return source.pull(bytesMax);
+    } catch (cause) {
+      if (!(cause instanceof EtcdError)) this.#context.onInternalError(cause);
+      const error =
+        cause instanceof EtcdError
+          ? new StatusError(this.#context.findErrorCode(cause), cause.message)
+          : new StatusError(StatusCode.unknown, "internal error");
+      this.#abandon(error);
+      this.#closeSource();
+      throw error;
+    }
+  }
+
+  #closeSource(): void {
+    const source = this.#source;
+    this.#source = undefined;
+    source?.close?.();
+    this.#responseReady?.resolve();
   }
 
   #abandon(error: StatusError | undefined): void {
@@ -278,7 +271,6 @@ export class LocalCall implements StreamHost {
 
   #complete(error: StatusError | undefined): void {
     this.#end ??= { error };
-    this.#sourceReady?.resolve();
     this.#responseReady?.resolve();
     this.#requestsDrained?.resolve();
   }

@@ -1,22 +1,16 @@
-import type { RejectedCall } from "./call.ts";
-import { LocalCall, type LocalContext, type LocalHead } from "./local-call.ts";
-import { LocalQueues } from "./local-queues.ts";
+import type { CallContext, RejectedCall } from "./call.ts";
+import { LocalCall, type LocalHead } from "./local-call.ts";
 import { type CallOptions, callContext } from "./server.ts";
 import type { ServerMethod } from "./server-method.ts";
-
-interface LocalCallOptions extends CallOptions {
-  /** See `LocalQueues`. @default 256 MiB */
-  readonly backpressureBytes?: number;
-}
 
 /** Starts calls from within the process. */
 export class LocalCalls {
   readonly #methods: ReadonlyMap<string, ServerMethod>;
-  readonly #context: LocalContext;
+  readonly #context: CallContext;
 
-  constructor(methods: readonly ServerMethod[], options: LocalCallOptions) {
+  constructor(methods: readonly ServerMethod[], options: CallOptions) {
     this.#methods = new Map(methods.map((method) => [method.path, method]));
-    this.#context = { ...callContext(options), queues: new LocalQueues(options.backpressureBytes) };
+    this.#context = callContext(options);
   }
 
   /** @returns undefined if the method does not exist */

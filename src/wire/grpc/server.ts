@@ -1,6 +1,6 @@
 import type { Server as HttpServer } from "node:http";
 import type { Duplex } from "node:stream";
-import type { Clock, Logger } from "../../platform/base/index.ts";
+import type { Clock, Logger, MemoryBudget, Turns } from "../../platform/base/index.ts";
 import {
   type ConnectionError,
   errorName,
@@ -19,7 +19,6 @@ import {
 import type { CallContext, CallHead, CallHooks } from "./call.ts";
 import { sendBytesMax } from "./message-prefix.ts";
 import { Metadata } from "./metadata.ts";
-import { ResponseBudget, unreadResponseBytesMax } from "./response-budget.ts";
 import { errorTrailers } from "./response-headers.ts";
 import type { ServerMethod } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
@@ -33,8 +32,6 @@ export interface CallOptions {
   readonly maxReceiveBytes?: number;
   /** Largest response message. @default 2^31-1 */
   readonly maxSendBytes?: number;
-  /** See `ResponseBudget`. @default 1 GiB */
-  readonly unreadResponseBytesMax?: number;
   /** @default logs the error */
   readonly onInternalError?: OnInternalError;
   readonly hooks?: CallHooks;
@@ -43,6 +40,9 @@ export interface CallOptions {
 }
 
 export interface GrpcServerOptions extends CallOptions {
+  /** See `Http2ServerOptions`. */
+  readonly budget?: MemoryBudget;
+  readonly turns?: Turns;
   readonly keepalive?: Partial<KeepaliveOptions>;
   /** @default 2^32-1 */
   readonly maxConcurrentStreams?: number;
@@ -88,11 +88,13 @@ export class GrpcServer implements RequestHandler {
   constructor(options: GrpcServerOptions) {
     this.#options = options;
     this.#context = callContext(options);
-    const { http1, keepalive, maxConcurrentStreams, limits, hooks } = options;
+    const { http1, keepalive, maxConcurrentStreams, limits, hooks, budget, turns } = options;
     this.#http2 = new Http2Server({
       clock: options.clock,
       handler: this,
       onInternalError: this.#context.onInternalError,
+      ...(budget && { budget }),
+      ...(turns && { turns }),
       ...(http1 && { http1 }),
       ...(keepalive && { keepalive }),
       ...(maxConcurrentStreams !== undefined && { maxConcurrentStreams }),
@@ -223,7 +225,6 @@ export function callContext(options: CallOptions): CallContext {
   return {
     clock: options.clock,
     onInternalError: options.onInternalError ?? logInternalErrors(options.logger),
-    responses: new ResponseBudget(options.unreadResponseBytesMax ?? unreadResponseBytesMax),
     maxReceiveBytes: options.maxReceiveBytes ?? receiveBytesDefault,
     maxSendBytes: options.maxSendBytes ?? sendBytesMax,
     hooks: options.hooks ?? {},

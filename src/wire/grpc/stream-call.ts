@@ -4,7 +4,6 @@ import { Call, type CallContext, type CallHead, type ServerCall } from "./call.t
 import { decodeFailure } from "./decode-failure.ts";
 import { compressMessage, gzipBytesMax } from "./gzip.ts";
 import type { LargeMessage } from "./large-message.ts";
-import { MessageAssembler, tooManyUnfinished } from "./message-assembler.ts";
 import {
   type MessageCodec,
   type MessageEncoder,
@@ -12,6 +11,7 @@ import {
   PrefixedWriter,
   piecesWriter,
 } from "./message-codec.ts";
+import { MessageInput, type MessageSink } from "./message-input.ts";
 import { prefixBytes, sendBytesMax, writePrefix } from "./message-prefix.ts";
 import type { ServerMethod } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
@@ -103,46 +103,36 @@ interface StreamSetup<Request, Response> {
   readonly writer: PrefixedWriter<Response>;
 }
 
-/** A part of the body, or one message in it without its prefix: `bytes[start..end)`. */
-interface HeldBytes {
-  readonly bytes: Buffer;
-  readonly start: number;
-  readonly end: number;
-}
-
 /** What the connection's side needs of a call. */
 interface ReceivingCall {
-  received(bytes: Buffer, start: number, end: number): void;
-  deliver(bytes: Buffer, start: number, end: number): boolean;
-  ended(): void;
+  deliver(bytes: Buffer, start: number, end: number): void;
+  ended(isCut: boolean): void;
   drained(): void;
+  fail(error: unknown): void;
   onReset(): void;
 }
 
-/** The connection's side of a call; separate from the handler's side because both have an `onEnd` and an `onDrain`. */
-class ConnectionSide implements StreamReceiver {
+/** The connection's side of a call; separate from the handler's side, whose methods have the same names. */
+class ConnectionSide implements StreamReceiver, MessageSink {
+  readonly input: MessageInput;
   readonly #call: ReceivingCall;
 
-  constructor(call: ReceivingCall) {
+  constructor(call: ReceivingCall, options: { stream: Http2Stream; maxBytes: number; isGzipped: boolean }) {
     this.#call = call;
+    this.input = new MessageInput(this, options.stream, options);
   }
 
   onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
-    this.#call.received(bytes, start, end);
-    if (isLast) this.#call.ended();
-  }
-
-  /** A whole message, from the assembler. */
-  onMessage(bytes: Buffer, start: number, end: number): boolean {
-    return this.#call.deliver(bytes, start, end);
+    this.input.push(bytes, start, end);
+    if (isLast) this.input.end();
   }
 
   onTrailers(): void {
-    this.#call.ended();
+    this.input.end();
   }
 
   onEnd(): void {
-    this.#call.ended();
+    this.input.end();
   }
 
   onReset(): void {
@@ -152,6 +142,18 @@ class ConnectionSide implements StreamReceiver {
   onDrain(): void {
     this.#call.drained();
   }
+
+  onMessage(bytes: Buffer, start: number, end: number): void {
+    this.#call.deliver(bytes, start, end);
+  }
+
+  onInputEnd(isCut: boolean): void {
+    this.#call.ended(isCut);
+  }
+
+  onInputError(error: unknown): void {
+    this.#call.fail(error);
+  }
 }
 
 class StreamCall<Request, Response> extends Call implements BidiCall<Request, Response> {
@@ -159,36 +161,26 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
   readonly #request: MessageCodec<Request>;
   readonly #response: MessageEncoder<Response>;
   readonly #writer: PrefixedWriter<Response>;
-  readonly #assembler: MessageAssembler;
+  readonly #input: MessageInput;
   #onMessage: ((message: Request) => void) | undefined;
   #onEnd: (() => void) | undefined;
   #onDrain: (() => void) | undefined;
-  #isPaused = false;
-  /** Received while paused; limited by the stream's window, which stays closed for them. */
-  #held: HeldBytes[] = [];
-  /** Messages from the same frame as the one at which the handler paused; they come before all of `#held`. */
-  #heldMessages: HeldBytes[] = [];
-  #isEndHeld = false;
 
   constructor(stream: Http2Stream, head: CallHead, setup: StreamSetup<Request, Response>) {
     super(stream, head, setup.context);
     this.#request = setup.shape.request;
     this.#response = setup.shape.response;
     this.#writer = setup.writer;
-    this.receiver = new ConnectionSide(this);
-    this.#assembler = new MessageAssembler(this.receiver, stream, {
+    this.receiver = new ConnectionSide(this, {
+      stream,
       maxBytes: setup.context.maxReceiveBytes,
       isGzipped: head.isGzipped,
     });
+    this.#input = this.receiver.input;
     this.armDeadline();
   }
 
   // For the connection's side
-
-  received(bytes: Buffer, start: number, end: number): void {
-    if (this.#isPaused) this.#held.push({ bytes, start, end });
-    else this.#read(bytes, start, end);
-  }
 
   drained(): void {
     this.guard(() => this.#onDrain?.());
@@ -209,21 +201,11 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
   }
 
   pause(): void {
-    this.#isPaused = true;
+    this.#input.pause();
   }
 
   resume(): void {
-    this.#isPaused = false;
-    this.guard(() => this.#deliverHeld());
-    while (!this.#isPaused) {
-      const next = this.#held.shift();
-      if (next === undefined) break;
-      this.#read(next.bytes, next.start, next.end);
-    }
-    if (!this.#isPaused && this.#isEndHeld) {
-      this.#isEndHeld = false;
-      this.ended();
-    }
+    this.#input.resume();
   }
 
   sendHead(): void {
@@ -335,36 +317,16 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
     this.countSent(size);
   }
 
-  #read(bytes: Buffer, start: number, end: number): void {
-    this.stream.consume(end - start);
-    if (this.isOver) return;
-    this.guard(() => this.#assembler.push(bytes, start, end));
-  }
-
-  #deliverHeld(): void {
-    while (!this.#isPaused && !this.isOver) {
-      const next = this.#heldMessages.shift();
-      if (next === undefined) return;
-      if (this.head.isGzipped) this.stream.hold(next.start - next.end);
-      this.deliver(next.bytes, next.start, next.end);
-    }
-  }
-
-  /** Passes a message to the handler. False: the call is over. */
-  deliver(bytes: Buffer, start: number, end: number): boolean {
-    // The window limits only compressed sizes. Count messages that wait, and the first one, which a handler may keep
-    // until the call ends.
-    const isKept = this.head.isGzipped && (this.#isPaused || this.receivedMessages === 0);
-    if (isKept && !this.stream.hold(end - start)) throw tooManyUnfinished();
-    if (this.#isPaused) {
-      this.#heldMessages.push({ bytes, start, end });
-      return true;
+  /** Passes a message to the handler. */
+  deliver(bytes: Buffer, start: number, end: number): void {
+    if (this.isOver) {
+      this.#input.stop();
+      return;
     }
     this.countReceived(end - start);
     const message = this.#decode(bytes, start, end);
     assert(this.#onMessage !== undefined, "a streaming handler listens before it returns");
     this.#onMessage(message);
-    return !this.isOver;
   }
 
   #decode(bytes: Buffer, start: number, end: number): Request {
@@ -377,17 +339,10 @@ class StreamCall<Request, Response> extends Call implements BidiCall<Request, Re
   }
 
   /** The client has sent everything. */
-  ended(): void {
-    if (this.#isPaused) {
-      this.#isEndHeld = true;
-      return;
-    }
+  ended(isCut: boolean): void {
     if (this.isOver) return;
-    if (this.#assembler.isMidMessage) {
-      this.failStatus(new StatusError(StatusCode.internal, "unexpected EOF"));
-      return;
-    }
-    this.guard(() => this.#onEnd?.());
+    if (isCut) this.failStatus(new StatusError(StatusCode.internal, "unexpected EOF"));
+    else this.#onEnd?.();
   }
 }
 

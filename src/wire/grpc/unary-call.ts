@@ -1,12 +1,12 @@
-import { freeBuffer } from "../../platform/base/index.ts";
+import { etcdError, freeBuffer, smallCallBytes } from "../../platform/base/index.ts";
 import type { Http2Stream, StreamReceiver } from "../http2/index.ts";
 import { Call, type CallContext, type CallHead, type ServerCall } from "./call.ts";
 import { decodeFailure } from "./decode-failure.ts";
 import { compressMessage, gzipBytesMax } from "./gzip.ts";
 import { LargeMessage } from "./large-message.ts";
-import { MessageAssembler, tooManyUnfinished } from "./message-assembler.ts";
 import type { MessageCodec, MessageEncoder, MethodShape } from "./message-codec.ts";
 import { PrefixedWriter } from "./message-codec.ts";
+import { MessageInput, type MessageSink, requestCopies } from "./message-input.ts";
 import { prefixBytes, prefixLength, sendBytesMax, writePrefix } from "./message-prefix.ts";
 import type { ServerMethod } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
@@ -39,11 +39,6 @@ export function unary<Request, Response>(
   };
 }
 
-/**
- * A connection with no more unread bytes than this is served even when other clients have used up the `ResponseBudget`.
- */
-const freeQueuedBytes = 1024 * 1024;
-
 interface UnaryMethod<Request, Response> {
   readonly request: MessageCodec<Request>;
   readonly response: MessageEncoder<Response>;
@@ -51,17 +46,16 @@ interface UnaryMethod<Request, Response> {
   readonly handle: UnaryHandler<Request, Response>;
 }
 
-class UnaryCall<Request, Response> extends Call implements StreamReceiver {
+class UnaryCall<Request, Response> extends Call implements StreamReceiver, MessageSink {
   readonly #method: UnaryMethod<Request, Response>;
-  #assembler: MessageAssembler | undefined;
+  /** Not needed for a request that arrives in one frame. */
+  #input: MessageInput | undefined;
   /** The complete request; it is handled when the client has ended its body. */
   #bytes: Buffer | undefined;
   #start = 0;
   #end = 0;
   /** The request's buffer contains nothing else. */
   #isAlone = false;
-  /** Size of a complete request that waits for the end of the body. */
-  #heldBytes = 0;
 
   constructor(
     stream: Http2Stream,
@@ -73,86 +67,79 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
   }
 
   onData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
-    this.stream.consume(end - start);
-    if (this.isOver) return;
+    if (this.isOver) {
+      this.stream.consume(end - start);
+      return;
+    }
     const length = end - start - prefixBytes;
     if (
       isLast &&
-      this.#assembler === undefined &&
+      this.#input === undefined &&
       length >= 0 &&
       length <= this.context.maxReceiveBytes &&
       bytes[start] === 0 &&
-      prefixLength(bytes, start) === length
+      prefixLength(bytes, start) === length &&
+      this.memory.tryGrow(requestCopies * length)
     ) {
+      this.stream.consume(end - start);
       this.#serve(bytes, start + prefixBytes, end);
       return;
     }
-    this.#assemble(bytes, start, end);
-    if (isLast) this.#onEnd();
-    else this.#awaitEnd();
-  }
-
-  /**
-   * A client may delay the end of the body forever, and a compressed message takes far more memory than it took to
-   * send.
-   */
-  #awaitEnd(): void {
+    this.#openInput().push(bytes, start, end);
+    if (isLast) this.onEnd();
     this.armDeadline();
-    if (this.#bytes === undefined || this.#heldBytes > 0) return;
-    if (this.stream.hold(this.#end - this.#start)) this.#heldBytes = this.#end - this.#start;
-    else this.failStatus(tooManyUnfinished());
   }
 
   onTrailers(): void {
-    this.#onEnd();
+    this.onEnd();
   }
 
   onDrain(): void {}
 
-  /** MessageSink */
-  onMessage(bytes: Buffer, start: number, end: number): boolean {
+  /** The client has ended the request; without a body if nothing arrived before. */
+  onEnd(): void {
+    this.#openInput().end();
+  }
+
+  // MessageSink
+
+  onMessage(bytes: Buffer, start: number, end: number): void {
     if (this.#bytes !== undefined) {
-      const text = "grpc: a unary call has more than one request message";
-      this.failStatus(new StatusError(StatusCode.internal, text));
-      return false;
+      throw new StatusError(StatusCode.internal, "grpc: a unary call has more than one request message");
     }
     this.#bytes = bytes;
     this.#start = start;
     this.#end = end;
-    return true;
+    // Any chunk of a socket also has a frame's header.
+    this.#isAlone = end - start === bytes.length;
+    // The client may delay the end of the body forever.
+    this.memory.awaitClient(true);
   }
 
-  /** The client has ended the request; without a body if nothing arrived before. */
-  onEnd(): void {
-    this.#onEnd();
-  }
-
-  #assemble(bytes: Buffer, start: number, end: number): void {
-    this.#assembler ??= new MessageAssembler(this, this.stream, {
-      maxBytes: this.context.maxReceiveBytes,
-      isGzipped: this.head.isGzipped,
-    });
-    try {
-      this.#assembler.push(bytes, start, end);
-      this.#isAlone = this.#bytes !== bytes;
-    } catch (error) {
-      this.failWith(error);
-    }
-  }
-
-  #onEnd(): void {
+  onInputEnd(isCut: boolean): void {
     if (this.isOver) return;
-    if (this.#bytes === undefined) {
+    const bytes = this.#bytes;
+    if (bytes === undefined) {
       // grpc-go passes on its reader's error: io.EOF, or io.ErrUnexpectedEOF inside a message.
-      const isCut = this.#assembler?.isMidMessage === true;
       const [code, text] = isCut ? [StatusCode.internal, "unexpected EOF"] : [StatusCode.unknown, "EOF"];
       this.failStatus(new StatusError(code, text));
       return;
     }
-    const bytes = this.#bytes;
     this.#bytes = undefined;
-    if (this.#heldBytes > 0) this.stream.hold(-this.#heldBytes);
+    this.memory.awaitClient(false);
     this.#serve(bytes, this.#start, this.#end);
+  }
+
+  onInputError(error: unknown): void {
+    this.failWith(error);
+  }
+
+  #openInput(): MessageInput {
+    this.#input ??= new MessageInput(this, this.stream, {
+      maxBytes: this.context.maxReceiveBytes,
+      isGzipped: this.head.isGzipped,
+    });
+    return this.#input;
   }
 
   #serve(bytes: Buffer, start: number, end: number): void {
@@ -177,6 +164,8 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
 
   #await(response: Promise<Response | LargeMessage>): void {
     this.armDeadline();
+    // The handler keeps the request even if the client leaves, for example in a proposal.
+    this.memory.retain();
     response.then(
       (value) => {
         try {
@@ -184,8 +173,12 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
         } catch (error) {
           this.failWith(error);
         }
+        this.memory.release();
       },
-      (error: unknown) => this.failWith(error),
+      (error: unknown) => {
+        this.failWith(error);
+        this.memory.release();
+      },
     );
   }
 
@@ -201,7 +194,8 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
     const size = this.#method.response.size(response);
     if (!this.#checkSize(size)) return;
     const { stream } = this;
-    if (stream.connectionQueuedBytes > freeQueuedBytes) this.context.responses.check(size);
+    // A write has been applied by now. "Too many requests" would invite a retry; a timeout leaves the outcome open.
+    if (size > smallCallBytes && !this.memory.canCharge(size)) throw etcdError("Timeout");
     this.countSent(size);
     if (this.head.isGzipped && size <= gzipBytesMax) {
       this.#respondCompressed(response, size);
@@ -210,14 +204,7 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver {
       // Both header lists are read before the call is marked as ended, since sending may end the connection.
       stream.sendWhole(this.responseHead, body, this.okTrailers);
     }
-    if (stream.queuedBytes > 0) this.#countUntilClosed(size);
     this.settle(StatusCode.ok);
-  }
-
-  #countUntilClosed(bytes: number): void {
-    const { responses } = this.context;
-    responses.add(bytes);
-    this.stream.onClosed(() => responses.remove(bytes));
   }
 
   #respondCompressed(response: Response, size: number): void {

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
-import { ErrorCode, type Http2Limits } from "../http2/index.ts";
+import { testBudget } from "../../platform/base/testing/test-budget.ts";
+import { ErrorCode } from "../http2/index.ts";
 import { Flag, FrameType, frame, RawClient, uint32Bytes } from "../http2/testing/raw-client.ts";
 import { type BidiCall, createGrpcServer, LocalCalls, Metadata, streaming } from "./index.ts";
 import { rawMethod } from "./testing/raw-methods.ts";
@@ -30,12 +31,13 @@ class Producer {
   }
 }
 
-function setUp(limits: Partial<Http2Limits>) {
+function setUp() {
   const producers: Producer[] = [];
-  const server = createGrpcServer({ clock: new ManualClock(), logger, limits });
+  const { budget, clock, call } = testBudget(1_000_000);
+  const server = createGrpcServer({ clock, logger, budget, limits: { streamQueuedBytes: 9_500 } });
   server.addService([streaming(shape, (call) => void producers.push(new Producer(call)))]);
   /** A connection with closed windows, and streams 1, 3, 5 and so on. */
-  return async (streamCount: number) => {
+  const connect = async (streamCount: number) => {
     const client = new RawClient();
     server.accept(client.serverSide);
     client.beginShut();
@@ -56,11 +58,15 @@ function setUp(limits: Partial<Http2Limits>) {
     };
     return { client, read, producers: producers.splice(0) };
   };
+  /** Another client takes what is needed to leave this much until `bytes` of the budget are used. */
+  const leave = (freeBytes: number, bytes: number) => call("other", bytes - freeBytes - budget.usedBytes);
+  return { connect, leave, clock, call };
 }
 
-test("beyond the server's limit a stream queues one message, and continues when its client reads", async () => {
-  const connect = setUp({ streamQueuedBytes: 9_500, serverBackpressureBytes: 15_500 });
+test("beyond half of the budget a stream queues one message, and continues when its client reads", async () => {
+  const { connect, leave } = setUp();
   const [stalled, reader] = [await connect(4), await connect(1)];
+  leave(15_500, 500_000);
   assert.deepEqual(
     stalled.producers.map((producer) => producer.fill()),
     [10, 6, 1, 1],
@@ -81,32 +87,45 @@ test("beyond the server's limit a stream queues one message, and continues when 
   assert.equal(producer.fill(), 10);
 });
 
-test("beyond the second limit, streams with large messages are reset, but only on connections that do not read", async () => {
-  const connect = setUp({ streamQueuedBytes: 9_500, serverQueuedBytes: 25_000 });
-  const [stalled, reader] = [await connect(5), await connect(1)];
-  const large = Buffer.alloc(9_995);
-  for (const [n, { call }] of stalled.producers.entries()) call.send(n < 4 ? large : message);
-  assert.equal(await stalled.client.resetCode(5), ErrorCode.internalError);
+test("beyond the budget, the largest streams of the connection that does not read are reset", async () => {
+  const { connect } = setUp();
+  const [stalled, reader] = [await connect(4), await connect(1)];
+  const producer = reader.producers[0]!;
+  producer.call.send(Buffer.alloc(9_995));
+  for (const [n, { call }] of stalled.producers.entries()) call.send(Buffer.alloc([400_000, 500_000, 200_000, 9][n]!));
+  assert.equal(await stalled.client.resetCode(3), ErrorCode.internalError);
   assert.deepEqual(
     stalled.producers.map(({ call }) => call.isCancelled),
-    [false, false, true, true, false],
+    [false, true, false, false],
   );
-  const producer = reader.producers[0]!;
-  producer.call.send(large);
-  await reader.client.settled();
   await reader.read(1, 10_000);
   assert.deepEqual([producer.call.isCancelled, producer.drains], [false, 1]);
 });
 
-test("beyond their common limit, local calls queue one response each", async () => {
+test("a stream that is not read is reset when another call waits for its memory, and one that is read is not", async () => {
+  const { connect, clock, call } = setUp();
+  const [stalled, reader] = [await connect(1), await connect(1)];
+  stalled.producers[0]!.call.send(Buffer.alloc(300_000));
+  reader.producers[0]!.call.send(Buffer.alloc(400_000));
+  const granted = call("waiter").grow(200_000);
+  for (let second = 0; second < 3; second++) {
+    await reader.read(1, 100);
+    await clock.advance(1_000);
+  }
+  await granted;
+  assert.deepEqual([stalled.producers[0]!.call.isCancelled, reader.producers[0]!.call.isCancelled], [true, false]);
+});
+
+test("beyond half of the budget, local calls queue one response each", async () => {
   const producers: Producer[] = [];
   const calls = new LocalCalls([streaming(shape, (call) => void producers.push(new Producer(call)))], {
     clock: new ManualClock(),
     logger,
-    backpressureBytes: 4.5 * message.length,
   });
   const peer = { remoteAddress: "a", localAddress: "b", isEncrypted: false, commonNames: [] };
-  const begin = () => calls.begin(shape.path, { metadata: new Metadata([]), timeoutMs: undefined, peer })!;
+  const { call } = testBudget(9 * message.length);
+  const head = { metadata: new Metadata([]), timeoutMs: undefined, peer };
+  const begin = () => calls.begin(shape.path, { ...head, memory: call("local") })!;
   const [stalled, reader] = [begin(), begin()];
   assert.deepEqual(
     producers.map((producer) => producer.fill()),
@@ -115,5 +134,5 @@ test("beyond their common limit, local calls queue one response each", async () 
   assert.deepEqual(await reader.next(), message);
   assert.equal(producers[1]!.drains, 1);
   stalled.cancel();
-  assert.equal(producers[1]!.fill(), 5);
+  assert.equal(producers[1]!.fill(), 4, "the response that it reads counts too");
 });

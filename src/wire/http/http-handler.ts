@@ -1,4 +1,6 @@
 import type { Readable } from "node:stream";
+import { EtcdError, type Reservation } from "../../platform/base/index.ts";
+import { StatusError } from "../grpc/index.ts";
 import type { Peer } from "../http2/index.ts";
 
 /** A plain HTTP request, over HTTP/1.1 or HTTP/2. */
@@ -17,6 +19,8 @@ export interface HttpRequest {
   readonly peer: Peer;
   /** Chunks are Buffers. Handlers may leave it unread. */
   readonly body: Readable;
+  /** For what the handler keeps. It is released when the response is sent or dropped. */
+  readonly memory: Reservation;
   /** The request represents an accepted websocket. Most of its headers are dropped. */
   readonly isWebsocket?: boolean;
   /** `listener` runs once if the client disconnects before the response is complete. */
@@ -54,16 +58,11 @@ export function isAborted(body: Readable): boolean {
   return body.destroyed && !body.readableEnded;
 }
 
-/** undefined if the body exceeds `bytesMax`. */
-export async function readBody(body: Readable, bytesMax: number): Promise<Buffer | undefined> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of body as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > bytesMax) return undefined;
-    chunks.push(chunk);
-  }
-  return chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
+/**
+ * A streamed response has failed after its head, for example by a compaction. Only a disconnect can tell the client.
+ */
+export function isCallError(error: unknown): boolean {
+  return error instanceof EtcdError || error instanceof StatusError;
 }
 
 export function textResponse(status: number, body: string): HttpResponse {

@@ -5,6 +5,7 @@ export {
   preflightResponse,
   withAccessRules,
 } from "./access-rules.ts";
+export { readBody } from "./body-memory.ts";
 export { errorResponse } from "./gateway/errors.ts";
 export { jsonGateway } from "./gateway/gateway.ts";
 export { routes as gatewayRoutes } from "./gateway/routes.ts";
@@ -16,7 +17,6 @@ export {
   jsonResponse,
   methodNotAllowed,
   notFound,
-  readBody,
   textResponse,
 } from "./http-handler.ts";
 export { Http2Body, Http2ResponseWriter } from "./http2-body.ts";

@@ -5,8 +5,6 @@ export const sendStallMs = 300_000;
  * Maximum size of a request's JSON, relative to the largest encoded message. Base64 and field names make JSON longer.
  */
 export const jsonBytesPerMessageByte = 8;
-/** JSON of requests above `pieceBytes` that is being received or waits to be decoded, over all connections. */
-export const bufferedJsonBytesMax = 1024 ** 3;
 /**
  * Maximum number of requests decoded concurrently, by the size of their JSON. A decoded request may take forty times
  * that size. Smaller requests are decoded within a tick, and need no limit.
@@ -15,8 +13,6 @@ export const decodingLanes = [
   { aboveBytes: 256 * 1024, requestsMax: 2 },
   { aboveBytes: 4 * 1024, requestsMax: 8 },
 ] as const;
-/** Maximum number of requests queued in one of these lanes. */
-export const decodingWaitingMax = 10_000;
 /** Responses up to this size are sent whole, larger ones in pieces of it. */
 export const pieceBytes = 64 * 1024;
 /** Time spent on JSON per event loop tick. */
@@ -31,3 +27,5 @@ export const websocketMessageBytesMax = 64 * 1024 ** 2;
 
 /** A line of a JSON stream is collected up to this size, so that it can be sent as one HTTP/1.1 chunk. */
 export const wholeLineBytesMax = 64 << 20;
+/** What a request or a websocket takes besides its body and response: its parser, streams and generators. */
+export const requestStateBytes = 12 * 1024;

@@ -1,7 +1,9 @@
 import { type IncomingMessage, Server, type ServerOptions, type ServerResponse } from "node:http";
-import type { Logger } from "../../platform/base/index.ts";
+import type { Readable } from "node:stream";
+import type { Logger, Reservation, Turns } from "../../platform/base/index.ts";
 import {
   ErrorCode,
+  findAccount,
   type Http2Stream,
   logInternalErrors,
   type OnInternalError,
@@ -15,12 +17,14 @@ import {
   type HttpRequest,
   type HttpResponse,
   isAborted,
+  isCallError,
   isWhole,
 } from "./http-handler.ts";
 import { Http2Body, Http2ResponseWriter } from "./http2-body.ts";
-import { sendStallMs } from "./limits.ts";
+import { requestStateBytes, sendStallMs } from "./limits.ts";
 import { serializePipelined } from "./pipelining.ts";
 import { parseTarget } from "./request-target.ts";
+import { outputCopies, whileUnread } from "./unread-output.ts";
 import { isWebsocket, Websockets } from "./websocket.ts";
 import { wholeLines } from "./whole-lines.ts";
 
@@ -53,6 +57,8 @@ class EndpointServer extends Server {
 interface ServeOptions {
   /** @default logs the error */
   readonly onInternalError?: OnInternalError;
+  /** Each request waits for a turn. @default requests are served at once */
+  readonly turns?: Turns | undefined;
 }
 
 interface Http1Options extends ServeOptions {
@@ -64,10 +70,10 @@ interface Http1Options extends ServeOptions {
 export function http1Server(
   endpoints: HttpEndpoints,
   logger: Logger,
-  { onInternalError = logInternalErrors(logger), headTimeout = defaultHeadTimeout }: Http1Options = {},
+  { onInternalError = logInternalErrors(logger), turns, headTimeout = defaultHeadTimeout }: Http1Options = {},
 ): Server {
-  const respond = (request: HttpRequest) => callHandler(endpoints.handle, { request, onInternalError });
-  const websockets = new Websockets(respond, onInternalError);
+  const respond = (request: HttpRequest) => callHandler(endpoints.handle, { request, onInternalError, turns });
+  const websockets = new Websockets(respond, { onInternalError, turns });
   const options: ServerOptions = {
     headersTimeout: headTimeout.timeoutMs,
     keepAliveTimeout: idleTimeoutMs,
@@ -87,20 +93,28 @@ export function http1Server(
   server.on(
     "request",
     serializePipelined((incoming, outgoing) => {
+      const { socket } = incoming;
+      const memory = findAccount(socket).reserve({ drop: () => socket.destroy() }, "http");
+      memory.charge(requestStateBytes);
+      // A whole response is still in the socket when `serve` returns.
+      memory.retain();
+      if (socket.destroyed) memory.close();
+      else outgoing.once("close", () => memory.close());
       const serve = async (): Promise<void> => {
-        const response = await respond(fromHttp1(incoming, onClientGone(incoming, outgoing)));
+        const response = await respond({ ...fromHttp1(incoming, onClientGone(incoming, outgoing)), memory });
         try {
-          // Discard the unread rest.
-          incoming.resume();
-          await sendHttp1(outgoing, response);
+          discardRest(incoming, turns);
+          await sendHttp1(outgoing, response, memory);
         } finally {
           response.release?.();
         }
       };
-      serve().catch((error: unknown) => {
-        onInternalError(error, parseTarget(incoming.url ?? "/").path);
-        outgoing.destroy();
-      });
+      serve()
+        .catch((error: unknown) => {
+          if (!isCallError(error)) onInternalError(error, parseTarget(incoming.url ?? "/").path);
+          outgoing.destroy();
+        })
+        .finally(() => memory.release());
     }),
   );
   server.on("upgrade", (incoming, socket, head) => {
@@ -135,14 +149,16 @@ export function onClientGone({ socket }: IncomingMessage, outgoing: ServerRespon
 export function http2Handler(
   handler: HttpHandler,
   logger: Logger,
-  { onInternalError = logInternalErrors(logger) }: ServeOptions = {},
+  { onInternalError = logInternalErrors(logger), turns }: ServeOptions = {},
 ): (stream: Http2Stream, head: RequestHead, isLast: boolean) => StreamReceiver {
   return (stream, head, isLast) => {
     const body = new Http2Body(stream, isLast);
     const outlet = new Http2ResponseWriter(stream);
     const request = fromHttp2(head, { stream, body, outlet });
+    stream.memory.charge(requestStateBytes);
+    stream.memory.retain();
     const serve = async (): Promise<void> => {
-      const response = await callHandler(handler, { request, onInternalError });
+      const response = await callHandler(handler, { request, onInternalError, turns });
       try {
         body.resume();
         await sendHttp2(outlet, response, { isHead: head.method === "HEAD" });
@@ -150,11 +166,13 @@ export function http2Handler(
         response.release?.();
       }
     };
-    serve().catch((error: unknown) => {
-      onInternalError(error, request.path);
-      stream.reset(ErrorCode.internalError);
-      outlet.lose();
-    });
+    serve()
+      .catch((error: unknown) => {
+        if (!isCallError(error)) onInternalError(error, request.path);
+        stream.reset(ErrorCode.internalError);
+        outlet.lose();
+      })
+      .finally(() => stream.memory.release());
     return {
       onData: (bytes, start, end, isLastData) => body.accept(bytes.subarray(start, end), { isLast: isLastData }),
       onTrailers: () => body.accept(undefined, { isLast: true }),
@@ -169,8 +187,9 @@ export function http2Handler(
 
 async function callHandler(
   handler: HttpHandler,
-  { request, onInternalError }: { readonly request: HttpRequest } & Required<ServeOptions>,
+  { request, onInternalError, turns }: { readonly request: HttpRequest } & Required<ServeOptions>,
 ): Promise<HttpResponse> {
+  if (turns !== undefined) await new Promise<void>((resolve) => turns.wait(resolve, "light"));
   try {
     return await handler(request);
   } catch (error) {
@@ -179,6 +198,18 @@ async function callHandler(
   }
 }
 
+/** Reads what the handler has left of a body, one chunk per turn. */
+function discardRest(body: Readable, turns: Turns | undefined): void {
+  if (turns !== undefined && !body.readableEnded) {
+    body.on("data", () => {
+      body.pause();
+      turns.wait(() => body.resume(), "heavy");
+    });
+  }
+  body.resume();
+}
+
+/** Until it is served, a request counts as part of its connection. */
 function fromHttp1(incoming: IncomingMessage, onGone: HttpRequest["onGone"]): HttpRequest {
   const headers = new Map<string, string>();
   for (const [name, value] of Object.entries(incoming.headers)) {
@@ -192,21 +223,29 @@ function fromHttp1(incoming: IncomingMessage, onGone: HttpRequest["onGone"]): Ht
     isTls: "encrypted" in incoming.socket,
     peer: peerOf(incoming.socket),
     body: incoming,
+    memory: findAccount(incoming.socket).connection,
     onGone,
   };
 }
 
-async function sendHttp1(outgoing: ServerResponse, { status, headers, body, hasLines }: HttpResponse): Promise<void> {
+async function sendHttp1(
+  outgoing: ServerResponse,
+  { status, headers, body, hasLines }: HttpResponse,
+  memory: Reservation,
+): Promise<void> {
   if (isWhole(body)) {
-    outgoing.writeHead(status, { ...headers, "Content-Length": Buffer.byteLength(body) });
+    const length = Buffer.byteLength(body);
+    outgoing.writeHead(status, { ...headers, "Content-Length": length });
     outgoing.end(body);
+    memory.charge(outputCopies * length);
+    memory.awaitClient(true);
     return;
   }
   outgoing.writeHead(status, headers);
   outgoing.flushHeaders();
-  for await (const piece of hasLines ? wholeLines(body) : body) {
+  for await (const piece of hasLines ? wholeLines(body, { memory }) : body) {
     if (outgoing.destroyed) return;
-    if (!outgoing.write(piece)) await drained(outgoing);
+    if (!outgoing.write(piece)) await whileUnread(drained(outgoing), { memory, bytes: outgoing.writableLength });
   }
   outgoing.end();
 }
@@ -241,6 +280,7 @@ function fromHttp2(
     isTls: stream.peer.isEncrypted,
     peer: stream.peer,
     body,
+    memory: stream.memory,
     onGone: (listener) => outlet.onGone(listener),
   };
 }

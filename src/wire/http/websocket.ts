@@ -5,15 +5,25 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { PassThrough } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
-import type { OnInternalError } from "../http2/index.ts";
-import type { HttpRequest, HttpResponse } from "./http-handler.ts";
-import { sendStallMs, websocketMessageBytesMax } from "./limits.ts";
+import type { Reservation, Turns } from "../../platform/base/index.ts";
+import { findAccount, type OnInternalError } from "../http2/index.ts";
+import { type HttpRequest, type HttpResponse, isCallError } from "./http-handler.ts";
+import { pieceBytes, requestStateBytes, sendStallMs, websocketMessageBytesMax } from "./limits.ts";
 import { intermediaryField } from "./proxy-protocol.ts";
+import { whileUnread } from "./unread-output.ts";
+
+/** The header of a ping or pong from a client, with its mask. */
+const controlHeadBytes = 6;
 
 interface Upgrade {
   readonly incoming: IncomingMessage;
   readonly socket: Duplex;
   readonly head: Buffer;
+}
+
+interface WebsocketOptions {
+  readonly onInternalError: OnInternalError;
+  readonly turns: Turns | undefined;
 }
 
 export function isWebsocket({ headers }: Pick<IncomingMessage, "headers">): boolean {
@@ -22,7 +32,7 @@ export function isWebsocket({ headers }: Pick<IncomingMessage, "headers">): bool
 
 export class Websockets {
   readonly #handler: (request: HttpRequest) => Promise<HttpResponse>;
-  readonly #onInternalError: OnInternalError;
+  readonly #options: WebsocketOptions;
   readonly #server = new WebSocketServer({
     noServer: true,
     maxPayload: websocketMessageBytesMax,
@@ -30,24 +40,28 @@ export class Websockets {
   });
 
   /** @param handler - handles the request that a websocket represents */
-  constructor(handler: (request: HttpRequest) => Promise<HttpResponse>, onInternalError: OnInternalError) {
+  constructor(handler: (request: HttpRequest) => Promise<HttpResponse>, options: WebsocketOptions) {
     this.#handler = handler;
-    this.#onInternalError = onInternalError;
+    this.#options = options;
   }
 
   begin(request: HttpRequest, { incoming, socket, head }: Upgrade): void {
     this.#server.handleUpgrade(incoming, socket, head, (websocket) => {
-      const body = createBody(websocket);
+      const { onInternalError, turns } = this.#options;
+      const memory = findAccount(socket).reserve({ drop: () => websocket.terminate() }, "http");
+      memory.charge(requestStateBytes);
+      websocket.once("close", () => memory.close());
+      const body = createBody(websocket, { socket, memory, turns });
       const headers = forwardedHeaders(request.headers);
       const onGone = (listener: () => void): void => {
         if (websocket.readyState === websocket.OPEN) websocket.once("close", listener);
         else listener();
       };
-      const upgraded = { ...request, method: "POST", isWebsocket: true, headers, body, onGone };
+      const upgraded = { ...request, method: "POST", isWebsocket: true, headers, body, memory, onGone };
       this.#handler(upgraded)
-        .then((response) => send(websocket, response).finally(response.release))
+        .then((response) => send(websocket, response, memory).finally(response.release))
         .catch((error: unknown) => {
-          this.#onInternalError(error, request.path);
+          if (!isCallError(error)) onInternalError(error, request.path);
           websocket.terminate();
         });
     });
@@ -58,12 +72,52 @@ export class Websockets {
   }
 }
 
-function createBody(websocket: WebSocket): PassThrough {
+/** `ws` collects each message before it can be refused, so input is charged as it arrives, and until it is read. */
+function createBody(
+  websocket: WebSocket,
+  { socket, memory, turns }: { socket: Duplex; memory: Reservation; turns: Turns | undefined },
+): PassThrough {
   const body = new PassThrough();
-  websocket.on("message", (data: Buffer) => {
-    if (!body.write(data)) websocket.pause();
+  let arrivingBytes = 0;
+  let unreadBytes = 0;
+  let isWaiting = false;
+  const resume = (): void => {
+    if (!isWaiting && !body.writableNeedDrain) websocket.resume();
+  };
+  socket.prependListener("data", (chunk: Buffer) => {
+    arrivingBytes += chunk.length;
+    memory.charge(chunk.length);
+    memory.awaitClient(true);
+    if (turns === undefined || isWaiting || chunk.length < pieceBytes / 4) return;
+    isWaiting = true;
+    websocket.pause();
+    turns.wait(() => {
+      isWaiting = false;
+      resume();
+    }, "heavy");
   });
-  body.on("drain", () => websocket.resume());
+  websocket.on("message", (data: Buffer) => {
+    memory.shrink(arrivingBytes);
+    memory.awaitClient(false);
+    arrivingBytes = 0;
+    if (body.write(data)) return;
+    unreadBytes += data.length;
+    memory.charge(data.length);
+    websocket.pause();
+  });
+  // Pings must not add up on an idle websocket. One between the fragments of a message does not release them.
+  const onControl = ({ length }: Buffer): void => {
+    const frameBytes = Math.min(arrivingBytes, length + controlHeadBytes);
+    arrivingBytes -= frameBytes;
+    memory.shrink(frameBytes);
+    if (arrivingBytes === 0) memory.awaitClient(false);
+  };
+  websocket.on("ping", onControl).on("pong", onControl);
+  body.on("drain", () => {
+    memory.shrink(unreadBytes);
+    unreadBytes = 0;
+    resume();
+  });
   websocket.once("close", () => body.end());
   // `ws` closes the connection after a protocol error.
   websocket.on("error", () => undefined);
@@ -80,13 +134,14 @@ function forwardedHeaders(headers: HttpRequest["headers"]): HttpRequest["headers
   return forwarded;
 }
 
-async function send(websocket: WebSocket, { body }: HttpResponse): Promise<void> {
+async function send(websocket: WebSocket, { body }: HttpResponse, memory: Reservation): Promise<void> {
   const pieces = typeof body === "string" || Buffer.isBuffer(body) ? [String(body)] : body;
   let isMidLine = false;
   for await (const piece of pieces) {
     for (const part of String(piece).split(/(?<=\n)/)) {
       const isEnd = part.endsWith("\n");
-      await sendPart(websocket, isEnd ? part.slice(0, -1) : part, { fin: isEnd });
+      const sent = sendPart(websocket, isEnd ? part.slice(0, -1) : part, { fin: isEnd });
+      await whileUnread(sent, { memory, bytes: websocket.bufferedAmount });
       isMidLine = !isEnd;
     }
     if (websocket.readyState !== websocket.OPEN) return;

@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { unlimitedReservation } from "../../platform/base/index.ts";
+import { testBudget } from "../../platform/base/testing/test-budget.ts";
 import { wholeLines } from "./whole-lines.ts";
 
-async function regroup(pieces: readonly (string | Buffer)[], bytesMax?: number): Promise<string[]> {
+async function regroup(pieces: readonly (string | Buffer)[], options = {}): Promise<string[]> {
   async function* source() {
     yield* pieces;
   }
-  return (await Array.fromAsync(wholeLines(source(), bytesMax))).map(String);
+  return (await Array.fromAsync(wholeLines(source(), { memory: unlimitedReservation(), ...options }))).map(String);
 }
 
 test("each line is one piece, wherever the input was cut", async () => {
@@ -25,5 +27,11 @@ test("a last line without a newline is kept", async () => {
 });
 
 test("a line above the limit is passed on in parts", async () => {
-  assert.deepEqual(await regroup(["ab", "cd", "ef", "g\n", "h\n"], 4), ["abcd", "efg\n", "h\n"]);
+  assert.deepEqual(await regroup(["ab", "cd", "ef", "g\n", "h\n"], { bytesMax: 4 }), ["abcd", "efg\n", "h\n"]);
+});
+
+test("a line is passed on in parts if the budget has no room for it", async () => {
+  const memory = testBudget(100_000).call("lines");
+  const lines = await regroup([...Array(4).fill("a".repeat(20_000)), "\n"], { memory });
+  assert.deepEqual([lines.map(({ length }) => length), memory.bytes], [[40_000, 40_000, 1], 0]);
 });

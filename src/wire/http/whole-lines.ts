@@ -1,22 +1,25 @@
+import type { Reservation } from "../../platform/base/index.ts";
 import { wholeLineBytesMax } from "./limits.ts";
 
 const newline = 0x0a;
 
 /**
  * Regroups the pieces of a JSON stream so that each is one line. Over HTTP/1.1 a piece becomes a chunk, and clients
- * such as etcd3gw parse every chunk as one message, which works with upstream. A line above `bytesMax` is passed on in
- * parts.
+ * such as etcd3gw parse every chunk as one message, which works with upstream. A line is passed on in parts if it
+ * exceeds `bytesMax`, or if there is no memory to collect it.
  */
 export async function* wholeLines(
   pieces: AsyncIterable<string | Buffer>,
-  bytesMax = wholeLineBytesMax,
+  { memory, bytesMax = wholeLineBytesMax }: { readonly memory: Reservation; readonly bytesMax?: number },
 ): AsyncGenerator<Buffer, void> {
   let parts: Buffer[] = [];
   let heldBytes = 0;
+  let reservedBytes = 0;
   const takeParts = (): Buffer => {
     const line = parts.length === 1 ? parts[0]! : Buffer.concat(parts, heldBytes);
     parts = [];
-    heldBytes = 0;
+    memory.shrink(reservedBytes);
+    heldBytes = reservedBytes = 0;
     return line;
   };
   for await (const piece of pieces) {
@@ -25,8 +28,11 @@ export async function* wholeLines(
       const end = bytes.indexOf(newline, start) + 1 || bytes.length;
       parts.push(bytes.subarray(start, end));
       heldBytes += end - start;
+      // The parts are held until they have been joined.
+      const wantedBytes = 2 * (end - start);
       start = end;
-      if (bytes[end - 1] === newline || heldBytes >= bytesMax) yield takeParts();
+      if (bytes[end - 1] === newline || heldBytes >= bytesMax || !memory.tryGrow(wantedBytes)) yield takeParts();
+      else reservedBytes += wantedBytes;
     }
   }
   if (heldBytes > 0) yield takeParts();

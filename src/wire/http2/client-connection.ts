@@ -1,7 +1,7 @@
 // The client side of an HTTP/2 connection, for the reverse proxy and for `client/light`.
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { assert, TransientMap } from "../../platform/base/index.ts";
+import { assert, type Reservation, TransientMap, unlimitedReservation } from "../../platform/base/index.ts";
 import { Exchange, type ResponseReceiver } from "./client-exchange.ts";
 import type { ClientConnectionOptions } from "./client-options.ts";
 import {
@@ -43,6 +43,7 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
   readonly #decoder: HpackDecoder;
   readonly #heads: HeadCache<ResponseHead>;
   readonly #window: ReceiveWindow;
+  readonly #memory = unlimitedReservation();
   readonly #streams = new TransientMap<number, Exchange>();
   readonly #blocks: HeaderBlocks;
   readonly #resets: ResetPacer;
@@ -245,8 +246,8 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
     stream.consumedBytes = 0;
   }
 
-  hold(): boolean {
-    return true;
+  reserve(): Reservation {
+    return this.#memory;
   }
 
   wake(stream: Http2Stream): void {

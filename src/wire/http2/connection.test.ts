@@ -64,10 +64,9 @@ test("after many frames, the connection yields before it reads more", async () =
     echo(request);
   });
   const clock = new ManualClock();
-  const rest = clock.yield.bind(clock);
-  clock.yield = () => {
+  clock.soon = (run) => {
     turn++;
-    return rest();
+    setImmediate(run);
   };
   const { client } = serveRaw({ clock, limits: { turnFrames: 10 } }, handler);
   client.begin();
@@ -297,7 +296,7 @@ test("onceWritten calls back when the bytes are written, and never if they are d
   client.hangUp();
 });
 
-test("the window is restored for a consumed body, and for an unread one when its stream closes", async () => {
+test("a stream's window is restored for a consumed body, and the connection's when the body arrives", async () => {
   const limits = { connectionWindowBytes: 80_000, streamWindowBytes: 40_000 };
   const handler = new RecordingHandler(() => {}, { consumes: false });
   const { client } = serveRaw({ limits }, handler);
@@ -321,7 +320,7 @@ test("the window is restored for a consumed body, and for an unread one when its
   const given = client.received
     .filter((seen) => seen.type === FrameType.windowUpdate && seen.streamId === 0)
     .map(({ payload }) => uint32(payload, 0));
-  assert.deepEqual(given, [80_000 - 65_535, 25_000, 20_000]);
+  assert.deepEqual(given, [80_000 - 65_535, 30_000]);
   client.hangUp();
 });
 

@@ -1,36 +1,31 @@
 import type { Duplex } from "node:stream";
-import type { Clock } from "../../platform/base/index.ts";
+import type { Clock, Reservation, Turns, TurnWeight } from "../../platform/base/index.ts";
 import { ConnectionError, ErrorCode } from "./error-code.ts";
 import type { FirstHeads } from "./first-heads.ts";
 import { FloodGuard } from "./flood-guard.ts";
 import { Flag, FrameType, initialWindowBytes, maxStreamId, putUint32, SettingId, uint31 } from "./frame.ts";
 import { errorCodeAt } from "./frame-fields.ts";
 import { FrameReader, type FrameSink } from "./frame-reader.ts";
+import { InputPacer, type PacedInput } from "./input-pacer.ts";
 import type { OnInternalError } from "./internal-error.ts";
 import type { Http2Limits } from "./limits.ts";
 import type { Slab } from "./outbox.ts";
 import { type Peer, peerOf } from "./peer.ts";
 import { type KeepaliveOptions, PingPolicy } from "./ping-policy.ts";
-import type { QueuedOutput } from "./queued-output.ts";
 import type { RequestHead } from "./request-head.ts";
 import { type RequestHandler, Requests } from "./requests.ts";
 import { Sender, type SenderHost } from "./sender.ts";
 import { decodeSettings, encodeSettings } from "./settings.ts";
+import { findAccount } from "./socket-account.ts";
 import type { Http2Stream } from "./stream.ts";
-import type { TickLimiter } from "./tick-limiter.ts";
 import { ConnectionTimeouts } from "./timeouts.ts";
-
-/** A frame counts as one more frame per this many bytes: it may hold a transaction of a hundred puts. */
-const countedFrameBytes = 512;
 
 /** The same for all connections of a server. */
 export interface ConnectionOptions {
   readonly clock: Clock;
   readonly limits: Http2Limits;
   readonly slab: Slab;
-  readonly output: QueuedOutput;
-  /** Shared by all connections of the server. */
-  readonly turns: TickLimiter;
+  readonly turns: Turns;
   readonly handler: RequestHandler;
   readonly onInternalError: OnInternalError;
   readonly firstHeads: FirstHeads<RequestHead>;
@@ -58,12 +53,14 @@ function protocolError(message: string): ConnectionError {
 }
 
 /** One client's HTTP/2 connection, from its SETTINGS on: the preface was read before. */
-export class Http2Connection implements FrameSink, SenderHost {
+export class Http2Connection implements FrameSink, SenderHost, PacedInput {
   readonly peer: Peer;
   readonly #socket: Duplex;
   readonly #options: ConnectionOptions;
   readonly #limits: Http2Limits;
   readonly #reader: FrameReader;
+  readonly #pacer: InputPacer;
+  readonly #memory: Reservation;
   readonly #sender: Sender;
   readonly #requests: Requests;
   readonly #pingPolicy: PingPolicy;
@@ -73,30 +70,30 @@ export class Http2Connection implements FrameSink, SenderHost {
   #error: ConnectionError | undefined;
   #hasSettings = false;
   #isReading = false;
-  /** Frames that may be read before yielding to the event loop. */
-  #framesLeft: number;
-  #isCountDue = false;
-  #isPaused = false;
-  /** Chunks that arrived while reading was paused. */
-  readonly #unread: Buffer[] = [];
+  /** What `#memory` has for unfinished input, and for output in the socket. */
+  #inputBytes = 0;
+  #backlogBytes = 0;
   #isFlushDue = false;
   #isPumpDue = false;
   #sentFramesAtPing = 0;
 
   constructor(socket: Duplex, options: ConnectionOptions) {
-    const limits = options.limits;
+    const { limits, clock, turns, slab } = options;
+    const account = findAccount(socket);
     this.peer = peerOf(socket);
     this.#socket = socket;
     this.#options = options;
     this.#limits = limits;
-    this.#framesLeft = limits.turnFrames;
+    this.#memory = account.connection;
+    this.#pacer = new InputPacer(this, { socket, clock, turns, turnFrames: limits.turnFrames });
     this.#reader = new FrameReader(this, limits.frameBytes);
-    this.#sender = new Sender(this, { socket, slab: options.slab, output: options.output, limits });
+    this.#sender = new Sender(this, { socket, slab, limits, budget: account.budget });
     this.#floods = new FloodGuard(limits);
     this.#timeouts = new ConnectionTimeouts(limits, options.keepalive);
     this.#requests = new Requests({
       ...options,
       peer: this.peer,
+      account,
       sender: this.#sender,
       floods: this.#floods,
       host: this,
@@ -142,15 +139,15 @@ export class Http2Connection implements FrameSink, SenderHost {
     process.nextTick(Http2Connection.#flushLate, this);
   }
 
-  schedulePump(): void {
+  schedulePump(weight: TurnWeight): void {
     if (this.#isPumpDue) return;
     this.#isPumpDue = true;
-    void this.#options.clock.yield().then(() => {
+    this.#options.turns.wait(() => {
       this.#isPumpDue = false;
       if (this.#state === "closed") return;
       this.#sender.pump();
       this.scheduleFlush();
-    });
+    }, weight);
   }
 
   onOutputEnd(stream: Http2Stream): void {
@@ -192,8 +189,7 @@ export class Http2Connection implements FrameSink, SenderHost {
       default:
         this.#onControl(type, flags, streamId, bytes.subarray(start, end));
     }
-    this.#framesLeft -= 1 + Math.floor((end - start) / countedFrameBytes);
-    return this.#framesLeft > 0 && !this.#isOver();
+    return this.#pacer.countFrame(end - start) && !this.isOver;
   }
 
   #checkFirst(type: number, flags: number): void {
@@ -281,74 +277,41 @@ export class Http2Connection implements FrameSink, SenderHost {
   // Socket
 
   readonly #onChunk = (chunk: Buffer): void => {
-    if (this.#isOver()) return;
+    if (this.isOver) return;
     this.#timeouts.heard();
-    if (this.#isPaused) {
-      this.#unread.push(chunk);
-    } else if (this.#options.turns.admits()) {
-      this.#read(chunk);
-    } else {
-      this.#isPaused = true;
-      this.#unread.push(chunk);
-      this.#options.turns.wait(() => this.#resumeReading());
-    }
+    this.#pacer.push(chunk);
+    if (this.#pacer.isWaiting) this.#countMemory();
   };
 
-  #read(chunk: Buffer): void {
+  // PacedInput
+
+  get isOver(): boolean {
+    return this.#state === "closing" || this.#state === "closed";
+  }
+
+  get isCongested(): boolean {
+    return this.#sender.isCongested;
+  }
+
+  readFrames(chunk: Buffer): number {
+    let read = chunk.length;
     this.#isReading = true;
     try {
-      const read = this.#reader.push(chunk);
-      if (read < chunk.length) this.#unread.unshift(chunk.subarray(read));
+      read = this.#reader.push(chunk);
     } catch (error) {
       this.#fail(error);
     } finally {
       this.#isReading = false;
     }
     this.#flush();
-    if (this.#isOver()) return;
-    if (this.#framesLeft <= 0) this.#pauseReading();
-    else if (this.#framesLeft < this.#limits.turnFrames / 2) this.#resetFrameBudget();
-  }
-
-  /**
-   * Resets the frame budget in the next tick. Not called after only a few frames, as that would cost more than reading
-   * them.
-   */
-  #resetFrameBudget(): void {
-    if (this.#isCountDue) return;
-    this.#isCountDue = true;
-    void this.#options.clock.yield().then(() => {
-      this.#isCountDue = false;
-      if (!this.#isPaused) this.#framesLeft = this.#limits.turnFrames;
-    });
-  }
-
-  #isOver(): boolean {
-    return this.#state === "closing" || this.#state === "closed";
-  }
-
-  /** Pauses reading until other connections have been served. */
-  #pauseReading(): void {
-    this.#isPaused = true;
-    this.#socket.pause();
-    void this.#options.clock.yield().then(() => this.#resumeReading());
-  }
-
-  #resumeReading(): void {
-    if (this.#isOver()) return;
-    this.#isPaused = false;
-    this.#framesLeft = this.#limits.turnFrames;
-    while (!this.#isPaused && !this.#isOver() && this.#unread.length > 0) {
-      this.#read(this.#unread.shift()!);
-    }
-    if (!this.#isPaused && !this.#sender.isCongested) this.#socket.resume();
+    return read;
   }
 
   /** The client sends nothing more. */
   readonly #onEnd = (): void => {
     const { turns } = this.#options;
     if (turns.admits()) this.#hangUp();
-    else turns.wait(() => this.#hangUp());
+    else turns.wait(() => this.#hangUp(), "light");
   };
 
   /** Without TLS and with all output sent, `destroy` looks the same to the client as `end`, at half the cost. */
@@ -366,16 +329,42 @@ export class Http2Connection implements FrameSink, SenderHost {
     if (this.#state === "closed") return;
     const wasCongested = this.#sender.isCongested;
     this.#sender.flush();
+    this.#countMemory();
     if (this.#sender.isCongested === wasCongested) return;
     // Any flush may find that the congestion is over, not only that after "drain": the socket sends its writes in turn.
     if (!wasCongested) this.#socket.pause();
-    else if (!this.#isPaused) this.#socket.resume();
+    else if (!this.#pacer.isWaiting) this.#socket.resume();
   }
 
   readonly #onDrain = (): void => {
+    const { turns, clock } = this.#options;
     this.#flush();
+    if (!turns.admits()) {
+      this.schedulePump("heavy");
+      return;
+    }
+    const beganMs = clock.monotonicMs();
     this.#sender.pump();
+    turns.spend(clock.monotonicMs() - beganMs);
   };
+
+  /**
+   * Charges the buffers that belong to no stream. Unfinished frames and header blocks count with their largest size.
+   */
+  #countMemory(): void {
+    const { frameBytes, headerBlockBytes } = this.#limits;
+    const inputBytes =
+      this.#pacer.unreadBytes +
+      (this.#reader.unfinishedFrame === undefined ? 0 : frameBytes) +
+      (this.#requests.isMidBlock ? headerBlockBytes : 0);
+    const backlogBytes = this.#socket.writableLength;
+    if (inputBytes === this.#inputBytes && backlogBytes === this.#backlogBytes) return;
+    this.#memory.charge(inputBytes + backlogBytes - this.#inputBytes - this.#backlogBytes);
+    const hasProgressed = backlogBytes < this.#backlogBytes || this.#backlogBytes === 0;
+    if (hasProgressed) this.#memory.awaitClient(backlogBytes > 0 || this.#requests.isMidBlock);
+    this.#inputBytes = inputBytes;
+    this.#backlogBytes = backlogBytes;
+  }
 
   readonly #onClose = (): void => {
     this.#enter("closed");
@@ -422,7 +411,7 @@ export class Http2Connection implements FrameSink, SenderHost {
 
   #fail(cause: unknown): void {
     if (!(cause instanceof ConnectionError)) this.#options.onInternalError(cause);
-    if (this.#isOver()) return;
+    if (this.isOver) return;
     if (cause instanceof ConnectionError) this.#error = cause;
     const error = this.#error ?? new ConnectionError(ErrorCode.internalError, "internal error");
     this.#goAway(this.#requests.lastStreamId, error.code, error.message);
@@ -432,7 +421,7 @@ export class Http2Connection implements FrameSink, SenderHost {
 
   /** Sends everything pending and closes the connection. */
   #close(): void {
-    if (this.#isOver()) return;
+    if (this.isOver) return;
     this.#enter("closing");
     this.#flush();
     this.#socket.end();
@@ -445,6 +434,8 @@ export class Http2Connection implements FrameSink, SenderHost {
   sweep(): void {
     if (this.#state === "closed") return;
     this.#floods.leak();
+    // A small backlog ends without an event.
+    this.#countMemory();
     this.#timeouts.sweep();
     if (this.#state === "closing") {
       if (this.#timeouts.hasLingered) this.destroy();
@@ -471,7 +462,7 @@ export class Http2Connection implements FrameSink, SenderHost {
   #sweepOutput(): void {
     this.#timeouts.checkOutput({ hasBacklog: this.#socket.writableNeedDrain, sentFrames: this.#sender.sentFrames });
     for (const stream of [...this.#sender.waitingStreams()]) {
-      stream.stalledSweeps++;
+      if (stream.stalledSweeps++ === 0) stream.memory.awaitClient(true);
       if (this.#timeouts.isStalled(stream.stalledSweeps)) this.#requests.failStalled(stream);
     }
   }

@@ -1,6 +1,7 @@
 // One client per limit, on virtual time: past the number the connection or stream ends with the documented error.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { testBudget } from "../../platform/base/testing/test-budget.ts";
 import { ErrorCode } from "./error-code.ts";
 import { Flag, FrameType, uint32 } from "./frame.ts";
 import { type Http2Limits, http2Limits, withLimits } from "./limits.ts";
@@ -187,49 +188,32 @@ test("streams over the maximum are refused, and accepted again when others end",
   client.hangUp();
 });
 
-test("streams are refused if their headers would take too much memory", async () => {
-  const { client } = serveRaw({ limits: { heldHeaderBytes: 3000 } });
-  client.begin();
-  const head = [...postHead, ["large", "x".repeat(1000)]] as const;
-  for (const streamId of [1, 3, 5]) client.write(client.headersFrame(streamId, endAll, head));
-  assert.equal(await client.resetCode(5), ErrorCode.refusedStream);
-  client.write(frame(FrameType.rstStream, 0, 1, uint32Bytes(ErrorCode.cancel)));
-  client.write(client.headersFrame(7, endAll, head));
-  assert.equal(await isAlive(client), true);
-  assert.equal(
-    client.received.some(({ streamId }) => streamId === 7),
-    false,
-  );
-  client.hangUp();
-});
-
-test("streams are refused while too many response bytes wait", async () => {
-  const limits = { queuedBytes: 1000, streamQueuedBytes: 1000 };
-  const handler = new RecordingHandler(({ stream }) => {
-    stream.sendHeaders([[":status", "200"]]);
-    stream.sendPieces([Buffer.alloc(600)]);
-    stream.finish();
-  });
-  const { client } = serveRaw({ limits }, handler);
+test("headers, unconsumed input and queued output are charged to the budget until their stream closes", async () => {
+  const { budget } = testBudget(1_000_000);
+  const { client, handler } = serveRaw({ budget }, new RecordingHandler(() => {}, { consumes: false }));
   client.beginShut();
-  for (const streamId of [1, 3, 5]) client.write(client.headersFrame(streamId, endAll));
-  assert.equal(await client.resetCode(5), ErrorCode.refusedStream);
-  client.write(frame(FrameType.windowUpdate, 0, 1, uint32Bytes(600)), client.headersFrame(7, endAll));
-  await client.frameOf(FrameType.headers, 7);
+  client.write(client.headersFrame(1, endHeaders, [...postHead, ["large", "x".repeat(10_000)]]));
+  await client.settled();
+  const openBytes = budget.bytesOf("http");
+  assert.ok(openBytes > 10_000);
+  client.write(frame(FrameType.data, 0, 1, Buffer.alloc(5_000)));
+  await client.settled();
+  const { stream } = handler.requests[0]!;
+  stream.consume(1_000);
+  stream.sendHeaders([[":status", "200"]]);
+  stream.sendPieces([Buffer.alloc(600)]);
+  assert.equal(budget.bytesOf("http"), openBytes + 4_600);
+  stream.reset(ErrorCode.cancel);
+  assert.equal(budget.bytesOf("http"), 0);
   client.hangUp();
+  await client.closed;
+  assert.equal(budget.usedBytes, 0);
 });
 
-test("an unfinished body is kept within the connection's limit", async () => {
-  const { client, handler } = serveRaw({ limits: { heldBodyBytes: 1000 } });
-  client.begin();
-  client.write(client.headersFrame(1, endHeaders), client.headersFrame(3, endHeaders));
-  await client.settled();
-  const [first, second] = handler.requests;
-  assert.equal(first?.stream.hold(600), true);
-  assert.equal(second?.stream.hold(600), false);
-  first?.stream.reset(ErrorCode.cancel);
-  assert.equal(second?.stream.hold(600), true);
-  client.hangUp();
+test("a connection is closed at once if the budget has no room for it", async () => {
+  const { client, server } = serveRaw({ budget: testBudget(10_000).budget });
+  await client.closed;
+  assert.equal(server.connectionCount, 0);
 });
 
 /** Advances the server's timers second by second while data in transit arrives. */

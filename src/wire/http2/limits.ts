@@ -31,38 +31,22 @@ export interface Http2Limits {
   readonly continuationFrames: number;
   /** Dynamic table size allowed to the peer's encoder, and the maximum for the local encoder; RFC 7541's default. */
   readonly headerTableBytes: number;
-  /** Open streams, whatever `maxConcurrentStreams` allows (etcd: 2^32-1): about 1 KiB each. REFUSED_STREAM. */
+  /**
+   * Open streams, whatever `maxConcurrentStreams` allows: they all end in one tick if the socket does. REFUSED_STREAM.
+   */
   readonly openStreams: number;
-  /** Header lists of all open streams of a connection. REFUSED_STREAM. */
-  readonly heldHeaderBytes: number;
-  /** Unfinished request bodies held by the owners of a connection's streams. The owner decides how to respond. */
-  readonly heldBodyBytes: number;
-  /** Receive window of a connection: unread request bytes of all its streams. FLOW_CONTROL_ERROR. */
+  /** Receive window of a connection. A server returns it as the bytes arrive. FLOW_CONTROL_ERROR. */
   readonly connectionWindowBytes: number;
   /** Receive window of a stream: unread request bytes of one stream. FLOW_CONTROL_ERROR. */
   readonly streamWindowBytes: number;
-  /** Response bytes queued on a connection beyond which new streams are refused. REFUSED_STREAM. */
-  readonly queuedBytes: number;
   /** Response bytes queued on one stream beyond which its producer is told to wait for `onDrain`. */
   readonly streamQueuedBytes: number;
-  /**
-   * Response bytes queued on all connections beyond which a producer is told to wait as soon as its stream has anything
-   * queued.
-   */
-  readonly serverBackpressureBytes: number;
-  /**
-   * Response bytes queued on all connections beyond which a stream that queues more is reset; see `QueuedOutput`.
-   * INTERNAL_ERROR.
-   */
-  readonly serverQueuedBytes: number;
   /** Bytes passed to the socket and not yet accepted by the kernel, beyond which reading and pulling stop. */
   readonly socketBytes: number;
   /** Output produced before yielding to the event loop; also about the most bulk data that waits in the socket. */
   readonly turnBytes: number;
   /** Frames read before yielding to the event loop: a client may send thousands of small requests at once. */
   readonly turnFrames: number;
-  /** Connections that are read or closed before yielding to the event loop. */
-  readonly turnConnections: number;
   /**
    * Streams reset by the peer before their request was complete, or by the server because of a peer error
    * (CVE-2023-44487, CVE-2025-8671). ENHANCE_YOUR_CALM.
@@ -97,18 +81,12 @@ export const http2Limits: Http2Limits = {
   continuationFrames: 32,
   headerTableBytes: 4096,
   openStreams: 100_000,
-  heldHeaderBytes: 64 * mib,
-  heldBodyBytes: 64 * mib,
   connectionWindowBytes: 16 * mib,
   streamWindowBytes: 1 * mib,
-  queuedBytes: 64 * mib,
   streamQueuedBytes: 1 * mib,
-  serverBackpressureBytes: 256 * mib,
-  serverQueuedBytes: 1280 * mib, // above gRPC's limit for unary responses, which has a proper error
   socketBytes: 1 * mib,
   turnBytes: 512 * kib,
   turnFrames: 250,
-  turnConnections: 250,
   resetBurst: 5000,
   resetsPerSecond: 500,
   cancelBurst: 100_000,
@@ -126,6 +104,13 @@ export function withLimits(overrides: Partial<Http2Limits>): Http2Limits {
   assert(limits.headerListBytes <= limits.headerBlockBytes, "431 needs a block within its limit");
   assert(limits.streamWindowBytes <= limits.connectionWindowBytes, "a stream fits a connection");
   assert(limits.frameBytes >= 16 * kib, "RFC 9113 6.5.2: frames of 16 KiB are always legal");
-  assert(limits.streamQueuedBytes <= limits.queuedBytes, "one stream's queue fits the connection's");
   return limits;
+}
+
+/**
+ * A client may fill the window of each stream without asking, so a small budget gets small windows. Larger messages
+ * then take one more round trip.
+ */
+export function streamWindowFor(budgetBytes: number): number {
+  return Math.min(http2Limits.streamWindowBytes, Math.max(64 * kib, Math.floor(budgetBytes / 1024)));
 }

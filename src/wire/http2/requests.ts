@@ -1,4 +1,4 @@
-import { assert, EtcdError, TransientMap } from "../../platform/base/index.ts";
+import { assert, EtcdError, type MemoryAccount, type Reservation, TransientMap } from "../../platform/base/index.ts";
 import { ConnectionError, ErrorCode, StreamError } from "./error-code.ts";
 import type { FirstHeads } from "./first-heads.ts";
 import type { FloodGuard } from "./flood-guard.ts";
@@ -32,6 +32,7 @@ interface RequestsHost {
 }
 
 interface RequestsOptions {
+  readonly account: MemoryAccount;
   readonly peer: Peer;
   readonly sender: Sender;
   readonly limits: Http2Limits;
@@ -42,6 +43,9 @@ interface RequestsOptions {
   readonly host: RequestsHost;
   readonly onInternalError: OnInternalError;
 }
+
+/** What an open stream and its call take, besides headers and messages. */
+const streamBytes = 3 * 1024;
 
 const headersTooLarge = new ConstantHeaders([[":status", "431"]]);
 
@@ -55,6 +59,7 @@ function protocolError(message: string): ConnectionError {
  */
 export class Requests implements StreamHost {
   readonly peer: Peer;
+  readonly #account: MemoryAccount;
   readonly #sender: Sender;
   readonly #limits: Http2Limits;
   readonly #handler: RequestHandler;
@@ -72,12 +77,11 @@ export class Requests implements StreamHost {
   #lastStreamId = 0;
   /** Later streams are not accepted any more: the final GOAWAY named this one. */
   #refuseAfterId = Number.MAX_SAFE_INTEGER;
-  #heldHeaderBytes = 0;
-  #heldBodyBytes = 0;
 
   constructor(options: RequestsOptions) {
     const { limits } = options;
     this.peer = options.peer;
+    this.#account = options.account;
     this.#sender = options.sender;
     this.#limits = limits;
     this.#handler = options.handler;
@@ -159,7 +163,9 @@ export class Requests implements StreamHost {
 
   onData(flags: number, streamId: number, bytes: Buffer, start: number, end: number): void {
     const frameBytes = end - start;
+    // The streams' windows and the memory budget limit the input. So streams that wait cannot block the others.
     this.#window.take(frameBytes);
+    this.#window.consume(frameBytes);
     if ((flags & Flag.padded) !== 0) {
       end -= paddingBytes(bytes, start, end);
       start++;
@@ -168,7 +174,6 @@ export class Requests implements StreamHost {
     const stream = this.#streams.get(streamId);
     if (stream === undefined) {
       this.#checkNotIdle(streamId);
-      this.#window.consume(frameBytes);
       this.#floods.idleFrame();
       if (!this.#recentResets.has(streamId)) this.#sendReset(streamId, ErrorCode.streamClosed);
       return;
@@ -270,10 +275,10 @@ export class Requests implements StreamHost {
   }
 
   consume(stream: Http2Stream, bytes: number): void {
-    if (stream.isClosed) return; // the whole window was returned when it closed
+    if (stream.isClosed) return;
     assert(bytes <= stream.unreadBytes, "only received bytes are consumed");
     stream.unreadBytes -= bytes;
-    this.#window.consume(bytes);
+    stream.memory.shrink(bytes);
     if (stream.isRemoteEnded) return;
     stream.consumedBytes += bytes;
     if (stream.consumedBytes < this.#limits.streamWindowBytes / 2) return;
@@ -282,12 +287,23 @@ export class Requests implements StreamHost {
     stream.consumedBytes = 0;
   }
 
-  hold(stream: Http2Stream, bytes: number): boolean {
-    if (stream.isClosed) return false;
-    if (bytes > 0 && this.#heldBodyBytes + bytes > this.#limits.heldBodyBytes) return false;
-    this.#heldBodyBytes += bytes;
-    stream.heldBytes += bytes;
-    return true;
+  expect(stream: Http2Stream, bytes: number): void {
+    const lackingBytes = bytes - stream.unreadBytes - stream.receiveWindowBytes;
+    if (lackingBytes <= 0 || stream.isClosed || stream.isRemoteEnded) return;
+    this.#sender.windowUpdate(stream.id, lackingBytes);
+    stream.receiveWindowBytes += lackingBytes;
+    stream.consumedBytes -= lackingBytes;
+  }
+
+  reserve(stream: Http2Stream): Reservation {
+    return this.#account.reserve(stream, "http");
+  }
+
+  /** See `failStalled` for the code. */
+  drop(stream: Http2Stream): void {
+    if (stream.isClosed) return;
+    this.#sendReset(stream.id, ErrorCode.internalError);
+    this.#abandon(stream, ErrorCode.internalError);
   }
 
   wake(stream: Http2Stream): void {
@@ -354,49 +370,34 @@ export class Requests implements StreamHost {
       this.#remember(streamId); // GOAWAY says that it was not served
       return;
     }
+    const rejection = head && this.#findRejection(head, isLast);
+    if (rejection !== undefined) {
+      this.#floods.reset();
+      this.#sendReset(streamId, rejection);
+      return;
+    }
     const stream = new Http2Stream(streamId, this, {
       sendBytes: this.#sender.peerStreamWindowBytes,
       receiveBytes: this.#limits.streamWindowBytes,
     });
     stream.isRemoteEnded = isLast;
+    this.#streams.add(streamId, stream);
     if (head === undefined) {
-      this.#streams.add(streamId, stream);
       this.#sender.headers(stream, headersTooLarge, true);
       return;
     }
-    if (this.#isFull(head)) {
-      this.#floods.reset();
-      this.#sendReset(streamId, ErrorCode.refusedStream);
-      return;
-    }
-    this.#begin(stream, head);
-  }
-
-  #begin(stream: Http2Stream, head: RequestHead): void {
-    if (head.contentLength !== undefined) {
-      if (stream.isRemoteEnded && head.contentLength > 0) {
-        this.#floods.reset();
-        this.#sendReset(stream.id, ErrorCode.protocolError);
-        return;
-      }
-      stream.expectedBytes = head.contentLength;
-    }
-    stream.headBytes = head.bytes;
-    this.#heldHeaderBytes += head.bytes;
-    this.#streams.add(stream.id, stream);
+    stream.expectedBytes = head.contentLength ?? -1;
+    stream.memory.charge(streamBytes + head.bytes);
     try {
-      stream.receiver = this.#handler.onRequest(stream, head, stream.isRemoteEnded);
+      stream.receiver = this.#handler.onRequest(stream, head, isLast);
     } catch (error) {
       this.failInternally(stream, error, head.path);
     }
   }
 
-  #isFull(head: RequestHead): boolean {
-    return (
-      this.#streams.size >= this.#streamsMax ||
-      this.#heldHeaderBytes + head.bytes > this.#limits.heldHeaderBytes ||
-      this.#sender.queuedBytes > this.#limits.queuedBytes
-    );
+  #findRejection({ contentLength = 0 }: RequestHead, isLast: boolean): ErrorCode | undefined {
+    if (this.#streams.size >= this.#streamsMax) return ErrorCode.refusedStream;
+    return isLast && contentLength > 0 ? ErrorCode.protocolError : undefined;
   }
 
   // DATA.
@@ -408,12 +409,12 @@ export class Requests implements StreamHost {
   ): void {
     const { bytes, start, end, frameBytes } = data;
     if (stream.isRemoteEnded) {
-      this.#window.consume(frameBytes);
       this.#fail(stream, ErrorCode.streamClosed);
       return;
     }
     stream.receiveWindowBytes -= frameBytes;
     stream.unreadBytes += frameBytes;
+    stream.memory.charge(frameBytes);
     const bodyBytes = end - start;
     const isWithinWindow = stream.receiveWindowBytes >= 0;
     if (!isWithinWindow || !this.#countBody(stream, bodyBytes, isLast)) {
@@ -460,13 +461,9 @@ export class Requests implements StreamHost {
   #close(stream: Http2Stream): void {
     if (stream.isClosed) return;
     stream.isClosed = true;
-    this.#window.consume(stream.unreadBytes);
-    stream.unreadBytes = 0;
-    this.#heldHeaderBytes -= stream.headBytes;
-    this.#heldBodyBytes -= stream.heldBytes;
-    stream.heldBytes = 0;
     if (stream.queue.length > 0) this.#sender.forget(stream);
     this.#streams.delete(stream.id);
+    stream.memory.close();
     stream.notifyClosed();
     if (this.#streams.size === 0 && this.#refuseAfterId !== Number.MAX_SAFE_INTEGER) {
       this.#host.onDrained();

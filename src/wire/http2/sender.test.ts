@@ -22,7 +22,7 @@ interface Options {
 
 /** Streams whose responses have begun. */
 async function open(t: TestContext, { streams, windowBytes, limits = {} }: Options) {
-  const { client, handler } = serveRaw({ limits: { queuedBytes: 2 ** 30, ...limits } });
+  const { client, handler } = serveRaw({ limits });
   t.after(() => client.hangUp());
   client.begin([[SettingId.initialWindowSize, wideWindowBytes]]);
   if (windowBytes > initialWindowBytes) grant(client, windowBytes - initialWindowBytes);

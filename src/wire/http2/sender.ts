@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import { assert } from "../../platform/base/index.ts";
+import { assert, type MemoryBudget, type TurnWeight } from "../../platform/base/index.ts";
 import type { ErrorCode } from "./error-code.ts";
 import {
   addEndStream,
@@ -16,14 +16,13 @@ import { HpackEncoder, type OutgoingHeaders } from "./hpack-encoder.ts";
 import { LazySet } from "./lazy-set.ts";
 import type { Http2Limits } from "./limits.ts";
 import { Outbox, type Slab } from "./outbox.ts";
-import type { QueuedOutput } from "./queued-output.ts";
 import type { Http2Stream, InPlaceBody, PullSource } from "./stream.ts";
 
 export interface SenderHost {
   /** There is output: `flush` must be called before this event loop tick ends. */
   scheduleFlush(): void;
-  /** This tick's output budget is used up and there is more: `pump` must be called in a later tick. */
-  schedulePump(): void;
+  /** `pump` must be called in a later tick. "heavy": because the output of this turn has reached its limit. */
+  schedulePump(weight: TurnWeight): void;
   /** END_STREAM of the response was sent. */
   onOutputEnd(stream: Http2Stream): void;
   /** A stream's pull source or receiver threw an error: the stream cannot be completed. */
@@ -34,9 +33,12 @@ interface SenderOptions {
   readonly socket: Duplex;
   readonly slab: Slab;
   readonly limits: Http2Limits;
-  /** Shared by all connections of a server; a client has none. */
-  readonly output?: QueuedOutput;
+  /** A client has none. */
+  readonly budget?: Pick<MemoryBudget, "isShort">;
 }
+
+/** Replaces the limits for the socket and for a turn while the memory budget is short. */
+const shortBacklogBytes = 64 * 1024;
 
 /**
  * The sending half of a connection. A message is written directly to the outbox if nothing is queued before it and the
@@ -50,7 +52,7 @@ export class Sender {
   readonly #host: SenderHost;
   readonly #socket: Duplex;
   readonly #limits: Http2Limits;
-  readonly #output: QueuedOutput | undefined;
+  readonly #budget: SenderOptions["budget"];
   readonly #outbox: Outbox;
   readonly #encoder: HpackEncoder;
   /** Streams with bytes to send and an open window, in round-robin order. */
@@ -75,7 +77,7 @@ export class Sender {
     this.#host = host;
     this.#socket = options.socket;
     this.#limits = options.limits;
-    this.#output = options.output;
+    this.#budget = options.budget;
     this.#outbox = new Outbox(options.slab);
     this.#encoder = new HpackEncoder(options.limits.headerTableBytes);
   }
@@ -212,7 +214,6 @@ export class Sender {
     this.#serve(stream);
     // A producer that was told to wait is owed its `onDrain`, even if the queue is below the limit by now.
     stream.isDrainWanted ||= stream.queuedBytes > this.#streamBytesMax;
-    this.#output?.enforce(stream);
   }
 
   source(stream: Http2Stream, source: PullSource): void {
@@ -281,8 +282,8 @@ export class Sender {
   /** If not, something calls `pump` later: a window update, the socket's "drain", or the next tick. */
   #canPump(): boolean {
     if (this.#windowBytes <= 0 || this.#isCongested) return false;
-    if (this.#outbox.pendingBytes < this.#limits.turnBytes) return true;
-    this.#host.schedulePump();
+    if (this.#outbox.pendingBytes < this.#turnBytes) return true;
+    this.#host.schedulePump("heavy");
     return false;
   }
 
@@ -296,7 +297,8 @@ export class Sender {
   flush(): void {
     this.#dataBytes = undefined;
     this.#outbox.flush(this.#socket);
-    this.#isCongested = this.#socket.writableLength > this.#limits.socketBytes;
+    const bytesMax = this.#budget?.isShort ? 2 * shortBacklogBytes : this.#limits.socketBytes;
+    this.#isCongested = this.#socket.writableLength > bytesMax;
   }
 
   /** Nothing can be sent any more. */
@@ -308,13 +310,17 @@ export class Sender {
   }
 
   get #streamBytesMax(): number {
-    return this.#output?.streamBytesMax ?? this.#limits.streamQueuedBytes;
+    return this.#budget?.isShort ? 0 : this.#limits.streamQueuedBytes;
+  }
+
+  get #turnBytes(): number {
+    return this.#budget?.isShort ? shortBacklogBytes : this.#limits.turnBytes;
   }
 
   #countQueued(stream: Http2Stream, bytes: number): void {
     stream.queuedBytes += bytes;
     this.#queuedBytes += bytes;
-    this.#output?.add(bytes);
+    stream.memory.charge(bytes);
   }
 
   #frame(length: number, type: number, flags: number, streamId: number): number {
@@ -338,7 +344,7 @@ export class Sender {
       length <= this.#windowBytes &&
       length <= this.#peerFrameBytes &&
       !this.#isCongested &&
-      this.#outbox.pendingBytes < this.#limits.turnBytes
+      this.#outbox.pendingBytes < this.#turnBytes
     );
   }
 
@@ -348,7 +354,7 @@ export class Sender {
     const isSmall = stream.queuedBytes < defaultFrameBytes && Buffer.isBuffer(stream.queue[0]);
     (isSmall ? this.#overtaking : this.#ready).add(stream);
     if (this.#ready.size + this.#overtaking.size === 1) this.pump();
-    else this.#host.schedulePump();
+    else this.#host.schedulePump("light");
   }
 
   /** Sends one DATA frame from the front of the queue. True if the stream can continue in the next round. */
@@ -363,6 +369,7 @@ export class Sender {
     const isSent = Buffer.isBuffer(front) ? this.#sendQueued(stream, room) : this.#sendPulled(stream, front, room);
     if (!isSent || stream.isClosed) return false;
     this.#passCallbacks(stream);
+    if (stream.stalledSweeps > 0) stream.memory.awaitClient(false);
     stream.stalledSweeps = 0;
     if (stream.isDrainWanted && stream.queuedBytes <= this.#streamBytesMax / 2) {
       stream.isDrainWanted = false;

@@ -1,22 +1,25 @@
 import type { Server as HttpServer } from "node:http";
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import type { Clock, Timer } from "../../platform/base/index.ts";
+import { type Clock, type MemoryBudget, type Timer, Turns, unlimitedBudget } from "../../platform/base/index.ts";
 import { type ConnectionOptions, Http2Connection, unlimitedStreams } from "./connection.ts";
 import type { ConnectionError } from "./error-code.ts";
 import { FirstHeads } from "./first-heads.ts";
 import { type OnInternalError, throwLater } from "./internal-error.ts";
-import { type Http2Limits, withLimits } from "./limits.ts";
+import { type Http2Limits, streamWindowFor, withLimits } from "./limits.ts";
 import { Slab } from "./outbox.ts";
 import { defaultKeepalive, type KeepaliveOptions } from "./ping-policy.ts";
 import { PrefaceReader } from "./preface-reader.ts";
-import { QueuedOutput } from "./queued-output.ts";
 import type { RequestHandler } from "./requests.ts";
-import { TickLimiter } from "./tick-limiter.ts";
+import { openAccount } from "./socket-account.ts";
 
 export interface Http2ServerOptions {
   readonly clock: Clock;
   readonly handler: RequestHandler;
+  /** Gets an account for each socket, also for those that `http1` takes over. @default no limit */
+  readonly budget?: MemoryBudget;
+  /** Shared with other work for clients. @default the server's own */
+  readonly turns?: Turns;
   /** @default throws the error as an uncaught exception */
   readonly onInternalError?: OnInternalError;
   /** Takes over sockets whose first bytes are not HTTP/2's preface. Without it they are closed. */
@@ -34,6 +37,7 @@ export interface Http2ServerOptions {
 /** Serves HTTP/2 on sockets accepted by the caller: plain, TLS, or any other byte stream. */
 export class Http2Server {
   readonly #options: Http2ServerOptions;
+  readonly #budget: MemoryBudget;
   readonly #limits: Http2Limits;
   readonly #ofConnections: ConnectionOptions;
   readonly #connections = new Set<Http2Connection>();
@@ -44,14 +48,14 @@ export class Http2Server {
 
   constructor(options: Http2ServerOptions) {
     this.#options = options;
-    this.#limits = withLimits(options.limits ?? {});
+    this.#budget = options.budget ?? unlimitedBudget();
+    this.#limits = withLimits({ streamWindowBytes: streamWindowFor(this.#budget.fullBytes), ...options.limits });
     const { clock, onInternalError = throwLater } = options;
     this.#ofConnections = {
       clock,
       limits: this.#limits,
       slab: new Slab(),
-      output: new QueuedOutput(this.#limits, { clock, onInternalError }),
-      turns: new TickLimiter(clock, this.#limits.turnConnections),
+      turns: options.turns ?? new Turns(clock),
       handler: options.handler,
       onInternalError,
       firstHeads: new FirstHeads(),
@@ -72,6 +76,7 @@ export class Http2Server {
       socket.destroy();
       return;
     }
+    if (openAccount(socket, this.#budget) === undefined) return;
     if (socket instanceof Socket) socket.setNoDelay(true);
     const preface = new PrefaceReader(socket, {
       timeoutSweeps: (this.#limits.prefaceSeconds * 1000) / this.#limits.sweepMs,

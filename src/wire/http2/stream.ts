@@ -1,3 +1,4 @@
+import type { MemoryHolder, Reservation } from "../../platform/base/index.ts";
 import type { ErrorCode } from "./error-code.ts";
 import type { HeaderList } from "./hpack-decoder.ts";
 import type { OutgoingHeaders } from "./hpack-encoder.ts";
@@ -72,7 +73,11 @@ export interface StreamHost {
   finish(stream: Http2Stream, trailers: OutgoingHeaders | undefined): void;
   reset(stream: Http2Stream, code: ErrorCode): void;
   consume(stream: Http2Stream, bytes: number): void;
-  hold(stream: Http2Stream, bytes: number): boolean;
+  /** The reservation of a new stream. The host closes it. */
+  reserve(stream: Http2Stream): Reservation;
+  /** Only a server's connection has these. */
+  expect?(stream: Http2Stream, bytes: number): void;
+  drop?(stream: Http2Stream): void;
   wake(stream: Http2Stream): void;
 }
 
@@ -80,8 +85,12 @@ export interface StreamHost {
  * One request and its response. A response is `sendHeaders`, any number of bodies, `finish`; or `sendWhole`. Sending on
  * a stream that has ended does nothing, so handlers need not check for it.
  */
-export class Http2Stream {
+export class Http2Stream implements MemoryHolder {
   readonly id: number;
+  /**
+   * The connection charges unconsumed input and queued output to it; the stream's owner reserves what else it keeps.
+   */
+  readonly memory: Reservation;
   readonly #host: StreamHost;
 
   // The fields below are only changed by the connection.
@@ -98,9 +107,6 @@ export class Http2Stream {
   consumedBytes = 0;
   /** Body bytes still expected by content-length; -1: not announced. */
   expectedBytes = -1;
-  /** Request bytes held: the header list, and what was reported to `hold`. */
-  headBytes = 0;
-  heldBytes = 0;
   queue: (Buffer | QueuedSource | QueuedCallback)[] = [];
   /** Size of the Buffers in `queue`; sources do not count. */
   queuedBytes = 0;
@@ -115,6 +121,7 @@ export class Http2Stream {
     this.#host = host;
     this.sendWindowBytes = windows.sendBytes;
     this.receiveWindowBytes = windows.receiveBytes;
+    this.memory = host.reserve(this);
   }
 
   get peer(): Peer {
@@ -196,12 +203,14 @@ export class Http2Stream {
     this.#host.consume(this, bytes);
   }
 
-  /**
-   * Accounts for `bytes` (negative: fewer) of an unfinished request body that the owner keeps after `consume`. False:
-   * the connection already holds too much; nothing is added. Everything held is released when the stream closes.
-   */
-  hold(bytes: number): boolean {
-    return this.#host.hold(this, bytes);
+  /** Lets the peer send `bytes` more of the body at once, if the window is smaller. The owner has reserved them. */
+  expect(bytes: number): void {
+    this.#host.expect?.(this, bytes);
+  }
+
+  /** MemoryHolder */
+  drop(): void {
+    this.#host.drop?.(this);
   }
 
   /** A source that had no data now has some. */

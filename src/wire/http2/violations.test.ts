@@ -106,7 +106,7 @@ test("the first frame must be SETTINGS", async () => {
   assert.equal((await client.goAway()).code, ErrorCode.protocolError);
 });
 
-test("bytes beyond the windows end the connection or the stream", async () => {
+test("bytes beyond a stream's window end it, and unread streams do not block the connection", async () => {
   const limits = { connectionWindowBytes: 100_000, streamWindowBytes: 70_000 };
   const { client } = serveRaw({ limits }, new RecordingHandler(() => {}, { consumes: false }));
   client.begin();
@@ -115,7 +115,9 @@ test("bytes beyond the windows end the connection or the stream", async () => {
   assert.equal(await client.resetCode(1), ErrorCode.flowControlError);
   client.write(client.headersFrame(3, endHeaders), client.headersFrame(5, endHeaders));
   client.write(data(3), data(3), data(3), data(5), data(5), data(5), data(5));
-  assert.equal((await client.goAway()).code, ErrorCode.flowControlError);
+  await client.settled();
+  assert.equal(client.received.filter(({ type }) => type === FrameType.rstStream).length, 1);
+  client.hangUp();
 });
 
 const streamViolations: readonly Violation[] = [

@@ -1,4 +1,4 @@
 export { JsonError } from "./json-error.ts";
 export { readMessage } from "./read-message.ts";
 export { ValueScanner } from "./value-scanner.ts";
-export { writeMessage } from "./write-message.ts";
+export { MessageWriter, writeMessage } from "./write-message.ts";

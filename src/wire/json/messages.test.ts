@@ -2,11 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
-import { type AnyCodec, etcdserverpb, mvccpb, services } from "../protobuf/index.ts";
+import { type AnyCodec, etcdserverpb, mvccpb, Reader, services } from "../protobuf/index.ts";
 import { messageArbitrary } from "../protobuf/testing/arbitrary.ts";
 import { JsonError } from "./json-error.ts";
+import { messageText } from "./message-text.ts";
 import { readMessage } from "./read-message.ts";
-import { writeMessage } from "./write-message.ts";
+import { MessageWriter, writeMessage } from "./write-message.ts";
 
 const { CompareTarget, PutRequest, RangeRequest, RangeResponse, TxnRequest } = etcdserverpb;
 
@@ -119,4 +120,26 @@ test("a large response is written in small pieces, in the field order of the .pr
   assert.match(text, /^\{"kvs":\[\{"key":"a2V5IDA=","value":"A+="\},/);
   assert.match(text, /\],"more":true,"count":"5000"\}$/);
   assert.equal(JSON.parse(text).kvs.length, 5_000);
+});
+
+test("a large message that arrives in slices of any size gives the same JSON as one that is converted whole", () => {
+  const { Event, KeyValue } = mvccpb;
+  const keyValue = fc
+    .record({ length: fc.oneof(fc.nat(50), fc.nat(200_000)), lease: fc.bigInt(0n, 2n ** 62n) })
+    .map(({ length, lease }) => KeyValue.create({ key: Buffer.from("k"), value: Buffer.alloc(length, "xyz!"), lease }));
+  const event = fc.record({ kv: keyValue, prevKv: keyValue }).map((fields) => Event.create(fields));
+  const codec = etcdserverpb.WatchResponse as unknown as AnyCodec;
+  fc.assert(
+    fc.property(fc.array(event, { maxLength: 4 }), fc.integer({ min: 500, max: 100_000 }), (events, sliceBytes) => {
+      const { ResponseHeader, WatchResponse } = etcdserverpb;
+      const header = ResponseHeader.create({ revision: 7 });
+      const bytes = WatchResponse.encode(WatchResponse.create({ header, watchId: 3n, fragment: true, events }));
+      const writer = new MessageWriter(codec, bytes.length);
+      let text = "";
+      for (let at = 0; at < bytes.length; at += sliceBytes) {
+        for (const piece of writer.write(bytes.subarray(at, at + sliceBytes))) text += piece;
+      }
+      assert.equal(text, messageText(new Reader(bytes), codec));
+    }),
+  );
 });

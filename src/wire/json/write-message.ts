@@ -1,160 +1,154 @@
-// Converts encoded messages to JSON like protojson with proto names: fields in the order of the .proto file, without
-// zero and empty ones, 64-bit integers as strings. Maps are not supported: no response of the gateway has one.
-import { type AnyCodec, enumName, type FieldDescriptor, Reader } from "../protobuf/index.ts";
+// Converts messages of any size to JSON while their bytes arrive, holding no more than one small field at a time.
+//
+// JSON has the fields in the order of the .proto file, and protobuf may have any order. So small fields are kept until
+// a list or a large field follows, which is written at once. The items of a list must be adjacent, as in every encoder.
+import { assert } from "../../platform/base/index.ts";
+import { type AnyCodec, type FieldDescriptor, Reader } from "../protobuf/index.ts";
+import { isOmitted, messageText, valueText } from "./message-text.ts";
 
-/** Larger messages are converted in parts. This size takes less than a millisecond. */
+/** Larger fields are converted in parts. This size takes less than a millisecond. */
 const wholeBytesMax = 64 * 1024;
-/** Fields of a large message that are indexed between two pauses. */
-const fieldsPerYield = 2_000;
+/** A tag, and a length or a number. */
+const fieldHeadBytesMax = 15;
+
+/** JSON, or undefined if more bytes are needed. */
+type Pieces = Generator<string | undefined, void>;
 
 /**
- * Yields the JSON in pieces, each after at most a millisecond of work. Pieces may be empty.
+ * Yields the JSON in pieces, each after at most a millisecond of work.
  * @throws {ProtobufError}
  */
-export function* writeMessage(
-  codec: AnyCodec,
-  bytes: Buffer,
-  { start = 0, end = bytes.length }: { readonly start?: number; readonly end?: number } = {},
-): Generator<string, void> {
-  if (end - start <= wholeBytesMax) {
-    yield messageText(new Reader(bytes, start, end), codec);
-    return;
+export function writeMessage(codec: AnyCodec, bytes: Buffer): Generator<string, void> {
+  return new MessageWriter(codec, bytes.length).write(bytes);
+}
+
+export class MessageWriter {
+  readonly #pieces: Pieces;
+  #bytes: Buffer = Buffer.alloc(0);
+  #at = 0;
+  /** Position of `#bytes` in the message. */
+  #offset = 0;
+
+  constructor(codec: AnyCodec, length: number) {
+    this.#pieces = this.#message(codec, length);
   }
-  const places = new Map<FieldDescriptor, number[]>();
-  const reader = new Reader(bytes, start, end);
-  for (let count = 1; reader.at < reader.end; count++) {
-    const place = reader.at;
-    const field = skipField(reader, codec);
-    if (field !== undefined) {
-      const known = places.get(field);
-      if (known === undefined) places.set(field, [place]);
-      else known.push(place);
+
+  /** Yields as much JSON as these next bytes allow. @throws {ProtobufError} */
+  *write(slice: Buffer): Generator<string, void> {
+    const rest = this.#bytes.subarray(this.#at);
+    this.#offset += this.#at;
+    this.#bytes = rest.length === 0 ? slice : Buffer.concat([rest, slice]);
+    this.#at = 0;
+    for (let piece = this.#pieces.next().value; piece !== undefined; piece = this.#pieces.next().value) yield piece;
+  }
+
+  get #position(): number {
+    return this.#offset + this.#at;
+  }
+
+  get #availableBytes(): number {
+    return this.#bytes.length - this.#at;
+  }
+
+  /** A reader of the next bytes, which count as read. */
+  #take(length: number): Reader {
+    this.#at += length;
+    return new Reader(this.#bytes, this.#at - length, this.#at);
+  }
+
+  *#message(codec: AnyCodec, length: number): Pieces {
+    if (length <= wholeBytesMax) {
+      while (this.#availableBytes < length) yield undefined;
+      yield messageText(this.#take(length), codec);
+      return;
     }
-    if (count % fieldsPerYield === 0) yield "";
-  }
-  let before = "{";
-  for (const field of codec.fields) {
-    const at = places.get(field);
-    if (at === undefined) continue;
-    yield `${before}"${field.protoName}":${field.repeated ? "[" : ""}`;
-    before = ",";
-    for (const [index, place] of (field.repeated ? at : at.slice(-1)).entries()) {
-      if (index > 0) yield ",";
-      yield* writeValue(field, bytes, { start: place, end });
+    const object = new JsonObject(codec);
+    for (const end = this.#position + length; this.#position < end; ) {
+      const headBytesMax = Math.min(fieldHeadBytesMax, end - this.#position);
+      while (this.#availableBytes < headBytesMax) yield undefined;
+      const { tag, headBytes, bodyBytes } = this.#peekField(codec, headBytesMax);
+      assert(this.#position + headBytes + bodyBytes <= end, "a field ends within its message");
+      const field = codec.fields.find(({ number }) => number === tag >>> 3);
+      if (bodyBytes > wholeBytesMax && (field?.type === "message" || field?.type === "bytes")) {
+        this.#at += headBytes;
+        yield object.begin(field);
+        yield* field.type === "message" ? this.#message(field.codec(), bodyBytes) : this.#base64(bodyBytes);
+        continue;
+      }
+      while (this.#availableBytes < headBytes + bodyBytes) yield undefined;
+      const reader = this.#take(headBytes + bodyBytes);
+      if (field === undefined) continue;
+      const value = valueText(reader, field, reader.tag(codec.name));
+      if (field.repeated) yield object.begin(field) + value;
+      else object.keep(field, value);
     }
-    if (field.repeated) yield "]";
+    yield object.end();
   }
-  yield "}";
-}
 
-function* writeValue(
-  field: FieldDescriptor,
-  bytes: Buffer,
-  { start, end }: { readonly start: number; readonly end: number },
-): Generator<string, void> {
-  const reader = new Reader(bytes, start, end);
-  const tag = reader.tag(field.protoName);
-  if (field.type !== "message") {
-    yield valueText(reader, field, tag);
-    return;
-  }
-  reader.enter(field.protoName);
-  yield* writeMessage(field.codec(), bytes, { start: reader.at, end: reader.end });
-}
-
-/** @returns undefined if this version does not know the field */
-function findField(codec: AnyCodec, tag: number): FieldDescriptor | undefined {
-  const number = tag >>> 3;
-  for (const field of codec.fields) if (field.number === number) return field;
-  return undefined;
-}
-
-function isDelimited(tag: number): boolean {
-  return (tag & 7) === 2;
-}
-
-/** Skips a field. @returns its descriptor, undefined if it is unknown */
-function skipField(reader: Reader, codec: AnyCodec): FieldDescriptor | undefined {
-  const tag = reader.tag(codec.name);
-  const field = findField(codec, tag);
-  if (field === undefined) reader.skip(tag, undefined, codec);
-  else if (isDelimited(tag)) {
-    const outer = reader.enter(field.protoName);
-    reader.at = reader.end;
-    reader.leave(outer);
-  } else reader.uint64(field.protoName);
-  return field;
-}
-
-function messageText(reader: Reader, codec: AnyCodec): string {
-  const { fields } = codec;
-  const values: (string | undefined)[] = fields.map(() => undefined);
-  while (reader.at < reader.end) {
+  #peekField(codec: AnyCodec, bytesMax: number): { tag: number; headBytes: number; bodyBytes: number } {
+    const reader = new Reader(this.#bytes, this.#at, this.#at + bytesMax);
     const tag = reader.tag(codec.name);
-    const index = fields.findIndex(({ number }) => number === tag >>> 3);
-    const field = fields[index];
-    if (field === undefined) {
-      reader.skip(tag, undefined, codec);
-      continue;
-    }
-    const value = valueText(reader, field, tag);
-    const before = field.repeated ? values[index] : undefined;
-    if (before !== undefined) values[index] = `${before},${value}`;
-    else if (field.repeated || field.presence !== "implicit" || !isDefault(value)) {
-      values[index] = value;
-    }
+    const isDelimited = (tag & 7) === 2;
+    const bodyBytes = isDelimited ? reader.uint32(codec.name) : 0;
+    if (!isDelimited) reader.skip(tag, undefined, { name: codec.name, fields: [] });
+    return { tag, headBytes: reader.at - this.#at, bodyBytes };
   }
-  let text = "";
-  for (const [index, { protoName, repeated }] of fields.entries()) {
-    const value = values[index];
-    if (value === undefined) continue;
-    text += `${text === "" ? "" : ","}"${protoName}":${repeated ? `[${value}]` : value}`;
-  }
-  return `{${text}}`;
-}
 
-/** Whether this is the text of a default value. */
-function isDefault(value: string): boolean {
-  return value === '""' || value === '"0"' || value === "0" || value === "false";
-}
-
-/** A packed list becomes one text with commas. */
-function valueText(reader: Reader, field: FieldDescriptor, tag: number): string {
-  const isPacked = isDelimited(tag) && isNumeric(field);
-  if (field.type !== "message" && !isPacked) return scalarText(reader, field);
-  const outer = reader.enter(field.protoName);
-  let text = "";
-  if (field.type === "message") text = messageText(reader, field.codec());
-  else {
-    while (reader.at < reader.end) text += `${text === "" ? "" : ","}${scalarText(reader, field)}`;
-  }
-  reader.leave(outer);
-  return text;
-}
-
-function isNumeric({ type }: FieldDescriptor): boolean {
-  return type !== "message" && type !== "bytes" && type !== "string";
-}
-
-function scalarText(reader: Reader, field: Exclude<FieldDescriptor, { readonly type: "message" }>): string {
-  const where = field.protoName;
-  switch (field.type) {
-    case "bytes":
-      return `"${reader.bytes(where).toString("base64")}"`;
-    case "string":
-      return JSON.stringify(reader.string(where));
-    case "bool":
-      return String(reader.bool(where));
-    case "uint32":
-      return String(reader.uint32(where));
-    case "enum": {
-      const value = reader.int32(where);
-      const name = enumName(field.values, value);
-      return name === String(value) ? name : `"${name}"`;
+  *#base64(length: number): Pieces {
+    yield '"';
+    for (let left = length; left > 0; ) {
+      // Three bytes make four characters, so only the last part may have another length.
+      const part = Math.min(left, 3 * (wholeBytesMax / 4));
+      while (this.#availableBytes < part) yield undefined;
+      yield this.#bytes.toString("base64", this.#at, this.#at + part);
+      this.#at += part;
+      left -= part;
     }
-    case "int64":
-      return `"${reader.int64Text(where)}"`;
-    case "uint64":
-      return `"${reader.uint64Text(where)}"`;
+    yield '"';
+  }
+}
+
+/** The punctuation of an object, and its small fields until their place is reached. */
+class JsonObject {
+  readonly #fields: readonly FieldDescriptor[];
+  readonly #kept = new Map<FieldDescriptor, string>();
+  readonly #written = new Set<FieldDescriptor>();
+  #list: FieldDescriptor | undefined;
+
+  constructor({ fields }: AnyCodec) {
+    this.#fields = fields;
+  }
+
+  keep(field: FieldDescriptor, value: string): void {
+    if (!isOmitted(field, value)) this.#kept.set(field, value);
+  }
+
+  /** The text before a value of this field. */
+  begin(field: FieldDescriptor): string {
+    if (field === this.#list) return ",";
+    const before = this.#flush(this.#fields.indexOf(field)) + this.#name(field);
+    this.#list = field.repeated ? field : undefined;
+    return field.repeated ? `${before}[` : before;
+  }
+
+  end(): string {
+    const rest = this.#flush(this.#fields.length);
+    return this.#written.size === 0 ? "{}" : `${rest}}`;
+  }
+
+  /** Ends the open list, and writes the kept ones of the first `count` fields. */
+  #flush(count: number): string {
+    let text = this.#list === undefined ? "" : "]";
+    for (const field of this.#fields.slice(0, count)) {
+      const value = this.#kept.get(field);
+      if (this.#kept.delete(field)) text += this.#name(field) + value;
+    }
+    return text;
+  }
+
+  #name(field: FieldDescriptor): string {
+    assert(!this.#written.has(field), "the parts of a field are adjacent");
+    this.#written.add(field);
+    return `${this.#written.size === 1 ? "{" : ","}"${field.protoName}":`;
   }
 }

@@ -55,6 +55,12 @@ const translations: Translations = {
     text: `已使用 ${p.open} 个文件描述符，上限为 ${p.limit}`,
     remedy: "请提高上限（单元文件中的 LimitNOFILE=），或找出是谁打开了这么多连接",
   }),
+  "client-memory-high": (p, format) => ({
+    text: `最近五分钟内，客户端使用的内存超过了 ${format.bytes(p.budgetBytes)} 预算的一半：${p.clients
+      .map((client, at) => `${client}（${format.bytes(p.clientBytes[at]!)}）`)
+      .join("、")}`,
+    remedy: "请让这些客户端分页读取并及时读取响应，或提高服务器的内存上限（MemoryMax=）",
+  }),
 
   // Certificates, and this machine.
   "certificate-valid": (p) => ({ text: `${certificate(p.file)}有效期至 ${p.date}` }),

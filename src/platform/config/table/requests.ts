@@ -47,6 +47,13 @@ export const requestSettings = {
     group: "client",
     help: "Time to wait for the response to a ping before the connection is closed; 0 for no timeout",
   }),
+  clientMemoryBytes: setting({
+    flag: "client-memory-bytes",
+    kind: uint,
+    default: "0",
+    group: "client",
+    help: "Memory for the connections, requests and responses of all clients; 0 derives it from the memory limit",
+  }),
   ioThreads: setting({
     flag: "io-threads",
     kind: threadCount,

@@ -40,6 +40,7 @@ const ownFlags = [
   "audit-log",
   "auto-renew-certs",
   "check-config",
+  "client-memory-bytes",
   "console",
   "import-official-data",
   "import-upstream-data",

@@ -1,5 +1,6 @@
 import { StageTimes } from "../stage-times.ts";
 import { GrpcMetrics, grpcExtensiveMetrics, grpcMetrics } from "./grpc-metrics.ts";
+import { memoryMetrics } from "./memory-metrics.ts";
 import { networkMetrics } from "./network-metrics.ts";
 import type { MetricsPage, PageEntry } from "./page.ts";
 import { ProcessMetrics, processMetrics } from "./process-metrics.ts";
@@ -13,6 +14,7 @@ import { v2Metrics } from "./v2-metrics.ts";
 const etcdMetrics = {
   ...serverMetrics,
   ...networkMetrics,
+  ...memoryMetrics,
   ...storageMetrics,
   ...v2Metrics,
   ...proxyMetrics,
@@ -42,6 +44,11 @@ function shareDuplicates(metrics: EtcdMetrics): void {
   for (const [duplicate, original] of pairs) duplicate.readFrom(() => original.value);
 }
 
+interface Scrape {
+  readonly contentType: string;
+  readonly text: string;
+}
+
 interface MetricsOptions {
   /** --metrics=extensive: RPC times as histograms. Default false. */
   readonly extensive?: boolean;
@@ -56,6 +63,9 @@ export class Metrics {
   readonly #process = new ProcessMetrics();
   readonly #own = createInstruments(pageMetrics);
   #page: Promise<MetricsPage> | undefined;
+  /** The scrape being rendered, and the one after it, which all that arrive meanwhile share. */
+  #rendering: Promise<unknown> = Promise.resolve();
+  #next: Promise<Scrape> | undefined;
 
   constructor(options: MetricsOptions = {}) {
     this.grpc = new GrpcMetrics(options.extensive ?? false);
@@ -93,22 +103,29 @@ export class Metrics {
   }
 
   /** The page in Prometheus' text format 0.0.4, and its content type. */
-  async scrape(): Promise<{ readonly contentType: string; readonly text: string }> {
+  async scrape(): Promise<Scrape> {
     const inFlight = this.#own.promhttp_metric_handler_requests_in_flight;
     const scrapes = this.#own.promhttp_metric_handler_requests_total;
     inFlight.inc();
     try {
-      this.#page ??= this.#buildPage();
-      const [page] = await Promise.all([this.#page, this.#process.refresh()]);
-      const text = await page.text();
+      this.#next ??= this.#rendering.then(() => this.#render());
+      this.#rendering = this.#next.catch(() => undefined);
+      const scrape = await this.#next;
       scrapes.labels("200").inc();
-      return { contentType: page.contentType, text };
+      return scrape;
     } catch (error) {
       scrapes.labels("500").inc();
       throw error;
     } finally {
       inFlight.dec();
     }
+  }
+
+  async #render(): Promise<Scrape> {
+    this.#next = undefined;
+    this.#page ??= this.#buildPage();
+    const [page] = await Promise.all([this.#page, this.#process.refresh()]);
+    return { contentType: page.contentType, text: await page.text() };
   }
 
   async #buildPage(): Promise<MetricsPage> {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { unlimitedReservation } from "../../../platform/base/index.ts";
 import type { Http2Stream } from "../../../wire/http2/index.ts";
 import { callLimits } from "../limits.ts";
 import { RequestBuffer } from "./request-buffer.ts";
@@ -11,12 +12,9 @@ function prefix(length: number): Buffer {
 }
 
 function setUp({ isSingle }: { readonly isSingle: boolean }) {
-  const account = { heldBytes: 0, consumedBytes: 0 };
-  const client: Pick<Http2Stream, "hold" | "consume"> = {
-    hold(bytes) {
-      account.heldBytes += bytes;
-      return true;
-    },
+  const account = { consumedBytes: 0, memory: unlimitedReservation() };
+  const client: Pick<Http2Stream, "memory" | "consume"> = {
+    memory: account.memory,
     consume(bytes) {
       account.consumedBytes += bytes;
     },
@@ -45,9 +43,9 @@ for (const isSingle of [false, true]) {
       }
       buffer.push(body, 0, 0, true);
       assert.deepEqual(passed(), body);
-      assert.equal(account.heldBytes, account.consumedBytes);
+      assert.equal(account.memory.bytes, account.consumedBytes);
       buffer.consume(body.length);
-      assert.deepEqual(account, { heldBytes: 0, consumedBytes: body.length });
+      assert.deepEqual([account.memory.bytes, account.consumedBytes], [0, body.length]);
     }
   });
 }

@@ -57,7 +57,7 @@ export class RequestBuffer {
     this.#buffer = noBytes;
     this.#filled = 0;
     this.#prepaidBytes += filled;
-    this.#client.hold(filled - buffer.length);
+    this.#client.memory.shrink(buffer.length - filled);
     this.#sink.onRequestData(buffer, 0, filled, false);
   }
 
@@ -65,7 +65,7 @@ export class RequestBuffer {
   consume(bytes: number): void {
     const prepaid = Math.min(bytes, this.#prepaidBytes);
     this.#prepaidBytes -= prepaid;
-    if (prepaid > 0) this.#client.hold(-prepaid);
+    if (prepaid > 0) this.#client.memory.shrink(prepaid);
     this.#client.consume(bytes - prepaid);
   }
 
@@ -97,7 +97,7 @@ export class RequestBuffer {
     const needBytes = this.#filled + bytes.length;
     if (needBytes > this.#buffer.length && !this.#grow(needBytes)) {
       this.#state = "rejected";
-      this.#client.hold(-this.#buffer.length);
+      this.#client.memory.shrink(this.#buffer.length);
       this.#buffer = noBytes;
       this.#filled = 0;
       this.#sink.onTooManyUnfinished();
@@ -112,7 +112,7 @@ export class RequestBuffer {
     const wantedBytes = Math.min(4 * needBytes, needBytes + this.#leftBytes);
     // Growing by a quarter at least keeps copying linear for a body of many small messages.
     const length = Math.max(wantedBytes, Math.floor(1.25 * this.#buffer.length));
-    if (!this.#client.hold(length - this.#buffer.length)) return false;
+    if (!this.#client.memory.tryGrow(length - this.#buffer.length)) return false;
     const larger = Buffer.allocUnsafe(length);
     this.#buffer.copy(larger, 0, 0, this.#filled);
     this.#buffer = larger;

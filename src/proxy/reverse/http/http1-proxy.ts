@@ -8,7 +8,7 @@ import {
   serializePipelined,
   wholeLines,
 } from "../../../wire/http/index.ts";
-import type { OnInternalError } from "../../../wire/http2/index.ts";
+import { findAccount, type OnInternalError } from "../../../wire/http2/index.ts";
 import type { ClientSession } from "../members/member-pool.ts";
 import { pairsOf } from "./forwarded-headers.ts";
 import type { PlainProxy } from "./plain-proxy.ts";
@@ -83,7 +83,8 @@ export class Http1Proxy extends Server {
     response.on("error", () => outgoing.destroy());
     response.on("aborted", () => outgoing.destroy());
     // Node's parser does not keep the member's chunks, so the messages of a stream are put together again.
-    if (isJsonStream(request.target.path)) pipeline(wholeLines(response), outgoing, () => undefined);
+    if (isJsonStream(request.target.path))
+      pipeline(wholeLines(response, { memory: findAccount(incoming.socket).connection }), outgoing, () => undefined);
     else response.pipe(outgoing);
   }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
-import { applianceVersion } from "../../../platform/base/index.ts";
+import { applianceVersion, unlimitedReservation } from "../../../platform/base/index.ts";
 import type { HttpRequest } from "../../../wire/http/index.ts";
 import { clientEndpoints, type EndpointSource } from "./client-endpoints.ts";
 import type { HealthSource } from "./health.ts";
@@ -51,6 +51,7 @@ function get(url: string, more: Partial<HttpRequest> = {}): HttpRequest {
       commonNames: [],
     },
     body: Readable.from([]),
+    memory: unlimitedReservation(),
     onGone() {},
     ...more,
   };

@@ -1,3 +1,4 @@
+import { unlimitedReservation } from "../../../platform/base/index.ts";
 import { anonymous } from "../../../store/auth/index.ts";
 import { type CancelReason, Metadata, type ServerCall } from "../../../wire/grpc/index.ts";
 import type { Caller } from "../method.ts";
@@ -33,6 +34,7 @@ export function openCall(headers: Readonly<Record<string, string>> = {}) {
     who: anonymous,
     metadata: { get: (name: string): string | undefined => headers[name] },
     peer,
+    memory: unlimitedReservation(),
     requestBytes: 0,
     deadlineMs: undefined,
     isCancelled: false,

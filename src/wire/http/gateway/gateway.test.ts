@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
+import { unlimitedReservation } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { LocalCalls, unary } from "../../grpc/index.ts";
 import { mvccpb, services } from "../../protobuf/index.ts";
@@ -22,7 +23,6 @@ function setUp({ isAuthEnabled = false, valueBytes = 0 } = {}) {
     clock,
     logger: silent,
     maxReceiveBytes: 1_000,
-    unreadResponseBytesMax: 250_000,
   });
   const gateway = jsonGateway({ calls, clock, receiveBytesMax: 1_000, isAuthEnabled: () => isAuthEnabled });
   const ask = (body: string, more: Partial<HttpRequest> = {}) => gateway(post(body, more));
@@ -40,6 +40,7 @@ function post(body: string, more: Partial<HttpRequest>): HttpRequest {
     isTls: false,
     peer: peerNamed(undefined),
     body: Readable.from([Buffer.from(body)]),
+    memory: unlimitedReservation(),
     onGone() {},
     ...more,
   };
@@ -102,12 +103,9 @@ test("a method that the server does not have is not implemented", async () => {
 
 test("a large response counts against the budget until it is released, even if its body is never read", async () => {
   const { ask } = setUp({ valueBytes: 100_000 });
-  const responses = await Promise.all([ask("{}"), ask("{}"), ask("{}")]);
-  assert.deepEqual(
-    responses.map(({ status }) => status),
-    [200, 200, 500],
-  );
-  assert.match(String(responses[2].body), /too many requests/);
-  responses[0].release?.();
-  assert.deepEqual([(await ask("{}")).status, (await ask("{}")).status], [200, 500]);
+  const memory = unlimitedReservation();
+  const response = await ask("{}", { memory });
+  assert.ok(memory.bytes > 100_000);
+  response.release?.();
+  assert.equal(memory.bytes, 0);
 });

@@ -4,6 +4,7 @@ import { type Clock, EtcdError } from "../../../platform/base/index.ts";
 import {
   type LocalCall,
   type LocalCalls,
+  type LocalResponse,
   Metadata,
   parseTimeoutMs,
   StatusCode,
@@ -132,7 +133,7 @@ class GatewayCall {
   /** @throws {StatusError | JsonError} */
   async #run(method: MethodDescriptor): Promise<HttpResponse> {
     const timeoutMs = parseTimeout(this.#request);
-    const messages = this.#options.decoder.messages(this.#request.body, method.request);
+    const messages = this.#options.decoder.messages(this.#request, method.request);
     const { value: first } = await messages.next();
     const call = this.#begin(method, timeoutMs);
     // An empty body stands for an empty message.
@@ -144,9 +145,9 @@ class GatewayCall {
   }
 
   #begin({ path }: MethodDescriptor, timeoutMs: number | undefined): LocalCall {
-    const { peer } = this.#request;
+    const { peer, memory } = this.#request;
     const metadata = buildMetadata(this.#request);
-    const call = this.#options.calls.begin(path, { metadata, timeoutMs, peer });
+    const call = this.#options.calls.begin(path, { metadata, timeoutMs, peer, memory });
     if (call === undefined) throw new StatusError(StatusCode.unimplemented, "Not Implemented");
     this.#call = call;
     this.#request.onGone(() => call.cancel());
@@ -168,7 +169,7 @@ class GatewayCall {
     const message = await call.next();
     if (message === undefined) return clientClosedResponse;
     // Throws if the call failed after its response.
-    await call.next();
+    if (Buffer.isBuffer(message)) await call.next();
     const text = messageText(response, message, this.#options.clock);
     if (message.length > pieceBytes) return { status: 200, headers: responseHeaders, body: text };
     let body = "";
@@ -190,20 +191,21 @@ class GatewayCall {
 
   async *#lines(
     call: LocalCall,
-    { method, first }: { method: MethodDescriptor; first: Buffer },
+    { method, first }: { method: MethodDescriptor; first: LocalResponse },
   ): AsyncGenerator<string, void> {
     const { response } = method;
+    let isMidLine = false;
     try {
-      for (let next: Buffer | undefined = first; next !== undefined; next = await call.next()) {
-        let before = '{"result":';
+      for (let next: LocalResponse | undefined = first; next !== undefined; next = await call.next()) {
         for await (const text of messageText(response, next, this.#options.clock)) {
-          yield before + escapedForHtml(text);
-          before = "";
+          yield (isMidLine ? "" : '{"result":') + escapedForHtml(text);
+          isMidLine = true;
         }
+        isMidLine = false;
         yield "}\n";
       }
     } catch (error) {
-      if (!(error instanceof StatusError)) throw error;
+      if (isMidLine || !(error instanceof StatusError)) throw error;
       yield errorLine(error);
     }
   }

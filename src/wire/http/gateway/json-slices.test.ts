@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
+import { unlimitedReservation } from "../../../platform/base/index.ts";
 import { SliceMeter } from "../../../platform/base/testing/slice-meter.ts";
 import { type AnyCodec, etcdserverpb } from "../../protobuf/index.ts";
 import { streamText } from "../stream-text.ts";
@@ -16,8 +17,8 @@ const bodyOf = (json: string) => Readable.from([Buffer.from(json)]);
 test("a large body is scanned 64 KiB at a time, even if it arrives at once", async () => {
   const clock = new SliceMeter();
   const json = `{"value":"${"a".repeat(1_000_000)}"}`;
-  const hold = (bytes: number) => clock.count(bytes - clock.workTotal);
-  await jsonValues(bodyOf(json), { valueBytesMax: json.length, clock, hold }).next();
+  const memory = { cover: (bytes: number) => void clock.count(bytes - clock.workTotal), complete() {} };
+  await jsonValues(bodyOf(json), { valueBytesMax: json.length, clock, memory }).next();
   assert.deepEqual([clock.workTotal, clock.workMax], [json.length, 64 * 1024]);
 });
 
@@ -29,7 +30,7 @@ for (const [name, json] of Object.entries({
   test(`decoding ${name} yields every few hundred items`, async () => {
     const clock = new SliceMeter();
     const decoder = new RequestDecoder({ clock, receiveBytesMax: 1_000_000 });
-    await decoder.messages(bodyOf(json), codec).next();
+    await decoder.messages({ body: bodyOf(json), memory: unlimitedReservation(), headers: new Map() }, codec).next();
     assert.ok(clock.yields >= items / 250, `${clock.yields} yields`);
   });
 }

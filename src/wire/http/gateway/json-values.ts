@@ -1,7 +1,9 @@
 import type { Readable } from "node:stream";
-import type { Clock } from "../../../platform/base/index.ts";
+import { type Clock, Slicer } from "../../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../grpc/index.ts";
 import { ValueScanner } from "../../json/index.ts";
+import type { BodyMemory } from "../body-memory.ts";
+import { sliceMs } from "../limits.ts";
 
 /** Bytes scanned per event loop tick. */
 const sliceBytes = 64 * 1024;
@@ -9,40 +11,49 @@ const sliceBytes = 64 * 1024;
 interface ValueOptions {
   readonly valueBytesMax: number;
   readonly clock: Clock;
-  /** Called with the size of the current value as it grows. May throw. */
-  hold(bytes: number): void;
+  readonly memory: Pick<BodyMemory, "cover" | "complete">;
 }
 
 /**
  * Yields the JSON values of a request's body as they arrive. Reads no further than needed.
- * @throws {JsonError}
+ * @throws {JsonError | EtcdError}
  * @throws {StatusError} if a value is larger than `valueBytesMax`
  */
 export async function* jsonValues(
   body: Readable,
-  { valueBytesMax, clock, hold }: ValueOptions,
+  { valueBytesMax, clock, memory }: ValueOptions,
 ): AsyncGenerator<Buffer, undefined> {
   const scanner = new ValueScanner();
+  const slicer = new Slicer(clock, sliceMs);
   let parts: Buffer[] = [];
   let partBytes = 0;
   for await (const chunk of body.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     for (let at = 0; at < chunk.length; ) {
       const slice = chunk.subarray(at, at + sliceBytes);
       const end = scanner.scan(slice, 0);
-      if (scanner.isBlank && end < 0) break;
+      if (scanner.isBlank && end < 0) {
+        // A client may send white space without end.
+        if (slice.length > 1024) await slicer.pause();
+        at += slice.length;
+        continue;
+      }
       const part = end < 0 ? slice : slice.subarray(0, end);
       parts.push(part);
       partBytes += part.length;
       at += part.length;
       if (partBytes > valueBytesMax) throw tooLarge(valueBytesMax);
-      hold(partBytes);
+      await memory.cover(partBytes);
       if (end >= 0) {
+        memory.complete();
         yield trimLeadingWhitespace(parts);
         parts = [];
         partBytes = 0;
-      } else if (partBytes >= sliceBytes) await clock.yield();
+      }
+      const hasMore = at < chunk.length || partBytes > 0;
+      if (partBytes >= sliceBytes || (hasMore && slicer.isDue)) await slicer.pause();
     }
   }
+  memory.complete();
   if (scanner.finish()) yield trimLeadingWhitespace(parts);
   return undefined;
 }

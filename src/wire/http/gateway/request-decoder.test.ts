@@ -1,14 +1,16 @@
 import assert from "node:assert/strict";
 import { PassThrough, Readable } from "node:stream";
 import { test } from "node:test";
+import { unlimitedReservation } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { testBudget } from "../../../platform/base/testing/test-budget.ts";
 import { type AnyCodec, etcdserverpb } from "../../protobuf/index.ts";
 import { RequestDecoder } from "./request-decoder.ts";
 
 const codec = etcdserverpb.TxnRequest as unknown as AnyCodec;
 const compares = (count: number): string => `{"compare":[${Array(count).fill("{}")}]}`;
-const decode = (decoder: RequestDecoder, json: string) =>
-  decoder.messages(Readable.from([Buffer.from(json)]), codec).next();
+const decode = (decoder: RequestDecoder, json: string, memory = unlimitedReservation()) =>
+  decoder.messages({ body: Readable.from([Buffer.from(json)]), memory, headers: new Map() }, codec).next();
 
 test("a request with more list items than its message could hold is rejected while it is decoded", async () => {
   const decoder = new RequestDecoder({ clock: new ManualClock(), receiveBytesMax: 1_000 });
@@ -18,12 +20,13 @@ test("a request with more list items than its message could hold is rejected whi
 
 test("only two large requests are decoded at a time", async () => {
   const manual = new ManualClock();
-  let [nowMs, paused, pausedMax] = [0, 0, 0];
+  let [nowMs, yields, paused, pausedMax] = [0, 0, 0, 0];
   // The clock advances on every read, so each decoder pauses at every step.
   const clock = Object.assign(new ManualClock(), {
     monotonicMs: () => ++nowMs * 10,
     async yield() {
-      const isDecoding = nowMs > 0;
+      // Each of the six bodies is scanned first, with four pauses.
+      const isDecoding = ++yields > 6 * 4;
       if (isDecoding) pausedMax = Math.max(pausedMax, ++paused);
       await manual.yield();
       if (isDecoding) paused--;
@@ -35,18 +38,20 @@ test("only two large requests are decoded at a time", async () => {
   assert.equal(pausedMax, 2);
 });
 
-test("large requests beyond the buffer limit are rejected until another one ends, and small ones never", async () => {
-  const clock = new ManualClock();
-  const decoder = new RequestDecoder({ clock, receiveBytesMax: 1_000_000, bufferedBytesMax: 150_000 });
-  const start = `{${" ".repeat(100_000)}`;
+test("a body is reserved by its declared length, and a large one waits until another one ends", async () => {
+  const { budget, clock, call } = testBudget(600_000);
+  const decoder = new RequestDecoder({ clock, receiveBytesMax: 1_000_000 });
   const body = new PassThrough();
-  const unfinished = decoder.messages(body, codec).next();
-  body.write(start);
+  const headers = new Map([["content-length", "100000"]]);
+  const unfinished = decoder.messages({ body, headers, memory: call("unfinished") }, codec).next();
+  body.write("{");
   await clock.yield();
+  assert.equal(budget.usedBytes, 300_000);
+  const waiting = decode(decoder, `{${" ".repeat(100_000)}}`, call("large"));
+  assert.equal((await decode(decoder, "{}", call("small"))).value?.length, 0);
   await clock.yield();
-  await assert.rejects(decode(decoder, `${start}}`), /too many requests/);
-  assert.equal((await decode(decoder, "{}")).value?.length, 0);
+  assert.equal(budget.waitingCount, 1);
   body.destroy(new Error("disconnected"));
   await assert.rejects(unfinished, /disconnected/);
-  assert.equal((await decode(decoder, `${start}}`)).value?.length, 0);
+  assert.deepEqual([(await waiting).value?.length, budget.usedBytes], [0, 0]);
 });

@@ -1,14 +1,9 @@
-import type { Readable } from "node:stream";
-import { type Clock, etcdError, Semaphore } from "../../../platform/base/index.ts";
+import { type Clock, Semaphore } from "../../../platform/base/index.ts";
 import { readMessage } from "../../json/index.ts";
 import type { AnyCodec } from "../../protobuf/index.ts";
-import {
-  bufferedJsonBytesMax,
-  decodingLanes,
-  decodingWaitingMax,
-  jsonBytesPerMessageByte,
-  pieceBytes,
-} from "../limits.ts";
+import { BodyMemory } from "../body-memory.ts";
+import type { HttpRequest } from "../http-handler.ts";
+import { decodingLanes, jsonBytesPerMessageByte } from "../limits.ts";
 import { jsonValues } from "./json-values.ts";
 import { runInSlices } from "./response-text.ts";
 
@@ -16,18 +11,15 @@ interface DecoderOptions {
   readonly clock: Clock;
   /** Largest request message, encoded. */
   readonly receiveBytesMax: number;
-  /** @default `bufferedJsonBytesMax` */
-  readonly bufferedBytesMax?: number;
 }
 
-/** Converts the JSON of requests to protobuf, and limits the memory that all requests together take for it. */
+/** Converts the JSON of requests to protobuf, a few at a time. */
 export class RequestDecoder {
   readonly #options: DecoderOptions;
   readonly #lanes = decodingLanes.map(({ aboveBytes, requestsMax }) => ({
     aboveBytes,
-    semaphore: new Semaphore(requestsMax, decodingWaitingMax),
+    semaphore: new Semaphore(requestsMax),
   }));
-  #bufferedBytes = 0;
 
   constructor(options: DecoderOptions) {
     this.#options = options;
@@ -37,26 +29,22 @@ export class RequestDecoder {
    * The encoded messages of a body. Reads no further than needed, and holds nothing between two messages.
    * @throws {JsonError | StatusError | EtcdError}
    */
-  async *messages(body: Readable, codec: AnyCodec): AsyncGenerator<Buffer, undefined> {
-    const { clock, receiveBytesMax, bufferedBytesMax = bufferedJsonBytesMax } = this.#options;
-    let heldBytes = 0;
-    const hold = (bytes: number): void => {
-      const counted = bytes > pieceBytes ? bytes : 0;
-      const total = this.#bufferedBytes - heldBytes + counted;
-      if (counted > heldBytes && total > Math.max(counted, bufferedBytesMax)) throw etcdError("RequestTooManyRequests");
-      this.#bufferedBytes = total;
-      heldBytes = counted;
-    };
+  async *messages(
+    request: Pick<HttpRequest, "body" | "memory" | "headers">,
+    codec: AnyCodec,
+  ): AsyncGenerator<Buffer, undefined> {
+    const { clock, receiveBytesMax } = this.#options;
     const valueBytesMax = receiveBytesMax * jsonBytesPerMessageByte;
+    const memory = new BodyMemory(request, valueBytesMax);
     try {
-      for await (const value of jsonValues(body, { valueBytesMax, clock, hold })) {
+      for await (const value of jsonValues(request.body, { valueBytesMax, clock, memory })) {
         const message = await this.#encode(codec, value);
-        hold(0);
+        memory.release();
         yield message;
       }
       return undefined;
     } finally {
-      hold(0);
+      memory.release();
     }
   }
 

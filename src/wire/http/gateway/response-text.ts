@@ -1,6 +1,7 @@
 // Converts responses to JSON text, as fast as the client reads.
 import type { Clock } from "../../../platform/base/index.ts";
-import { writeMessage } from "../../json/index.ts";
+import type { LocalResponse } from "../../grpc/index.ts";
+import { MessageWriter, writeMessage } from "../../json/index.ts";
 import type { AnyCodec } from "../../protobuf/index.ts";
 import { sliceMs } from "../limits.ts";
 import { streamText } from "../stream-text.ts";
@@ -17,8 +18,20 @@ export async function runInSlices<Result>(work: Generator<unknown, Result>, cloc
 }
 
 /** The JSON of an encoded message, in pieces of about `pieceBytes`. */
-export function messageText(codec: AnyCodec, message: Buffer, clock: Clock): AsyncGenerator<string> {
-  return streamText(writeMessage(codec, message), clock);
+export function messageText(codec: AnyCodec, message: LocalResponse, clock: Clock): AsyncGenerator<string> {
+  return Buffer.isBuffer(message) ? streamText(writeMessage(codec, message), clock) : slicedText(codec, message, clock);
+}
+
+async function* slicedText(
+  codec: AnyCodec,
+  { length, slices }: Exclude<LocalResponse, Buffer>,
+  clock: Clock,
+): AsyncGenerator<string> {
+  const writer = new MessageWriter(codec, length);
+  for await (const slice of slices) {
+    yield* streamText(writer.write(slice), clock);
+    await clock.yield();
+  }
 }
 
 const forHtml = /[<>&\u2028\u2029]/g;

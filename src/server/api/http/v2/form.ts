@@ -14,7 +14,7 @@ export async function readForm(request: HttpRequest, bytesMax: number): Promise<
   const form = new Map<string, string>();
   const failures: string[] = [];
   if (methodsWithForm.has(request.method) && mediaTypeOf(request, failures) === formType) {
-    const body = await readBody(request.body, bytesMax);
+    const body = await readBody(request, bytesMax);
     if (body === undefined) failures.push("http: POST too large");
     else parse(body, form, failures);
   }

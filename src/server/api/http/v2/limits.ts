@@ -4,12 +4,8 @@ export const formBytesPerRequestByte = 3;
 export const formFieldsMax = 1_000;
 /** Levels of a key that is written. Each directory above it is stored with its whole path, so the cost is quadratic. */
 export const keyLevelsMax = 200;
-/** Maximum number of concurrent waits. Further ones get the error "too many requests". */
-export const waitsMax = 100_000;
 /** Maximum events queued for a client; beyond that its stream ends, as in upstream etcd. */
 export const waitingEventsMax = 2_000;
-/** Maximum size of the queued events; a single event may be larger. */
-export const waitingBytesMax = 8 * 1024 * 1024;
 /** Large responses that clients are still reading. Each keeps a snapshot of its nodes in memory. */
 export const largeReadsMax = 100;
 /** Maximum size of a body about members, users or roles. */

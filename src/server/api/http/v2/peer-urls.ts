@@ -19,7 +19,7 @@ export async function readPeerUrls(request: HttpRequest): Promise<string[] | Rej
   if (type !== "application/json") {
     return { status: 415, message: `Bad Content-Type ${type}, accept application/json` };
   }
-  const body = await readBody(request.body, jsonBytesMax);
+  const body = await readBody(request, jsonBytesMax);
   if (body === undefined) return { status: 400, message: "http: request body too large" };
   const urls = parseUrlList(body.toString());
   if (typeof urls === "string") return { status: 400, message: urls };

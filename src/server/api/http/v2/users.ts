@@ -240,8 +240,8 @@ function orNone<Result>(read: () => Result): Result | undefined {
 }
 
 /** undefined if the body is not JSON of the expected form. */
-async function bodyAs<Result>({ body }: HttpRequest, parse: (text: string) => Result): Promise<Result | undefined> {
-  const text = await readBody(body, jsonBytesMax);
+async function bodyAs<Result>(request: HttpRequest, parse: (text: string) => Result): Promise<Result | undefined> {
+  const text = await readBody(request, jsonBytesMax);
   try {
     return text === undefined ? undefined : parse(text.toString());
   } catch {

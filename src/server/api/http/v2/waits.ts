@@ -1,30 +1,29 @@
-import { etcdError } from "../../../../platform/base/index.ts";
+import type { Reservation } from "../../../../platform/base/index.ts";
 import { eventJson, keysRoot, type V2Event, type V2Watcher } from "../../../../store/v2store/index.ts";
 import type { HttpRequest, HttpResponse } from "../../../../wire/http/index.ts";
 import type { etcdserverpb } from "../../../../wire/protobuf/index.ts";
 import type { Member } from "../../../core/index.ts";
-import { waitingBytesMax, waitingEventsMax, waitsMax } from "./limits.ts";
+import { waitingEventsMax } from "./limits.ts";
 import { type Headers, raftHeaders } from "./responses.ts";
 
 /** Serves clients that wait for changes of keys: with the next one, or with all as a stream of lines. */
 export class KeyWaits {
   readonly #member: Pick<Member, "raft" | "v2">;
-  #open = 0;
 
   constructor(member: Pick<Member, "raft" | "v2">) {
     this.#member = member;
   }
 
-  /** Sends the headers immediately, and the event when it occurs. @throws {V2Error | EtcdError} */
+  /** Sends the headers immediately, and the event when it occurs. @throws {V2Error} */
   respond(
     { path, recursive, stream, since }: etcdserverpb.Request,
-    { onGone }: Pick<HttpRequest, "onGone">,
+    { onGone, memory }: Pick<HttpRequest, "onGone" | "memory">,
     headers: Headers,
   ): HttpResponse {
-    if (this.#open >= waitsMax) throw etcdError("RequestTooManyRequests");
+    memory.classify("watches");
     const { v2 } = this.#member;
     const { index } = v2;
-    const events = new EventQueue();
+    const events = new EventQueue(memory);
     const watcher: V2Watcher = {
       path,
       isRecursive: recursive,
@@ -34,12 +33,8 @@ export class KeyWaits {
       lost: () => events.end(),
     };
     v2.watch(watcher);
-    this.#open++;
     // The queue may have ended already, if the initial events overflowed it.
-    events.onEnd(() => {
-      this.#open--;
-      v2.unwatch(watcher);
-    });
+    events.onEnd(() => v2.unwatch(watcher));
     onGone(() => events.end());
     return {
       status: 200,
@@ -53,13 +48,17 @@ function bytesOf({ node, previous }: V2Event): number {
   return (node.value?.length ?? 0) + (previous?.value?.length ?? 0);
 }
 
-/** Buffers events for a client that may be slow. */
+/** Buffers events for a client that may be slow. Its stream ends when there is no room for one. */
 class EventQueue {
   readonly #events: V2Event[] = [];
-  #bytes = 0;
+  readonly #memory: Reservation;
   #wake: () => void = () => undefined;
   #whenEnded: () => void = () => undefined;
   #isEnded = false;
+
+  constructor(memory: Reservation) {
+    this.#memory = memory;
+  }
 
   onEnd(listener: () => void): void {
     if (this.#isEnded) listener();
@@ -68,12 +67,11 @@ class EventQueue {
 
   add(event: V2Event): void {
     if (this.#isEnded) return;
-    if (this.#events.length >= waitingEventsMax || this.#bytes > waitingBytesMax) {
+    if (this.#events.length >= waitingEventsMax || !this.#memory.tryGrow(bytesOf(event))) {
       this.end();
       return;
     }
     this.#events.push(event);
-    this.#bytes += bytesOf(event);
     this.#wake();
   }
 
@@ -95,7 +93,7 @@ class EventQueue {
           });
         }
         const event = this.#events.shift()!;
-        this.#bytes -= bytesOf(event);
+        this.#memory.shrink(bytesOf(event));
         yield `${eventJson(event, keysRoot)}\n`;
       }
     } finally {

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { memoryBudget } from "./memory-budget.ts";
+import { cacheSizes } from "./cache-sizes.ts";
 
 const mib = 2 ** 20;
-const inMib = (limit: number): number[] => Object.values(memoryBudget(limit * mib)).map((bytes) => bytes / mib);
+const inMib = (limit: number): number[] => Object.values(cacheSizes(limit * mib)).map((bytes) => bytes / mib);
 
 test("page cache, raft log and backend backlog grow with the memory limit, between their bounds", () => {
   assert.deepEqual(inMib(64), [4, 4, 2]);
-  assert.deepEqual(inMib(128), [8, 4, 2]);
+  assert.deepEqual(inMib(128), [4, 4, 2]);
   assert.deepEqual(inMib(1120), [64, 64, 16]);
   assert.deepEqual(inMib(65_536), [64, 256, 64]);
 });

@@ -2,16 +2,16 @@ import type { MemberOptions } from "../core/index.ts";
 
 const mib = 1024 * 1024;
 /** What a member needs besides its caches: the runtime, its code, and LevelDB. */
-const runtimeBytes = 96 * mib;
+export const runtimeBytes = 96 * mib;
 /** The kernel caches the segments too, so this need not grow with the database. */
-const pageCache = { share: 1 / 4, min: 4 * mib, max: 64 * mib };
+const pageCache = { share: 1 / 8, min: 4 * mib, max: 64 * mib };
 const raftLog = { share: 1 / 16, min: 4 * mib, max: 256 * mib };
 const backendBacklog = { share: 1 / 64, min: 2 * mib, max: 64 * mib };
 
-type MemoryBudget = Pick<MemberOptions, "pageCacheBytesMax" | "logBytesMax" | "backendBacklogBytesMax">;
+type CacheSizes = Pick<MemberOptions, "pageCacheBytesMax" | "logBytesMax" | "backendBacklogBytesMax">;
 
 /** Sizes of a member's caches and queues for a memory limit. */
-export function memoryBudget(limitBytes: number): MemoryBudget {
+export function cacheSizes(limitBytes: number): CacheSizes {
   const size = ({ share, min, max }: typeof raftLog): number =>
     Math.min(max, Math.max(min, Math.floor((limitBytes - runtimeBytes) * share)));
   return {

@@ -1,0 +1,294 @@
+// The memory that clients can make a server hold. A process has one budget, each connection an account in it, and each
+// call a reservation in that account. docs/reference/limits.md describes the policy for operators.
+//
+//   used bytes     what happens
+//   above 1/2      a stream queues one response at a time
+//   above 3/4      large reservations wait, the smallest account first; stalled calls are dropped to make room
+//   above 7/8      small reservations wait too, and only one per account
+//   above all      the largest calls of the largest accounts are dropped
+//
+// An account within its equal share of the last quarter never waits, so other clients cannot keep a light one out.
+import { etcdError } from "./errors.ts";
+import {
+  MemoryAccount,
+  type MemoryClient,
+  type MemoryKind,
+  memoryKinds,
+  type Reservation,
+  type SharedBudget,
+} from "./memory-account.ts";
+import type { Clock, MonotonicMs, Timer } from "./ports.ts";
+
+/** A call that holds no more than this is small: an ordinary put, get or watch. */
+export const smallCallBytes: number = 16 * 1024;
+/** How long a reservation waits before it fails. It is below the request timeout of 7 s that clients expect. */
+export const memoryWaitMs = 5_000;
+/** A call whose client has neither read nor sent for this long is dropped if others wait for its memory. */
+export const stalledClientMs = 1_000;
+const checkMs = 250;
+
+/** Shared, as thousands of calls may fail in one tick, and a stack trace for each would block the event loop. */
+const tooManyRequests = etcdError("RequestTooManyRequests");
+
+/** What the budget did to a client. */
+export const shedActions = ["rejected call", "dropped call", "rejected connection", "dropped connection"] as const;
+type ShedAction = (typeof shedActions)[number];
+
+interface BudgetOptions {
+  readonly bytesMax: number;
+  readonly clock: Pick<Clock, "monotonicMs" | "after" | "soon">;
+  readonly onShed?: (action: ShedAction, account: Pick<MemoryAccount, "address" | "bytes">) => void;
+}
+
+interface Waiter extends PromiseWithResolvers<void> {
+  readonly reservation: Reservation;
+  readonly bytes: number;
+  readonly deadlineMs: MonotonicMs;
+  unsubscribe(): void;
+}
+
+export class MemoryBudget implements SharedBudget {
+  readonly clock: BudgetOptions["clock"];
+  /** The configured size. `bytesMax` is lower while the process is near its memory limit. */
+  readonly fullBytes: number;
+  readonly #onShed: BudgetOptions["onShed"];
+  readonly #accounts = new Set<MemoryAccount>();
+  /** In order of arrival. An account without waiters has no entry. */
+  readonly #waiters = new Map<MemoryAccount, Set<Waiter>>();
+  readonly #bytesByKind = new Float64Array(memoryKinds.length);
+  #bytesMax: number;
+  #bytes = 0;
+  #connectionBytes = 0;
+  #isSettleDue = false;
+  #timer: Timer | undefined;
+
+  constructor({ bytesMax, clock, onShed }: BudgetOptions) {
+    this.clock = clock;
+    this.fullBytes = this.#bytesMax = bytesMax;
+    this.#onShed = onShed;
+  }
+
+  get bytesMax(): number {
+    return this.#bytesMax;
+  }
+
+  get usedBytes(): number {
+    return this.#bytes;
+  }
+
+  get waitingCount(): number {
+    let count = 0;
+    for (const waiters of this.#waiters.values()) count += waiters.size;
+    return count;
+  }
+
+  /** Producers should queue as little as they can. */
+  get isShort(): boolean {
+    return this.#bytes > this.#bytesMax / 2;
+  }
+
+  bytesOf(kind: MemoryKind): number {
+    return this.#bytesByKind[memoryKinds.indexOf(kind)]!;
+  }
+
+  accounts(): Iterable<MemoryAccount> {
+    return this.#accounts;
+  }
+
+  /** Lowers the budget, or raises it again up to `fullBytes`. */
+  resize(bytesMax: number): void {
+    this.#bytesMax = Math.min(this.fullBytes, bytesMax);
+    this.#settleSoon();
+  }
+
+  /**
+   * Opens the account of a connection that takes `idleBytes` while it is idle.
+   * @returns undefined if idle connections would take more than half of the budget; the caller closes the connection
+   */
+  open(client: MemoryClient, idleBytes: number): MemoryAccount | undefined {
+    const account = new MemoryAccount(this, client, idleBytes);
+    if (this.#connectionBytes + idleBytes > this.fullBytes / 2) {
+      this.#onShed?.("rejected connection", account);
+      return undefined;
+    }
+    this.#accounts.add(account);
+    this.#connectionBytes += idleBytes;
+    account.connection.charge(idleBytes);
+    return account;
+  }
+
+  // For accounts and reservations.
+
+  forget(account: MemoryAccount): void {
+    if (this.#accounts.delete(account)) this.#connectionBytes -= account.idleBytes;
+  }
+
+  /** @param bytes - negative when they are released */
+  count(kindIndex: number, bytes: number): void {
+    this.#bytes += bytes;
+    this.#bytesByKind[kindIndex]! += bytes;
+    if (bytes > 0 ? this.#bytes > this.#bytesMax : this.#waiters.size > 0) this.#settleSoon();
+  }
+
+  /** Whether the reservation may grow now. A large one does not overtake those that wait. */
+  admits(reservation: Reservation, bytes: number): boolean {
+    const total = this.#bytes + bytes;
+    if (total <= this.#largeBytesMax && this.#waiters.size === 0) return true;
+    if (this.#isWithinShare(reservation.account, bytes)) return true;
+    if (reservation.bytes + bytes > smallCallBytes) return false;
+    return reservation.isEssential || total <= this.#smallBytesMax;
+  }
+
+  /** Whether this much more could be charged without a call being dropped for it. */
+  tolerates({ account }: Reservation, bytes: number): boolean {
+    return this.#bytes + bytes <= this.#bytesMax || this.#isWithinShare(account, bytes);
+  }
+
+  /** Charges the bytes when there is room. @throws {EtcdError} RequestTooManyRequests */
+  wait(reservation: Reservation, bytes: number): Promise<void> {
+    const { account } = reservation;
+    // A waiting call takes memory too. Each account may have one, which gets stalled calls dropped.
+    const isFull = this.#bytes > this.#smallBytesMax && this.#waiters.has(account);
+    if (isFull || reservation.bytes + bytes > this.#largeBytesMax) {
+      this.#onShed?.("rejected call", account);
+      return Promise.reject(tooManyRequests);
+    }
+    const deadlineMs = this.clock.monotonicMs() + memoryWaitMs;
+    const unsubscribe = reservation.onceClosed(() => this.#fail(waiter));
+    const waiter: Waiter = { ...Promise.withResolvers<void>(), reservation, bytes, deadlineMs, unsubscribe };
+    const waiters = this.#waiters.get(account) ?? new Set();
+    this.#waiters.set(account, waiters.add(waiter));
+    this.#settleSoon();
+    this.#armCheck();
+    return waiter.promise;
+  }
+
+  get #largeBytesMax(): number {
+    return this.#bytesMax * (3 / 4);
+  }
+
+  get #smallBytesMax(): number {
+    return this.#bytesMax * (7 / 8);
+  }
+
+  #isWithinShare(account: MemoryAccount, bytes: number): boolean {
+    const shareBytes = (this.#bytesMax - this.#largeBytesMax) / this.#accounts.size;
+    return account.bytes - account.idleBytes + bytes <= Math.max(smallCallBytes, shareBytes);
+  }
+
+  /** Never at once: whoever changes the count may be in the middle of serving the calls that would be dropped. */
+  #settleSoon(): void {
+    if (this.#isSettleDue) return;
+    this.#isSettleDue = true;
+    this.clock.soon(() => {
+      if (this.#bytes > this.#bytesMax) this.#dropLargest(this.#bytes - this.#smallBytesMax, () => true);
+      this.#isSettleDue = false;
+      this.#grant();
+    });
+  }
+
+  /** Serves the smallest account first. It stops at a waiter that does not fit, which smaller ones would starve. */
+  #grant(): void {
+    for (let waiter = this.#nextWaiter(); waiter !== undefined; waiter = this.#nextWaiter()) {
+      if (this.#bytes + waiter.bytes > this.#largeBytesMax) return;
+      this.#remove(waiter);
+      waiter.reservation.charge(waiter.bytes);
+      waiter.resolve();
+    }
+  }
+
+  #nextWaiter(): Waiter | undefined {
+    let next: Waiter | undefined;
+    let leastBytes = Number.POSITIVE_INFINITY;
+    for (const [account, [first]] of this.#waiters) {
+      if (account.bytes + first!.bytes >= leastBytes) continue;
+      leastBytes = account.bytes + first!.bytes;
+      next = first;
+    }
+    return next;
+  }
+
+  #armCheck(): void {
+    this.#timer ??= this.clock.after(checkMs, () => {
+      this.#timer = undefined;
+      this.#checkWaiters();
+      if (this.#waiters.size > 0) this.#armCheck();
+    });
+  }
+
+  #checkWaiters(): void {
+    const nowMs = this.clock.monotonicMs();
+    let wantedBytes = 0;
+    for (const [account, waiters] of this.#waiters) {
+      for (const waiter of waiters) {
+        if (waiter.deadlineMs > nowMs) wantedBytes += waiter.bytes;
+        else {
+          this.#onShed?.("rejected call", account);
+          this.#fail(waiter);
+        }
+      }
+    }
+    if (wantedBytes === 0) return;
+    this.#dropLargest(
+      this.#bytes + wantedBytes - this.#largeBytesMax,
+      ({ stalledSinceMs }) => stalledSinceMs !== undefined && nowMs - stalledSinceMs >= stalledClientMs,
+    );
+    this.#grant();
+  }
+
+  #fail(waiter: Waiter): void {
+    if (this.#remove(waiter)) waiter.reject(tooManyRequests);
+  }
+
+  #remove(waiter: Waiter): boolean {
+    const { account } = waiter.reservation;
+    const waiters = this.#waiters.get(account);
+    if (waiters?.delete(waiter) !== true) return false;
+    waiter.unsubscribe();
+    if (waiters.size === 0) this.#waiters.delete(account);
+    return true;
+  }
+
+  /**
+   * Drops reservations that hold `wantedBytes` together, beginning with the largest of the largest account. A dropped
+   * one may keep its memory for a while, such as a write in the log: it counts as dropped meanwhile.
+   */
+  #dropLargest(wantedBytes: number, isEligible: (reservation: Reservation) => boolean): void {
+    if (wantedBytes <= 0) return;
+    const candidates: { readonly reservation: Reservation; readonly rank: number }[] = [];
+    for (const account of this.#accounts) {
+      // The rank is what the account still holds when its larger reservations are gone.
+      let rank = account.bytes - account.idleBytes;
+      for (const reservation of account.listForDropping()) {
+        if (reservation.isDropped) wantedBytes -= reservation.bytes;
+        else if (!isEligible(reservation)) continue;
+        else candidates.push({ reservation, rank });
+        rank -= reservation.bytes;
+      }
+    }
+    for (const { reservation } of candidates.sort((a, b) => b.rank - a.rank)) {
+      if (wantedBytes <= 0) return;
+      const { account } = reservation;
+      if (reservation.isDropped || account.connection.isDropped) continue;
+      const isConnection = reservation === account.connection;
+      wantedBytes -= isConnection ? account.bytes : reservation.bytes;
+      this.#onShed?.(isConnection ? "dropped connection" : "dropped call", account);
+      reservation.drop();
+    }
+  }
+}
+
+const stoppedClock: BudgetOptions["clock"] = { monotonicMs: () => 0, after: () => ({ cancel() {} }), soon() {} };
+
+/** For a program that does not serve clients of the cluster. Nothing waits or is dropped. */
+export function unlimitedBudget(): MemoryBudget {
+  return new MemoryBudget({ bytesMax: Number.MAX_SAFE_INTEGER, clock: stoppedClock });
+}
+
+/** A reservation for work that no client connection has asked for. */
+export function unlimitedReservation(): Reservation {
+  const client = { drop() {} };
+  return unlimitedBudget()
+    .open({ ...client, address: "" }, 0)!
+    .reserve(client, "other");
+}

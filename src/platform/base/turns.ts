@@ -1,0 +1,120 @@
+import type { Clock, MonotonicMs } from "./ports.ts";
+
+/** How long work for clients may take in one iteration of the event loop before the rest waits. */
+const turnsMs = 5;
+/** The same as a number of turns, each of which also has costs that are not measured, such as its system calls. */
+const turnsMaxDefault = 250;
+
+/** Work that has used up its previous turn is heavy. It runs after the light work. */
+export type TurnWeight = "light" | "heavy";
+
+type Work = () => void;
+
+/** A FIFO queue. `Array.shift` takes linear time for long arrays. */
+class WorkQueue {
+  #front: Work[] = [];
+  #back: Work[] = [];
+
+  get length(): number {
+    return this.#front.length + this.#back.length;
+  }
+
+  push(work: Work): void {
+    this.#back.push(work);
+  }
+
+  shift(): Work | undefined {
+    if (this.#front.length === 0) [this.#front, this.#back] = [this.#back.reverse(), this.#front];
+    return this.#front.pop();
+  }
+}
+
+/**
+ * Limits the time that all clients together get in one iteration of the event loop. Slices alone do not: a thousand
+ * requests that each yield after 2 ms still take two seconds. Raft, apply and timers do not take turns, so they run in
+ * every iteration, however many clients wait.
+ */
+export class Turns {
+  /** The clock for work that is done for clients: its `yield` waits for a turn. */
+  readonly clock: Clock;
+  readonly #base: Clock;
+  readonly #turnsMax: number;
+  readonly #waiting = { light: new WorkQueue(), heavy: new WorkQueue() };
+  /** Work that ran without waiting, since the last `#begin`. */
+  #admitted = 0;
+  #spentMs = 0;
+  #isDue = false;
+  /** Calls of `#step` that are requested for the next iteration, and those left in this one. */
+  #requested = 0;
+  #stepsLeft = 0;
+  #beganMs: MonotonicMs = 0;
+  #hasServedHeavy = false;
+
+  constructor(clock: Clock, turnsMax: number = turnsMaxDefault) {
+    this.#base = clock;
+    this.#turnsMax = turnsMax;
+    this.clock = {
+      monotonicMs: () => clock.monotonicMs(),
+      wallMs: () => clock.wallMs(),
+      after: (delayMs, run) => clock.after(delayMs, run),
+      soon: (run) => clock.soon(run),
+      yield: () => new Promise((resolve) => this.wait(resolve, "heavy")),
+      preempts: () => clock.preempts?.() === true,
+    };
+  }
+
+  /** Whether work may run now; otherwise it has to `wait`. Report its duration with `spend`. */
+  admits(): boolean {
+    if (this.#waiting.light.length > 0 || this.#admitted >= this.#turnsMax || this.#spentMs >= turnsMs) return false;
+    // Under light load the counts carry over between iterations: resetting them each time would cost more than the
+    // work.
+    if (++this.#admitted > this.#turnsMax / 2) this.#schedule();
+    return true;
+  }
+
+  spend(durationMs: number): void {
+    this.#spentMs += durationMs;
+    if (this.#spentMs > turnsMs / 2) this.#schedule();
+  }
+
+  /** Calls `work` in a later iteration. */
+  wait(work: Work, weight: TurnWeight): void {
+    this.#waiting[weight].push(work);
+    this.#schedule();
+  }
+
+  /**
+   * Each turn has a callback of its own, as Node runs promise continuations between callbacks: so their time counts
+   * too. The callbacks that come after the time is used up do nothing.
+   */
+  #schedule(): void {
+    const wanted = Math.min(this.#turnsMax, this.#waiting.light.length + this.#waiting.heavy.length);
+    if (!this.#isDue) {
+      this.#isDue = true;
+      this.#requested = 0;
+      this.#base.soon(this.#begin);
+    }
+    for (; this.#requested < wanted; this.#requested++) this.#base.soon(this.#step);
+  }
+
+  readonly #begin = (): void => {
+    this.#isDue = false;
+    this.#admitted = this.#spentMs = 0;
+    this.#stepsLeft = this.#requested;
+    this.#hasServedHeavy = false;
+    this.#beganMs = this.#base.monotonicMs();
+  };
+
+  readonly #step = (): void => {
+    const { light, heavy } = this.#waiting;
+    const isLast = --this.#stepsLeft === 0;
+    const hasTime = this.#base.monotonicMs() - this.#beganMs < turnsMs;
+    // Heavy work gets the last turn if it has had none, so that light work cannot starve it.
+    const isOwed = isLast && !this.#hasServedHeavy && heavy.length > 0;
+    const queue = isOwed || light.length === 0 ? heavy : light;
+    const work = hasTime || isOwed ? queue.shift() : undefined;
+    if (work !== undefined && queue === heavy) this.#hasServedHeavy = true;
+    if (isLast && light.length + heavy.length > 0) this.#schedule();
+    work?.();
+  };
+}

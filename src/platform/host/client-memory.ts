@@ -1,0 +1,104 @@
+// Creates the memory budget of a member or proxy, and reports on it.
+import { type Clock, type Logger, MemoryBudget, type MonotonicMs, memoryKinds, shedActions } from "../base/index.ts";
+import { LogRateLimiter } from "./log-rate-limiter.ts";
+import { memoryLimitBytes } from "./memory.ts";
+import { followPressure, readExcessBytes } from "./memory-pressure.ts";
+import type { memoryMetrics } from "./metrics/memory-metrics.ts";
+import type { InstrumentsOf } from "./metrics/rows.ts";
+
+const mib = 1024 * 1024;
+/** The budget's share of what the runtime leaves. The rest is for caches, the key index, and garbage. */
+const budgetShare = 0.4;
+const budgetBytesMin = 8 * mib;
+/** The largest request takes four times its size as JSON, and large reservations get three quarters of the budget. */
+const bytesPerRequestByte = 6;
+
+const largestClientsMax = 5;
+const largestClientsKeptMs = 300_000;
+const pollMs = { busy: 50, idle: 1_000 };
+
+interface BudgetSize {
+  /** The setting --client-memory-bytes; 0 derives the size from the memory limit. */
+  readonly configuredBytes: number;
+  /** What the program needs without clients. */
+  readonly runtimeBytes: number;
+  /** The largest request on the wire, for which there is always room. */
+  readonly requestBytesMax: number;
+}
+
+interface ClientMemoryDeps {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: InstrumentsOf<typeof memoryMetrics>;
+  /** By how much the process is too large. @default measured against the memory limit */
+  readonly excessBytes?: () => number;
+}
+
+export function chooseBudgetBytes(size: BudgetSize, limitBytes: number): number {
+  const bytes = size.configuredBytes || Math.floor((limitBytes - size.runtimeBytes) * budgetShare);
+  return Math.max(bytes, smallestBudgetBytes(size));
+}
+
+function smallestBudgetBytes({ requestBytesMax }: BudgetSize): number {
+  return Math.max(budgetBytesMin, bytesPerRequestByte * requestBytesMax);
+}
+
+export function openClientMemory(size: BudgetSize, deps: ClientMemoryDeps): MemoryBudget {
+  const { clock, logger, metrics, excessBytes = readExcessBytes } = deps;
+  const limiter = new LogRateLimiter(clock);
+  const budget = new MemoryBudget({
+    bytesMax: chooseBudgetBytes(size, memoryLimitBytes()),
+    clock,
+    onShed(action, account) {
+      metrics.etcd_client_memory_shed_total.labels(action).inc();
+      const suppressed = limiter.admit(action);
+      if (suppressed === undefined) return;
+      logger.warn("clients need more memory than the budget allows", {
+        action,
+        client: account.address,
+        "client-bytes": account.bytes,
+        "budget-bytes": budget.bytesMax,
+        "held-back": suppressed,
+      });
+    },
+  });
+  metrics.etcd_client_memory_budget_bytes.readFrom(() => budget.bytesMax);
+  metrics.etcd_client_memory_waiting_calls.readFrom(() => budget.waitingCount);
+  for (const kind of memoryKinds)
+    metrics.etcd_client_memory_used_bytes.labels(kind).readFrom(() => budget.bytesOf(kind));
+  for (const action of shedActions) metrics.etcd_client_memory_shed_total.labels(action);
+  const largest = new LargestClients(metrics.etcd_client_memory_largest_bytes);
+  const bytesMin = smallestBudgetBytes(size);
+  const poll = (): void => {
+    const isBusy = budget.usedBytes > budget.fullBytes / 16 || budget.bytesMax < budget.fullBytes;
+    if (isBusy) followPressure(budget, { excessBytes: excessBytes(), bytesMin });
+    largest.update(budget, clock.monotonicMs());
+    clock.after(isBusy ? pollMs.busy : pollMs.idle, poll);
+  };
+  poll();
+  return budget;
+}
+
+/** Keeps the hosts that used most for a while, as an operator usually looks after an overload has passed. */
+class LargestClients {
+  readonly #gauges: ClientMemoryDeps["metrics"]["etcd_client_memory_largest_bytes"];
+  #updatedMs: MonotonicMs = Number.NEGATIVE_INFINITY;
+
+  constructor(gauges: ClientMemoryDeps["metrics"]["etcd_client_memory_largest_bytes"]) {
+    this.#gauges = gauges;
+  }
+
+  update(budget: MemoryBudget, nowMs: MonotonicMs): void {
+    if (nowMs - this.#updatedMs < (budget.isShort ? pollMs.idle : largestClientsKeptMs)) return;
+    for (const { values } of [...this.#gauges.series()]) this.#gauges.remove(values[0]!);
+    if (!budget.isShort) return;
+    this.#updatedMs = nowMs;
+    const bytesByHost = new Map<string, number>();
+    for (const { address, bytes } of budget.accounts()) {
+      const host = address.replace(/:\d+$/, "");
+      bytesByHost.set(host, (bytesByHost.get(host) ?? 0) + bytes);
+    }
+    const ranked = [...bytesByHost].sort(([, a], [, b]) => b - a);
+    for (const [host, bytes] of ranked.slice(0, largestClientsMax)) this.#gauges.labels(host).set(bytes);
+  }
+}

@@ -1,0 +1,44 @@
+// Reservations are estimates, and the key index, garbage and fragmentation take memory beside them. So the budget also
+// follows what the process really uses.
+import { readFileSync } from "node:fs";
+import { getHeapStatistics } from "node:v8";
+import type { MemoryBudget } from "../base/index.ts";
+import { memoryLimitBytes } from "./memory.ts";
+
+/** Beyond this share of the limit, the kernel spends its time evicting the program's own code. */
+const anonymousShareMax = 0.75;
+/** Beyond this share of its own limit, V8 does little but collect garbage. */
+const heapShareMax = 0.7;
+
+/**
+ * By how many bytes the process is too large; negative if it has room. Mapped files do not count: they can be evicted.
+ */
+export function readExcessBytes(): number {
+  const { used_heap_size: heapBytes, heap_size_limit: heapBytesMax } = getHeapStatistics();
+  return Math.max(
+    readAnonymousBytes() - anonymousShareMax * memoryLimitBytes(),
+    heapBytes - heapShareMax * heapBytesMax,
+  );
+}
+
+/** 0 without procfs, or without a free descriptor. */
+function readAnonymousBytes(): number {
+  try {
+    return 1024 * Number(/^RssAnon:\s*(\d+)/m.exec(readFileSync("/proc/self/status", "latin1"))?.[1] ?? 0);
+  } catch {
+    return 0;
+  }
+}
+
+/** Moves the budget by one step. Steps are small, as freed memory shows only after the next garbage collection. */
+export function followPressure(
+  budget: Pick<MemoryBudget, "fullBytes" | "bytesMax" | "usedBytes" | "resize">,
+  { excessBytes, bytesMin }: { readonly excessBytes: number; readonly bytesMin: number },
+): void {
+  const { fullBytes, bytesMax, usedBytes } = budget;
+  if (excessBytes > 0) {
+    // A budget that is mostly unused has no effect until it comes near the use.
+    const lowered = Math.min(bytesMax, 2 * usedBytes) - Math.min(excessBytes, bytesMax / 4);
+    budget.resize(Math.floor(Math.max(bytesMin, fullBytes / 8, lowered)));
+  } else if (bytesMax < fullBytes) budget.resize(Math.ceil(bytesMax + Math.min(fullBytes / 32, -excessBytes / 4)));
+}

@@ -1,0 +1,238 @@
+import { etcdError, type Reservation } from "../../platform/base/index.ts";
+import { decompressMessage } from "./gzip.ts";
+import { prefixBytes, prefixLength } from "./message-prefix.ts";
+import { StatusCode, StatusError } from "./status.ts";
+
+/** A request is held as it arrived, and once more in what the server makes of it, such as a log entry. */
+export const requestCopies = 2;
+
+/** What a waiting chunk takes besides its bytes: a client may send one byte per frame. */
+const chunkBytes = 128;
+
+export interface MessageSink {
+  /** One message: `bytes[start..end)`, which never changes. If this throws, `onInputError` follows. */
+  onMessage(bytes: Buffer, start: number, end: number): void;
+  /** The body has ended, and all its messages were delivered. `isCut`: it ended within another one. */
+  onInputEnd(isCut: boolean): void;
+  onInputError(error: unknown): void;
+}
+
+/** The stream on which the body arrives. */
+interface InputStream {
+  readonly memory: Reservation;
+  consume(bytes: number): void;
+  expect(bytes: number): void;
+}
+
+interface InputOptions {
+  /** The largest message accepted, compressed or not. */
+  readonly maxBytes: number;
+  /** Messages may be compressed. */
+  readonly isGzipped: boolean;
+}
+
+interface Chunk {
+  readonly bytes: Buffer;
+  start: number;
+  readonly end: number;
+}
+
+/** The message whose prefix has been read. */
+interface Expected {
+  readonly length: number;
+  readonly isCompressed: boolean;
+  isReserved: boolean;
+  /** Allocated only if the message spans frames. */
+  partial: Buffer | undefined;
+  filled: number;
+}
+
+/**
+ * Splits a request's body into messages. A message is reserved from the memory budget as a whole before it is read, so
+ * half-read messages cannot block each other. While one waits, or the input is paused, the stream's window stays
+ * closed. The first message stays reserved until the call ends, as handlers keep it; later ones only until they are
+ * delivered.
+ */
+export class MessageInput {
+  readonly #sink: MessageSink;
+  readonly #stream: InputStream;
+  readonly #options: InputOptions;
+  readonly #chunks: Chunk[] = [];
+  /** A prefix that spans frames, and how much of it has arrived. */
+  #prefix: Buffer | undefined;
+  #prefixFilled = 0;
+  #expected: Expected | undefined;
+  #isFirst = true;
+  #isPaused = false;
+  #isWaiting = false;
+  #isReading = false;
+  #isEnded = false;
+  #isStopped = false;
+
+  constructor(sink: MessageSink, stream: InputStream, options: InputOptions) {
+    this.#sink = sink;
+    this.#stream = stream;
+    this.#options = options;
+  }
+
+  push(bytes: Buffer, start: number, end: number): void {
+    if (this.#isStopped) this.#stream.consume(end - start);
+    else if (end > start) {
+      this.#chunks.push({ bytes, start, end });
+      this.#stream.memory.charge(chunkBytes);
+    }
+    this.#read();
+  }
+
+  end(): void {
+    this.#isEnded = true;
+    this.#read();
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.#read();
+  }
+
+  /** Delivers nothing more, and discards the rest of the body. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#expected = undefined;
+    for (const chunk of [...this.#chunks]) this.#take(chunk, chunk.end - chunk.start);
+  }
+
+  #read(): void {
+    if (this.#isReading) return;
+    this.#isReading = true;
+    try {
+      while (!this.#isPaused && !this.#isWaiting && !this.#isStopped && this.#advance()) {}
+    } catch (error) {
+      this.#fail(error);
+    } finally {
+      this.#isReading = false;
+    }
+  }
+
+  /** Takes one step. False if that needs more of the body. */
+  #advance(): boolean {
+    const expected = this.#expected;
+    const chunk = this.#chunks[0];
+    if (expected?.isReserved === false) this.#reserve(expected);
+    else if (expected?.length === 0) this.#deliver(expected, Buffer.alloc(0), 0);
+    else if (chunk !== undefined && expected === undefined) this.#readPrefix(chunk);
+    else if (chunk !== undefined) this.#readMessage(expected!, chunk);
+    else if (this.#isEnded) {
+      this.#isStopped = true;
+      this.#sink.onInputEnd(expected !== undefined || this.#prefixFilled > 0);
+    } else return false;
+    return true;
+  }
+
+  /** Removes bytes from the front of the first chunk. @returns their position */
+  #take(chunk: Chunk, length: number): number {
+    const { start } = chunk;
+    chunk.start += length;
+    if (chunk.start === chunk.end) {
+      this.#chunks.shift();
+      this.#stream.memory.shrink(chunkBytes);
+    }
+    this.#stream.consume(length);
+    return start;
+  }
+
+  #readPrefix(chunk: Chunk): void {
+    const length = Math.min(prefixBytes - this.#prefixFilled, chunk.end - chunk.start);
+    const start = this.#take(chunk, length);
+    if (length === prefixBytes) {
+      this.#expect(chunk.bytes, start);
+      return;
+    }
+    this.#prefix ??= Buffer.alloc(prefixBytes);
+    this.#prefixFilled += chunk.bytes.copy(this.#prefix, this.#prefixFilled, start, start + length);
+    if (this.#prefixFilled < prefixBytes) return;
+    this.#prefixFilled = 0;
+    this.#expect(this.#prefix, 0);
+  }
+
+  /** @throws {StatusError} with grpc-go's message. */
+  #expect(bytes: Buffer, at: number): void {
+    const { isGzipped, maxBytes } = this.#options;
+    const flag = bytes[at]!;
+    if (flag === 1 && !isGzipped) {
+      throw new StatusError(StatusCode.internal, "grpc: compressed flag set with identity or empty encoding");
+    }
+    if (flag > 1) throw new StatusError(StatusCode.internal, `grpc: received unexpected payload format ${flag}`);
+    const length = prefixLength(bytes, at);
+    if (length > maxBytes) {
+      const text = `grpc: received message larger than max (${length} vs. ${maxBytes})`;
+      throw new StatusError(StatusCode.resourceExhausted, text);
+    }
+    this.#expected = { length, isCompressed: flag === 1, isReserved: false, partial: undefined, filled: 0 };
+  }
+
+  #reserve(expected: Expected): void {
+    const { memory } = this.#stream;
+    const bytes = requestCopies * expected.length;
+    if (memory.tryGrow(bytes)) {
+      this.#onReserved(expected);
+      return;
+    }
+    this.#isWaiting = true;
+    memory.grow(bytes).then(
+      () => {
+        this.#isWaiting = false;
+        this.#onReserved(expected);
+        this.#read();
+      },
+      (error: unknown) => this.#fail(error),
+    );
+  }
+
+  #onReserved(expected: Expected): void {
+    expected.isReserved = true;
+    this.#stream.expect(expected.length);
+    // A client that has sent only the prefix holds the whole reservation.
+    if (this.#chunks.length === 0 && expected.length > 0) this.#stream.memory.awaitClient(true);
+  }
+
+  /** A message that lies within a single frame is not copied. */
+  #readMessage(expected: Expected, chunk: Chunk): void {
+    const length = Math.min(expected.length - expected.filled, chunk.end - chunk.start);
+    const start = this.#take(chunk, length);
+    if (length === expected.length) {
+      this.#deliver(expected, chunk.bytes, start);
+      return;
+    }
+    expected.partial ??= Buffer.allocUnsafeSlow(expected.length);
+    expected.filled += chunk.bytes.copy(expected.partial, expected.filled, start, start + length);
+    if (expected.filled === expected.length) this.#deliver(expected, expected.partial, 0);
+    else this.#stream.memory.awaitClient(true);
+  }
+
+  #deliver({ length, isCompressed }: Expected, bytes: Buffer, start: number): void {
+    const { memory } = this.#stream;
+    const isKept = this.#isFirst;
+    let reservedBytes = requestCopies * length;
+    this.#isFirst = false;
+    this.#expected = undefined;
+    memory.awaitClient(false);
+    if (isCompressed) {
+      // Its size is known only now, and waiting would hold it outside the budget.
+      const message = decompressMessage(bytes.subarray(start, start + length), this.#options.maxBytes);
+      if (!memory.tryGrow(requestCopies * message.length)) throw etcdError("RequestTooManyRequests");
+      reservedBytes += requestCopies * message.length;
+      this.#sink.onMessage(message, 0, message.length);
+    } else this.#sink.onMessage(bytes, start, start + length);
+    if (!isKept) memory.shrink(reservedBytes);
+  }
+
+  #fail(error: unknown): void {
+    if (this.#isStopped && this.#isWaiting) return;
+    this.stop();
+    this.#sink.onInputError(error);
+  }
+}

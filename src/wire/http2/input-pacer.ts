@@ -1,0 +1,133 @@
+import type { Duplex } from "node:stream";
+import type { Clock, MonotonicMs, Turns, TurnWeight } from "../../platform/base/index.ts";
+
+/** A frame counts as one more frame per this many bytes: it may hold a transaction of a hundred puts. */
+const countedFrameBytes = 512;
+/** A connection's turn also ends after this time, as one small request may take a millisecond to serve. */
+const turnMs = 2;
+/** The clock is read once per this many frames. */
+const framesPerCheck = 4;
+
+export interface PacedInput {
+  /** The connection reads nothing more. */
+  readonly isOver: boolean;
+  /** The client does not take its output, so its input is not read either. */
+  readonly isCongested: boolean;
+  /** Serves the frames of a chunk until `countFrame` returns false. @returns the number of bytes read */
+  readFrames(chunk: Buffer): number;
+}
+
+interface PacerOptions {
+  readonly socket: Duplex;
+  readonly clock: Clock;
+  readonly turns: Turns;
+  readonly turnFrames: number;
+}
+
+/** Decides when a connection's input is read: in turns, between those of other connections. */
+export class InputPacer {
+  readonly #input: PacedInput;
+  readonly #socket: Duplex;
+  readonly #clock: Clock;
+  readonly #turns: Turns;
+  readonly #turnFrames: number;
+  /** Chunks that wait for the connection's turn. */
+  readonly #unread: Buffer[] = [];
+  #unreadBytes = 0;
+  #framesLeft: number;
+  #uncheckedFrames = 0;
+  #beganMs: MonotonicMs = 0;
+  #weight: TurnWeight = "light";
+  #isWaiting = false;
+  #isResetDue = false;
+
+  constructor(input: PacedInput, { socket, clock, turns, turnFrames }: PacerOptions) {
+    this.#input = input;
+    this.#socket = socket;
+    this.#clock = clock;
+    this.#turns = turns;
+    this.#framesLeft = this.#turnFrames = turnFrames;
+  }
+
+  get unreadBytes(): number {
+    return this.#unreadBytes;
+  }
+
+  /** Input is not read until the connection's next turn. */
+  get isWaiting(): boolean {
+    return this.#isWaiting;
+  }
+
+  push(chunk: Buffer): void {
+    if (!this.#isWaiting && this.#turns.admits()) {
+      this.#beganMs = this.#clock.monotonicMs();
+      this.#read(chunk);
+      this.#endTurn();
+      return;
+    }
+    this.#unread.push(chunk);
+    this.#unreadBytes += chunk.length;
+    // Pausing takes two system calls, which a client that sends one request at a time need not cost.
+    if (this.#isWaiting) this.#socket.pause();
+    else this.#awaitTurn();
+  }
+
+  /** Whether the turn goes on after a frame of this size. */
+  countFrame(bytes: number): boolean {
+    this.#framesLeft -= 1 + Math.floor(bytes / countedFrameBytes);
+    if (++this.#uncheckedFrames === framesPerCheck) {
+      this.#uncheckedFrames = 0;
+      if (this.#clock.monotonicMs() - this.#beganMs >= turnMs) this.#framesLeft = 0;
+    }
+    return this.#framesLeft > 0;
+  }
+
+  #read(chunk: Buffer): void {
+    const read = this.#input.readFrames(chunk);
+    if (read === chunk.length || this.#input.isOver) return;
+    this.#unread.unshift(chunk.subarray(read));
+    this.#unreadBytes += chunk.length - read;
+  }
+
+  #endTurn(): void {
+    const spentMs = this.#clock.monotonicMs() - this.#beganMs;
+    this.#turns.spend(spentMs);
+    if (this.#input.isOver) return;
+    this.#weight = this.#framesLeft <= 0 || spentMs >= turnMs ? "heavy" : "light";
+    if (this.#framesLeft <= 0) {
+      this.#socket.pause();
+      this.#awaitTurn();
+    } else if (this.#framesLeft < this.#turnFrames / 2) this.#resetSoon();
+  }
+
+  #awaitTurn(): void {
+    this.#isWaiting = true;
+    this.#turns.wait(() => this.#resume(), this.#weight);
+  }
+
+  #resume(): void {
+    if (this.#input.isOver) return;
+    this.#isWaiting = false;
+    this.#framesLeft = this.#turnFrames;
+    this.#beganMs = this.#clock.monotonicMs();
+    while (this.#framesLeft > 0 && !this.#input.isOver && this.#unread.length > 0) {
+      const chunk = this.#unread.shift()!;
+      this.#unreadBytes -= chunk.length;
+      this.#read(chunk);
+    }
+    this.#endTurn();
+    if (!this.#isWaiting && !this.#input.isCongested) this.#socket.resume();
+  }
+
+  /**
+   * Resets the count in the next tick. Not called after only a few frames, as that would cost more than reading them.
+   */
+  #resetSoon(): void {
+    if (this.#isResetDue) return;
+    this.#isResetDue = true;
+    this.#clock.soon(() => {
+      this.#isResetDue = false;
+      this.#framesLeft = this.#turnFrames;
+    });
+  }
+}

@@ -1,0 +1,49 @@
+// Connects a client's socket to its account in the memory budget, whichever protocol the socket turns out to use.
+import type { Duplex } from "node:stream";
+import {
+  type MemoryAccount,
+  type MemoryBudget,
+  type MemoryClient,
+  unlimitedBudget,
+} from "../../platform/base/index.ts";
+import { peerOf } from "./peer.ts";
+
+/** What an idle connection takes, measured as RSS. OpenSSL's state and buffers are most of it with TLS. */
+const idleBytes = { plain: 12 * 1024, encrypted: 64 * 1024 };
+
+const accounts = new WeakMap<Duplex, MemoryAccount>();
+
+class SocketClient implements MemoryClient {
+  readonly #socket: Duplex;
+
+  constructor(socket: Duplex) {
+    this.#socket = socket;
+  }
+
+  get address(): string {
+    return peerOf(this.#socket).remoteAddress;
+  }
+
+  drop(): void {
+    this.#socket.destroy();
+  }
+}
+
+/** @returns undefined if the budget has no room for another connection; the socket is then closed */
+export function openAccount(socket: Duplex, budget: MemoryBudget): MemoryAccount | undefined {
+  const account = budget.open(new SocketClient(socket), "encrypted" in socket ? idleBytes.encrypted : idleBytes.plain);
+  if (account === undefined) socket.destroy();
+  else if (socket.destroyed) account.close();
+  else socket.on("close", closeAccount);
+  if (account !== undefined) accounts.set(socket, account);
+  return account;
+}
+
+/** A socket that no server has opened an account for, such as one of the metrics listener, is not limited. */
+export function findAccount(socket: Duplex): MemoryAccount {
+  return accounts.get(socket) ?? openAccount(socket, unlimitedBudget())!;
+}
+
+function closeAccount(this: Duplex): void {
+  accounts.get(this)!.close();
+}
