@@ -121,7 +121,7 @@ test("a member certifies a proxy, but nobody else, and not without limit", async
       headers: new Map(),
       memory: unlimitedReservation(),
       body: Readable.from([body]),
-    } as HttpRequest);
+    } as Partial<HttpRequest> as HttpRequest);
   };
   const [p1, p2, admin] = [await issue("p1", "proxy"), await issue("p2", "proxy"), await issue("m1", "admin")];
   const renewed = new X509Certificate(JSON.parse(String((await post(p1)).body)).certificate);
