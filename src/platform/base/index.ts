@@ -22,6 +22,7 @@ export * from "./redact.ts";
 export * from "./semaphore.ts";
 export * from "./serial-queue.ts";
 export * from "./sharded-map.ts";
+export * from "./shared-runs.ts";
 export { shellQuote } from "./shell-quote.ts";
 export * from "./slicer.ts";
 export * from "./transient-map.ts";

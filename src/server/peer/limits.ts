@@ -73,7 +73,10 @@ export const storePlanTimeoutMs = 600_000;
 /** After this much silence from a receiver, the kernel checks whether it is still there. */
 export const snapshotKeepAliveMs = 10_000;
 
-/** Connections from other members (about eight from each), or from anyone else who reaches the port. */
+/**
+ * Connections from other members (about eight from each, and more for renewals), or from anyone else who reaches the
+ * port.
+ */
 export const connectionsMax = 1_024;
 /** A connection without a complete request head is closed within twice this time. */
 export const requestHeadTimeoutMs = 10_000;
@@ -99,6 +102,8 @@ export const hashTimeoutMs = 60_000;
 export const versionTimeoutMs = 2_000;
 /** Connections to one address of a member for plain requests and POST /raft. */
 export const connectionsPerAddressMax = 8;
+/** The same for lease renewals, each of which waits for a round of heartbeats at the leader. */
+export const renewalConnectionsMax = 64;
 /**
  * Connections unused for this long are closed, before etcd closes them after ConnReadTimeout just as a request starts.
  * Longer than the pauses between probes, which would otherwise each cost a TLS handshake.

@@ -1,3 +1,4 @@
+import { SharedRuns } from "../../base/index.ts";
 import { StageTimes } from "../stage-times.ts";
 import { GrpcMetrics, grpcExtensiveMetrics, grpcMetrics } from "./grpc-metrics.ts";
 import { memoryMetrics } from "./memory-metrics.ts";
@@ -63,9 +64,8 @@ export class Metrics {
   readonly #process = new ProcessMetrics();
   readonly #own = createInstruments(pageMetrics);
   #page: Promise<MetricsPage> | undefined;
-  /** The scrape being rendered, and the one after it, which all that arrive meanwhile share. */
-  #rendering: Promise<unknown> = Promise.resolve();
-  #next: Promise<Scrape> | undefined;
+  /** Rendering the page takes milliseconds, and any client may ask for it. */
+  readonly #renderings = new SharedRuns<"page", Scrape>();
 
   constructor(options: MetricsOptions = {}) {
     this.grpc = new GrpcMetrics(options.extensive ?? false);
@@ -108,9 +108,7 @@ export class Metrics {
     const scrapes = this.#own.promhttp_metric_handler_requests_total;
     inFlight.inc();
     try {
-      this.#next ??= this.#rendering.then(() => this.#render());
-      this.#rendering = this.#next.catch(() => undefined);
-      const scrape = await this.#next;
+      const scrape = await this.#renderings.run("page", () => this.#render());
       scrapes.labels("200").inc();
       return scrape;
     } catch (error) {
@@ -122,7 +120,6 @@ export class Metrics {
   }
 
   async #render(): Promise<Scrape> {
-    this.#next = undefined;
     this.#page ??= this.#buildPage();
     const [page] = await Promise.all([this.#page, this.#process.refresh()]);
     return { contentType: page.contentType, text: await page.text() };

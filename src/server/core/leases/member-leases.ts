@@ -1,4 +1,4 @@
-import { type Clock, EtcdError, etcdError, Slicer } from "../../../platform/base/index.ts";
+import { type Clock, EtcdError, etcdError, SharedRuns, Slicer } from "../../../platform/base/index.ts";
 import type { LeaseGranted, ReplicatedState, RequestKind, ResultOf } from "../../../store/apply/index.ts";
 import { anonymous, type Identity } from "../../../store/auth/index.ts";
 import type { Checkpoint, LeaseLeft, Lessor } from "../../../store/lease/index.ts";
@@ -50,6 +50,8 @@ interface LeaseDeps {
  */
 export class MemberLeases {
   readonly #deps: LeaseDeps;
+  /** By leader and lease. Many clients that renew one lease then take only one of the connections to the leader. */
+  readonly #forwarded = new SharedRuns<string, bigint>();
 
   constructor(deps: LeaseDeps) {
     this.#deps = deps;
@@ -138,7 +140,8 @@ export class MemberLeases {
     return leaderClient.call({
       what: "renewal of a lease",
       runLocally: () => this.#renewHere(id),
-      forwardTo: (member) => queries.renewLease(member, id).catch(zeroIfGone),
+      forwardTo: (member) =>
+        this.#forwarded.run(`${member} ${id}`, () => queries.renewLease(member, id)).catch(zeroIfGone),
       isFinal: () => false,
     });
   }

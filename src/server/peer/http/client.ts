@@ -9,16 +9,24 @@ import {
 } from "node:http";
 import type { Clock } from "../../../platform/base/index.ts";
 import { type Environment, PlainAgents } from "../../../platform/dial/index.ts";
-import { connectionsPerAddressMax, pooledIdleMaxMs, queryResponseBytesMax, queryTimeoutMs } from "../limits.ts";
+import {
+  connectionsPerAddressMax,
+  pooledIdleMaxMs,
+  queryResponseBytesMax,
+  queryTimeoutMs,
+  renewalConnectionsMax,
+} from "../limits.ts";
+
+type PeerPool = "queries" | "renewals" | "none";
 
 /**
  * Opens an HTTP request to a member.
- * `pooled`: over a shared connection; otherwise over its own.
+ * `pool`: whose shared connections it uses. Lease renewals have their own, so that no slow query delays them.
  * @throws {Error} If it does not support the URL's scheme.
  */
 export type PeerDialer = (
   url: URL,
-  options: { readonly method: "GET" | "POST"; readonly headers: OutgoingHttpHeaders; readonly pooled: boolean },
+  options: { readonly method: "GET" | "POST"; readonly headers: OutgoingHttpHeaders; readonly pool: PeerPool },
 ) => ClientRequest;
 
 export interface PeerRoutes {
@@ -33,13 +41,20 @@ export interface PeerRoutes {
  */
 export function peerDialer(routes?: PeerRoutes): { readonly dial: PeerDialer; close(): void } {
   const { env = {}, tls } = routes ?? {};
-  const pooling = { keepAlive: true, maxSockets: connectionsPerAddressMax, timeout: pooledIdleMaxMs };
-  const [pool, single] = [new PlainAgents(pooling, env), new PlainAgents({}, env)];
-  const [securePool, secureSingle] = [tls?.createAgent(pooling, env), tls?.createAgent({}, env)];
-  const dial: PeerDialer = (url, { pooled, ...options }) => {
+  const open = (options: AgentOptions) => ({
+    plain: new PlainAgents(options, env),
+    secure: tls?.createAgent(options, env),
+  });
+  const pooling = { keepAlive: true, timeout: pooledIdleMaxMs };
+  const pools = {
+    queries: open({ ...pooling, maxSockets: connectionsPerAddressMax }),
+    renewals: open({ ...pooling, maxSockets: renewalConnectionsMax }),
+    none: open({}),
+  };
+  const dial: PeerDialer = (url, { pool, ...options }) => {
     const isSecure = url.protocol === "https:" || url.protocol === "unixs:";
-    const secureAgent = pooled ? securePool : secureSingle;
-    const agent = isSecure && secureAgent !== undefined ? secureAgent : (pooled ? pool : single).select(url);
+    const { plain, secure } = pools[pool];
+    const agent = isSecure && secure !== undefined ? secure : plain.select(url);
     const all: RequestOptions = { ...options, agent };
     const socketPath = socketPathOf(url);
     if (socketPath === undefined) return request(url, all);
@@ -47,7 +62,7 @@ export function peerDialer(routes?: PeerRoutes): { readonly dial: PeerDialer; cl
     return request({ ...all, ...place, protocol: isSecure ? "https:" : "http:" });
   };
   const close = (): void => {
-    for (const agent of [pool, single, securePool, secureSingle]) agent?.destroy();
+    for (const agent of Object.values(pools).flatMap(({ plain, secure }) => [plain, secure])) agent?.destroy();
   };
   return { dial, close };
 }
@@ -64,6 +79,8 @@ interface ExchangeOptions {
   readonly timeoutMs: number;
   /** A longer response is an error. */
   readonly responseBytesMax: number;
+  /** @default "queries" */
+  readonly pool?: PeerPool;
 }
 
 export interface PeerResponse {
@@ -79,9 +96,9 @@ export function exchange(
   options: ExchangeOptions,
 ): Promise<PeerResponse> {
   return new Promise((resolve, reject) => {
-    const { method, body, timeoutMs, responseBytesMax } = options;
+    const { method, body, timeoutMs, responseBytesMax, pool = "queries" } = options;
     const headers = { ...options.headers, "Content-Length": body?.length ?? 0 };
-    const outgoing = dial(url, { method, headers, pooled: true });
+    const outgoing = dial(url, { method, headers, pool });
     const timer = clock.after(timeoutMs, () => {
       outgoing.destroy(new Error(`no response within ${timeoutMs} ms`));
     });
@@ -176,7 +193,7 @@ export async function queryAny(
   urls: readonly string[],
   options: Partial<QueryOptions> & Pick<QueryOptions, "path" | "name">,
 ): Promise<PeerResponse> {
-  const { path, name, method = "GET", headers = {}, timeoutMs = queryTimeoutMs, body } = options;
+  const { path, name, method = "GET", headers = {}, timeoutMs = queryTimeoutMs, body, pool = "queries" } = options;
   let cause: unknown;
   for (const url of urls) {
     try {
@@ -184,6 +201,7 @@ export async function queryAny(
         method,
         headers,
         timeoutMs,
+        pool,
         responseBytesMax: queryResponseBytesMax,
         ...(body === undefined ? {} : { body }),
       });

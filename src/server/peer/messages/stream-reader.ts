@@ -135,7 +135,7 @@ export class StreamReader {
       return deps.dial(peerUrl(url, `/raft/stream/${kind}/${formatHexId(own.memberId)}`), {
         method: "GET",
         headers: { ...requestHeaders(own), ...storeKindHeaders, "X-Raft-To": formatHexId(peerId) },
-        pooled: false,
+        pool: "none",
       });
     } catch (error) {
       this.#warnOnce(url, error instanceof Error ? error.message : String(error));

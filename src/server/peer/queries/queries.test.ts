@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { type EtcdErrorKind, etcdError } from "../../../platform/base/index.ts";
 import { peerDialer } from "../http/client.ts";
+import { connectionsPerAddressMax } from "../limits.ts";
 import type { PeerHandler } from "../port.ts";
 import { listen, TestPeer, until } from "../testing/test-peer.ts";
 import { fetchMembers, fetchVersion } from "./queries.ts";
@@ -158,4 +159,13 @@ test("round trips are measured every four seconds", async (t) => {
     return measured.length === 2;
   });
   assert.deepEqual(measured, ["2", "2"]);
+});
+
+test("a renewal does not wait behind other queries", async (t) => {
+  const hashed = Promise.withResolvers<never>();
+  const { queries } = await asking(t, { renewLease: async () => 5n, hashKv: () => hashed.promise });
+  const hashes = Array.from({ length: 2 * connectionsPerAddressMax }, () => queries.hashKv(2n, 1));
+  assert.equal(await queries.renewLease(2n, 1n), 5n);
+  hashed.reject(etcdError("Timeout"));
+  await Promise.allSettled(hashes);
 });

@@ -45,7 +45,7 @@ export function createQueries(toMember: ToMember): PeerQueries {
     async renewLease(id, leaseId) {
       const { LeaseKeepAliveRequest, LeaseKeepAliveResponse } = etcdserverpb;
       const body = LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ id: leaseId }));
-      const sent = { path: "/leases", method: "POST", headers: protobuf, body } as const;
+      const sent = { path: "/leases", method: "POST", headers: protobuf, body, pool: "renewals" } as const;
       return readResponse(nameOf(id), await query(id, sent), (response) => {
         const renewed = LeaseKeepAliveResponse.decode(response);
         if (renewed.id !== leaseId) throw new Error("lease: renew id mismatch");

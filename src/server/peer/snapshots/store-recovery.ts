@@ -122,7 +122,7 @@ export async function fetchPeerStore(url: string, source: StoreSource): Promise<
   const { own, dial, clock } = source;
   const target = peerUrl(url, storePath);
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const request = dial(target, { method: "GET", headers: requestHeaders(own), pooled: false });
+    const request = dial(target, { method: "GET", headers: requestHeaders(own), pool: "none" });
     const timer = clock.after(storePlanTimeoutMs, () => {
       request.destroy(new Error(`no response within ${storePlanTimeoutMs} ms`));
     });

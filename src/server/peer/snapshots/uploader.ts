@@ -89,7 +89,7 @@ export class SnapshotUploader {
     };
     try {
       const target = peerUrl(url, "/raft/snapshot");
-      return deps.dial(target, { method: "POST", headers, pooled: false });
+      return deps.dial(target, { method: "POST", headers, pool: "none" });
     } catch (error) {
       deps.logger.warn("failed to send database snapshot", {
         url,
