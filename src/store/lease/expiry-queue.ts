@@ -101,8 +101,11 @@ export class ExpiryQueue {
 
   /** Zero or less once it has expired. */
   remainingMs(lease: Lease): number {
-    const deadlineMs = this.#findTime(lease)?.deadlineMs ?? this.#startedMs + secondsLeft(lease) * 1_000;
-    return deadlineMs - this.#clock.monotonicMs();
+    return this.deadlineMs(lease) - this.#clock.monotonicMs();
+  }
+
+  deadlineMs(lease: Lease): number {
+    return this.#findTime(lease)?.deadlineMs ?? this.#startedMs + secondsLeft(lease) * 1_000;
   }
 
   /** undefined if the lease has no deadline yet; see `addAll`. */

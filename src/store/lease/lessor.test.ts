@@ -199,6 +199,18 @@ test("the primary lists leases by remaining TTL", async () => {
   assert.deepEqual(lessor.list(), [2n, 3n, 1n]);
 });
 
+test("the order of leases does not depend on the time that listing them takes", async () => {
+  const { lessor, clock } = await setUp();
+  lessor.promote(0);
+  lessor.grant(1n, 10n);
+  clock.nowMs += 1;
+  lessor.grant(2n, 10n);
+  const leases = lessor.all();
+  const first = leases.next().value!;
+  clock.nowMs += 5;
+  assert.equal(leases.next().value!.deadlineMs - first.deadlineMs, 1);
+});
+
 test("a checkpoint of a long lease is due every interval and is used by the next primary", async () => {
   const { lessor, clock } = await setUp({ checkpointing: true, checkpointIntervalMs: 60_000 });
   lessor.promote(0);

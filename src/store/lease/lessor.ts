@@ -49,9 +49,9 @@ export type TimeToLive =
   | { readonly kind: "not-found" }
   | { readonly kind: "not-primary" };
 
-export interface LeaseLeft {
+export interface LeaseDeadline {
   readonly id: bigint;
-  readonly leftMs: number;
+  readonly deadlineMs: number;
 }
 
 /**
@@ -93,19 +93,19 @@ export class Lessor {
   }
 
   /**
-   * All leases, in any order. `leftMs` is the time left on the primary, and 0 elsewhere. Leases may be granted and
+   * All leases, in any order. `deadlineMs` is 0 except on the primary. Leases may be granted and
    * revoked during iteration.
    */
-  *all(): Generator<LeaseLeft, void> {
+  *all(): Generator<LeaseDeadline, void> {
     for (const lease of this.#leases.values()) {
-      const leftMs = this.#role.kind === "primary" ? this.#role.times.remainingMs(lease) : 0;
-      yield { id: lease.id, leftMs };
+      const deadlineMs = this.#role.kind === "primary" ? this.#role.times.deadlineMs(lease) : 0;
+      yield { id: lease.id, deadlineMs };
     }
   }
 
   /** All IDs; on the primary, those that expire first come first. */
   list(): bigint[] {
-    return [...this.all()].sort((a, b) => a.leftMs - b.leftMs).map(({ id }) => id);
+    return [...this.all()].sort((a, b) => a.deadlineMs - b.deadlineMs).map(({ id }) => id);
   }
 
   /**

@@ -1,7 +1,7 @@
 import { type Clock, EtcdError, etcdError, SharedRuns, Slicer } from "../../../platform/base/index.ts";
 import type { LeaseGranted, ReplicatedState, RequestKind, ResultOf } from "../../../store/apply/index.ts";
 import { anonymous, type Identity } from "../../../store/auth/index.ts";
-import type { Checkpoint, LeaseLeft, Lessor } from "../../../store/lease/index.ts";
+import type { Checkpoint, LeaseDeadline, Lessor } from "../../../store/lease/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { PeerLease, PeerQueries } from "../../peer/index.ts";
 import type { LeaderClient } from "../consensus/leader-client.ts";
@@ -117,13 +117,13 @@ export class MemberLeases {
     const { lessor } = state;
     state.auth.check(who, { to: "enter" });
     const slicer = new Slicer(clock);
-    const leases: LeaseLeft[] = [];
+    const leases: LeaseDeadline[] = [];
     for (const lease of lessor.all()) {
       state.auth.check(who, { to: "read all", keys: lessor.keysOf(lease.id) });
       leases.push(lease);
       if (leases.length % leasesPerCheck === 0 && slicer.isDue) await slicer.pause();
     }
-    const sorted = await sortInSlices(leases, slicer, (a, b) => a.leftMs - b.leftMs);
+    const sorted = await sortInSlices(leases, slicer, (a, b) => a.deadlineMs - b.deadlineMs);
     const ids: bigint[] = [];
     for (const { id } of sorted) {
       ids.push(id);
