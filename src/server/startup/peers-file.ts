@@ -2,7 +2,7 @@
 // list only itself in its settings. After losing its data it would otherwise bootstrap an empty cluster, and its
 // clients would see no keys.
 import { readFile, rm } from "node:fs/promises";
-import type { Clock, Logger } from "../../platform/base/index.ts";
+import { type Clock, type Logger, SharedRuns } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { formatMembersLine, peersFilePath, replaceFile } from "../../platform/host/index.ts";
 import type { BootstrapDeps } from "../bootstrap/index.ts";
@@ -17,7 +17,10 @@ function formatTokenLine(token: string): string {
   return tokenPrefix + JSON.stringify(token);
 }
 
-/** Keeps the peers file current while the member runs. */
+/**
+ * Keeps the peers file current while the member runs.
+ * @returns a function that saves the latest changes, for a member that is about to stop
+ */
 export function maintainPeersFile(
   { dataDir, initialClusterToken }: FileSettings,
   {
@@ -25,7 +28,7 @@ export function maintainPeersFile(
     clock,
     logger,
   }: { readonly member: Pick<Member, "id" | "members">; readonly clock: Clock; readonly logger: Logger },
-): void {
+): () => Promise<void> {
   const path = peersFilePath(dataDir);
   let kept: string | undefined;
   const keep = async (): Promise<void> => {
@@ -38,13 +41,17 @@ export function maintainPeersFile(
     else await replaceFile(path, text, { mode: 0o600 });
     kept = text;
   };
-  const again = (): void => {
-    keep().catch((error: unknown) => {
+  const writes = new SharedRuns<string, void>();
+  const save = (): Promise<void> =>
+    writes.run(path, keep).catch((error: unknown) => {
       logger.debug("cannot save the peer URLs of the other members", { path, error: String(error) });
     });
+  const again = (): void => {
+    void save();
     clock.after(intervalMs, again);
   };
   again();
+  return save;
 }
 
 /** What this member knew before it lost its data; nothing without a peers file. */

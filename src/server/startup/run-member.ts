@@ -163,6 +163,7 @@ async function serve(
   });
   certs?.start({ member: running.member, tls });
   describeMember(log, running.member);
+  let savePeersFile: (() => Promise<void>) | undefined;
   let stopping: Promise<void> | undefined;
   const stop = (): Promise<void> => {
     stopping ??= stopOnce();
@@ -172,6 +173,7 @@ async function serve(
     notify.stopping("stopping");
     await listeners.close(stopGraceMs);
     limits?.stop();
+    await savePeersFile?.();
     await running.stop();
     await listeners.closePeers();
     await traces?.stop();
@@ -238,7 +240,7 @@ async function serve(
   }
   isReady = true;
   notify.ready(statusLine(status));
-  maintainPeersFile(settings, { member, clock, logger });
+  savePeersFile = maintainPeersFile(settings, { member, clock, logger });
   notify.startWatchdog(() => member.isAlive);
   tuneV8();
 }
