@@ -88,6 +88,11 @@ export class RaftNode {
     return this.#core.log.committed;
   }
 
+  /** Other members have committed entries that are not on this member's disk yet. */
+  get isOvertaken(): boolean {
+    return this.#core.log.committed > this.#core.log.durable;
+  }
+
   /** Last index reported by `applied`. */
   get appliedIndex(): number {
     return this.#core.log.applied;

@@ -20,6 +20,7 @@ function patient() {
     logger,
     electionTimeoutMs,
     isLeader: true,
+    isOvertaken: true,
     writingSinceMs: undefined as number | undefined,
     diskTrouble: undefined as string | undefined,
     successor: 2n as bigint | undefined,
@@ -43,6 +44,16 @@ test("a healthy leader stays leader", async () => {
   assert.equal(detector.trouble, undefined);
   assert.deepEqual(handedTo, []);
   assert.deepEqual(told, []);
+});
+
+test("a leader with a slow disk stays until the others have committed without it", async () => {
+  const { clock, deps, live, handedTo } = patient();
+  Object.assign(deps, { writingSinceMs: clock.monotonicMs(), isOvertaken: false });
+  await live(5_000);
+  assert.deepEqual(handedTo.slice(), []);
+  deps.isOvertaken = true;
+  await live(tickMs);
+  assert.deepEqual(handedTo, [2n]);
 });
 
 test("a write that takes half an election timeout makes the leader transfer leadership, once", async () => {

@@ -8,6 +8,8 @@ interface StallDetectorDeps {
   readonly isLeader: boolean;
   /** When the WAL write in progress began; undefined if there is none. */
   readonly writingSinceMs: MonotonicMs | undefined;
+  /** See `RaftNode.isOvertaken`. */
+  readonly isOvertaken: boolean;
   /** Why writes cannot be persisted right now: a full disk. */
   readonly diskTrouble: string | undefined;
   /** The voter that should lead instead; undefined while no other one could. */
@@ -99,6 +101,8 @@ export class StallDetector {
     const { isLeader, successor, logger } = this.#deps;
     // Act only on a current symptom. Earlier ones were handled when they were seen.
     if (!isLeader || lastSeenMs !== nowMs || successor === undefined) return;
+    // If heavy writes slow down every disk, another leader would be no faster.
+    if (cause === "disk" && this.#deps.diskTrouble === undefined && !this.#deps.isOvertaken) return;
     if (!this.#mayTransfer(nowMs)) return;
     logger.warn("slow leader is transferring leadership", { cause, symptom, to: successor.toString(16) });
     this.#deps.steppedAside(cause);

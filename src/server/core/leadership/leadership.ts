@@ -72,6 +72,9 @@ export class Leadership {
       get isLeader() {
         return raft.role === "leader";
       },
+      get isOvertaken() {
+        return raft.isOvertaken;
+      },
       get writingSinceMs() {
         return writingSinceMs();
       },
