@@ -18,7 +18,7 @@ const writePauseMs = 50;
 
 /** UNAVAILABLE, DEADLINE_EXCEEDED, or a request to slow down. */
 function isRetryable({ code, details }: CallError): boolean {
-  return code === 14 || code === 4 || (code === 8 && details === "etcdserver: too many requests");
+  return code === 14 || code === 4 || details === "etcdserver: too many requests";
 }
 
 export class LightClient {

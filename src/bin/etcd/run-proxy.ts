@@ -19,6 +19,7 @@ import {
   Metrics,
   onReloadSignal,
   onStopSignals,
+  openClientMemory,
   openListener,
   prepareDataDir,
   replaceFile,
@@ -44,6 +45,10 @@ import { openProxyTls, type ProxyTls } from "./proxy-tls.ts";
 const stopGraceMs = 1_000;
 /** Timeout for a request to a peer URL. */
 const peerTimeoutMs = 5_000;
+/** What a proxy needs without clients. */
+const runtimeBytes = 64 * 2 ** 20;
+/** The largest request that a member accepts by default. */
+const requestBytesMax = 2 * 2 ** 20;
 
 /** Runs a reverse proxy to the cluster until it is told to stop. */
 export async function runProxy(resolution: RunResolution): Promise<void> {
@@ -76,11 +81,13 @@ async function serve(
   const directory = join(settings.dataDir, "proxy");
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const file = join(directory, "cluster");
-  const deps = createProxyDeps(settings, { clock, logger, metrics, tls, file });
+  // A request over HTTP/1.1 takes a connection to a member.
+  const limiters = limitConnections({ clock, logger, metrics: metrics.etcd }, 2);
+  const deps = createProxyDeps(settings, { clock, logger, metrics, tls, file, limiters });
   const options = await loadProxyOptions(resolution, { clock, logger: log.logger("proxy"), file });
   const certs = settings.autoRenewCerts ? await import("../../server/certs/index.ts") : undefined;
   const proxy = new ClusterProxy(options, deps);
-  const listeners = await listen(settings, { proxy, tls, clock, logger, metrics });
+  const listeners = await listen(settings, { proxy, tls, clock, limiters });
   for (const { url } of listeners) logger.info("serving client traffic", { address: url });
   proxy.start();
   const renewer = certs?.ProxyRenewer.start(settings, {
@@ -173,9 +180,10 @@ interface Environment {
   readonly metrics: Metrics;
   readonly tls: ProxyTls;
   readonly file: string;
+  readonly limiters: ReturnType<typeof limitConnections>;
 }
 
-function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file }: Environment): ProxyDeps {
+function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file, limiters }: Environment): ProxyDeps {
   const { dialPeer, ...connections } = memberConnections(tls, process.env);
   const resolver = new Resolver();
   // The lookup repeats every second while no member is reachable, so it logs at debug level. The proxy logs each
@@ -190,8 +198,11 @@ function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file
   // Nearly all gRPC calls use these counters. Looking them up per call would cost more than incrementing them.
   const requests = etcd.etcd_proxy_requests_total.labels("POST");
   const handled = etcd.etcd_proxy_handled_total.labels("POST", "200");
+  const size = { configuredBytes: settings.clientMemoryBytes, runtimeBytes, requestBytesMax };
   return {
     ...connections,
+    budget: openClientMemory(size, { clock, logger, metrics: etcd }),
+    borrowDescriptor: () => limiters.client.borrow(),
     async findSeeds() {
       const clientUrls = settings.proxyEndpoints.map(({ href }) => href);
       if (clientUrls.length > 0) return { peerUrls: [], clientUrls };
@@ -223,7 +234,7 @@ function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file
 /** @throws {ListenError} naming the setting and the address */
 async function listen(
   settings: Settings,
-  { proxy, tls, clock, logger, metrics }: Omit<Environment, "file"> & { readonly proxy: ClusterProxy },
+  { proxy, tls, clock, limiters }: Pick<Environment, "tls" | "clock" | "limiters"> & { readonly proxy: ClusterProxy },
 ): Promise<Listener[]> {
   const wanted = [
     ...groupByAddress(settings.listenClientUrls).map((address) => ({ address, setting: "--listen-client-urls" })),
@@ -233,8 +244,6 @@ async function listen(
     })),
     ...groupByAddress(settings.listenMetricsUrls).map((address) => ({ address, setting: "--listen-metrics-urls" })),
   ];
-  // A request over HTTP/1.1 takes a connection to a member.
-  const limiters = limitConnections({ clock, logger, metrics: metrics.etcd }, 2);
   const listeners: Listener[] = [];
   for (const { address, setting } of wanted) {
     const isForMetrics = setting === "--listen-metrics-urls";

@@ -10,6 +10,7 @@ export * from "./go-duration.ts";
 export * from "./go-json.ts";
 export * from "./go-quote.ts";
 export * from "./grpc-status.ts";
+export * from "./holding.ts";
 export * from "./human-bytes.ts";
 export * from "./identifier.ts";
 export * from "./key-hash.ts";

@@ -64,9 +64,16 @@ export class ConnectionLimiter {
     this.#countMoved = countMoved;
   }
 
+  /** Takes the place of a connection for another use. @returns its release; undefined if there is no room */
+  borrow(): (() => void) | undefined {
+    if (!this.#hasRoom) return undefined;
+    this.#open++;
+    return this.#onClose;
+  }
+
   /** Counts the socket until it closes, or destroys it and returns false. */
   admit(socket: Socket): boolean {
-    if (this.#open + this.#countMoved() < this.#connectionsMax) {
+    if (this.#hasRoom) {
       this.#open++;
       socket.once("close", this.#onClose);
       return true;
@@ -83,6 +90,10 @@ export class ConnectionLimiter {
     }
     socket.destroy();
     return false;
+  }
+
+  get #hasRoom(): boolean {
+    return this.#open + this.#countMoved() < this.#connectionsMax;
   }
 }
 

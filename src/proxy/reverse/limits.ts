@@ -1,4 +1,4 @@
-import { type Http2Limits, http2Limits } from "../../wire/http2/index.ts";
+import { type Http2Limits, http2Limits, streamWindowFor } from "../../wire/http2/index.ts";
 
 const kib = 1024;
 const mib = 1024 * kib;
@@ -44,8 +44,15 @@ export const followLimits = {
 export const callLimits = {
   /** How long a request waits for a member that can serve it. */
   memberWaitMs: 5_000,
-  /** Requests that wait at the same time; further ones are rejected. */
-  waitingMax: 20_000,
+  /** What a call takes besides its messages: the relay, and its stream to a member. */
+  stateBytes: 2 * kib,
+  /** What the position of a watcher takes besides its request, and a pending renewal besides its message. */
+  watcherBytes: 400,
+  renewalBytes: 150,
+  /** While a client's connection holds more than this, its new calls use the bulk connection to the member. */
+  lightClientBytesMax: 256 * kib,
+  /** A stream with more pending renewals moves there too. */
+  lightRenewalsMax: 256,
   /** Attempts to send one request. */
   attemptsMax: 5,
   /** Request bytes buffered for a retry until a member responds. Larger requests are not retried. */
@@ -57,12 +64,6 @@ export const callLimits = {
   bufferedMessageBytesMax: 32 * mib,
   /** Largest transaction that a read-only proxy inspects. Must fit in a stream's window. */
   checkedBytesMax: 1 * mib,
-  /**
-   * Response bytes held for all clients that do not read, beyond their windows. Past it, the next such response ends.
-   */
-  heldBytesMax: 512 * mib,
-  /** That does not apply to a client connection with no more unread bytes than this. */
-  freeUnreadBytes: 256 * kib,
   /**
    * Watch and lease renewal messages up to this size are tracked. Larger ones are forwarded, but their stream cannot
    * move.
@@ -80,17 +81,21 @@ export const httpLimits = {
   idleConnectionsMax: 128,
   /** Request bodies up to this size are kept, so that reads can be retried. */
   keptBytesMax: 64 * kib,
+  /** What a request takes besides its body: its own state, and a connection to a member. */
+  stateBytes: 14 * kib,
+  /** What Node has read ahead from a socket whose reader is paused. */
+  pausedSourceBytes: 128 * kib,
 } as const;
 
 /**
  * Limits for member connections. The connection window exceeds the sum of the stream windows; otherwise one client that
  * does not read would block the others.
  */
-export const memberHttp2Limits: Http2Limits = {
-  ...http2Limits,
-  connectionWindowBytes: 2 ** 30,
-  streamQueuedBytes: 256 * kib,
-};
+export function memberHttp2Limits(budgetBytes: number): Http2Limits {
+  const streamWindowBytes = streamWindowFor(budgetBytes);
+  const streamQueuedBytes = Math.min(256 * kib, streamWindowBytes);
+  return { ...http2Limits, connectionWindowBytes: 2 ** 31 - 1, streamWindowBytes, streamQueuedBytes };
+}
 
 /** Limits for client connections. */
 export const clientHttp2Limits: Partial<Http2Limits> = { streamQueuedBytes: 256 * kib };

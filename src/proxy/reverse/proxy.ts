@@ -1,6 +1,6 @@
 import type { Server } from "node:http";
 import type { Duplex } from "node:stream";
-import type { Clock, Logger, StatusCode } from "../../platform/base/index.ts";
+import { type Clock, type Logger, type MemoryBudget, type StatusCode, Turns } from "../../platform/base/index.ts";
 import { http1Server } from "../../wire/http/index.ts";
 import {
   type ConnectionError,
@@ -11,13 +11,12 @@ import {
 } from "../../wire/http2/index.ts";
 import { CallRouter } from "./calls/call-router.ts";
 import { HeaderForwarder } from "./calls/headers.ts";
-import { HeldBytes } from "./calls/held-bytes.ts";
 import { HttpForwarder, type MemberTransport } from "./http/http-forwarder.ts";
 import { Http1Proxy } from "./http/http1-proxy.ts";
 import { http2Proxy } from "./http/http2-proxy.ts";
 import { ownEndpoints } from "./http/own-endpoints.ts";
 import { PlainProxy, type ProxyAccess } from "./http/plain-proxy.ts";
-import { clientHttp2Limits } from "./limits.ts";
+import { clientHttp2Limits, memberHttp2Limits } from "./limits.ts";
 import { ClusterFollower, type Seeds } from "./members/cluster-follower.ts";
 import type { KnownCluster, ListedCluster } from "./members/known-cluster.ts";
 import { MemberPool } from "./members/member-pool.ts";
@@ -45,6 +44,9 @@ export interface ProxyOptions {
 
 /** The proxy's network and storage dependencies. */
 export interface ProxyDeps {
+  readonly budget: MemoryBudget;
+  /** Takes a file descriptor from those of clients. @returns its release; undefined if there is none */
+  borrowDescriptor(): (() => void) | undefined;
   /** Connects to a client URL for HTTP/2. */
   dial(url: string): Promise<Duplex>;
   /** Connects to a client URL for HTTP/1.1. */
@@ -75,7 +77,8 @@ export class ClusterProxy {
     const { clock, logger, isReadonly, access } = options;
     this.#clock = clock;
     const headers = new HeaderForwarder(options.id);
-    const shared = { ...options, ...deps, via: headers.via(undefined) };
+    const http2Limits = memberHttp2Limits(deps.budget.fullBytes);
+    const shared = { ...options, ...deps, http2Limits, via: headers.via(undefined) };
     const pool = new MemberPool({
       ...shared,
       isOfCluster: (clusterId) => this.#follower.accepts(clusterId),
@@ -102,13 +105,14 @@ export class ClusterProxy {
     this.#metrics = http1Server(own, logger, { onInternalError: deps.onInternalError });
     this.#server = new Http2Server({
       clock,
+      budget: deps.budget,
+      turns: new Turns(clock),
       handler: new CallRouter({
         clock,
         pool,
         headers,
         isReadonly,
-        held: new HeldBytes(),
-        onPlainRequest: http2Proxy(plain, deps.onInternalError),
+        onPlainRequest: http2Proxy(plain, deps),
         ended: (status) => deps.onResponse("POST", 200, status),
       }),
       onInternalError: deps.onInternalError,

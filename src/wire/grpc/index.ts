@@ -6,6 +6,7 @@ export type {
   ServerCall,
   TrafficMeter,
 } from "./call.ts";
+export { classifyCall } from "./call-classes.ts";
 export { LargeMessage } from "./large-message.ts";
 export type { LocalCall, LocalResponse } from "./local-call.ts";
 export { LocalCalls } from "./local-calls.ts";

@@ -13,7 +13,6 @@ import { startProxiedServer } from "./support/proxied-server.ts";
 const { AlarmAction, AlarmRequest, AlarmType, PutRequest, RangeRequest } = etcdserverpb;
 const { Put, Range, Txn } = services["etcdserverpb.KV"];
 const { Alarm } = services["etcdserverpb.Maintenance"];
-const resourceExhausted = 8;
 const unimplemented = 12;
 const empty = framed(Buffer.alloc(0));
 const put = JSON.stringify({ key: "aw==", value: "dg==" });
@@ -116,19 +115,16 @@ test("a client that reads no responses does not make the member reject the proxy
   await proxy.client.ask(Put, PutRequest.create({ key, value: Buffer.alloc(1_500_000) }));
   const session = connect(proxy.url, { settings: { initialWindowSize: 0 } });
   t.after(() => session.destroy());
-  // The proxy buffers 1 MiB of each response. The rest adds up to more than the 64 MiB that a member queues for one
-  // connection.
   const body = framed(RangeRequest.encode(RangeRequest.create({ key })));
   await Promise.all(Array.from({ length: 170 }, () => once(openGrpc(session, Range.path).end(body), "response")));
   await proxy.client.ask(Put, PutRequest.create({ key }));
 });
 
 test("a client's unfinished uploads do not make the member reject other clients' large requests", async (t) => {
-  const { proxy } = await startProxiedServer(t, "appliance");
+  const { proxy } = await startProxiedServer(t, "appliance", { args: ["--client-memory-bytes=16000000"] });
   const request = PutRequest.create({ key: Buffer.from("k"), value: Buffer.alloc(1_000_000) });
   const body = framed(PutRequest.encode(request));
   const session = connectHttp2(t, proxy.endpoint);
-  // After a quarter of a message its full size is allocated. 67 of them fit in the 64 MiB of a connection.
   const sentBytes = 400_000;
   const uploads = [];
   for (let n = 0; n < 67; n++) {
@@ -141,7 +137,6 @@ test("a client's unfinished uploads do not make the member reject other clients'
   assert.equal(await grpcStatus(openGrpc(session, Put.path), small), 0);
 
   await proxy.client.ask(Put, request);
-  assert.equal(await grpcStatus(openGrpc(session, Put.path), body), resourceExhausted);
   assert.equal(await grpcStatus(uploads[0]!, body.subarray(sentBytes)), 0);
   assert.equal(await grpcStatus(openGrpc(session, Put.path), body), 0);
 });

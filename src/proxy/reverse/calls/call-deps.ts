@@ -1,16 +1,13 @@
 import type { Clock, StatusCode, Timer } from "../../../platform/base/index.ts";
 import { errorTrailers, StatusError } from "../../../wire/grpc/index.ts";
 import type { Http2Stream, OutgoingHeaders, RequestHead } from "../../../wire/http2/index.ts";
-import { callLimits } from "../limits.ts";
 import type { ClientSession, MemberPool } from "../members/member-pool.ts";
 import type { ProxiedMethod } from "../methods.ts";
-import type { HeldBytes } from "./held-bytes.ts";
 
 /** Dependencies shared by all calls. */
 export interface CallDeps {
   readonly clock: Clock;
   readonly pool: MemberPool;
-  readonly held: HeldBytes;
   /** Called once for each call with gRPC's status if this proxy ended it, undefined if a member or the client did. */
   ended(status: StatusCode | undefined): void;
 }
@@ -72,13 +69,6 @@ export function formatNoMemberError({ pool }: CallDeps): string {
   return `etcdproxy: no member can be reached (${members.length === 0 ? "none is known" : members.join("; ")})`;
 }
 
-export function isWaitQueueFull({ pool }: CallDeps): boolean {
-  return pool.waitingCount >= callLimits.waitingMax;
-}
-
-export const waitQueueFullText = "etcdproxy: too many requests are waiting for a member";
 export const lostText = "etcdproxy: the connection to the member was lost";
-export const unfinishedText = "etcdproxy: too many unfinished messages on this connection";
-export const heldText = "etcdproxy: too many clients are not reading their responses";
 /** etcd's v2 proxy returns HTTP 501 here, which corresponds to gRPC's UNIMPLEMENTED. */
 export const readonlyText = "etcdproxy: this proxy is read-only (--proxy=readonly)";

@@ -1,5 +1,5 @@
-import { StatusCode } from "../../../platform/base/index.ts";
-import { parseTimeoutMs } from "../../../wire/grpc/index.ts";
+import { etcdErrors, StatusCode } from "../../../platform/base/index.ts";
+import { classifyCall, parseTimeoutMs } from "../../../wire/grpc/index.ts";
 import type {
   Http2Stream,
   OutgoingHeaders,
@@ -8,6 +8,7 @@ import type {
   RequestHead,
   StreamReceiver,
 } from "../../../wire/http2/index.ts";
+import { callLimits } from "../limits.ts";
 import type { ClientSession } from "../members/member-pool.ts";
 import { methodAt, type ProxiedMethod } from "../methods.ts";
 import { loopText } from "../upstream/probe.ts";
@@ -55,14 +56,20 @@ export class CallRouter implements RequestHandler {
     if (!(head.reading instanceof CachedHead)) head.reading = new CachedHead(this.#read(head));
     const { reading } = head.reading as CachedHead;
     if (reading.kind === "plain") return this.#options.onPlainRequest(stream, head, isLast);
-    if (reading.kind === "refused") {
-      endCall(stream, { ...reading, hasHead: false });
-      this.#options.ended(reading.code);
-      return discardingReceiver;
-    }
+    if (reading.kind === "refused") return this.#refuse(stream, reading);
+    const { kind, isEssential } = classifyCall(head.path);
+    stream.memory.classify(kind);
+    stream.memory.isEssential = isEssential;
+    if (!stream.memory.tryGrow(callLimits.stateBytes)) return this.#refuse(stream, etcdErrors.RequestTooManyRequests);
     const start = { client: stream, request: reading.request, session: this.#sessionOf(stream) };
     if (reading.isChecked) return new ReadCheck(start, this.#options, isLast);
     return this.#begin(start, isLast);
+  }
+
+  #refuse(stream: Http2Stream, { code, message }: { code: StatusCode; message: string }): StreamReceiver {
+    endCall(stream, { code, message, hasHead: false });
+    this.#options.ended(code);
+    return discardingReceiver;
   }
 
   #begin(start: CallStart, isLast: boolean): StreamReceiver {

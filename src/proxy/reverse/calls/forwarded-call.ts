@@ -32,20 +32,23 @@ export class ForwardedCall extends Relay<Attempt> {
     this.#isWhole = isLast;
     if (this.#kept !== undefined) this.#keep(bytes, start, end);
     const member = this.attempt?.member;
-    if (member === undefined) {
-      this.owedBytes += length;
-      return;
-    }
-    if (copyBytes(member, bytes, start, end)) this.requestBuffer.consume(length);
+    if (member !== undefined && copyBytes(member, bytes, start, end)) this.requestBuffer.consume(length);
     else this.owedBytes += length;
-    if (isLast) member.finish();
+    if (isLast) member?.finish();
+    this.#chargeKept();
   }
 
   // From the member
 
   override head(head: ResponseHead): void {
     this.#kept = undefined;
+    this.#chargeKept();
     super.head(head);
+  }
+
+  override memberDrained(): void {
+    super.memberDrained();
+    this.#chargeKept();
   }
 
   /** @returns false if the client's queue is long */
@@ -84,6 +87,11 @@ export class ForwardedCall extends Relay<Attempt> {
     return this.#kept !== undefined && this.attempts < callLimits.attemptsMax;
   }
 
+  /** Owed bytes are still charged as input. */
+  #chargeKept(): void {
+    this.holding.set(this.#kept === undefined ? 0 : Math.max(0, this.#keptBytes - this.owedBytes));
+  }
+
   #keep(bytes: Buffer, start: number, end: number): void {
     this.#keptBytes += end - start;
     // Without a member this is the only copy.
@@ -95,7 +103,7 @@ export class ForwardedCall extends Relay<Attempt> {
   protected send(): void {
     const { request, session } = this.start;
     const upstream = this.deps.pool.upstreamFor(session);
-    const connection = upstream?.connection();
+    const connection = upstream?.connection(this.lane);
     if (upstream === undefined || connection === undefined) {
       const timeoutMs = request.timeoutMs ?? Number.POSITIVE_INFINITY;
       this.#deadlineMs ??= this.deps.clock.monotonicMs() + timeoutMs;

@@ -27,6 +27,10 @@ export class MessageSplitter {
     return this.#longBytes > 0;
   }
 
+  get heldBytes(): number {
+    return this.#partial?.length ?? 0;
+  }
+
   push(bytes: Buffer, start: number, end: number): void {
     let at = start;
     while (at < end) {

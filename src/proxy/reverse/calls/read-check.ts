@@ -25,7 +25,8 @@ export class ReadCheck implements StreamReceiver {
     if (this.#isRejected) return;
     this.#chunks.push(bytes.subarray(start, end));
     this.#bytes += end - start;
-    // Its window stays closed until a member has the request.
+    // Its window stays closed until a member has the request, and may be smaller than the limit.
+    if (this.#chunks.length === 1) this.#start.client.expect(callLimits.checkedBytesMax + 1);
     if (this.#bytes > callLimits.checkedBytesMax) this.#reject();
     else if (isLast) this.#decide();
   }

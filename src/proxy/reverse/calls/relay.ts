@@ -1,5 +1,5 @@
 // Common to all proxied requests: backpressure in both directions, and waiting when no member is available.
-import { StatusCode } from "../../../platform/base/index.ts";
+import { etcdErrors, Holding, StatusCode } from "../../../platform/base/index.ts";
 import {
   ErrorCode,
   type Http2Stream,
@@ -9,18 +9,8 @@ import {
 } from "../../../wire/http2/index.ts";
 import { callLimits } from "../limits.ts";
 import { takesSingleRequest } from "../methods.ts";
-import type { Upstream } from "../upstream/upstream.ts";
-import {
-  type CallDeps,
-  type CallStart,
-  endCall,
-  formatNoMemberError,
-  heldText,
-  isWaitQueueFull,
-  MemberWait,
-  unfinishedText,
-  waitQueueFullText,
-} from "./call-deps.ts";
+import type { Lane, Upstream } from "../upstream/upstream.ts";
+import { type CallDeps, type CallStart, endCall, formatNoMemberError, MemberWait } from "./call-deps.ts";
 import { responseHeaders } from "./headers.ts";
 import { RequestBuffer, type RequestSink } from "./request-buffer.ts";
 
@@ -39,12 +29,15 @@ export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> imple
   protected isOver = false;
   /** Received from the client, and not yet returned to its window. */
   protected owedBytes = 0;
+  /** What the subclass keeps, besides the request buffer. */
+  protected readonly holding: Holding;
   #wait: MemberWait | undefined;
 
   constructor(start: CallStart, deps: CallDeps) {
     this.start = start;
     this.client = start.client;
     this.deps = deps;
+    this.holding = new Holding(start.client.memory);
     const isSingle = takesSingleRequest(start.request.head.path);
     this.requestBuffer = new RequestBuffer(start.client, this, { isSingle });
   }
@@ -60,8 +53,11 @@ export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> imple
 
   abstract onRequestData(bytes: Buffer, start: number, end: number, isLast: boolean): void;
 
-  onTooManyUnfinished(): void {
-    this.fail(StatusCode.resourceExhausted, unfinishedText);
+  /** The member has not seen the message, so the client may send it again. */
+  onNoMemory(): void {
+    const { code, message } = etcdErrors.RequestTooManyRequests;
+    // After any other code, upstream's clients would not resume a stream.
+    this.fail(this.hasHead ? StatusCode.unavailable : code, message);
   }
 
   onReset(): void {
@@ -73,11 +69,6 @@ export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> imple
 
   onDrain(): void {
     this.attempt?.returnOwed();
-  }
-
-  /** Such a client is served even when others have used up `HeldBytes`. */
-  get hasLittleUnread(): boolean {
-    return this.client.connectionQueuedBytes <= callLimits.freeUnreadBytes;
   }
 
   /** The member can accept more data. */
@@ -96,9 +87,16 @@ export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> imple
   fail(code: StatusCode, message: string): void {
     if (this.isOver) return;
     this.isOver = true;
+    this.#wait?.cancel();
     this.attempt?.cancel();
     endCall(this.client, { code, message, hasHead: this.hasHead });
     this.deps.ended(code);
+  }
+
+  /** A member serves connections in turn, and sheds the largest first. So heavy clients get one of their own. */
+  protected get lane(): Lane {
+    const { account } = this.client.memory;
+    return account.bytes - account.idleBytes > callLimits.lightClientBytesMax ? "bulk" : "common";
   }
 
   /** Sends the request to a member, or waits for one. */
@@ -106,10 +104,6 @@ export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> imple
 
   /** After this time the client gets UNAVAILABLE, and retries on its own. */
   protected waitForMember(leftMs: number): void {
-    if (isWaitQueueFull(this.deps)) {
-      this.fail(StatusCode.resourceExhausted, waitQueueFullText);
-      return;
-    }
     this.#wait = new MemberWait(this.deps, {
       tryAgain: () => this.send(),
       onTimeout: () => this.fail(StatusCode.unavailable, formatNoMemberError(this.deps)),
@@ -120,9 +114,7 @@ export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> imple
 
 /** The client side of a relay, as seen by the member side. */
 interface ClientSide {
-  readonly hasLittleUnread: boolean;
   memberDrained(): void;
-  fail(code: StatusCode, message: string): void;
 }
 
 /** One attempt of a request: its stream to one member. */
@@ -155,7 +147,6 @@ export abstract class MemberAttempt<Owner extends ClientSide> implements Respons
   returnOwed(): void {
     const bytes = this.#owedBytes;
     this.#owedBytes = 0;
-    this.deps.held.release(bytes);
     this.member.consume(bytes);
   }
 
@@ -168,15 +159,12 @@ export abstract class MemberAttempt<Owner extends ClientSide> implements Respons
   /** These bytes were passed on. The member may send as many more, at once or when the client has read them. */
   protected passed(bytes: number, isClientDrained: boolean): void {
     if (isClientDrained) this.member.consume(bytes);
-    else if (this.deps.held.add(bytes)) this.#owedBytes += bytes;
-    else if (this.relay.hasLittleUnread) this.member.consume(bytes);
-    else this.relay.fail(StatusCode.resourceExhausted, heldText);
+    else this.#owedBytes += bytes;
   }
 
   /** Nothing more is sent or received. */
   protected end(): void {
     this.isOver = true;
-    this.deps.held.release(this.#owedBytes);
     this.#owedBytes = 0;
   }
 }

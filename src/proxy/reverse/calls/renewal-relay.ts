@@ -1,4 +1,5 @@
 import { callLimits } from "../limits.ts";
+import type { Lane } from "../upstream/upstream.ts";
 import type { CallDeps, CallStart } from "./call-deps.ts";
 import { prefixBytes } from "./message-splitter.ts";
 import { StreamRelay, type StreamTracker } from "./stream-relay.ts";
@@ -10,14 +11,21 @@ import { StreamRelay, type StreamTracker } from "./stream-relay.ts";
 class Renewals implements StreamTracker {
   #pending: Buffer[] = [];
   #isFollowed = true;
+  heldBytes = 0;
+  lane: Lane = "renewals";
 
   onClientMessage(bytes: Buffer, start: number, end: number): void {
     if (this.#pending.length >= callLimits.renewalsMax) this.#isFollowed = false;
-    else this.#pending.push(Buffer.from(bytes.subarray(start - prefixBytes, end)));
+    else {
+      this.#pending.push(Buffer.from(bytes.subarray(start - prefixBytes, end)));
+      this.heldBytes += callLimits.renewalBytes + prefixBytes + end - start;
+    }
+    if (this.#pending.length > callLimits.lightRenewalsMax) this.lane = "bulk";
   }
 
   onMemberMessage(): "pass" {
-    this.#pending.shift();
+    const renewal = this.#pending.shift();
+    if (renewal !== undefined) this.heldBytes -= callLimits.renewalBytes + renewal.length;
     return "pass";
   }
 

@@ -22,7 +22,7 @@ function setUp({ isSingle }: { readonly isSingle: boolean }) {
   const pieces: Buffer[] = [];
   const sink = {
     onRequestData: (bytes: Buffer, start: number, end: number) => void pieces.push(bytes.subarray(start, end)),
-    onTooManyUnfinished: () => assert.fail("there is no limit"),
+    onNoMemory: () => assert.fail("there is no limit"),
   };
   const buffer = new RequestBuffer(client as Http2Stream, sink, { isSingle });
   return { buffer, account, passed: () => Buffer.concat(pieces) };

@@ -5,16 +5,18 @@ import { prefixBytes } from "./message-splitter.ts";
 export interface RequestSink {
   /** Request bytes that may go to a member. Call `RequestBuffer.consume` when it can accept more. */
   onRequestData(bytes: Buffer, start: number, end: number, isLast: boolean): void;
-  /** The client's connection holds too many unfinished requests. Nothing follows. */
-  onTooManyUnfinished(): void;
+  /** The budget has no room for the next message. Nothing follows. */
+  onNoMemory(): void;
 }
 
 const noBytes = Buffer.alloc(0);
+/** What a deferred chunk takes besides its bytes: a client may send one byte per frame. */
+const deferredChunkBytes = 128;
 
 /**
- * Holds back request messages until they are complete, and a method's only request until its body ends. A member limits
- * unfinished requests per connection, and clients of a proxy share one. Here they count against the limit of the
- * client's own connection.
+ * Holds back request messages until they are complete, and a method's only request until its body ends. A member
+ * charges unfinished requests to their connection, and clients of a proxy share one. Here they are charged to the
+ * client's own. A message is reserved as a whole, so that half-read ones cannot block each other.
  */
 export class RequestBuffer {
   readonly #client: Http2Stream;
@@ -33,6 +35,8 @@ export class RequestBuffer {
   #prefixSeen = 0;
   #leftBytes = 0;
   #state: "buffering" | "passing" | "rejected" = "buffering";
+  /** Arguments of `push` that arrived while the buffer waits for memory. The stream's window limits them. */
+  #deferred: Parameters<RequestBuffer["push"]>[] | undefined;
 
   /** `isSingle`: the method takes one request, not a stream of them. */
   constructor(client: Http2Stream, sink: RequestSink, { isSingle }: { readonly isSingle: boolean }) {
@@ -43,6 +47,11 @@ export class RequestBuffer {
 
   push(bytes: Buffer, start: number, end: number, isLast: boolean): void {
     if (this.#state === "rejected") return;
+    if (this.#deferred !== undefined) {
+      this.#client.memory.charge(deferredChunkBytes);
+      this.#deferred.push([bytes, start, end, isLast]);
+      return;
+    }
     const completeEnd = isLast || this.#state === "passing" ? end : this.#findCompleteEnd(bytes, start, end);
     if (isLast || completeEnd > start) {
       this.#flush();
@@ -57,6 +66,7 @@ export class RequestBuffer {
     this.#buffer = noBytes;
     this.#filled = 0;
     this.#prepaidBytes += filled;
+    this.#client.memory.awaitClient(false);
     this.#client.memory.shrink(buffer.length - filled);
     this.#sink.onRequestData(buffer, 0, filled, false);
   }
@@ -95,27 +105,46 @@ export class RequestBuffer {
 
   #hold(bytes: Buffer): void {
     const needBytes = this.#filled + bytes.length;
-    if (needBytes > this.#buffer.length && !this.#grow(needBytes)) {
-      this.#state = "rejected";
-      this.#client.memory.shrink(this.#buffer.length);
-      this.#buffer = noBytes;
-      this.#filled = 0;
-      this.#sink.onTooManyUnfinished();
+    if (needBytes <= this.#buffer.length) {
+      this.#append(bytes, this.#buffer.length);
       return;
+    }
+    // The length is known only after the whole prefix.
+    const leftBytes = this.#prefixSeen === prefixBytes ? this.#leftBytes : 0;
+    // Growing by a quarter at least keeps copying linear for a body of many small messages.
+    const length = Math.max(needBytes + leftBytes, Math.floor(1.25 * this.#buffer.length));
+    if (this.#client.memory.tryGrow(length - this.#buffer.length)) this.#append(bytes, length);
+    else void this.#appendLater(bytes, length);
+  }
+
+  async #appendLater(bytes: Buffer, length: number): Promise<void> {
+    const { memory } = this.#client;
+    const deferred: Parameters<RequestBuffer["push"]>[] = [];
+    this.#deferred = deferred;
+    memory.awaitClient(false);
+    try {
+      await memory.grow(length - this.#buffer.length);
+    } catch {
+      this.#state = "rejected";
+      this.#sink.onNoMemory();
+      return;
+    }
+    if (this.#client.isClosed) return;
+    this.#deferred = undefined;
+    memory.shrink(deferred.length * deferredChunkBytes);
+    this.#append(bytes, length);
+    for (const chunk of deferred) this.push(...chunk);
+  }
+
+  /** @param length - of the buffer, which is reserved */
+  #append(bytes: Buffer, length: number): void {
+    if (length > this.#buffer.length) {
+      const larger = Buffer.allocUnsafe(length);
+      this.#buffer.copy(larger, 0, 0, this.#filled);
+      this.#buffer = larger;
     }
     this.#filled += bytes.copy(this.#buffer, this.#filled);
     this.#client.consume(bytes.length);
-  }
-
-  /** At most four times what has arrived, so that a length alone costs nothing. */
-  #grow(needBytes: number): boolean {
-    const wantedBytes = Math.min(4 * needBytes, needBytes + this.#leftBytes);
-    // Growing by a quarter at least keeps copying linear for a body of many small messages.
-    const length = Math.max(wantedBytes, Math.floor(1.25 * this.#buffer.length));
-    if (!this.#client.memory.tryGrow(length - this.#buffer.length)) return false;
-    const larger = Buffer.allocUnsafe(length);
-    this.#buffer.copy(larger, 0, 0, this.#filled);
-    this.#buffer = larger;
-    return true;
+    this.#client.memory.awaitClient(true);
   }
 }

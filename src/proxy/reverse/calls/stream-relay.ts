@@ -2,7 +2,7 @@ import { type MonotonicMs, StatusCode } from "../../../platform/base/index.ts";
 import type { ResponseHead } from "../../../wire/http2/index.ts";
 import { callLimits } from "../limits.ts";
 import type { History } from "../members/member-pool.ts";
-import type { Movable, Upstream } from "../upstream/upstream.ts";
+import type { Lane, Movable, Upstream } from "../upstream/upstream.ts";
 import { type CallDeps, type CallStart, lostText } from "./call-deps.ts";
 import { copyBytes } from "./copy-bytes.ts";
 import { isFromLearner, responseHeaders } from "./headers.ts";
@@ -17,6 +17,10 @@ export interface Interjection {
 
 /** Tracks enough of a stream to resume it on another member. Messages are `bytes[start..end)`, without their prefix. */
 export interface StreamTracker {
+  /** The memory that it takes. */
+  readonly heldBytes: number;
+  /** The connection that the stream needs now. @default as for any call */
+  readonly lane?: Lane;
   /** Called for each message from the client. */
   onClientMessage(bytes: Buffer, start: number, end: number): void;
   /**
@@ -42,6 +46,7 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
   readonly #fromClient = new MessageSplitter(this);
   #history = this.deps.pool.history;
   #isWhole: boolean;
+  #lane: Lane | undefined;
   #waitEndMs: MonotonicMs | undefined;
 
   constructor(
@@ -63,6 +68,22 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
     this.#fromClient.push(bytes, start, end);
     if (this.attempt?.isDrained === true) this.memberDrained();
     if (isLast) this.attempt?.member.finish();
+    this.chargeState();
+    if (this.#follower.lane !== this.#lane) this.#changeLane();
+  }
+
+  /** The stream stays where it is if it could not be resumed. */
+  #changeLane(): void {
+    const upstreamStream = this.attempt;
+    if (upstreamStream === undefined || upstreamStream.isMidPiece || this.#fromClient.isMidPiece) return;
+    this.#lane = this.#follower.lane;
+    if (this.isOver || this.#follower.restore() === undefined) return;
+    upstreamStream.cancel();
+    this.lost();
+  }
+
+  chargeState(): void {
+    this.holding.set(this.#follower.heldBytes + this.#fromClient.heldBytes + (this.attempt?.heldBytes ?? 0));
   }
 
   onMessage(bytes: Buffer, start: number, end: number): void {
@@ -157,7 +178,8 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
 
   protected send(): void {
     const upstream = this.deps.pool.upstreamFor(this.start.session);
-    const connection = upstream?.connection();
+    this.#lane = this.#follower.lane;
+    const connection = upstream?.connection(this.#lane ?? this.lane);
     if (upstream === undefined || connection === undefined) {
       const nowMs = this.deps.clock.monotonicMs();
       this.#waitEndMs ??= nowMs + callLimits.memberWaitMs;
@@ -198,6 +220,10 @@ class UpstreamStream extends MemberAttempt<StreamRelay> implements MessageSink {
     return this.#splitter.isMidPiece;
   }
 
+  get heldBytes(): number {
+    return this.#splitter.heldBytes + this.member.queuedBytes;
+  }
+
   onHead(head: ResponseHead, isLast: boolean): void {
     if (this.isOver) return;
     if (!isLast) {
@@ -213,6 +239,7 @@ class UpstreamStream extends MemberAttempt<StreamRelay> implements MessageSink {
     this.#splitter.push(bytes, start, end);
     if (this.isOver) return;
     this.passed(end - start, this.#isClientDrained);
+    this.relay.chargeState();
     if (isLast) this.onReset();
   }
 

@@ -1,4 +1,5 @@
 import { ProtobufError } from "../../../wire/protobuf/index.ts";
+import { callLimits } from "../limits.ts";
 import type { History } from "../members/member-pool.ts";
 import type { CallDeps, CallStart } from "./call-deps.ts";
 import { InterruptedWatches } from "./interrupted-watches.ts";
@@ -48,6 +49,8 @@ export class Watchers implements StreamTracker {
   /** Cancelled for the client, and not yet by the member. */
   readonly #stale = new Set<number>();
   readonly #interrupted: InterruptedWatches | undefined;
+  /** Of the watchers, and of the creations of new ones. */
+  heldBytes = 0;
 
   constructor(interrupted?: InterruptedWatches) {
     this.#interrupted = interrupted;
@@ -56,9 +59,11 @@ export class Watchers implements StreamTracker {
   onClientMessage(bytes: Buffer, start: number, end: number): void {
     try {
       const request = readWatchRequest(bytes, start, end);
-      if (request.kind === "create") {
+      // A stream that is no longer tracked would never remove the creation.
+      if (request.kind === "create" && this.#isFollowed) {
         const { body, startRevision } = request;
         this.#creations.push({ kind: "new", body, startRevision });
+        this.heldBytes += sizeOf({ body });
       } else if (request.kind === "cancel") {
         const watcher = this.#watchers.get(request.watchId);
         if (watcher !== undefined) watcher.isCancelRequested = true;
@@ -103,7 +108,7 @@ export class Watchers implements StreamTracker {
   rewind(revision: number): readonly Buffer[] {
     const watchers = [...this.#watchers];
     if (!this.#isFollowed || watchers.some(([, { isMidResponse }]) => isMidResponse)) return [];
-    this.#watchers.clear();
+    for (const [watchId] of watchers) this.#forget(watchId);
     return watchers.map(([watchId]) => encodeCompactedResponse(watchId, revision));
   }
 
@@ -134,6 +139,7 @@ export class Watchers implements StreamTracker {
     if (creation?.kind === "again") {
       return response.isCanceled || response.watchId !== creation.watchId ? "broken" : "drop";
     }
+    if (creation !== undefined) this.heldBytes -= sizeOf(creation);
     if (creation === undefined) this.#isFollowed = false;
     else if (!response.isCanceled) {
       const { watchId, revision } = response;
@@ -141,6 +147,7 @@ export class Watchers implements StreamTracker {
         this.#stale.add(watchId);
         return { toClient: encodeCompactedResponse(watchId, revision), toMember: encodeCancelRequest(watchId) };
       }
+      this.heldBytes += sizeOf(creation);
       this.#watchers.set(watchId, {
         body: creation.body,
         nextRevision: creation.startRevision > 0 ? creation.startRevision : revision + 1,
@@ -175,7 +182,7 @@ export class Watchers implements StreamTracker {
   #advance(response: WatchResponse): void {
     const { watchId, isCanceled, isFragment, lastRevision, revision } = response;
     if (isCanceled) {
-      this.#watchers.delete(watchId);
+      this.#forget(watchId);
       return;
     }
     const watcher = this.#watchers.get(watchId);
@@ -185,10 +192,20 @@ export class Watchers implements StreamTracker {
     else if (!isFragment) watcher.nextRevision = Math.max(watcher.nextRevision, revision + 1);
   }
 
+  #forget(watchId: number): void {
+    const watcher = this.#watchers.get(watchId);
+    if (watcher !== undefined) this.heldBytes -= sizeOf(watcher);
+    this.#watchers.delete(watchId);
+  }
+
   #lose(error: unknown): void {
     if (!(error instanceof ProtobufError)) throw error;
     this.#isFollowed = false;
   }
+}
+
+function sizeOf({ body }: { readonly body: Buffer }): number {
+  return callLimits.watcherBytes + body.length;
 }
 
 /** Watch: watchers resume on another member without gaps or duplicates. */

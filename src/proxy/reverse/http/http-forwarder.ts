@@ -7,7 +7,7 @@ import {
   type RequestOptions,
 } from "node:http";
 import type { Readable } from "node:stream";
-import type { Clock } from "../../../platform/base/index.ts";
+import type { Clock, Reservation } from "../../../platform/base/index.ts";
 import { callLimits, httpLimits } from "../limits.ts";
 import type { ClientSession, MemberPool } from "../members/member-pool.ts";
 import type { Upstream } from "../upstream/upstream.ts";
@@ -24,6 +24,7 @@ interface ForwardedRequest {
   /** The request may be retried even after a member has received it. */
   readonly isRead: boolean;
   readonly session: ClientSession;
+  readonly memory: Reservation;
   /** `listener` runs once if the client disconnects before the response is complete. */
   onGone(listener: () => void): void;
 }
@@ -59,10 +60,16 @@ export class HttpForwarder {
   /**
    * The response's head; its body follows.
    * @throws {NoMemberError} if no member can be reached @throws {Error} if the member that had the request was lost
+   * @throws {EtcdError} see `Reservation.grow`
    */
   async forward(request: ForwardedRequest): Promise<IncomingMessage> {
     const isKept = request.bodyBytes !== undefined && request.bodyBytes <= httpLimits.keptBytesMax;
+    // A body is held as chunks and joined, or else in the buffers of two streams.
+    const bodyBytes = 2 * (isKept ? request.bodyBytes : httpLimits.keptBytesMax);
+    await request.memory.grow(bodyBytes);
+    request.memory.awaitClient(true);
     const kept = isKept ? await readWhole(request.body) : undefined;
+    if (isKept) request.memory.awaitClient(false);
     for (let attempt = 1; ; attempt++) {
       const upstream = await this.#reach(request.session);
       const framing = framingOf(kept?.length ?? request.bodyBytes);
@@ -124,9 +131,7 @@ export class HttpForwarder {
       const upstream = pool.upstreamFor(session);
       if (upstream !== undefined) return upstream;
       const leftMs = endMs - clock.monotonicMs();
-      if (leftMs <= 0 || pool.waitingCount >= callLimits.waitingMax) {
-        throw new NoMemberError("no member can be reached");
-      }
+      if (leftMs <= 0) throw new NoMemberError("no member can be reached");
       await new Promise<void>((resolve) => {
         const timer = clock.after(leftMs, () => {
           stopWaiting();
@@ -142,7 +147,7 @@ export class HttpForwarder {
 
   #exchange(
     outgoing: ClientRequest,
-    { body, onGone }: ForwardedRequest,
+    { body, memory, onGone }: ForwardedRequest,
     kept: Buffer | undefined,
   ): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
@@ -150,7 +155,10 @@ export class HttpForwarder {
       outgoing.on("error", reject);
       onGone(() => outgoing.destroy());
       if (kept !== undefined) outgoing.end(kept);
-      else body.pipe(outgoing);
+      else {
+        body.on("data", () => memory.awaitClient(true)).pipe(outgoing);
+        body.on("pause", () => memory.awaitClient(false)).on("end", () => memory.awaitClient(false));
+      }
     });
   }
 }

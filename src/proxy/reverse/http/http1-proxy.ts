@@ -1,5 +1,6 @@
 import { type IncomingMessage, Server, type ServerResponse, STATUS_CODES } from "node:http";
-import { type Duplex, pipeline } from "node:stream";
+import { type Duplex, Readable } from "node:stream";
+import type { Reservation } from "../../../platform/base/index.ts";
 import {
   type HttpResponse,
   isWebsocket,
@@ -10,6 +11,7 @@ import {
 } from "../../../wire/http/index.ts";
 import { findAccount, type OnInternalError } from "../../../wire/http2/index.ts";
 import type { ClientSession } from "../members/member-pool.ts";
+import { chargedPipe, pipeToClient } from "./charged-pipe.ts";
 import { pairsOf } from "./forwarded-headers.ts";
 import type { PlainProxy } from "./plain-proxy.ts";
 import { isJsonStream } from "./request-kinds.ts";
@@ -65,7 +67,8 @@ export class Http1Proxy extends Server {
   }
 
   async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
-    const request = this.#request(incoming);
+    const memory = reserveUntilClosed(incoming.socket, outgoing);
+    const request = this.#request(incoming, memory);
     const result = await this.#proxy.reply({ ...request, onGone: onClientGone(incoming, outgoing) });
     if (result.kind === "own") {
       sendOwn(outgoing, result.reply);
@@ -83,12 +86,13 @@ export class Http1Proxy extends Server {
     response.on("error", () => outgoing.destroy());
     response.on("aborted", () => outgoing.destroy());
     // Node's parser does not keep the member's chunks, so the messages of a stream are put together again.
-    if (isJsonStream(request.target.path))
-      pipeline(wholeLines(response, { memory: findAccount(incoming.socket).connection }), outgoing, () => undefined);
-    else response.pipe(outgoing);
+    const body = isJsonStream(request.target.path)
+      ? Readable.from(wholeLines(response, { memory }), { highWaterMark: 0 }).on("error", () => outgoing.destroy())
+      : response;
+    pipeToClient(body, outgoing, memory);
   }
 
-  #request(incoming: IncomingMessage) {
+  #request(incoming: IncomingMessage, memory: Reservation) {
     const { "content-length": length, "transfer-encoding": coding } = incoming.headers;
     return {
       bodyBytes: length !== undefined ? Number(length) : coding === undefined ? 0 : undefined,
@@ -99,6 +103,7 @@ export class Http1Proxy extends Server {
       isTls: "encrypted" in incoming.socket,
       address: incoming.socket.remoteAddress ?? "",
       body: incoming,
+      memory,
       session: this.#sessionOf(incoming.socket),
     };
   }
@@ -114,7 +119,8 @@ export class Http1Proxy extends Server {
     client.on("error", () => client.destroy());
     this.#tunnels.add(client);
     client.once("close", () => this.#tunnels.delete(client));
-    const upgrade = this.#proxy.upgrade(this.#request(incoming));
+    const memory = reserveUntilClosed(client, client);
+    const upgrade = this.#proxy.upgrade(this.#request(incoming, memory));
     if ("status" in upgrade) {
       endWith(client, upgrade.status);
       return;
@@ -124,7 +130,7 @@ export class Http1Proxy extends Server {
     upgrade.once("response", (response) => {
       response.on("error", () => client.destroy());
       client.write(headText(response));
-      response.pipe(client.resume());
+      pipeToClient(response, client.resume(), memory);
     });
     upgrade.once("upgrade", (response, member, rest) => {
       member.on("error", () => client.destroy());
@@ -133,10 +139,18 @@ export class Http1Proxy extends Server {
       client.write(headText(response));
       if (rest.length > 0) client.write(rest);
       if (head.length > 0) member.write(head);
-      member.pipe(client).pipe(member);
+      pipeToClient(member, client, memory);
+      chargedPipe(client, member, memory);
     });
     upgrade.end();
   }
+}
+
+function reserveUntilClosed(socket: Duplex, user: Duplex | ServerResponse): Reservation {
+  const memory = findAccount(socket).reserve({ drop: () => socket.destroy() }, "http");
+  if (socket.destroyed) memory.close();
+  else user.once("close", () => memory.close());
+  return memory;
 }
 
 function endWith(client: Duplex, status: number): void {

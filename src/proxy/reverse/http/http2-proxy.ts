@@ -1,3 +1,4 @@
+import { Holding } from "../../../platform/base/index.ts";
 import { Http2Body, Http2ResponseWriter, type HttpResponse, parseTarget } from "../../../wire/http/index.ts";
 import {
   ErrorCode,
@@ -7,17 +8,29 @@ import {
   type RequestHandler,
   type RequestHead,
 } from "../../../wire/http2/index.ts";
-import type { PlainProxy } from "./plain-proxy.ts";
+import { httpLimits } from "../limits.ts";
+import { type PlainProxy, tooManyRequests } from "./plain-proxy.ts";
+
+interface Http2ProxyDeps {
+  readonly onInternalError: OnInternalError;
+  borrowDescriptor(): (() => void) | undefined;
+}
 
 /** Handles HTTP/2 requests that are not gRPC. Members get them over HTTP/1.1, which all of them serve. */
-export function http2Proxy(proxy: PlainProxy, onInternalError: OnInternalError): RequestHandler["onRequest"] {
+export function http2Proxy(proxy: PlainProxy, deps: Http2ProxyDeps): RequestHandler["onRequest"] {
   return (stream, head, isLast) => {
     const body = new Http2Body(stream, isLast);
     const outlet = new Http2ResponseWriter(stream);
-    serve({ proxy, stream, head, isLast, body, outlet }).catch((error: unknown) => {
-      onInternalError(error);
-      stream.reset(ErrorCode.internalError);
-    });
+    // Each stream takes a connection to a member.
+    const release = deps.borrowDescriptor();
+    if (release === undefined) sendOwn(outlet, tooManyRequests);
+    else {
+      stream.onClosed(release);
+      serve({ proxy, stream, head, isLast, body, outlet }).catch((error: unknown) => {
+        deps.onInternalError(error);
+        stream.reset(ErrorCode.internalError);
+      });
+    }
     return {
       onData: (bytes, start, end, isLastData) => body.accept(bytes.subarray(start, end), { isLast: isLastData }),
       onTrailers: () => body.accept(undefined, { isLast: true }),
@@ -49,6 +62,7 @@ async function serve({ proxy, stream, head, isLast, body, outlet }: Exchange): P
     address: stream.peer.remoteAddress.replace(/:\d+$/, ""),
     body,
     bodyBytes: isLast ? 0 : head.contentLength,
+    memory: stream.memory,
     session: { upstream: undefined },
     onGone: (listener) => outlet.onGone(listener),
   });
@@ -60,10 +74,14 @@ async function serve({ proxy, stream, head, isLast, body, outlet }: Exchange): P
   const { response } = result;
   const fields = [...result.fields].flatMap(([name, values]) => values.map((value): HeaderPair => [name, value]));
   outlet.begin(response.statusCode ?? 502, fields);
+  const holding = new Holding(stream.memory);
   try {
     for await (const piece of response) {
       if (outlet.isLost) return;
-      await outlet.write(piece as Buffer);
+      const written = outlet.write(piece as Buffer);
+      holding.set(stream.isDrainWanted ? httpLimits.pausedSourceBytes : 0);
+      await written;
+      holding.set(0);
     }
     outlet.finish();
   } catch (error) {

@@ -1,5 +1,6 @@
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
+import { EtcdError, etcdErrors, type Reservation } from "../../../platform/base/index.ts";
 import {
   type AccessRules,
   corsHeaders,
@@ -11,6 +12,7 @@ import {
 } from "../../../wire/http/index.ts";
 import type { HeaderForwarder } from "../calls/headers.ts";
 import { viaField } from "../calls/headers.ts";
+import { httpLimits } from "../limits.ts";
 import type { ClientSession } from "../members/member-pool.ts";
 import { loopText } from "../upstream/probe.ts";
 import { pairsOf, passedFields, requestFields } from "./forwarded-headers.ts";
@@ -31,6 +33,7 @@ interface PlainRequest {
   /** undefined: unknown. */
   readonly bodyBytes: number | undefined;
   readonly session: ClientSession;
+  readonly memory: Reservation;
   onGone(listener: () => void): void;
 }
 
@@ -56,6 +59,8 @@ type PlainResponse =
       readonly fields: ReadonlyMap<string, readonly string[]>;
     };
 
+export const tooManyRequests: HttpResponse = textResponse(429, `${etcdErrors.RequestTooManyRequests.message}\n`);
+
 /** Routes plain HTTP requests: serves them locally, rejects them, or forwards them to a member. */
 export class PlainProxy {
   readonly #options: PlainProxyOptions;
@@ -78,6 +83,7 @@ export class PlainProxy {
     if (rejection !== undefined) return rejection;
     const upstream = pool.upstreamFor(request.session);
     if (upstream === undefined) return { status: 503, headers: {}, body: "" };
+    if (!request.memory.tryGrow(httpLimits.stateBytes)) return tooManyRequests;
     // No body is forwarded. A member that expected one would take it from the next client's request on the same
     // connection.
     const { "content-length": _, ...passed } = this.#headers(request);
@@ -100,7 +106,9 @@ export class PlainProxy {
     const { method } = request;
     const { originForm, path, query } = request.target;
     try {
-      if (isOwnPath(path)) return own(await ownResponse({ method, path, query }, this.#options));
+      request.memory.isEssential = isOwnPath(path);
+      await request.memory.grow(httpLimits.stateBytes);
+      if (isOwnPath(path)) return own(await this.#serveOwn({ method, path, query }, request.memory));
       const response = await this.#options.forwarder.forward({
         ...request,
         headers: this.#headers(request),
@@ -117,10 +125,20 @@ export class PlainProxy {
       }
       return { kind: "forwarded", response, fields };
     } catch (error) {
+      if (error instanceof EtcdError) return own(tooManyRequests);
       const status = error instanceof NoMemberError ? 503 : 502;
       const text = error instanceof Error ? error.message : String(error);
       return own(textResponse(status, `etcdproxy: ${text}\n`));
     }
+  }
+
+  /** @throws {EtcdError} see `Reservation.grow` */
+  async #serveOwn(request: Parameters<typeof ownResponse>[0], memory: Reservation): Promise<HttpResponse> {
+    const response = await ownResponse(request, this.#options);
+    // Requests that wait share the text of the metrics. Each gets its own copies when it is sent.
+    if (typeof response.body === "string") await memory.grow(2 * response.body.length);
+    memory.awaitClient(true);
+    return response;
   }
 
   /** undefined: the members' own headers pass. */

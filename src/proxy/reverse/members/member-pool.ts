@@ -70,11 +70,6 @@ export class MemberPool {
     this.#changed();
   }
 
-  /** Requests that wait for a member. */
-  get waitingCount(): number {
-    return this.#waiting.size;
-  }
-
   /**
    * Uses these members, each with its client URLs, from now on. Connections to others end when their requests are done.
    */

@@ -3,15 +3,15 @@ import assert from "node:assert/strict";
 import { type Duplex, duplexPair } from "node:stream";
 import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
-import { Http2Server } from "../../../wire/http2/index.ts";
+import { Http2Server, http2Limits } from "../../../wire/http2/index.ts";
 import { RecordingHandler } from "../../../wire/http2/testing/recording-handler.ts";
 import { upstreamLimits } from "../limits.ts";
-import { Upstream } from "./upstream.ts";
+import { type Lane, Upstream } from "./upstream.ts";
 
 const settled = () => new Promise((resolve) => setImmediate(resolve));
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
-function setUp(dialled?: Duplex) {
+function setUp(connect?: () => Duplex) {
   const clock = new ManualClock();
   const dials: number[] = [];
   const upstream = new Upstream(
@@ -20,13 +20,14 @@ function setUp(dialled?: Duplex) {
       clock,
       logger,
       via: "test",
+      http2Limits,
       dialTimeoutMs: 1_000,
       failureWaitMs: 5_000,
       readTimeoutMs: 0,
       writeTimeoutMs: 0,
       async dial(url) {
         dials.push(clock.monotonicMs());
-        if (dialled !== undefined) return dialled;
+        if (connect !== undefined) return connect();
         throw new Error(`${url} is not there`);
       },
     },
@@ -69,7 +70,7 @@ test("it is redialled sooner if no other member is left, however often that is r
 test("a process that accepts connections but never responds counts as failed", async () => {
   const [near, far] = duplexPair();
   far.resume();
-  const { clock, upstream } = setUp(near);
+  const { clock, upstream } = setUp(() => near);
   await settled();
   clock.advance(1_000);
   await settled();
@@ -80,7 +81,7 @@ test("a process that accepts connections but never responds counts as failed", a
 
 test("every open stream refreshes its position once in thirty probes, and not all at once", async (t) => {
   const [near, far] = duplexPair();
-  const { clock, upstream } = setUp(near);
+  const { clock, upstream } = setUp(() => near);
   t.after(() => upstream.destroy());
   // Any response shows that the member is alive.
   const handler = new RecordingHandler(({ stream }) => {
@@ -98,4 +99,32 @@ test("every open stream refreshes its position once in thirty probes, and not al
     assert.equal(refreshed.length, 2 * probe);
   }
   assert.deepEqual(refreshed, [...streams, ...streams, ...streams]);
+});
+
+test("lanes have their own connections, which outlive each other, and share one if the member accepts no other", async (t) => {
+  const server = new Http2Server({ clock: new ManualClock(), handler: new RecordingHandler() });
+  let isAccepting = true;
+  const { clock, upstream } = setUp(() => {
+    if (!isAccepting) throw new Error("too many connections");
+    const [near, far] = duplexPair();
+    server.accept(far);
+    return near;
+  });
+  t.after(() => upstream.destroy());
+  const reach = async (lane: Lane, isWanted = (one: unknown): boolean => one !== undefined) => {
+    while (!isWanted(upstream.connection(lane))) await clock.yield().then(settled);
+    return upstream.connection(lane)!;
+  };
+  const common = await reach("common");
+  assert.equal(upstream.connection("renewals"), undefined);
+  const renewals = await reach("renewals");
+  assert.equal(upstream.connection("bulk"), common);
+  const bulk = await reach("bulk", (one) => one !== common);
+  assert.equal(new Set([common, renewals, bulk]).size, 3);
+
+  isAccepting = false;
+  bulk.leave();
+  assert.equal(upstream.connection("renewals"), renewals);
+  renewals.leave();
+  assert.equal(await reach("renewals"), common);
 });

@@ -2,8 +2,8 @@ import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
 import type { Clock, Logger, MonotonicMs, Timer } from "../../../platform/base/index.ts";
 import type { ClusterReport } from "../../../wire/http/index.ts";
-import { Http2ClientConnection, type OnInternalError } from "../../../wire/http2/index.ts";
-import { memberHttp2Limits, upstreamLimits } from "../limits.ts";
+import { Http2ClientConnection, type Http2Limits, type OnInternalError } from "../../../wire/http2/index.ts";
+import { upstreamLimits } from "../limits.ts";
 import { classifyHealth, type Health } from "./classify-health.ts";
 import { LivenessCheck } from "./liveness-check.ts";
 import { probeMember } from "./probe.ts";
@@ -16,7 +16,11 @@ export interface Movable {
   refreshPosition(): void;
 }
 
+/** Lease renewals and the calls of heavy clients each have a connection of their own, so they do not meet. */
+export type Lane = "common" | "renewals" | "bulk";
+
 export interface UpstreamDeps {
+  readonly http2Limits: Http2Limits;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly onInternalError?: OnInternalError;
@@ -48,6 +52,7 @@ interface UpstreamEvents {
 }
 
 interface DialAttempt {
+  readonly lane: Lane;
   /** The attempt has connected or failed. */
   isOver: boolean;
   timer: Timer | undefined;
@@ -64,12 +69,16 @@ export class Upstream {
   readonly #deps: UpstreamDeps;
   readonly #events: UpstreamEvents;
   readonly #connections: Http2ClientConnection[] = [];
+  /** Those of them that serve only one lane. */
+  readonly #dedicated = new Map<Lane, Http2ClientConnection>();
   #health: Health = "unfit";
   #memberId = 0n;
   #hasCommonName = false;
   #isReporting = false;
   #urlIndex = 0;
   #isDialling = false;
+  /** The last attempt to open an additional connection has failed. */
+  #isRefusing = false;
   #isStopped = false;
   #failure = "";
   #badReports = 0;
@@ -121,12 +130,28 @@ export class Upstream {
     return this.isConnected ? "" : this.#failure;
   }
 
-  /** A connection with room for another request. If all are full, one more is opened, and `changed` follows. */
-  connection(): Http2ClientConnection | undefined {
-    for (const connection of this.#connections) if (connection.hasRoom) return connection;
-    const mayGrow = this.isConnected && this.#connections.length < upstreamLimits.connectionsMax;
-    if (mayGrow && this.#deps.clock.monotonicMs() >= this.#redialAtMs) this.#dial();
-    return undefined;
+  /**
+   * A connection with room for another request. If there is none, one more is opened, and `changed` follows. Lanes
+   * share a connection only if the member accepts no other.
+   */
+  connection(lane: Lane = "common"): Http2ClientConnection | undefined {
+    const own = this.#dedicated.get(lane);
+    if (own?.hasRoom) return own;
+    if (lane !== "common" && own === undefined) {
+      // A stream of renewals lasts long, so it waits for its connection.
+      if (this.#grow(lane) && lane === "renewals" && !this.#isRefusing) return undefined;
+    }
+    const [renewals, bulk] = [this.#dedicated.get("renewals"), this.#dedicated.get("bulk")];
+    for (const one of this.#connections) if (one !== renewals && one !== bulk && one.hasRoom) return one;
+    this.#grow("common");
+    return this.#isRefusing ? [bulk, renewals].find((one) => one?.hasRoom) : undefined;
+  }
+
+  /** @returns whether a connection is being opened */
+  #grow(lane: Lane): boolean {
+    if (!this.isConnected || this.#connections.length >= upstreamLimits.connectionsMax) return false;
+    if (!this.#isRefusing || this.#deps.clock.monotonicMs() >= this.#redialAtMs) this.#dial(lane);
+    return this.#isDialling;
   }
 
   /** Redials a failed member early. Called when no other member is available. */
@@ -167,11 +192,11 @@ export class Upstream {
     this.failed(reason);
   }
 
-  #dial(): void {
+  #dial(lane: Lane = "common"): void {
     if (this.#isDialling || this.#isStopped) return;
     this.#isDialling = true;
     const { clock, dialTimeoutMs } = this.#deps;
-    const attempt: DialAttempt = { isOver: false, timer: undefined, connection: undefined };
+    const attempt: DialAttempt = { lane, isOver: false, timer: undefined, connection: undefined };
     if (dialTimeoutMs > 0) {
       attempt.timer = clock.after(dialTimeoutMs, () =>
         this.#dialFailed(attempt, `no connection within ${dialTimeoutMs} ms`),
@@ -190,14 +215,15 @@ export class Upstream {
   #handshake(socket: Duplex, attempt: DialAttempt): void {
     const connection: Http2ClientConnection = new Http2ClientConnection(socket, {
       clock: this.#deps.clock,
-      limits: memberHttp2Limits,
+      limits: this.#deps.http2Limits,
       onInternalError: this.#deps.onInternalError,
       onReady: () => {
         if (attempt.isOver) return;
         attempt.isOver = true;
         attempt.timer?.cancel();
-        this.#isDialling = false;
+        this.#isDialling = this.#isRefusing = false;
         this.#hasCommonName = Boolean((socket as Partial<TLSSocket>).getX509Certificate?.()?.subject?.match(/^CN=/m));
+        if (attempt.lane !== "common" && this.isConnected) this.#dedicated.set(attempt.lane, connection);
         this.#connections.push(connection);
         this.#liveness.set(connection, new LivenessCheck(connection, this.#deps));
         if (this.#connections.length === 1) void this.#probe();
@@ -221,6 +247,8 @@ export class Upstream {
     if (this.isConnected) {
       // Only an additional connection failed.
       this.#redialAtMs = this.#deps.clock.monotonicMs() + upstreamLimits.redialMs;
+      this.#isRefusing = true;
+      this.#events.changed();
       return;
     }
     this.#urlIndex++;
@@ -229,6 +257,7 @@ export class Upstream {
 
   #lose(connection: Http2ClientConnection, reason: string): void {
     this.#connections.splice(this.#connections.indexOf(connection), 1);
+    for (const [lane, dedicated] of this.#dedicated) if (dedicated === connection) this.#dedicated.delete(lane);
     if (this.isConnected) return;
     this.#health = "unfit";
     this.#probeTimer?.cancel();
@@ -251,7 +280,7 @@ export class Upstream {
   /** Polls the member's status while it is connected. */
   async #probe(): Promise<void> {
     const { clock } = this.#deps;
-    for (const one of [...this.#connections]) this.#checkLiveness(one);
+    this.#checkLiveness();
     const [connection, ...others] = this.#connections;
     if (connection === undefined || this.#isStopped) return;
     this.#probeTimer = clock.after(upstreamLimits.probeMs, () => void this.#probe());
@@ -285,11 +314,14 @@ export class Upstream {
     if (this.#health !== "unfit") this.#setHealth("unfit");
   }
 
-  #checkLiveness(connection: Http2ClientConnection): void {
-    const reason = this.#liveness.get(connection)?.check(this.#deps.clock.monotonicMs());
-    if (reason === undefined) return;
-    if (this.#connections.length === 1) this.failed(reason);
-    else connection.destroy(reason);
+  #checkLiveness(): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const dead = this.#connections.flatMap((connection) => {
+      const reason = this.#liveness.get(connection)?.check(nowMs);
+      return reason === undefined ? [] : [{ connection, reason }];
+    });
+    if (dead.length > 0 && dead.length === this.#connections.length) this.failed(dead[0]!.reason);
+    else for (const { connection, reason } of dead) connection.destroy(reason);
   }
 
   /** Refreshes the positions of an equal share of the streams on each probe. */
