@@ -94,6 +94,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "platform/cli",
     "wire/protobuf",
     "wire/json",
+    "wire/http2",
     "wire/grpc",
     "wire/pprof",
     "wire/http",

@@ -40,6 +40,11 @@ export interface ClientOptions {
   readonly sendBytesMax?: number;
   /** @default 2 GiB - 1 */
   readonly receiveBytesMax?: number;
+  /**
+   * For a light client whose calls have sinks. Its connections then have the largest window, so that a response that is
+   * not read delays no other. @default 16 MiB, for the connection too
+   */
+  readonly streamWindowBytes?: number;
   /** Maximum number of attempts for one call. @default 100 */
   readonly attemptsMax?: number;
   /**
@@ -91,6 +96,7 @@ export interface ClientSettings {
   readonly pingsIdleServers: boolean;
   readonly sendBytesMax: number;
   readonly receiveBytesMax: number;
+  readonly streamWindowBytes: number | undefined;
   readonly attemptsMax: number;
   readonly whenUnreachable: "wait" | "fail";
   readonly onFailedAttempt: (attempt: FailedAttempt) => void;
@@ -115,6 +121,7 @@ export function resolveClientSettings(options: ClientOptions): ClientSettings {
     pingsIdleServers: options.pingsIdleServers ?? false,
     sendBytesMax: options.sendBytesMax ?? clientLimits.sendBytesMax,
     receiveBytesMax: options.receiveBytesMax ?? clientLimits.receiveBytesMax,
+    streamWindowBytes: options.streamWindowBytes,
     attemptsMax: options.attemptsMax ?? clientLimits.attemptsMax,
     whenUnreachable: options.whenUnreachable ?? "wait",
     onFailedAttempt: options.onFailedAttempt ?? (() => {}),

@@ -1,11 +1,14 @@
 import type { CallLimit } from "./call-limit.ts";
 import type { Metadata } from "./client-options.ts";
+import type { BodySink } from "./unary-call.ts";
 
 export interface UnaryRequest {
   /** `/etcdserverpb.KV/Range` */
   readonly path: string;
   readonly message: Buffer;
   readonly metadata: Metadata;
+  /** Only the light client uses it. */
+  readonly sink?: BodySink | undefined;
 }
 
 /** The connection to one server: opened when needed, and again after it broke. */

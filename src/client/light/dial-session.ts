@@ -13,6 +13,7 @@ export interface SessionPlan {
   readonly timeoutMs: number;
   readonly deps: ClientDeps;
   readonly keepalive?: Keepalive | undefined;
+  readonly streamWindowBytes?: number | undefined;
 }
 
 /** A session being opened. */
@@ -23,7 +24,7 @@ interface Opening {
 }
 
 /** Dials, and waits for the server's SETTINGS. */
-export function dialSession({ endpoint, tls, timeoutMs, deps, keepalive }: SessionPlan): Opening {
+export function dialSession({ endpoint, tls, timeoutMs, deps, keepalive, streamWindowBytes }: SessionPlan): Opening {
   const dialling = dialSocket(endpoint, tls);
   const session = new Promise<Http2Session>((resolve, reject) => {
     const fail = (error: Error) => {
@@ -44,7 +45,7 @@ export function dialSession({ endpoint, tls, timeoutMs, deps, keepalive }: Sessi
             reject(error);
           },
         };
-        const opened = new Http2Session(socket, { deps, keepalive, ...events });
+        const opened = new Http2Session(socket, { deps, keepalive, streamWindowBytes, ...events });
       },
       (error: unknown) => fail(unavailable(formatDialError(endpoint, error))),
     );

@@ -50,6 +50,7 @@ export class Http2Connection implements Connection {
         path: request.path,
         metadata: withTimeout(request.metadata, limit),
         message: request.message,
+        sink: request.sink,
         receiveBytesMax: this.#settings.receiveBytesMax,
       };
       const settle = (result: Buffer | ClientError): void => {
@@ -81,6 +82,7 @@ export class Http2Connection implements Connection {
       tls: this.#tls,
       timeoutMs: dialTimeoutMs,
       deps,
+      streamWindowBytes: this.#settings.streamWindowBytes,
       keepalive: pingsSilentServers
         ? { intervalMs: keepaliveTimeMs, timeoutMs: keepaliveTimeoutMs, isAlways }
         : undefined,

@@ -32,6 +32,7 @@ interface SessionOptions {
   readonly deps: ClientDeps;
   /** Undefined: rely on the operating system's timeouts. */
   readonly keepalive: Keepalive | undefined;
+  readonly streamWindowBytes?: number | undefined;
   onReady(): void;
   /** No more requests can be sent. Called once; responses to earlier requests may still arrive. */
   onEnd(error: ClientError): void;
@@ -57,7 +58,7 @@ export class Http2Session {
   #keepaliveTimer: Timer | undefined;
 
   constructor(socket: Duplex, options: SessionOptions) {
-    const { deps, keepalive } = options;
+    const { deps, keepalive, streamWindowBytes } = options;
     this.#options = options;
     this.#hasCertificate = (socket as Partial<TLSSocket>).getX509Certificate?.() !== undefined;
     // Registered first, so that calls fail with the socket's error and not with a reset from the connection.
@@ -69,7 +70,8 @@ export class Http2Session {
       });
     }
     this.#connection = new Http2ClientConnection(socket, {
-      limits,
+      limits:
+        streamWindowBytes === undefined ? limits : { ...limits, streamWindowBytes, connectionWindowBytes: 2 ** 31 - 1 },
       clock: {
         after: (delayMs, run) => deps.after(delayMs, run),
         soon: (run) => queueMicrotask(run),

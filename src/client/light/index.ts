@@ -31,4 +31,4 @@ export { isRepeatable } from "./retry-rules.ts";
 export { Status } from "./status.ts";
 export { TlsFileError, type TlsMaterial, type TlsOptions } from "./tls-files.ts";
 export { tlsOfFlags } from "./tls-flags.ts";
-export { startUnaryCall } from "./unary-call.ts";
+export { type BodyFlow, type BodySink, startUnaryCall } from "./unary-call.ts";

@@ -95,6 +95,11 @@ const listenerFlags: readonly Flag[] = [
     choices: ["TLS1.2", "TLS1.3"],
   },
   {
+    name: "client-memory-bytes",
+    kind: "uint",
+    help: "memory for the connections, requests and responses of all clients; 0 derives it from the memory limit",
+  },
+  {
     name: "max-concurrent-streams",
     kind: "uint",
     initial: "4294967295",

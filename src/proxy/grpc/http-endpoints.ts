@@ -30,9 +30,9 @@ interface EndpointDeps {
 export function httpEndpoints(deps: EndpointDeps): HttpEndpoints {
   const { cluster, metrics, profiles } = deps;
   const routes: Readonly<Record<string, () => Promise<HttpResponse>>> = {
-    "/health": () => runHealthChecks([() => checkRead(cluster)]),
-    "/proxy/health": () => runHealthChecks([() => checkRead(cluster), () => checkWatch(cluster)]),
-    "/metrics": () => clusterMetrics(cluster),
+    "/health": shared(() => runHealthChecks([() => checkRead(cluster)])),
+    "/proxy/health": shared(() => runHealthChecks([() => checkRead(cluster), () => checkWatch(cluster)])),
+    "/metrics": shared(() => clusterMetrics(cluster)),
     "/proxy/metrics": async () => page((await metrics.scrape()).text),
   };
   return {
@@ -45,6 +45,17 @@ export function httpEndpoints(deps: EndpointDeps): HttpEndpoints {
       return request.method === "GET" ? route() : methodNotAllowed("GET");
     },
     acceptsWebsocket: () => false,
+  };
+}
+
+/** Requests that arrive while one is served get its response, so they take one call or connection to a member. */
+function shared(serve: () => Promise<HttpResponse>): () => Promise<HttpResponse> {
+  let running: Promise<HttpResponse> | undefined;
+  return () => {
+    running ??= serve().finally(() => {
+      running = undefined;
+    });
+    return running;
   };
 }
 

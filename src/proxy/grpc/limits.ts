@@ -1,9 +1,28 @@
-const mib = 1024 * 1024;
+import { memoryLimitBytes } from "../../platform/host/index.ts";
+
+const kib = 1024;
+const mib = 1024 * kib;
+
+function cacheBytes(): number {
+  return Math.min(64 * mib, memoryLimitBytes() / 16);
+}
 
 /** Limits and delays of the gRPC proxy. */
 export const proxyLimits = {
   /** Largest request of a client, unless --max-send-bytes is larger (grpc-go's default). */
   receiveBytesMin: 4 * mib,
+  /** What the proxy needs without clients. */
+  runtimeBytes: 64 * mib,
+  /** What a call to the cluster, a watcher and a decoded event take besides their messages. */
+  callBytes: 6 * kib,
+  watcherBytes: 1_500,
+  eventBytes: 600,
+  /** Larger responses are charged to their client as they arrive. */
+  smallResponseBytes: 16 * kib,
+  /** While a client's connection holds more than this, its new calls use the bulk connection to the member. */
+  lightClientBytesMax: 256 * kib,
+  /** The share of the memory budget for the events of one revision, which are then encoded again. */
+  revisionShare: 1 / 3,
   /** A member that has not responded to a call after this time gets no further ones if others can be reached. */
   slowMemberMs: 1_500,
   /** Ping interval for a member with pending requests, and the ping timeout. */
@@ -31,9 +50,13 @@ export const proxyLimits = {
   renewalIntervalMs: 200,
   /** Renewals that a client may have in flight on one stream; then no further requests are read. */
   renewalsPerStreamMax: 1_000,
+  /** The same while the memory budget is short. */
+  renewalsPerStreamMin: 16,
   /** Ranges and bytes in the cache, and the age of an entry. */
   cachedRangesMax: 2_048,
-  cachedBytesMax: 64 * mib,
+  get cachedBytesMax(): number {
+    return cacheBytes();
+  },
   cachedAgeMaxMs: 5_000,
   /** Responses above this size are not cached. */
   cachedResponseBytesMax: mib,
@@ -43,8 +66,10 @@ export const proxyLimits = {
   ownerPollIntervalMs: 10,
   /** Time after which the keys of a proxy that was killed can be written again. */
   ownerTtlSeconds: 10,
-  /** Keys that a proxy owns, and the longest value that it keeps of them; together 64 MiB. */
-  ownedKeysMax: 4_096,
+  /** Keys that a proxy owns, and the longest value that it keeps of them. */
+  get ownedKeysMax(): number {
+    return Math.floor(cacheBytes() / this.ownedValueBytesMax);
+  },
   ownedValueBytesMax: 16 * 1024,
   /** Delay before a released key may be acquired again. Each acquisition costs a write. */
   freedKeyMs: 2_000,

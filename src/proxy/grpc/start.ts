@@ -1,7 +1,7 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { discoverServers, formatRecordUrl } from "../../client/srv/index.ts";
-import type { Logger } from "../../platform/base/index.ts";
+import { type Logger, Turns } from "../../platform/base/index.ts";
 import { CliError, type CliInvocation, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
 import {
   type ConnectionLimiter,
@@ -11,6 +11,7 @@ import {
   limitGarbage,
   Metrics,
   onReloadSignal,
+  openClientMemory,
   openListener,
   parseListenUrl,
   RealClock,
@@ -22,6 +23,7 @@ import {
 } from "../../platform/host/index.ts";
 import { createGrpcServer, type GrpcServer } from "../../wire/grpc/index.ts";
 import { http1Server, http2Handler, profileEndpoints } from "../../wire/http/index.ts";
+import { streamWindowFor } from "../../wire/http2/index.ts";
 import { createClientDeps } from "./cluster/client-deps.ts";
 import { Cluster } from "./cluster/cluster.ts";
 import { followFiles, followMembers, rejectNamedCertificate, reloadFiles } from "./cluster/follow.ts";
@@ -71,7 +73,12 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
   const host = target.kind === "tcp" ? target.host : "localhost";
   const tls = await openListenerTls(tlsSettings, { ...deps, host });
   const credentials = await loadCredentials(flags.text("user"), flags.text("password-file"));
-  const cluster = await openCluster(flags, limits, deps);
+  const { runtimeBytes, revisionShare } = proxyLimits;
+  const budget = openClientMemory(
+    { configuredBytes: flags.number("client-memory-bytes"), runtimeBytes, requestBytesMax: limits.sendBytesMax },
+    { clock, logger, metrics: metrics.etcd },
+  );
+  const cluster = await openCluster(flags, { ...limits, streamWindowBytes: streamWindowFor(budget.fullBytes) }, deps);
   const namespace = new Namespace(flags.text("namespace"));
   const own = new OwnCalls(cluster, credentials);
   followMembers(cluster, flags.durationMs("endpoints-auto-sync-interval"), { ...deps, own });
@@ -92,21 +99,25 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
     metrics,
     isOrdered: flags.bool("experimental-serializable-ordering"),
     leasing,
+    revisionBytesMax: budget.fullBytes * revisionShare,
     messages: flags.bool("experimental-enable-grpc-logging") ? new MessageLog(logger) : undefined,
     memberList: (forward) => memberListMethod(group, { ...memberDeps, forward }),
   });
   const profiles = flags.bool("enable-pprof") ? await startProfiles(clock) : undefined;
   const endpoints = httpEndpoints({ cluster, metrics, profiles });
   const onInternalError = internalErrorReporter({ clock, logger, metrics: metrics.etcd });
-  const http1 = http1Server(endpoints, logger, { onInternalError });
+  const turns = new Turns(clock);
+  const http1 = http1Server(endpoints, logger, { onInternalError, turns });
   const server = createGrpcServer({
     clock,
     logger,
     onInternalError,
     http1,
+    budget,
+    turns,
     maxReceiveBytes: limits.requestBytesMax,
     hooks: callHooks(metrics),
-    onPlainRequest: http2Handler(endpoints.handle, logger, { onInternalError }),
+    onPlainRequest: http2Handler(endpoints.handle, logger, { onInternalError, turns }),
     maxConcurrentStreams: flags.number("max-concurrent-streams"),
     keepalive: {
       minTimeMs: flags.durationMs("grpc-keepalive-min-time"),
@@ -155,7 +166,7 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
 
 async function openCluster(
   flags: FlagValues,
-  limits: { readonly sendBytesMax: number; readonly receiveBytesMax: number },
+  limits: { readonly sendBytesMax: number; readonly receiveBytesMax: number; readonly streamWindowBytes: number },
   { clock, logger }: Deps,
 ): Promise<Cluster> {
   const endpoints = await resolveEndpoints(flags, logger);

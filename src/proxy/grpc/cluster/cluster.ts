@@ -7,14 +7,17 @@ import {
   resolveClientSettings,
   type TlsMaterial,
 } from "../../../client/light/index.ts";
-import type { Clock, Logger } from "../../../platform/base/index.ts";
+import type { Clock, Logger, Reservation } from "../../../platform/base/index.ts";
 import { LogRateLimiter } from "../../../platform/host/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
+import { http2Limits } from "../../../wire/http2/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../../wire/protobuf/index.ts";
 import { proxyLimits } from "../limits.ts";
 import { LatestHeader, readRevision } from "./latest-header.ts";
+import { ResponseBody } from "./response-body.ts";
 
-const { Range } = services["etcdserverpb.KV"];
+const { Range, RangeStream } = services["etcdserverpb.KV"];
+const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
 
 interface ClusterDeps {
   readonly clock: Clock;
@@ -38,15 +41,35 @@ const slowMethods: ReadonlySet<string> = new Set(
     services["v3electionpb.Election"].Campaign,
     services["etcdserverpb.Maintenance"].Defragment,
     services["etcdserverpb.Maintenance"].HashKV,
+    services["etcdserverpb.Maintenance"].Snapshot,
+    services["v3electionpb.Election"].Observe,
+    RangeStream,
   ].map(({ path }) => path),
 );
+
+/**
+ * A member serves connections in turn, and sheds the largest first. So lease renewals and the calls of heavy clients
+ * each have a connection of their own.
+ */
+type Lane = "common" | "renewals" | "bulk";
+
+interface ForwardOptions extends CallOptions {
+  /** Of the client's call. @default the call is the proxy's own */
+  readonly memory?: Reservation | undefined;
+}
+
+function chooseLane(path: string, memory: Reservation | undefined): Lane {
+  const heldBytes = memory === undefined ? 0 : memory.account.bytes - memory.account.idleBytes;
+  if (heldBytes > proxyLimits.lightClientBytesMax) return "bulk";
+  return path === LeaseKeepAlive.path ? "renewals" : "common";
+}
 
 /** The connections to one list of endpoints. */
 interface Connections {
   readonly endpoints: readonly string[];
   readonly tls: TlsMaterial | undefined;
-  /** For unary calls. */
-  readonly light: LightClient;
+  /** For calls with one request. Each connects when it is first used. */
+  readonly lanes: Readonly<Record<Lane, LightClient>>;
   readonly streams: Client;
   /** Calls in flight. */
   calls: number;
@@ -94,25 +117,57 @@ export class Cluster {
    * Sends an encoded request and returns the encoded response. It is retried on other members if that is safe.
    * @throws {StatusError}
    */
-  async forward(path: string, message: Buffer, options: CallOptions = {}): Promise<Buffer> {
+  forward(path: string, message: Buffer, options: ForwardOptions = {}): Promise<Buffer> {
+    return this.#send({ path, message, sink: undefined }, options);
+  }
+
+  /**
+   * Like `forward`, but resolves with the body as soon as a message above `aboveBytes` begins.
+   * @throws {StatusError}
+   */
+  open(
+    message: Buffer,
+    options: CallOptions & { readonly path: string; readonly memory: Reservation; readonly aboveBytes: number },
+  ): Promise<Buffer | ResponseBody> {
+    const { path, memory, aboveBytes } = options;
+    const { receiveBytesMax = Number.POSITIVE_INFINITY } = this.#options;
+    return new Promise((resolve, reject) => {
+      const sink: ResponseBody = new ResponseBody({
+        memory,
+        aboveBytes,
+        receiveBytesMax,
+        onBegin: () => resolve(sink),
+      });
+      this.#send({ path, message, sink }, options).then(
+        (response) => (sink.hasBegun ? sink.end(undefined) : resolve(response)),
+        (error: unknown) => (sink.hasBegun ? sink.end(error) : reject(error)),
+      );
+    });
+  }
+
+  async #send(
+    { path, message, sink }: { path: string; message: Buffer; sink: ResponseBody | undefined },
+    options: ForwardOptions,
+  ): Promise<Buffer> {
     const { sendBytesMax = Number.POSITIVE_INFINITY } = this.#options;
     if (message.length > sendBytesMax) {
       const text = `trying to send message larger than max (${message.length} vs. ${sendBytesMax})`;
       throw new StatusError(StatusCode.resourceExhausted, text);
     }
     const connections = this.#current;
-    const { light } = connections;
+    const light = connections.lanes[chooseLane(path, options.memory)];
     connections.calls += 1;
     try {
       const response = await light.call(path, this.callOptions(options), async (connection, metadata, limit) => {
-        const pending = connection.send({ path, message, metadata }, limit);
-        if (slowMethods.has(path)) return pending;
-        const avoid = () => light.avoid(connection);
-        const slowTimer = this.#deps.clock.after(proxyLimits.slowMemberMs, avoid);
+        const avoid = () => sink?.hasBegun || light.avoid(connection);
+        const slowTimer = slowMethods.has(path) ? undefined : this.#deps.clock.after(proxyLimits.slowMemberMs, avoid);
         try {
-          return await pending;
+          return await connection.send({ path, message, metadata, sink }, limit);
+        } catch (error) {
+          // Only a ClientError is retried.
+          throw sink?.hasBegun ? this.statusOf(error) : error;
         } finally {
-          slowTimer.cancel();
+          slowTimer?.cancel();
         }
       });
       this.latest.noteRevision(readRevision(response));
@@ -195,16 +250,22 @@ export class Cluster {
   }
 
   close(): void {
-    this.#current.light.close();
-    this.#current.streams.close();
+    closeAll(this.#current);
   }
 
   #connect(endpoints: readonly string[]): Connections {
     const options = { ...this.#options, endpoints };
+    const light = () =>
+      new LightClient({
+        streamWindowBytes: http2Limits.streamWindowBytes,
+        ...options,
+        whenUnreachable: "fail",
+        pingsSilentServers: true,
+      });
     return {
       endpoints,
       tls: resolveClientSettings(options).tls,
-      light: new LightClient({ ...options, whenUnreachable: "fail", pingsSilentServers: true }),
+      lanes: { common: light(), renewals: light(), bulk: light() },
       streams: new Client(options),
       calls: 0,
     };
@@ -215,9 +276,12 @@ export class Cluster {
   }
 }
 
-function closeUnused({ calls, light, streams }: Connections): void {
-  if (calls > 0) return;
-  light.close();
+function closeUnused(connections: Connections): void {
+  if (connections.calls === 0) closeAll(connections);
+}
+
+function closeAll({ lanes, streams }: Connections): void {
+  for (const light of Object.values(lanes)) light.close();
   streams.close();
 }
 

@@ -7,7 +7,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { conversionsTo } from "../namespace/conversions.ts";
 import type { Namespace } from "../namespace/namespace.ts";
 import { WatchHubs } from "../watch/watch-hubs.ts";
-import { converting, forwarded, relayed } from "./forwarding.ts";
+import { converting, forwarded, passed, relayed } from "./forwarding.ts";
 import { KeyValue } from "./key-value.ts";
 import { keepAliveMethod, LeaseRenewals } from "./lease-renewals.ts";
 import { withOwnershipCheck } from "./leased-keys.ts";
@@ -38,6 +38,8 @@ interface ServiceDeps {
   readonly deps: ClientDeps;
   readonly metrics: Metrics;
   readonly isOrdered: boolean;
+  /** See `HubDeps`. */
+  readonly revisionBytesMax: number;
   /** With --experimental-leasing-prefix. */
   readonly leasing: { readonly prefix: string; readonly owned: OwnedKeys } | undefined;
   /** Requests and responses are logged. */
@@ -78,7 +80,9 @@ export function allMethods(deps: ServiceDeps): ServerMethod[] {
     const own = special.get(method.path);
     if (own !== undefined) return own;
     const log = messages?.of(method);
-    if (!method.responseStream) return forwarded(method, forward, log);
-    return relayed(method, { cluster, clock, conversion: conversions.get(method.path), log });
+    const conversion = conversions.get(method.path);
+    if (method.responseStream) return relayed(method, { cluster, clock, conversion, log });
+    const isRead = conversion !== undefined || leasing !== undefined || log !== undefined;
+    return isRead ? forwarded(method, forward, log) : passed(method, keyValue.pass);
   });
 }

@@ -1,6 +1,7 @@
 // Calls that are forwarded without decoding.
 import type { Clock } from "../../../platform/base/index.ts";
 import {
+  LargeMessage,
   type MessageCodec,
   type ServerCall,
   type ServerMethod,
@@ -12,11 +13,16 @@ import {
 import { formatGoError, type MethodDescriptor, ProtobufError } from "../../../wire/protobuf/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { buildCallOptions } from "../cluster/credentials.ts";
+import { responseCopies } from "../cluster/receive.ts";
+import { proxyLimits } from "../limits.ts";
 import type { Conversion } from "../namespace/conversions.ts";
 import type { MethodLog } from "./message-log.ts";
 
 /** Handles an encoded request and returns an encoded response. @throws {StatusError} */
 export type Forward = (path: string, message: Buffer, call: ServerCall) => Promise<Buffer>;
+
+/** Like `Forward`, for a response that nobody reads in the proxy. A large one is passed on as it arrives. */
+export type Pass = (path: string, message: Buffer, call: ServerCall) => Promise<Buffer | LargeMessage>;
 
 /** Leaves messages as they are. */
 export const encoded: MessageCodec<Buffer> = {
@@ -36,6 +42,10 @@ export function converting(forward: Forward, conversions: ReadonlyMap<string, Co
     if (conversion === undefined) return forward(path, message, call);
     return conversion.response(await forward(path, converted(message, conversion), call));
   };
+}
+
+export function passed({ path }: MethodDescriptor, pass: Pass): ServerMethod {
+  return unary({ path, request: encoded, response: encoded }, (message, call) => pass(path, message, call));
 }
 
 export function forwarded({ path }: MethodDescriptor, forward: Forward, log?: MethodLog): ServerMethod {
@@ -65,36 +75,40 @@ export function relayed(
   },
 ): ServerMethod {
   const { path } = method;
-  const opaque = { ...method, request: opaqueCodec, response: opaqueCodec };
   return serverStreaming({ path, request: encoded, response: encoded }, async (message, call) => {
     log?.request(message);
     const sent = conversion === undefined ? message : converted(message, conversion);
     let wake: (() => void) | undefined;
     call.onDrain(() => wake?.());
     call.onOver(() => wake?.());
-    const hold = cluster.hold();
-    try {
-      const options = cluster.callOptions(buildCallOptions(call, clock.monotonicMs()));
-      for await (const response of hold.client.serverStream(opaque, sent, options)) {
-        if (call.isCancelled) return;
-        const shown = conversion?.response(response) ?? response;
-        log?.response(shown);
-        if (call.send(shown)) continue;
-        await new Promise<void>((resolve) => {
-          wake = resolve;
-        });
+    const { memory } = call;
+    await memory.grow(proxyLimits.callBytes);
+    const body = await cluster.open(sent, {
+      ...buildCallOptions(call, clock.monotonicMs()),
+      path,
+      memory,
+      aboveBytes: -1,
+    });
+    if (Buffer.isBuffer(body)) return call.end();
+    for (let length = await body.nextLength(); length !== undefined; length = await body.nextLength()) {
+      if (call.isCancelled) return;
+      if (conversion === undefined && log === undefined && length > proxyLimits.smallResponseBytes) {
+        await new Promise<void>((resolve) => call.sendLarge(new LargeMessage(body.source(length, resolve))));
+        continue;
       }
-      call.end();
-    } catch (error) {
-      call.fail(cluster.statusOf(error));
-    } finally {
-      hold.release();
+      await memory.grow(responseCopies * length);
+      const response = await body.read(length);
+      const shown = conversion?.response(response) ?? response;
+      log?.response(shown);
+      memory.shrink(responseCopies * length);
+      if (call.send(shown)) continue;
+      await new Promise<void>((resolve) => {
+        wake = resolve;
+      });
     }
+    call.end();
   });
 }
-
-/** For a method of the client library whose messages stay encoded. */
-const opaqueCodec = { encode: (message: Buffer) => message, decode: (bytes: Buffer) => bytes };
 
 /** @throws {StatusError} with grpc-go's message, if the client's message cannot be decoded */
 function converted(message: Buffer, conversion: Conversion): Buffer {

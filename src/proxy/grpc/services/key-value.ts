@@ -1,13 +1,15 @@
 // Key-value calls. Serializable reads may be served from the cache. Any change that the proxy sees invalidates the
 // affected entries.
 
-import type { CallOptions } from "../../../client/light/index.ts";
 import type { Clock } from "../../../platform/base/index.ts";
+import type { LargeMessage, ServerCall } from "../../../wire/grpc/index.ts";
 import { etcdserverpb, type mvccpb, ProtobufError, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { buildCallOptions } from "../cluster/credentials.ts";
 import { readRevision } from "../cluster/latest-header.ts";
-import type { Forward } from "./forwarding.ts";
+import { type ClientCall, receive, receiveWhole } from "../cluster/receive.ts";
+import { proxyLimits } from "../limits.ts";
+import type { Forward, Pass } from "./forwarding.ts";
 import { RangeCache } from "./range-cache.ts";
 
 const { Range, Put, DeleteRange, Txn, Compact } = services["etcdserverpb.KV"];
@@ -24,6 +26,8 @@ interface KeyValueDeps {
   readonly isOrdered: boolean;
   readonly metrics: CacheMetrics;
 }
+
+type KeyCall = ClientCall & { readonly wholeBytesMax: number };
 
 interface CacheMetrics {
   hit(): void;
@@ -49,9 +53,20 @@ export class KeyValue {
     }
   }
 
-  readonly forward: Forward = async (path, message, call) => {
-    const options = buildCallOptions(call, this.#deps.clock.monotonicMs());
-    const send = () => this.#deps.cluster.forward(path, message, options);
+  readonly forward: Forward = (path, message, call) =>
+    this.#serve(message, this.#callOf(path, call, Number.POSITIVE_INFINITY)) as Promise<Buffer>;
+
+  /** With ordering, the revision of every response is needed. */
+  readonly pass: Pass = (path, message, call) =>
+    this.#deps.isOrdered ? this.forward(path, message, call) : this.#serve(message, this.#callOf(path, call, 0));
+
+  #callOf(path: string, call: ServerCall, wholeBytesMax: number): KeyCall {
+    return { ...buildCallOptions(call, this.#deps.clock.monotonicMs()), path, memory: call.memory, wholeBytesMax };
+  }
+
+  async #serve(message: Buffer, options: KeyCall): Promise<Buffer | LargeMessage> {
+    const { path } = options;
+    const send = () => receive(this.#deps.cluster, message, options);
     if (path === Range.path) return this.#range(message, options);
     if (!changing.has(path)) return send();
     this.#changes(path, message);
@@ -60,10 +75,11 @@ export class KeyValue {
     } finally {
       this.#changes(path, message);
     }
-  };
+  }
 
-  async #range(message: Buffer, options: CallOptions): Promise<Buffer> {
-    const send = () => this.#deps.cluster.forward(Range.path, message, options);
+  async #range(message: Buffer, options: KeyCall): Promise<Buffer | LargeMessage> {
+    const send = (wholeBytesMax = options.wholeBytesMax) =>
+      receive(this.#deps.cluster, message, { ...options, wholeBytesMax });
     const request = decoded(message, RangeRequest.decode);
     if (request === undefined) return send();
     if (!request.serializable) return send();
@@ -76,7 +92,12 @@ export class KeyValue {
       return known;
     }
     const { changes } = this.#cache;
-    const response = await send();
+    const cachedBytesMax = id === undefined || options.memory.isShort ? 0 : proxyLimits.cachedResponseBytesMax;
+    const response = await send(Math.max(cachedBytesMax, options.wholeBytesMax));
+    if (!Buffer.isBuffer(response)) {
+      if (id !== undefined) metrics.missed();
+      return response;
+    }
     if (this.#isOutdated(response)) return this.#newer(request, options);
     if (id !== undefined) {
       metrics.missed();
@@ -87,9 +108,9 @@ export class KeyValue {
   }
 
   /** Retries as a linearizable read, because the member is behind a revision that was already seen. */
-  #newer(request: etcdserverpb.RangeRequest, options: CallOptions): Promise<Buffer> {
+  #newer(request: etcdserverpb.RangeRequest, options: ClientCall): Promise<Buffer> {
     const message = RangeRequest.encode({ ...request, serializable: false });
-    return this.#deps.cluster.forward(Range.path, message, options);
+    return receiveWhole(this.#deps.cluster, message, options);
   }
 
   #isOutdated(response: Buffer): boolean {

@@ -1,5 +1,4 @@
-import type { CallOptions } from "../../../client/light/index.ts";
-import type { Clock } from "../../../platform/base/index.ts";
+import type { Clock, Reservation } from "../../../platform/base/index.ts";
 import { type BidiCall, type ServerMethod, streaming } from "../../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -15,6 +14,8 @@ interface RenewalDeps {
   readonly cluster: Cluster;
   readonly clock: Clock;
 }
+
+type Renewer = Caller & { readonly memory?: Reservation };
 
 /** The renewals of one lease. */
 interface Lease {
@@ -38,7 +39,7 @@ export class LeaseRenewals {
   }
 
   /** Returns the encoded response. @throws {StatusError} */
-  renew(leaseId: bigint, caller: Caller): Promise<Buffer> {
+  renew(leaseId: bigint, caller: Renewer): Promise<Buffer> {
     const id = `${leaseId} ${caller.requiresLeader} ${caller.key}`;
     const lease = this.#leases.get(id) ?? { sentMs: Number.NEGATIVE_INFINITY, running: undefined, next: undefined };
     this.#leases.set(id, lease);
@@ -66,16 +67,14 @@ export class LeaseRenewals {
   #begin(
     id: string,
     lease: Lease,
-    { leaseId, caller }: { readonly leaseId: bigint; readonly caller: Caller },
+    { leaseId, caller }: { readonly leaseId: bigint; readonly caller: Renewer },
   ): Promise<Buffer> {
     const { cluster, clock } = this.#deps;
     lease.sentMs = clock.monotonicMs();
     lease.next = undefined;
     const message = LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ id: leaseId }));
-    const { metadata, requiresLeader } = caller;
-    const options: CallOptions = { metadata, requiresLeader };
     // The stream with one request and one response looks like a unary call to the member.
-    const running = cluster.forward(LeaseKeepAlive.path, message, options);
+    const running = cluster.forward(LeaseKeepAlive.path, message, caller);
     lease.running = running;
     const end = (): void => {
       lease.running = undefined;
@@ -109,12 +108,13 @@ class KeepAliveStream {
     log: MethodLog | undefined,
   ) {
     this.#call = call;
-    const caller = parseCaller(call.metadata);
+    const caller = { ...parseCaller(call.metadata), memory: call.memory };
     call.sendHead();
     call.onMessage(({ id }) => {
       log?.request(LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ id })));
       this.#pending += 1;
-      if (this.#pending >= proxyLimits.renewalsPerStreamMax) call.pause();
+      call.memory.charge(proxyLimits.callBytes);
+      if (!this.#hasRoom) call.pause();
       renewals.renew(id, caller).then(
         (response) => {
           log?.response(response);
@@ -137,9 +137,15 @@ class KeepAliveStream {
     });
   }
 
+  get #hasRoom(): boolean {
+    const { renewalsPerStreamMin, renewalsPerStreamMax } = proxyLimits;
+    return this.#pending < (this.#call.memory.isShort ? renewalsPerStreamMin : renewalsPerStreamMax);
+  }
+
   #settled(count = 1): void {
     this.#pending -= count;
-    if (!this.#isFull && this.#pending < proxyLimits.renewalsPerStreamMax) this.#call.resume();
+    this.#call.memory.shrink(count * proxyLimits.callBytes);
+    if (!this.#isFull && this.#hasRoom) this.#call.resume();
     if (this.#isEnding && this.#pending === 0) this.#call.end();
   }
 }

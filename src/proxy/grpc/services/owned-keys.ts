@@ -5,6 +5,7 @@ import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts
 import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster, Hold } from "../cluster/cluster.ts";
 import { buildCallOptions, parseCaller } from "../cluster/credentials.ts";
+import { receiveWhole } from "../cluster/receive.ts";
 import { proxyLimits } from "../limits.ts";
 import { Namespace } from "../namespace/namespace.ts";
 import type { Forward } from "./forwarding.ts";
@@ -141,8 +142,9 @@ export class OwnedKeys {
     const id = idOf(key);
     this.#acquiring.set(id, false);
     try {
-      const options = buildCallOptions(call, clock.monotonicMs());
-      const { header, responses, succeeded } = await cluster.call(Txn, this.#acquireRequest(key, session), options);
+      const options = { ...buildCallOptions(call, clock.monotonicMs()), path: Txn.path, memory: call.memory };
+      const response = await receiveWhole(cluster, Txn.request.encode(this.#acquireRequest(key, session)), options);
+      const { header, responses, succeeded } = Txn.response.decode(response);
       cluster.latest.noteHeader(header);
       const [read = [], owner = []] = responses.map(({ responseRange }) => responseRange?.kvs);
       const kvs = read.map((kv) => ({ ...kv, key }));

@@ -29,7 +29,15 @@ export function plainMethods(deps: PlainDeps): ServerMethod[] {
     cluster.forward(path, message, buildCallOptions(call, clock.monotonicMs()));
   const namespace = new Namespace("");
   const metrics = { shared() {}, repeated() {} };
-  const hubs = new WatchHubs({ cluster, clock, namespace, metrics, deps: createClientDeps(clock), onEvents() {} });
+  const hubs = new WatchHubs({
+    revisionBytesMax: Number.POSITIVE_INFINITY,
+    cluster,
+    clock,
+    namespace,
+    metrics,
+    deps: createClientDeps(clock),
+    onEvents() {},
+  });
   return servedMethods.map((method) => {
     if (method.path === Watch.path) return watchMethod({ cluster, namespace, hubs, log: undefined });
     if (method.path === LeaseKeepAlive.path) return keepAliveMethod(new LeaseRenewals(deps));

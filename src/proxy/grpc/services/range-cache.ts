@@ -69,7 +69,7 @@ export class RangeCache {
       atMs: this.#clock.monotonicMs(),
     };
     this.#entries.set(id, entry);
-    this.#bytes += response.length;
+    this.#bytes += sizeOf(entry);
     if (entry.end !== undefined) this.#intervals.add(entry);
     else {
       const sameKey = this.#byKey.get(entry.key) ?? new Set();
@@ -120,7 +120,7 @@ export class RangeCache {
 
   #drop(entry: Entry): void {
     this.#entries.delete(entry.id);
-    this.#bytes -= entry.response.length;
+    this.#bytes -= sizeOf(entry);
     if (entry.end !== undefined) {
       this.#intervals.delete(entry);
       return;
@@ -129,6 +129,11 @@ export class RangeCache {
     sameKey?.delete(entry);
     if (sameKey?.size === 0) this.#byKey.delete(entry.key);
   }
+}
+
+/** The ID is the request, whose keys are held once more. */
+function sizeOf({ id, response }: Entry): number {
+  return 2 * id.length + response.length;
 }
 
 /** Whether a key is before the end of a range. */

@@ -1,5 +1,5 @@
-import { etcdErrors } from "../../../platform/base/index.ts";
-import type { BidiCall } from "../../../wire/grpc/index.ts";
+import { etcdErrors, type Reservation } from "../../../platform/base/index.ts";
+import { type BidiCall, StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { proxyLimits } from "../limits.ts";
 import type { Namespace } from "../namespace/namespace.ts";
@@ -68,6 +68,10 @@ export class ClientWatches {
     call.onOver(() => this.#close());
   }
 
+  get memory(): Reservation {
+    return this.#call.memory;
+  }
+
   /** Responds to the client's progress request, unless it is behind. */
   onStreamProgress(response: Response): void {
     const revision = response.header?.revision ?? 0;
@@ -82,8 +86,12 @@ export class ClientWatches {
 
   onCreated(watcher: ClientWatcher, response: Response): void {
     const place = this.#creating.find((creating) => creating.watcher === watcher);
-    // A resumed watcher has no pending create request.
-    if (place === undefined) return;
+    // A resumed watcher has no pending create request. If it is rejected, the client has to create it again.
+    if (place === undefined) {
+      if (response.compactRevision > 0) this.onCanceled(watcher, { ...response, created: false });
+      else if (response.canceled) this.fail(new StatusError(StatusCode.unavailable, response.cancelReason));
+      return;
+    }
     place.response = response.canceled ? response : this.#admit(watcher, response);
     this.#sendCreated();
   }
@@ -102,6 +110,7 @@ export class ClientWatches {
 
   onCanceled(watcher: ClientWatcher, response: Response): void {
     this.#watchers.delete(watcher.id);
+    this.memory.shrink(watcher.bytes);
     if (response.compactRevision > 0) this.#spentIds.add(watcher.id);
     this.send(WatchResponse.create({ ...response, watchId: watcher.id }));
   }
@@ -121,13 +130,16 @@ export class ClientWatches {
   }
 
   #create(request: CreateRequest): void {
-    if (this.#size >= proxyLimits.watchersPerStreamMax) {
+    // The keys are also in the ID of the range, and in the request to the cluster.
+    const bytes = proxyLimits.watcherBytes + 4 * WatchCreateRequest.size(request);
+    if (this.#size >= proxyLimits.watchersPerStreamMax || !this.memory.tryGrow(bytes)) {
+      this.memory.charge(proxyLimits.watcherBytes);
       const response = this.#rejection(etcdErrors.RequestTooManyRequests.message);
       this.#creating.push({ watcher: undefined, response, isCanceled: false });
       this.#sendCreated();
       return;
     }
-    const watcher = new ClientWatcher(this, request, this.#options.namespace);
+    const watcher = new ClientWatcher(this, request, { namespace: this.#options.namespace, bytes });
     this.#creating.push({ watcher, response: undefined, isCanceled: false });
     this.#join(watcher);
   }
@@ -181,6 +193,7 @@ export class ClientWatches {
   #sendCreated(): void {
     for (let next = this.#creating[0]; next?.response !== undefined; next = this.#creating[0]) {
       this.#creating.shift();
+      if (next.response.canceled) this.memory.shrink(next.watcher?.bytes ?? proxyLimits.watcherBytes);
       this.send(next.response);
       if (next.isCanceled && !next.response.canceled) this.#cancel(next.response.watchId);
     }
@@ -201,6 +214,7 @@ export class ClientWatches {
   #leave(watcher: ClientWatcher): void {
     this.#watchers.delete(watcher.id);
     this.#parked.delete(watcher);
+    this.memory.shrink(watcher.bytes);
     watcher.hub?.remove(watcher);
   }
 
@@ -244,9 +258,18 @@ class ClientWatcher implements Watcher {
   /** The hub that it was last added to. */
   hub: WatchHub | undefined;
   readonly isLarge: boolean;
+  readonly memory: Reservation;
+  /** What is reserved for it. */
+  readonly bytes: number;
 
-  constructor(stream: ClientWatches, request: CreateRequest, namespace: Namespace) {
+  constructor(
+    stream: ClientWatches,
+    request: CreateRequest,
+    { namespace, bytes }: { namespace: Namespace; bytes: number },
+  ) {
     this.#stream = stream;
+    this.memory = stream.memory;
+    this.bytes = bytes;
     this.#id = request.watchId;
     this.idField = encodeWatchId(this.#id);
     this.range = rangeOf(request, namespace);
@@ -298,5 +321,6 @@ function rangeOf(request: CreateRequest, namespace: Namespace): WatchedRange {
     prevKv,
     filters.toSorted((a, b) => a - b),
   ]);
-  return { id, key, rangeEnd, filters, prevKv };
+  // A view would keep the whole chunk of the socket.
+  return { id, key: Buffer.from(key), rangeEnd: Buffer.from(rangeEnd), filters, prevKv };
 }

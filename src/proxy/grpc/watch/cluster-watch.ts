@@ -1,6 +1,7 @@
-import type { MonotonicMs } from "../../../platform/base/index.ts";
+import type { MonotonicMs, Reservation } from "../../../platform/base/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { Delivery } from "./delivery.ts";
+import type { Fragments } from "./fragments.ts";
 
 type WatchResponse = etcdserverpb.WatchResponse;
 
@@ -15,6 +16,8 @@ export interface WatchedRange {
 
 /** A watch of a client. The hub changes `nextRevision` and `source`. */
 export interface Watcher {
+  /** Of its client's call. */
+  readonly memory: Reservation;
   readonly range: WatchedRange;
   /**
    * The first revision that the client has not received. 0 for a watch from now on, until the cluster reports its
@@ -48,6 +51,8 @@ export class ClusterWatch {
   readonly range: WatchedRange;
   readonly watchers: Set<Watcher>;
   state: State = { kind: "waiting" };
+  /** The response that is arriving in fragments. */
+  fragments: Fragments | undefined;
   /** Where it resumes on another stream; 0 until the cluster has confirmed a watch from now on. */
   nextRevision: number;
   /** A watcher that has everything before this revision misses nothing if it joins now. */
@@ -83,6 +88,11 @@ export class ClusterWatch {
   progressed(revision: number): void {
     this.nextRevision = Math.max(this.nextRevision, revision + 1);
     this.#historyUntilMs = 0;
+  }
+
+  dropFragments(): void {
+    this.fragments?.clear();
+    this.fragments = undefined;
   }
 
   isInHistory(nowMs: MonotonicMs): boolean {

@@ -13,7 +13,9 @@ export class Delivery {
   readonly #events: readonly Event[];
   readonly #firstRevision: number;
   readonly lastRevision: number;
-  #encoded: Buffer | undefined;
+  /** By the first revision that a watcher needs. */
+  readonly #whole = new Map<number, Buffer>();
+  readonly #parts = new Map<number, Buffer[]>();
 
   constructor({ header, events }: etcdserverpb.WatchResponse) {
     this.#header = encodeHeader(header);
@@ -33,19 +35,13 @@ export class Delivery {
   }): readonly (readonly Buffer[])[] {
     const { nextRevision, idField, allowsFragments } = watcher;
     if (nextRevision > this.lastRevision) return [];
-    const isWhole = nextRevision <= this.#firstRevision;
-    const events = isWhole ? this.#events : this.#events.filter((event) => revisionOf(event) >= nextRevision);
-    const encoded = isWhole ? this.#encodedWhole() : encodeEvents(events);
-    if (!allowsFragments || encoded.length < proxyLimits.fragmentBytes || events.length < 2) {
-      return [[this.#header, idField, encoded]];
+    const from = Math.max(nextRevision, this.#firstRevision);
+    const events = () => this.#events.filter((event) => revisionOf(event) >= from);
+    if (!allowsFragments) {
+      return [[this.#header, idField, this.#whole.getOrInsertComputed(from, () => encodeEvents(events()))]];
     }
-    const parts = inParts(events);
+    const parts = this.#parts.getOrInsertComputed(from, () => inParts(events()));
     return parts.map((part, n) => [this.#header, idField, n < parts.length - 1 ? fragmentField : nothing, part]);
-  }
-
-  #encodedWhole(): Buffer {
-    this.#encoded ??= encodeEvents(this.#events);
-    return this.#encoded;
   }
 }
 
@@ -70,6 +66,7 @@ export function encodeWatchId(watchId: bigint): Buffer {
 
 /** Each part has at least one event, and ends before it would be too large. */
 function inParts(events: readonly Event[]): Buffer[] {
+  if (WatchResponse.size(WatchResponse.create({ events })) < proxyLimits.fragmentBytes) return [encodeEvents(events)];
   const parts: Buffer[] = [];
   let pieces: Buffer[] = [];
   let bytes = 0;

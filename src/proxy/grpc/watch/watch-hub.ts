@@ -12,6 +12,7 @@ import type { Caller } from "../cluster/credentials.ts";
 import { proxyLimits } from "../limits.ts";
 import { ClusterWatch, type WatchedRange, type Watcher } from "./cluster-watch.ts";
 import { Delivery, noWatchId } from "./delivery.ts";
+import { Fragments } from "./fragments.ts";
 
 const { WatchCancelRequest, WatchCreateRequest, WatchProgressRequest, WatchRequest } = etcdserverpb;
 const { Watch } = services["etcdserverpb.Watch"];
@@ -27,6 +28,8 @@ export interface HubDeps {
   /** Called with the cluster's events before they are delivered. */
   readonly onEvents: (events: readonly mvccpb.Event[]) => void;
   readonly metrics: WatchMetrics;
+  /** The memory for the events of one revision. Watchers that would get more fail. */
+  readonly revisionBytesMax: number;
 }
 
 interface WatchMetrics {
@@ -56,6 +59,7 @@ interface OpenStream {
   isTokenStale: boolean;
 }
 
+const tooLargeText = "etcdproxy: the events of one revision exceed the memory of this proxy";
 const pauseMs = { first: 1, factor: 1.25, max: 100 } as const;
 
 export class WatchHub {
@@ -157,6 +161,7 @@ export class WatchHub {
       hold?.release();
       if (this.#open === open) this.#open = undefined;
       for (const watch of [...open.creating, ...open.active.values()]) {
+        watch.dropFragments();
         if (watch.state.kind !== "ended") watch.state = { kind: "waiting" };
       }
     }
@@ -166,7 +171,9 @@ export class WatchHub {
     if (error?.message === etcdErrors.NoLeader.message) {
       this.#leaderless += 1;
       if (this.#leaderless > this.#deps.cluster.endpoints.length) throw error;
-    } else if (error !== undefined && isHalting(error)) throw error;
+    } else if (error !== undefined && isHalting(error) && error.message !== etcdErrors.RequestTooManyRequests.message) {
+      throw error;
+    }
     this.#pauseMs = Math.min(this.#pauseMs * pauseMs.factor, pauseMs.max);
     return this.#pauseMs;
   }
@@ -195,6 +202,7 @@ export class WatchHub {
       // Late responses for a watch that has ended.
       if (watch === undefined) return;
       if (response.canceled) this.#onCanceled(open, watch, response);
+      else if (response.fragment || watch.fragments !== undefined) this.#onFragment(watch, response);
       else if (response.events.length > 0) this.#onEvents(watch, response);
       else this.#onProgress(watch, response);
     }
@@ -265,6 +273,15 @@ export class WatchHub {
     }
   }
 
+  #onFragment(watch: ClusterWatch, response: WatchResponse): void {
+    const [first] = watch.watchers;
+    watch.fragments ??= new Fragments(this.#deps.revisionBytesMax);
+    const events = watch.fragments.add(response, first!.memory);
+    if (!response.fragment) watch.fragments = undefined;
+    if (events === "too large") this.#lose(watch, new StatusError(StatusCode.resourceExhausted, tooLargeText));
+    else if (events.length > 0) this.#onEvents(watch, { ...response, events });
+  }
+
   #onEvents(watch: ClusterWatch, response: WatchResponse): void {
     const { onEvents, shown, metrics } = this.#deps;
     onEvents(response.events);
@@ -306,6 +323,7 @@ export class WatchHub {
   #end(watch: ClusterWatch): void {
     const { state } = watch;
     watch.state = { kind: "ended" };
+    watch.dropFragments();
     if (state.kind === "active" && this.#open !== undefined) {
       this.#open.active.delete(state.watchId);
       cancel(this.#open, state.watchId);
@@ -389,6 +407,7 @@ function createRequest(range: WatchedRange, nextRevision: number): etcdserverpb.
       prevKv,
       startRevision: BigInt(nextRevision),
       progressNotify: true,
+      fragment: true,
     }),
   });
 }

@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer, type ServerHttp2Stream } from "node:http2";
+import type { AddressInfo } from "node:net";
+import { test } from "node:test";
+import { unlimitedReservation } from "../../../platform/base/index.ts";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { services } from "../../../wire/protobuf/index.ts";
+import { proxyLimits } from "../limits.ts";
+import { Cluster } from "./cluster.ts";
+
+const { Put } = services["etcdserverpb.KV"];
+const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
+const logger = { debug() {}, info() {}, warn() {}, error() {} };
+
+test("renewals, the calls of heavy clients and other calls use three connections", async (t) => {
+  const sessions: unknown[] = [];
+  const member = createServer().on("stream", (stream: ServerHttp2Stream) => {
+    sessions.push(stream.session);
+    stream
+      .on("error", () => {})
+      .respond({ "content-type": "application/grpc", "grpc-status": "3" }, { endStream: true });
+  });
+  await once(member.listen(0, "127.0.0.1"), "listening");
+  const endpoints = [`127.0.0.1:${(member.address() as AddressInfo).port}`];
+  const cluster = new Cluster({ endpoints }, { clock: new ManualClock(), logger });
+  t.after(() => {
+    cluster.close();
+    member.close();
+  });
+  const [light, heavy] = [unlimitedReservation(), unlimitedReservation()];
+  heavy.charge(proxyLimits.lightClientBytesMax + 1);
+  for (const memory of [light, heavy, light]) {
+    for (const { path } of [Put, LeaseKeepAlive])
+      await assert.rejects(cluster.forward(path, Buffer.alloc(0), { memory }));
+  }
+  assert.deepEqual(
+    sessions.map((session) => sessions.indexOf(session)),
+    [0, 1, 2, 2, 0, 1],
+  );
+});

@@ -1,0 +1,58 @@
+import { Holding, type Reservation } from "../../../platform/base/index.ts";
+import { etcdserverpb, type mvccpb } from "../../../wire/protobuf/index.ts";
+import { proxyLimits } from "../limits.ts";
+
+type WatchResponse = etcdserverpb.WatchResponse;
+
+/**
+ * Joins the fragments of a watch's response. The proxy always asks for fragments, as it could not refuse a whole
+ * message that is too large for it.
+ */
+export class Fragments {
+  readonly #bytesMax: number;
+  #events: mvccpb.Event[] = [];
+  #bytes = 0;
+  #holding: Holding | undefined;
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  /**
+   * @param memory - of one of the watchers, which is charged for what is held
+   * @returns the events to deliver: all with the last fragment, and the complete revisions if too many are held
+   */
+  add(response: WatchResponse, memory: Reservation): readonly mvccpb.Event[] | "too large" {
+    for (const event of response.events) this.#events.push(event);
+    this.#bytes += sizeOf(response.events);
+    if (!response.fragment) return this.clear();
+    let complete: mvccpb.Event[] = [];
+    if (this.#bytes > this.#bytesMax) {
+      const revision = this.#events.at(-1)?.kv?.modRevision;
+      complete = this.#events.splice(
+        0,
+        this.#events.findIndex(({ kv }) => kv?.modRevision === revision),
+      );
+      this.#bytes -= sizeOf(complete);
+      if (this.#bytes > this.#bytesMax) return "too large";
+    }
+    this.#holding?.set(0);
+    this.#holding = new Holding(memory);
+    this.#holding.set(this.#bytes);
+    return complete;
+  }
+
+  /** @returns the events that were held */
+  clear(): readonly mvccpb.Event[] {
+    const events = this.#events;
+    this.#events = [];
+    this.#bytes = 0;
+    this.#holding?.set(0);
+    return events;
+  }
+}
+
+function sizeOf(events: readonly mvccpb.Event[]): number {
+  const { WatchResponse } = etcdserverpb;
+  return WatchResponse.size(WatchResponse.create({ events })) + events.length * proxyLimits.eventBytes;
+}

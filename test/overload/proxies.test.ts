@@ -1,0 +1,107 @@
+// Both proxies with a small memory budget.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:http2";
+import { type TestContext, test } from "node:test";
+import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
+import { startProxiedMember } from "../proxy/grpc/support/proxied-member.ts";
+import { startProxiedServer } from "../proxy/reverse/support/proxied-server.ts";
+import { eventually } from "../support/cluster/eventually.ts";
+import type { CallError, EtcdClient } from "../support/etcd-client.ts";
+import { getText } from "../support/get-text.ts";
+import { connectHttp2, framed, openGrpc } from "../support/raw-grpc.ts";
+
+const { DeleteRangeRequest, PutRequest, RangeRequest, WatchCreateRequest, WatchRequest } = etcdserverpb;
+const { DeleteRange, Put, Range, RangeStream } = services["etcdserverpb.KV"];
+const { Watch } = services["etcdserverpb.Watch"];
+
+const budgetBytes = 16 * 2 ** 20;
+const flags = [`--client-memory-bytes=${budgetBytes}`];
+const all = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
+const value = Buffer.alloc(1_000_000, "v");
+
+async function start(t: TestContext, kind: "reverse" | "gRPC") {
+  const { client, endpoint } =
+    kind === "reverse"
+      ? (await startProxiedServer(t, "appliance", { proxyArgs: flags })).proxy
+      : await startProxiedMember(t, flags).then(({ client, address }) => ({ client, endpoint: address }));
+  /** The sum of the series whose names begin like this. */
+  const metric = async (name: string): Promise<number> => {
+    const page = await getText(`http://${endpoint}${kind === "gRPC" ? "/proxy" : ""}/metrics`);
+    const lines = page!.body.split("\n").filter((line) => line.startsWith(`etcd_client_memory_${name}`));
+    return lines.reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
+  };
+  return { client, endpoint, metric };
+}
+
+async function fill(client: EtcdClient, count: number): Promise<void> {
+  for (let n = 0; n < count; n++) await client.ask(Put, PutRequest.create({ key: Buffer.from(`k${n}`), value }));
+}
+
+/** The first response with events, or the error. */
+function firstEvents(client: EtcdClient, startRevision: number): Promise<etcdserverpb.WatchResponse | CallError> {
+  return new Promise((resolve) => {
+    const onResponse = (response: etcdserverpb.WatchResponse) => response.events.length > 0 && resolve(response);
+    client.watch({ ...all, prevKv: true, startRevision: BigInt(startRevision) }, { onResponse, onError: resolve });
+  });
+}
+
+for (const kind of ["reverse", "gRPC"] as const) {
+  test(`a ${kind} proxy passes on responses above its budget, and drops those that are not read`, async (t) => {
+    const { client, endpoint, metric } = await start(t, kind);
+    await fill(client, 30);
+    const session = connect(`http://${endpoint}`, { settings: { initialWindowSize: 0 } }).on("error", () => {});
+    t.after(() => session.destroy());
+    const request = RangeRequest.create(all);
+    for (let n = 0; n < 400; n++) openGrpc(session, Range.path).end(framed(RangeRequest.encode(request)));
+    await eventually("calls are dropped", async () => (await metric('shed_total{action="dropped call"}')) > 0);
+
+    await client.ask(Put, PutRequest.create({ key: Buffer.from("light") }));
+    session.destroy();
+    await eventually("the memory is released", async () => (await metric('used_bytes{kind="reads"}')) === 0);
+    assert.equal((await client.ask(Range, request)).kvs.filter((kv) => kv.value.equals(value)).length, 30);
+    const parts = await client.collect(RangeStream, request);
+    assert.ok(parts.kind === "answered");
+    assert.equal(parts.response.flatMap(({ rangeResponse }) => rangeResponse?.kvs ?? []).length, 30);
+  });
+
+  test(`at a ${kind} proxy, a large write takes the memory of uploads that have stalled`, async (t) => {
+    const { client, endpoint, metric } = await start(t, kind);
+    const session = connectHttp2(t, endpoint);
+    const request = PutRequest.create({ key: all.key, value });
+    for (let n = 0; n < 16; n++) openGrpc(session, Put.path).write(framed(PutRequest.encode(request)).subarray(0, 100));
+    await eventually("uploads are reserved", async () => (await metric("used_bytes")) > budgetBytes / 2);
+    await client.ask(Put, request);
+    await eventually("uploads are dropped", async () => (await metric('shed_total{action="dropped call"}')) > 0);
+  });
+
+  test(`a ${kind} proxy charges watchers until they are cancelled`, async (t) => {
+    const { client, metric } = await start(t, kind);
+    const stream = client.stream(Watch).on("error", () => {});
+    t.after(() => stream.cancel());
+    const exchange = async (fields: Partial<etcdserverpb.WatchRequest>): Promise<void> => {
+      stream.write(WatchRequest.create(fields));
+      await once(stream, "data");
+    };
+    const used = () => metric('used_bytes{kind="watches"}');
+    const createRequest = WatchCreateRequest.create(all);
+    await exchange({ createRequest });
+    const before = await used();
+    for (let n = 0; n < 100; n++) await exchange({ createRequest });
+    assert.ok((await used()) > before + 100 * 300);
+    for (let n = 1n; n <= 100n; n++)
+      await exchange({ cancelRequest: etcdserverpb.WatchCancelRequest.create({ watchId: n }) });
+    assert.equal(await used(), before);
+  });
+}
+
+test("a gRPC proxy joins the events of a revision, and fails the watch if they exceed its memory", async (t) => {
+  const { client } = await start(t, "gRPC");
+  const deleteAll = async () => (await client.ask(DeleteRange, DeleteRangeRequest.create(all))).header!.revision;
+  await fill(client, 4);
+  const joined = await firstEvents(client, await deleteAll());
+  assert.equal("events" in joined && !joined.fragment && joined.events.length, 4);
+  await fill(client, 12);
+  const failed = await firstEvents(client, await deleteAll());
+  assert.match("details" in failed ? failed.details : "", /exceed the memory of this proxy/);
+});
