@@ -7,7 +7,7 @@ export interface Cancellable {
 }
 
 /** A caller that never cancels. */
-export const neverCancelled: Cancellable = { onCancel() {} };
+const neverCancelled: Cancellable = { onCancel() {} };
 
 type Waiter = PromiseWithResolvers<void>;
 

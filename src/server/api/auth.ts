@@ -54,15 +54,15 @@ export function authService(member: Member, lists: LongLists): readonly Method[]
       await users.add(request, who);
       return AuthUserAddResponse.create(withHeader());
     }),
-    unary(shapes.UserGet, async ({ name }, { who }) => {
+    unary(shapes.UserGet, async ({ name }, { who, memory }) => {
       const items = await users.readAuthorized(who, { to: "see user", name }, (auth) => auth.rolesOf(name));
       const rest = AuthUserGetResponse.create(withHeader());
-      return lists.respond(AuthUserGetResponse, { items, rest, fields: (roles) => ({ roles }) });
+      return lists.respond(AuthUserGetResponse, { items, rest, memory, fields: (roles) => ({ roles }) });
     }),
-    unary(shapes.UserList, async (_request, { who }) => {
+    unary(shapes.UserList, async (_request, { who, memory }) => {
       const items = await users.readAuthorized(who, { to: "administer" }, (auth) => auth.userNames());
       const rest = AuthUserListResponse.create(withHeader());
-      return lists.respond(AuthUserListResponse, { items, rest, fields: (names) => ({ users: names }) });
+      return lists.respond(AuthUserListResponse, { items, rest, memory, fields: (names) => ({ users: names }) });
     }),
     unary(shapes.UserDelete, async (authUserDelete, { who }) => {
       await users.change({ authUserDelete }, who);
@@ -85,16 +85,16 @@ export function authService(member: Member, lists: LongLists): readonly Method[]
       await users.change({ authRoleAdd }, who);
       return AuthRoleAddResponse.create(withHeader());
     }),
-    unary(shapes.RoleGet, async ({ role }, { who }) => {
+    unary(shapes.RoleGet, async ({ role }, { who, memory }) => {
       const need = { to: "see role", name: role } as const;
       const items = await users.readAuthorized(who, need, (auth) => auth.permissionsOf(role));
       const rest = AuthRoleGetResponse.create(withHeader());
-      return lists.respond(AuthRoleGetResponse, { items, rest, fields: (perm) => ({ perm }) });
+      return lists.respond(AuthRoleGetResponse, { items, rest, memory, fields: (perm) => ({ perm }) });
     }),
-    unary(shapes.RoleList, async (_request, { who }) => {
+    unary(shapes.RoleList, async (_request, { who, memory }) => {
       const items = await users.readAuthorized(who, { to: "administer" }, (auth) => auth.roleNames());
       const rest = AuthRoleListResponse.create(withHeader());
-      return lists.respond(AuthRoleListResponse, { items, rest, fields: (roles) => ({ roles }) });
+      return lists.respond(AuthRoleListResponse, { items, rest, memory, fields: (roles) => ({ roles }) });
     }),
     unary(shapes.RoleDelete, async (authRoleDelete, { who }) => {
       await users.change({ authRoleDelete }, who);

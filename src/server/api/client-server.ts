@@ -140,7 +140,7 @@ function allMethods(
 ): readonly Method[] {
   const lists = new LongLists(clock);
   const methods: readonly Method[] = [
-    ...kvService(member, { slow, clock }),
+    ...kvService(member, { slow }),
     ...watchService(member, { clock, metrics: metrics.etcd, limits }),
     ...leaseService(member, lists),
     ...clusterService(member),

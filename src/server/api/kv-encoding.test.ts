@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import type { MessageEncoder } from "../../wire/grpc/index.ts";
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import type { DeleteRangeResult, OperationResult, Payload, PutResult, RangeResult, TxnResult } from "../core/index.ts";
+import { createPacer } from "../core/testing/pacer.ts";
 import { deleteRangeResponse, type HeaderStamp, putResponse, rangeResponse, txnResponse } from "./kv-encoding.ts";
 import { ResponseSource } from "./response-source.ts";
+import { readSource } from "./testing/read-source.ts";
 
 const { DeleteRangeResponse, PutResponse, RangeResponse, TxnResponse } = etcdserverpb;
 const { ResponseHeader, ResponseOp } = etcdserverpb;
@@ -168,7 +171,7 @@ test("the response of a transaction, however nested, is byte for byte that of th
   );
 });
 
-test("a response read in pieces of any size is the same", () => {
+test("a response read in pieces of any size is the same", async () => {
   /** More than one slice. */
   const large = Buffer.alloc(30_000, 1);
   const largePair = { key: large, value: large, createRevision: 3, modRevision: 4, version: 2 };
@@ -209,20 +212,14 @@ test("a response read in pieces of any size is the same", () => {
     nestedTxn,
   );
   const pieces = fc.array(fc.integer({ min: 1, max: 100_000 }), { minLength: 1 });
-  fc.assert(
-    fc.property(results, head, pieces, (result, { stamp }, sizes) => {
+  const member = { pace: createPacer(new ManualClock()) };
+  await fc.assert(
+    fc.asyncProperty(results, head, pieces, async (result, { stamp }, sizes) => {
       const { encoder, codec } = kinds[result.kind] as (typeof kinds)["txn"];
       const response = { header: stamp(result.revision), result: result as TxnResult };
       const whole = encodeResponse(encoder, response);
-      const source = new ResponseSource(response, { length: whole.length, onClose() {} });
-      const parts: Buffer[] = [];
-      for (let n = 0, left = source.length; left > 0; n++) {
-        const part = source.pull(Math.min(left, sizes[n % sizes.length]!));
-        assert.ok(part.length > 0, "there is more to pull");
-        parts.push(Buffer.from(part));
-        left -= part.length;
-      }
-      const pulled = codec.decode(Buffer.concat(parts));
+      const source = new ResponseSource(response, { length: whole.length, member, onClose() {} });
+      const pulled = codec.decode(await readSource(source, sizes));
       assert.deepEqual(codec.encode(pulled), whole);
     }),
   );

@@ -10,7 +10,15 @@
 import { unreachable } from "../../platform/base/index.ts";
 import type { MessageEncoder } from "../../wire/grpc/index.ts";
 import { sizeDelimited, sizeVarint, writeVarintBefore } from "../../wire/protobuf/index.ts";
-import type { DeleteRangeResult, OperationResult, Payload, PutResult, RangeResult, TxnResult } from "../core/index.ts";
+import {
+  type DeleteRangeResult,
+  type OperationResult,
+  type Payload,
+  type PutResult,
+  type RangeResult,
+  sizeOfField,
+  type TxnResult,
+} from "../core/index.ts";
 
 /** A ResponseHeader with its constant part already encoded: cluster and member id are long and never change. */
 export interface HeaderStamp {
@@ -90,10 +98,9 @@ interface Writing {
   readonly end: number;
 }
 
-function sizePayloads(payloads: readonly Payload[]): number {
-  let size = 0;
-  for (const { start, end } of payloads) size += 1 + sizeDelimited(end - start);
-  return size;
+/** Stored key-values count in a size, but only a `ResponseSource` writes them. */
+function sizeStored({ stored }: RangeResult | PutResult | DeleteRangeResult): number {
+  return stored?.bytes ?? 0;
 }
 
 function writePayloadsBefore(field: number, payloads: readonly Payload[], { into, end }: Writing): number {
@@ -108,7 +115,13 @@ function writePayloadsBefore(field: number, payloads: readonly Payload[], { into
 
 export const rangeResponse: MessageEncoder<Response<RangeResult>> = {
   size({ header, result }) {
-    return sizeHeader(header) + sizePayloads(result.payloads) + (result.more ? 2 : 0) + sizeCount(result.count);
+    return (
+      sizeHeader(header) +
+      sizeStored(result) +
+      sizeOfField(result.payloads) +
+      (result.more ? 2 : 0) +
+      sizeCount(result.count)
+    );
   },
   writeBefore({ header, result }, into, end) {
     end = writeCountBefore(4, result.count, { into, end });
@@ -129,7 +142,9 @@ export const rangeStreamResponse: MessageEncoder<Response<RangeResult>> = {
 
 export const putResponse: MessageEncoder<Response<PutResult>> = {
   size({ header, result }) {
-    return sizeHeader(header) + (result.previous === undefined ? 0 : sizePayloads([result.previous]));
+    return (
+      sizeHeader(header) + sizeStored(result) + (result.previous === undefined ? 0 : sizeOfField([result.previous]))
+    );
   },
   writeBefore({ header, result }, into, end) {
     if (result.previous !== undefined) {
@@ -141,7 +156,7 @@ export const putResponse: MessageEncoder<Response<PutResult>> = {
 
 export const deleteRangeResponse: MessageEncoder<Response<DeleteRangeResult>> = {
   size({ header, result }) {
-    return sizeHeader(header) + sizeCount(result.deleted) + sizePayloads(result.previous);
+    return sizeHeader(header) + sizeStored(result) + sizeCount(result.deleted) + sizeOfField(result.previous);
   },
   writeBefore({ header, result }, into, end) {
     end = writePayloadsBefore(3, result.previous, { into, end });

@@ -1,7 +1,7 @@
-import { type Clock, etcdError } from "../../platform/base/index.ts";
+import { etcdError } from "../../platform/base/index.ts";
 import { LargeMessage, type MessageEncoder } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import type { Member, OperationResult, Payload } from "../core/index.ts";
+import { heldStepBytes, type Member, type OperationResult, type StoredPayloads } from "../core/index.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./check-kv.ts";
 import { checkRangeOnLearner } from "./gate.ts";
 import {
@@ -12,12 +12,10 @@ import {
   rangeResponse,
   txnResponse,
 } from "./kv-encoding.ts";
-import { pendingSliceBytesMax } from "./limits.ts";
 import { type Caller, type Method, unary } from "./method.ts";
-import { PendingResponses } from "./pending-responses.ts";
 import { rangeStreamMethod } from "./range-stream.ts";
 import { recorded, recordFailed } from "./recorded-write.ts";
-import { type LargeResult, largeResponseBytes, ResponseSource, sliceBytes } from "./response-source.ts";
+import { largeResponseBytes, listStored, ResponseSource } from "./response-source.ts";
 import type { SlowCallLog } from "./slow-calls.ts";
 import { boundedTxnCodec } from "./txn-request.ts";
 
@@ -27,7 +25,7 @@ const shapes = services["etcdserverpb.KV"];
 /** etcdserverpb.KV: the key space. */
 export function kvService(
   member: Member,
-  { slow, clock }: { readonly slow: Pick<SlowCallLog, "startResponse">; readonly clock: Clock },
+  { slow }: { readonly slow: Pick<SlowCallLog, "startResponse"> },
 ): readonly Method[] {
   const range = { ...shapes.Range, response: rangeResponse };
   const put = { ...shapes.Put, response: putResponse };
@@ -36,32 +34,32 @@ export function kvService(
   const { clusterId, id: memberId } = member;
   const identity = ResponseHeader.encode(ResponseHeader.create({ clusterId, memberId }));
   const stamp = (revision: number): HeaderStamp => ({ identity, revision, raftTerm: member.raft.term });
-  const pending = new PendingResponses();
-  const pendingSlices = new PendingResponses(pendingSliceBytesMax);
-  /** @throws {EtcdError} If too many large responses are still being read. */
-  const buildResponse = <Result extends LargeResult>(
+  const buildResponse = <Result extends OperationResult>(
     { path, response }: { readonly path: string; readonly response: MessageEncoder<Response<Result>> },
     result: Result,
-    { peer: { remoteAddress } }: Caller,
-  ): Response<Result> | LargeMessage => {
+    { memory, peer: { remoteAddress } }: Caller,
+  ): Response<Result> | LargeMessage | Promise<LargeMessage> => {
     const whole = { header: stamp(result.revision), result };
-    const keyValues = countKeyValues(result);
-    if (keyValues <= 1) return whole;
+    const { reservedBytes } = result;
+    if (reservedBytes === undefined) return whole;
     const length = response.size(whole);
-    if (length <= largeResponseBytes) return whole;
-    const keptBytes = sliceBytes + largestPayloadBytes(result);
-    if (!pendingSlices.add(keptBytes)) throw etcdError("RequestTooManyRequests");
-    if (!pending.add(keyValues)) {
-      pendingSlices.remove(keptBytes);
-      throw etcdError("RequestTooManyRequests");
+    const stored = [...listStored(result)];
+    if (stored.length === 0 && (length <= largeResponseBytes || isSingle(result))) {
+      // From here on, the stream counts it.
+      memory.shrink(reservedBytes);
+      return whole;
     }
-    const onSent = slow.startResponse({ path, remoteAddress, bytes: length });
-    const onClose = (): void => {
-      pending.remove(keyValues);
-      pendingSlices.remove(keptBytes);
-      onSent();
+    let onSent: (() => void) | undefined;
+    const message = new LargeMessage(new ResponseSource(whole, { length, member, onClose: () => onSent?.() }));
+    const begin = (): LargeMessage => {
+      onSent = slow.startResponse({ path, remoteAddress, bytes: length });
+      return message;
     };
-    return new LargeMessage(new ResponseSource(whole, { length, onClose }));
+    const neededBytes = sizeInMemory(length, stored) - reservedBytes;
+    if (neededBytes <= 0 || memory.tryGrow(neededBytes)) return begin();
+    return memory.grow(neededBytes).then(begin, (cause: unknown) => {
+      throw result.deferred === undefined ? cause : etcdError("AppliedWithoutResponse", { cause });
+    });
   };
   return [
     unary(range, (request, caller) => {
@@ -72,20 +70,24 @@ export function kvService(
         ? result.then((late) => buildResponse(range, late, caller))
         : buildResponse(range, result, caller);
     }),
-    rangeStreamMethod({ member, pending, clock, stamp }),
+    rangeStreamMethod({ member, stamp }),
     unary(put, async (request, caller) => {
       checkPut(request);
       try {
-        const result = recorded(caller, await member.put(request, caller.who));
-        return { header: stamp(result.revision), result };
+        const result = recorded(caller, await member.put(request, caller.who, caller));
+        return buildResponse(put, result, caller);
       } catch (error) {
         return recordFailed(caller, error);
       }
     }),
     unary(deleteRange, async (request, caller) => {
       checkDeleteRange(request);
-      const result = recorded(caller, await member.deleteRange(request, caller.who));
-      return buildResponse(deleteRange, result, caller);
+      try {
+        const result = recorded(caller, await member.deleteRange(request, caller.who, caller));
+        return buildResponse(deleteRange, result, caller);
+      } catch (error) {
+        return recordFailed(caller, error);
+      }
     }),
     unary(txn, async (request, caller) => {
       if (request === "too many operations") throw etcdError("TooManyOps");
@@ -104,29 +106,18 @@ export function kvService(
   ];
 }
 
-function largestPayloadBytes(result: OperationResult): number {
-  const larger = (max: number, { start, end }: Payload): number => Math.max(max, end - start);
-  switch (result.kind) {
-    case "range":
-      return result.payloads.reduce(larger, 0);
-    case "deleteRange":
-      return result.previous.reduce(larger, 0);
-    case "put":
-      return result.previous === undefined ? 0 : larger(0, result.previous);
-    case "txn":
-      return result.responses.reduce((max, one) => Math.max(max, largestPayloadBytes(one)), 0);
+/** The memory of a response that is sent in slices: what is already encoded, and one slice of the rest. */
+function sizeInMemory(length: number, stored: readonly StoredPayloads[]): number {
+  let encodedBytes = length;
+  let sliceBytes = 0;
+  for (const { bytes, largestBytes } of stored) {
+    encodedBytes -= bytes;
+    sliceBytes = Math.max(sliceBytes, Math.min(bytes, heldStepBytes + largestBytes));
   }
+  return encodedBytes + sliceBytes;
 }
 
-function countKeyValues(result: OperationResult): number {
-  switch (result.kind) {
-    case "range":
-      return result.payloads.length;
-    case "deleteRange":
-      return result.previous.length;
-    case "put":
-      return result.previous === undefined ? 0 : 1;
-    case "txn":
-      return result.responses.reduce((sum, response) => sum + countKeyValues(response), 0);
-  }
+/** One key-value cannot be sliced. */
+function isSingle(result: OperationResult): boolean {
+  return result.kind === "put" || (result.kind === "range" && result.payloads.length === 1);
 }

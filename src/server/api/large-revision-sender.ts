@@ -7,7 +7,7 @@ import { nextSlice, SliceSource } from "./slice-source.ts";
 interface SenderDeps {
   readonly member: Pick<Member, "pace">;
   readonly responses: Pick<Responses<unknown>, "sendEncoded" | "sendLarge" | "onceWritten">;
-  readonly caller: Pick<Caller, "onOver">;
+  readonly caller: Pick<Caller, "onOver" | "memory">;
 }
 
 /** Sends the large revisions of one watch stream, one at a time. */
@@ -33,9 +33,12 @@ export class LargeRevisionSender {
 
   /** Reads each response when the one before has left the process. @throws {EtcdError | BackendError} */
   async send(large: LargeRevision): Promise<void> {
-    const { member, responses } = this.#deps;
+    const { member, responses, caller } = this.#deps;
     this.#large = large;
+    let reservedBytes = 0;
     try {
+      await caller.memory.grow(large.keptBytes);
+      reservedBytes = large.keptBytes;
       const reader = member.pace(large.read(), large.held);
       while (!this.#isOver && (await sendNext(reader, responses)) && !this.#isOver) {
         this.#written = Promise.withResolvers();
@@ -43,6 +46,7 @@ export class LargeRevisionSender {
         await this.#written.promise;
       }
     } finally {
+      caller.memory.shrink(reservedBytes);
       large.held.release();
       this.#large = undefined;
     }

@@ -30,6 +30,7 @@ export function leaseService(member: Member, lists: LongLists): readonly Method[
       const items = await member.leases.listFor(caller.who);
       return lists.respond(LeaseLeasesResponse, {
         items,
+        memory: caller.memory,
         rest: LeaseLeasesResponse.create({ header: member.header() }),
         fields: (ids) => ({ leases: ids.map((id) => LeaseStatus.create({ id })) }),
       });
@@ -47,6 +48,7 @@ async function timeToLive(
   const { ttl, grantedTtl } = lease;
   return lists.respond(LeaseTimeToLiveResponse, {
     items: lease.keys,
+    memory: caller.memory,
     rest: LeaseTimeToLiveResponse.create({ header: member.header(), id, ttl, grantedTtl }),
     fields: (some) => ({ keys: some.map((key) => Buffer.from(key, "latin1")) }),
   });

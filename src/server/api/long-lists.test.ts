@@ -12,6 +12,7 @@ test("a long list is encoded and decoded a thousand items at a time", async () =
   const encoding = new SliceMeter();
   const response = await new LongLists(encoding).respond(LeaseTimeToLiveResponse, {
     items,
+    memory: { tryGrow: () => true },
     rest: LeaseTimeToLiveResponse.create({ id: 7n }),
     fields(keys) {
       encoding.count(keys.length);
@@ -31,4 +32,20 @@ test("a long list is encoded and decoded a thousand items at a time", async () =
   for (const { workTotal, workMax } of [encoding, decoding]) {
     assert.deepEqual([workTotal, workMax], [items.length, 1_000]);
   }
+});
+
+test("a long list is given up at the first part for which there is no memory", async () => {
+  const items = Array.from({ length: 20_000 }, () => Buffer.from("key"));
+  const asked: number[] = [];
+  const memory = { tryGrow: (bytes: number) => asked.push(bytes) < 3 };
+  const list = {
+    items,
+    memory,
+    rest: LeaseTimeToLiveResponse.create(),
+    fields: (keys: readonly Buffer[]) => ({ keys }),
+  };
+  await assert.rejects(new LongLists(new SliceMeter()).respond(LeaseTimeToLiveResponse, list), {
+    kind: "RequestTooManyRequests",
+  });
+  assert.deepEqual(asked, [5_000, 5_000, 5_000]);
 });

@@ -1,14 +1,14 @@
-import { type Clock, etcdError } from "../../platform/base/index.ts";
+import { type Clock, etcdError, type Reservation } from "../../platform/base/index.ts";
 import { LargeMessage } from "../../wire/grpc/index.ts";
 import type { PullSource } from "../../wire/http2/index.ts";
 import { type Codec, encodeInParts } from "../../wire/protobuf/index.ts";
-import { longListItems, pendingListBytesMax } from "./limits.ts";
-import { PendingResponses } from "./pending-responses.ts";
+import { longListItems } from "./limits.ts";
 
 interface List<Item, Response> {
   readonly items: readonly Item[];
   /** The response without its list. */
   readonly rest: Response;
+  readonly memory: Pick<Reservation, "tryGrow">;
   /** The fields for the list. */
   fields(some: readonly Item[]): Partial<Response>;
 }
@@ -16,25 +16,26 @@ interface List<Item, Response> {
 /** Responses with a list that may have a million items, such as the keys of a lease: a long one is encoded in parts. */
 export class LongLists {
   readonly #clock: Pick<Clock, "yield">;
-  readonly #pending = new PendingResponses(pendingListBytesMax);
 
   constructor(clock: Pick<Clock, "yield">) {
     this.#clock = clock;
   }
 
-  /** @throws {EtcdError} if too many long responses are still being read */
+  /** @throws {EtcdError} RequestTooManyRequests if there is no memory for a long one */
   async respond<Item, Response>(
     codec: Codec<Response>,
-    { items, rest, fields }: List<Item, Response>,
+    { items, rest, fields, memory }: List<Item, Response>,
   ): Promise<Response | LargeMessage> {
     if (items.length <= longListItems) return { ...rest, ...fields(items) };
     const list = await encodeInParts(codec, items, {
-      message: (some) => codec.create(fields(some)),
+      message(some) {
+        const message = codec.create(fields(some));
+        if (!memory.tryGrow(codec.size(message))) throw etcdError("RequestTooManyRequests");
+        return message;
+      },
       pause: () => this.#clock.yield(),
     });
-    const source = new ListSource(rest, [codec.encode(rest), ...list], () => this.#pending.remove(source.length));
-    if (!this.#pending.add(source.length)) throw etcdError("RequestTooManyRequests");
-    return new LargeMessage(source);
+    return new LargeMessage(new ListSource(rest, [codec.encode(rest), ...list]));
   }
 }
 
@@ -44,14 +45,12 @@ export class ListSource implements PullSource {
   /** The response without its list. */
   readonly response: unknown;
   readonly #parts: Buffer[];
-  readonly #onClose: () => void;
   #next = 0;
 
-  constructor(response: unknown, parts: Buffer[], onClose: () => void) {
+  constructor(response: unknown, parts: Buffer[]) {
     this.response = response;
     this.length = parts.reduce((sum, part) => sum + part.length, 0);
     this.#parts = parts;
-    this.#onClose = onClose;
   }
 
   pull(maxBytes: number): Buffer {
@@ -63,6 +62,5 @@ export class ListSource implements PullSource {
 
   close(): void {
     this.#parts.length = 0;
-    this.#onClose();
   }
 }

@@ -4,8 +4,8 @@ import { test } from "node:test";
 import { FrameType, frame, uint32Bytes } from "../../wire/http2/testing/raw-client.ts";
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import type { RangeResult } from "../core/index.ts";
-import { partsAheadMax, rangeStallMs } from "./limits.ts";
-import { PendingResponses } from "./pending-responses.ts";
+import { partsAheadMax } from "./limits.ts";
+import type { Caller } from "./method.ts";
 import { rangeStreamMethod } from "./range-stream.ts";
 import { callOnce, messagesOf, openWindows, statusOf } from "./testing/raw-call.ts";
 
@@ -29,16 +29,16 @@ function ask(parts: number, fields: Partial<etcdserverpb.RangeRequest> = {}) {
       const isLast = ++seen.read === parts;
       return { part: partOf(seen.read, isLast), isLast };
     },
-    release: () => void seen.releases++,
   };
-  const member = { rangeParts: async () => range } as unknown as Parameters<typeof rangeStreamMethod>[0]["member"];
+  const rangeParts = async (_request: unknown, _who: unknown, caller: Caller) => {
+    caller.onClosed(() => void seen.releases++);
+    return range;
+  };
+  const member = { rangeParts } as unknown as Parameters<typeof rangeStreamMethod>[0]["member"];
   const identity = Buffer.alloc(0);
   const stamp = (revision: number) => ({ identity, revision, raftTerm: 3 });
   const request = RangeRequest.encode(RangeRequest.create({ key: Buffer.from("k"), ...fields }));
-  const call = callOnce(
-    (clock) => rangeStreamMethod({ member, pending: new PendingResponses(), clock, stamp }),
-    request,
-  );
+  const call = callOnce(() => rangeStreamMethod({ member, stamp }), request);
   return { ...call, seen };
 }
 
@@ -60,13 +60,11 @@ test("each part is a message, and the last one has the header and the totals", a
   assert.equal(seen.releases, 1);
 });
 
-test("for a client that reads nothing, only a few parts are read ahead and compactions are not delayed for long", async () => {
+test("for a client that reads nothing, only a few parts are read ahead", async () => {
   const { clock, client, seen } = ask(12);
   for (let turn = 0; turn < 50; turn++) await clock.yield();
   assert.equal(seen.read, partsAheadMax);
   assert.equal(seen.releases, 0);
-  await clock.advance(rangeStallMs);
-  assert.deepEqual(seen, { read: partsAheadMax, releases: 1 });
   openWindows(client);
   assert.deepEqual(await statusOf(client), ["grpc-status: 0"]);
   assert.equal(messagesOf(client, RangeStreamResponse).length, 12);

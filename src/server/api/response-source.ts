@@ -4,87 +4,103 @@
 // the first has everything but the key-values, the others have the key-values.
 
 import type { MessageEncoder } from "../../wire/grpc/index.ts";
-import type { PullSource } from "../../wire/http2/index.ts";
-import type { DeleteRangeResult, OperationResult, Payload, RangeResult, TxnResult } from "../core/index.ts";
+import type { Member, OperationResult, Payload, StoredPayloads, TxnResult } from "../core/index.ts";
 import {
   deleteRangeResponse,
   innerHeader,
   operationHead,
+  putResponse,
   type Response,
   rangeResponse,
   sizeOperation,
   txnResponse,
 } from "./kv-encoding.ts";
+import { nextSlice, SliceSource } from "./slice-source.ts";
 
 /** Larger responses are sent in slices. */
 export const largeResponseBytes = 256 * 1024;
-/** Bytes of key-values encoded at a time. */
-export const sliceBytes = 64 * 1024;
+/** Bytes of key-values in memory that are encoded into one buffer. */
+const sliceBytes = 64 * 1024;
 
-type Slices = Generator<Buffer, void>;
-export type LargeResult = RangeResult | DeleteRangeResult | TxnResult;
+/** Key-values that are still in the store, and how they become a slice. */
+interface StoredPart {
+  readonly stored: StoredPayloads;
+  encode(payloads: readonly Payload[]): Buffer;
+}
 
-export class ResponseSource implements PullSource {
+type Parts = Generator<Buffer | StoredPart, void>;
+
+interface SourceOptions {
+  /** Encoded size of the response. */
   readonly length: number;
-  readonly response: Response<LargeResult>;
-  readonly #slices: Slices;
-  readonly #onClose: () => void;
-  #rest: Buffer = Buffer.alloc(0);
+  readonly member: Pick<Member, "pace">;
+  /** Called once, when the response was read or is no longer wanted. */
+  onClose(): void;
+}
 
-  constructor(
-    response: Response<LargeResult>,
-    /**
-     * `length`: encoded size of the response. `onClose`: called once, when the response was read or is no longer
-     * wanted.
-     */
-    { length, onClose }: { readonly length: number; readonly onClose: () => void },
-  ) {
-    this.length = length;
-    this.response = response;
-    this.#slices = slicesOf(response);
-    this.#onClose = onClose;
-  }
+/** What is in memory is encoded at once: a payload would keep its whole page, even after the cache has evicted it. */
+export class ResponseSource extends SliceSource {
+  /** The response's header. */
+  readonly response: Pick<Response<unknown>, "header">;
 
-  pull(maxBytes: number): Buffer {
-    while (this.#rest.length === 0) this.#rest = this.#slices.next().value!;
-    const part = this.#rest.subarray(0, maxBytes);
-    this.#rest = this.#rest.subarray(part.length);
-    return part;
-  }
-
-  close(): void {
-    this.#onClose();
+  constructor(response: Response<OperationResult>, { length, member, onClose }: SourceOptions) {
+    super({ length, onClose, next: readParts([...partsOf(response)].reverse(), member) });
+    this.response = { header: response.header };
   }
 }
 
-function slicesOf({ header, result }: Response<LargeResult>): Slices {
+/** @param parts - last first */
+function readParts(parts: (Buffer | StoredPart)[], member: SourceOptions["member"]): () => Buffer | Promise<Buffer> {
+  let leftCount = 0;
+  let nextStored: () => Buffer | Promise<Buffer>;
+  return () => {
+    if (leftCount > 0) return nextStored();
+    const part = parts.pop()!;
+    if (Buffer.isBuffer(part)) return part;
+    const reader = member.pace(part.stored.read(), part.stored.held);
+    leftCount = part.stored.count;
+    nextStored = () =>
+      nextSlice(reader, (payloads) => {
+        leftCount -= payloads.length;
+        return part.encode(payloads);
+      });
+    return nextStored();
+  };
+}
+
+/** The key-values of a result that are still in the store. */
+export function* listStored(result: OperationResult): Generator<StoredPayloads, void> {
+  if (result.kind === "txn") for (const response of result.responses) yield* listStored(response);
+  else if (result.stored !== undefined) yield result.stored;
+}
+
+function* partsOf({ header, result }: Response<OperationResult>): Parts {
+  if (result.kind === "txn") return yield* txnParts({ header, result });
+  const { revision, stored } = result;
   switch (result.kind) {
-    case "range":
-      return rangeSlices({ header, result });
-    case "deleteRange":
-      return deleteRangeSlices({ header, result });
-    case "txn":
-      return txnSlices({ header, result });
+    case "range": {
+      const rest = { kind: "range", revision, more: false, count: 0 } as const;
+      yield encode(rangeResponse, { header, result: { ...result, payloads: [], stored: undefined } });
+      return yield* keyValueParts({ payloads: result.payloads, stored }, (payloads) =>
+        encode(rangeResponse, { header: undefined, result: { ...rest, payloads } }),
+      );
+    }
+    case "deleteRange": {
+      const rest = { kind: "deleteRange", revision, deleted: 0 } as const;
+      yield encode(deleteRangeResponse, { header, result: { ...result, previous: [], stored: undefined } });
+      return yield* keyValueParts({ payloads: result.previous, stored }, (previous) =>
+        encode(deleteRangeResponse, { header: undefined, result: { ...rest, previous } }),
+      );
+    }
+    case "put":
+      yield encode(putResponse, { header, result: { ...result, stored: undefined } });
+      return yield* keyValueParts({ payloads: [], stored }, ([previous]) =>
+        encode(putResponse, { header: undefined, result: { kind: "put", revision, previous } }),
+      );
   }
 }
 
-function* rangeSlices({ header, result }: Response<RangeResult>): Slices {
-  yield encode(rangeResponse, { header, result: { ...result, payloads: [] } });
-  const rest = { ...result, more: false, count: 0 };
-  for (const payloads of keyValueSlices(result.payloads)) {
-    yield encode(rangeResponse, { header: undefined, result: { ...rest, payloads } });
-  }
-}
-
-function* deleteRangeSlices({ header, result }: Response<DeleteRangeResult>): Slices {
-  yield encode(deleteRangeResponse, { header, result: { ...result, previous: [] } });
-  const rest = { ...result, deleted: 0 };
-  for (const previous of keyValueSlices(result.previous)) {
-    yield encode(deleteRangeResponse, { header: undefined, result: { ...rest, previous } });
-  }
-}
-
-function* txnSlices({ header, result }: Response<TxnResult>): Slices {
+function* txnParts({ header, result }: Response<TxnResult>): Parts {
   yield encode(txnResponse, { header, result: { ...result, responses: [] } });
   let gathered: OperationResult[] = [];
   let gatheredBytes = 0;
@@ -96,10 +112,10 @@ function* txnSlices({ header, result }: Response<TxnResult>): Slices {
   };
   for (const response of result.responses) {
     const bytes = sizeOperation(response);
-    if (bytes > sliceBytes && response.kind !== "put") {
+    if (bytes > sliceBytes || !listStored(response).next().done) {
       yield encodeGathered();
       yield operationHead(response, bytes);
-      yield* slicesOf({ header: innerHeader(response), result: response });
+      yield* partsOf({ header: innerHeader(response), result: response });
       continue;
     }
     gathered.push(response);
@@ -109,13 +125,17 @@ function* txnSlices({ header, result }: Response<TxnResult>): Slices {
   yield encodeGathered();
 }
 
-function* keyValueSlices(payloads: readonly Payload[]): Generator<readonly Payload[], void> {
+function* keyValueParts(
+  { payloads, stored }: { readonly payloads: readonly Payload[]; readonly stored: StoredPayloads | undefined },
+  encodeSome: StoredPart["encode"],
+): Parts {
+  if (stored !== undefined) yield { stored, encode: encodeSome };
   for (let next = 0; next < payloads.length; ) {
     const first = next;
     for (let bytes = 0; next < payloads.length && bytes < sliceBytes; next++) {
       bytes += payloads[next]!.end - payloads[next]!.start;
     }
-    yield payloads.slice(first, next);
+    yield encodeSome(payloads.slice(first, next));
   }
 }
 

@@ -28,6 +28,7 @@ export function watchService(member: Member, { clock, metrics, limits }: WatchDe
         stream.drained();
       };
       const stream = member.openWatchStream({
+        memory: caller.memory,
         send(pieces) {
           const hasRoom = exchange.sendEncoded(pieces);
           if (!hasRoom) exchange.pause();

@@ -5,12 +5,13 @@ export {
   type OperationResult,
   type PutResult,
   type RangeResult,
+  type StoredPayloads,
+  sizeOfField,
   type TxnResult,
 } from "../../store/apply/index.ts";
 export { isNewer, isVersionDecided } from "../../store/membership/index.ts";
-export type { Payload } from "../../store/mvcc/index.ts";
+export { heldStepBytes, type Payload } from "../../store/mvcc/index.ts";
 export { type LargeOutput, type LargeRevision, watchedRange } from "../../store/watch/index.ts";
-export { partBytes, partRecordsMax } from "./kv/range-parts.ts";
 export { Member } from "./member/member.ts";
 export type { ClusterMember } from "./membership/cluster.ts";
 export type { Credentials } from "./options/credentials.ts";

@@ -2,7 +2,7 @@
 // compares as all zeros, except that a comparison of its value is always false.
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, mvccpb, PlainPuts } from "../../wire/protobuf/index.ts";
-import type { Found, Missing, Payload, Store } from "../mvcc/index.ts";
+import type { Found, Payload, Store } from "../mvcc/index.ts";
 import type { KeyTxn } from "./key-txn.ts";
 import { decode, keyRangeQuery } from "./range.ts";
 import { ReadBudget } from "./read-budget.ts";
@@ -32,18 +32,8 @@ export function* compareInSteps(compare: Compare, txn: Pick<KeyTxn, "scan">): St
   return isAny ? isHolding : holdsForNone(compare);
 }
 
-/** Whether all comparisons hold in the current state, for a transaction that needs no log entry. */
-export function comparisonsHold(store: Store, compares: readonly Compare[]): boolean | Missing {
-  const missing = store.missingFor(compares.map(keyRangeQuery));
-  if (missing.length > 0) return { kind: "missing", pages: missing };
-  return compares.every((compare) => {
-    const { payloads } = store.range(keyRangeQuery(compare)) as Found;
-    return payloads.length > 0 ? holdsForAll(compare, payloads) : holdsForNone(compare);
-  });
-}
-
 /** The number of keys that a comparison reads at most. */
-export function comparedKeys(store: Store, compare: Compare): number {
+function comparedKeys(store: Store, compare: Compare): number {
   if (compare.rangeEnd.length === 0) return 1;
   // Counting does not need pages.
   return (store.range({ ...keyRangeQuery(compare), countOnly: true }) as Found).count;
@@ -66,21 +56,6 @@ export function checkComparedKeys(
       if (budget.isExceeded) throw etcdError("ResponseTooLarge");
     }
   }
-}
-
-/** For a range that is read in slices. @param nextSlice - resolves to an empty array at the end */
-export async function compareInSlices(
-  compare: Compare,
-  nextSlice: () => Promise<readonly Payload[]>,
-): Promise<boolean> {
-  let isAny = false;
-  for (;;) {
-    const payloads = await nextSlice();
-    if (payloads.length === 0) break;
-    if (!holdsForAll(compare, payloads)) return false;
-    isAny = true;
-  }
-  return isAny || holdsForNone(compare);
 }
 
 function holdsForAll(compare: Compare, payloads: readonly Payload[]): boolean {

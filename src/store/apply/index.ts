@@ -1,5 +1,6 @@
 export { clientError } from "./client-error.ts";
-export { checkComparedKeys, comparedKeys, compareInSlices, comparisonsHold } from "./compare.ts";
+export { checkComparedKeys, compareInSteps } from "./compare.ts";
+export { DeferredReads, keptBytesDefault, sizeOfField } from "./deferred-reads.ts";
 export { sortInSteps } from "./item-steps.ts";
 export type { LeaseGranted } from "./leases.ts";
 export { needOfRange, needsOfTxn } from "./needs.ts";
@@ -8,11 +9,11 @@ export {
   clampToNumber,
   decode,
   hasFilter,
-  keyRangeQuery,
+  limitOf,
   rangeQuery,
-  shapeInSteps,
   shapeRange,
 } from "./range.ts";
+export { readInOrder } from "./range-steps.ts";
 export { ReadBudget, type ReadLimits, readLimitsDefault } from "./read-budget.ts";
 export type { ReplicatedCluster, ReplicatedState, V2Form } from "./replicated-state.ts";
 export {
@@ -28,11 +29,14 @@ export {
 export type {
   DeleteRangeResult,
   OperationResult,
+  PendingReads,
   PutResult,
   RangeResult,
+  ResponseRoom,
+  StoredPayloads,
   TxnResult,
 } from "./results.ts";
-export { type Steps, Unfinished } from "./steps.ts";
+export { Unfinished } from "./steps.ts";
 export { checkRevisions } from "./txn-path.ts";
 export { findPlaintextPassword, withPasswordHash } from "./users.ts";
 export { applyV2 } from "./v2.ts";

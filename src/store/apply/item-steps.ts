@@ -1,30 +1,10 @@
-// Work on very many items, in steps.
+// Sorts very many items in steps.
 import type { Steps } from "./steps.ts";
 
-/** Items processed in a step. */
-const stepItems = 256;
+/** Items merged in a step. */
+const stepItems = 1_024;
 /** Items sorted in one step: about half a millisecond. */
-const sortedRunItems = 1_024;
-
-export function* filterInSteps<T>(items: readonly T[], isWanted: (item: T) => boolean): Steps<T[]> {
-  const kept: T[] = [];
-  for (let at = 0; at < items.length; ) {
-    const end = Math.min(items.length, at + stepItems);
-    for (; at < end; at++) if (isWanted(items[at]!)) kept.push(items[at]!);
-    yield;
-  }
-  return kept;
-}
-
-export function* mapInSteps<T, Result>(items: readonly T[], map: (item: T) => Result): Steps<Result[]> {
-  const results: Result[] = [];
-  for (let at = 0; at < items.length; ) {
-    const end = Math.min(items.length, at + stepItems);
-    while (at < end) results.push(map(items[at++]!));
-    yield;
-  }
-  return results;
-}
+export const sortedRunItems = 1_024;
 
 type Comparison<T> = (a: T, b: T) => number;
 

@@ -1,16 +1,20 @@
 import { assert, etcdError } from "../../platform/base/index.ts";
-import type { etcdserverpb } from "../../wire/protobuf/index.ts";
+import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { type Found, type KeyState, type Payload, type RangeQuery, singleKey, type WriteTxn } from "../mvcc/index.ts";
-import { decode, keyRangeQuery, rangeQuery, shapeInSteps, shapeRange } from "./range.ts";
+import { DeferredReads, sizeOfField } from "./deferred-reads.ts";
+import { decode, keyRangeQuery, rangeQuery, shapeRange } from "./range.ts";
 import { ReadBudget } from "./read-budget.ts";
 import type { KeySpace } from "./replicated-state.ts";
-import type { DeleteRangeResult, PutResult, RangeResult } from "./results.ts";
+import type { DeleteRangeResult, OperationResult, PutResult, RangeResult } from "./results.ts";
 import { type Steps, whenLoaded } from "./steps.ts";
 
 type PutRequest = etcdserverpb.PutRequest;
 
 /** Copying this much of a value is as much work as touching a key. */
 const valueBytesPerKey = 2048;
+
+/** A range without options. */
+const plainRange = etcdserverpb.RangeRequest.create();
 
 /** Whether a client of this member waits for the response to an entry. */
 export interface ClientPresence {
@@ -25,9 +29,10 @@ export function* inKeyTxn<Result>(
 ): Steps<Result> {
   const budget = hasClient ? new ReadBudget(space.store, space.readLimits) : undefined;
   const write = space.store.write();
+  const txn = new KeyTxn(space, { write, budget });
   let result: Result;
   try {
-    result = yield* operations(new KeyTxn(space, { write, budget }));
+    result = yield* operations(txn);
   } catch (error) {
     // After a bug the transaction stays open: watchers and readers must not see a part of it.
     if (write.revision === space.store.currentRevision) write.end();
@@ -35,13 +40,19 @@ export function* inKeyTxn<Result>(
   }
   const createdRevision = write.revision > space.store.currentRevision ? write.revision : undefined;
   write.end();
-  if (budget?.isExceeded) throw etcdError("AppliedWithoutResponse", { createdRevision });
-  return result;
+  const reads = txn.deferredReads;
+  if (budget?.isExceeded) {
+    reads?.held.release();
+    throw etcdError("AppliedWithoutResponse", { createdRevision });
+  }
+  return reads === undefined
+    ? result
+    : Object.assign(result as OperationResult & Result, { deferred: { reads, createdRevision } });
 }
 
 /**
  * The operations of one entry on the key space. What they write never depends on the reads for the response, which run
- * only while a client waits and its budget lasts.
+ * only while a client waits and its budget lasts. Beyond a small size they are deferred until the entry is applied.
  */
 export class KeyTxn {
   readonly #space: KeySpace;
@@ -49,6 +60,9 @@ export class KeyTxn {
   readonly #budget: ReadBudget | undefined;
   /** Keys touched since the last interruption. */
   #work = 0;
+  /** What may still be read for the response before reads are deferred. */
+  #directBytes: number;
+  deferredReads: DeferredReads | undefined;
 
   constructor(
     space: KeySpace,
@@ -57,6 +71,7 @@ export class KeyTxn {
     this.#space = space;
     this.#write = write;
     this.#budget = budget;
+    this.#directBytes = space.readLimits.directBytes;
   }
 
   get revision(): number {
@@ -105,22 +120,39 @@ export class KeyTxn {
     if (budget === undefined || budget.isExceeded) return undefined;
     this.#space.metrics.etcd_mvcc_range_total.inc();
     const query = rangeQuery(request);
-    const payloads: Payload[] = [];
-    if (!query.countOnly) {
-      yield* this.scan(query, (step) => {
-        for (const payload of step) payloads.push(payload);
-        budget.scan(step.length);
-        return !budget.isExceeded;
-      });
-      if (budget.isExceeded) return undefined;
-    }
-    const isCut = query.countOnly || (query.limit > 0 && payloads.length === query.limit);
+    const payloads = query.countOnly ? [] : yield* this.#readDirect(query);
+    const isCut = payloads === undefined || query.countOnly || (query.limit > 0 && payloads.length === query.limit);
     const count = isCut ? yield* this.#count(query) : payloads.length;
-    const found = { kind: "found", revision: this.revision, count, payloads } as const;
-    const isShort = payloads.length <= this.#space.stepKeys;
-    const result = isShort ? shapeRange(request, found) : yield* shapeInSteps(request, found);
-    budget.keep(result.payloads);
+    const result = shapeRange(request, { kind: "found", revision: this.revision, count, payloads: payloads ?? [] });
+    budget.scan(payloads?.length ?? 0);
+    this.#respond(result.payloads);
+    if (payloads === undefined) this.#defer({ request, query, fill: (selection) => Object.assign(result, selection) });
     return result;
+  }
+
+  /** @returns undefined if the read must be deferred */
+  *#readDirect(query: RangeQuery): Steps<readonly Payload[] | undefined> {
+    if (this.#directBytes <= 0) return undefined;
+    const payloads: Payload[] = [];
+    yield* this.scan(query, (step) => {
+      payloads.push(...step);
+      this.#directBytes -= sizeOfField(step);
+      return this.#directBytes > 0;
+    });
+    return this.#directBytes > 0 ? payloads : undefined;
+  }
+
+  #respond(payloads: readonly Payload[]): void {
+    this.#budget?.respond(payloads.length, sizeOfField(payloads));
+  }
+
+  /** The range will be read as the transaction sees it now. */
+  #defer(range: Parameters<DeferredReads["add"]>[0]): void {
+    const { store } = this.#space;
+    const { query } = range;
+    this.deferredReads ??= new DeferredReads(store.hold(store.currentRevision), this.#budget);
+    if (query.revision > 0) this.deferredReads.held.include(query.revision);
+    this.deferredReads.add(query.revision > 0 ? range : { ...range, query: { ...query, ...this.#write.moment } });
   }
 
   /** Counting needs no pages. At a past revision it examines each key that has changed since. */
@@ -136,46 +168,57 @@ export class KeyTxn {
   /** The key must exist if the request sets ignore_value or ignore_lease. */
   *put(request: PutRequest): Steps<PutResult> {
     const key = request.key.toString("latin1");
-    const isPreviousWanted = request.prevKv && this.#isResponding;
+    const query = { key, end: singleKey, revision: 0, limit: 0, countOnly: false };
     let { value, lease } = request;
-    let previous: readonly Payload[] = [];
-    if (isPreviousWanted || needsExisting(request)) {
-      const query = { key, end: singleKey, revision: 0, limit: 0, countOnly: false };
-      previous = (yield* whenLoaded(() => this.#write.range(query))).payloads;
-    }
     if (needsExisting(request)) {
-      assert(previous[0] !== undefined, "puts are checked before anything is written");
-      const existing = decode(previous[0]);
+      const [payload] = (yield* whenLoaded(() => this.#write.range(query))).payloads;
+      assert(payload !== undefined, "puts are checked before anything is written");
+      const existing = decode(payload);
       this.#work += Math.floor(existing.value.length / valueBytesPerKey);
       if (request.ignoreValue) value = existing.value;
       if (request.ignoreLease) lease = existing.lease;
     }
+    const result = { kind: "put" as const, revision: 0, previous: undefined as Payload | undefined };
+    if (request.prevKv) {
+      yield* this.#readPrevious(query, ({ payloads, stored }) =>
+        Object.assign(result, { previous: payloads[0] }, stored && { stored }),
+      );
+    }
     writePut(this.#space, this.#write, { key, value, lease });
-    if (!isPreviousWanted) return { kind: "put", revision: this.revision, previous: undefined };
-    this.#budget?.keep(previous);
-    return { kind: "put", revision: this.revision, previous: previous[0] };
+    result.revision = this.revision;
+    return result;
+  }
+
+  /** Calls `fill` with the range's current key-values, now or after the entry, unless no response will be sent. */
+  *#readPrevious(query: RangeQuery, fill: (found: Pick<RangeResult, "payloads" | "stored">) => void): Steps<void> {
+    if (!this.#isResponding) return;
+    const payloads = yield* this.#readDirect(query);
+    if (payloads === undefined) {
+      this.#defer({ request: plainRange, query, fill });
+      return;
+    }
+    this.#respond(payloads);
+    fill({ payloads });
   }
 
   *deleteRange(request: etcdserverpb.DeleteRangeRequest): Steps<DeleteRangeResult> {
     const { lessor, metrics, stepKeys } = this.#space;
     const range = keyRangeQuery(request);
-    const previous: Payload[] = [];
+    const result = { kind: "deleteRange" as const, revision: 0, deleted: 0, previous: [] as readonly Payload[] };
     metrics.etcd_mvcc_delete_total.inc();
-    if (request.prevKv && this.#isResponding) {
-      yield* this.scan(range, (payloads) => {
-        for (const payload of payloads) previous.push(payload);
-        this.#budget?.keep(payloads);
-        return this.#isResponding;
-      });
+    if (request.prevKv) {
+      yield* this.#readPrevious(range, ({ payloads, stored }) =>
+        Object.assign(result, { previous: payloads }, stored && { stored }),
+      );
     }
-    let deleted = 0;
     for (let { key } = range; ; ) {
       const { keys, next } = this.#write.deleteRange(key, range.end, stepKeys);
       for (const gone of keys) lessor.detach(gone);
-      deleted += keys.length;
+      result.deleted += keys.length;
       if (next === undefined) {
         this.#work += keys.length;
-        return { kind: "deleteRange", revision: this.revision, deleted, previous };
+        result.revision = this.revision;
+        return result;
       }
       key = next;
       yield;

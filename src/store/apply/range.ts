@@ -1,8 +1,6 @@
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import { type Found, type Payload, type RangeQuery, withoutValue } from "../mvcc/index.ts";
-import { filterInSteps, mapInSteps, sortInSteps } from "./item-steps.ts";
 import type { RangeResult } from "./results.ts";
-import type { Steps } from "./steps.ts";
 
 type RangeRequest = etcdserverpb.RangeRequest;
 const { SortOrder, SortTarget } = etcdserverpb;
@@ -39,7 +37,7 @@ export function clampToNumber(value: bigint): number {
   return Number(value);
 }
 
-/** Filters, sorts and limits the key-values found. If they are many, use `shapeInSteps`. */
+/** Filters, sorts and limits the key-values found. If they are many, use `DeferredReads`. */
 export function shapeRange(request: RangeRequest, found: Found): RangeResult {
   const isWanted = buildFilter(request);
   let payloads = found.payloads;
@@ -50,43 +48,16 @@ export function shapeRange(request: RangeRequest, found: Found): RangeResult {
     const sorted = payloads.map((payload) => sortItem(payload, order));
     payloads = sorted.sort(order.compare).map((item) => item.payload);
   }
-  const { shown, more } = applyLimit(request, payloads);
+  const limit = limitOf(request);
+  const more = payloads.length > limit;
+  const shown = more ? payloads.slice(0, limit) : payloads;
   const returned = request.keysOnly ? shown.map(withoutValue) : shown;
-  return rangeResult(found, { payloads: returned, more });
+  return { kind: "range", revision: found.revision, payloads: returned, more, count: found.count };
 }
 
-/** The same in steps. */
-export function* shapeInSteps(request: RangeRequest, found: Found): Steps<RangeResult> {
-  const isWanted = buildFilter(request);
-  let { payloads } = found;
-  if (isWanted !== undefined) payloads = yield* filterInSteps(payloads, isWanted);
-  const order = resolveOrder(request);
-  if (order === "backwards") payloads = payloads.toReversed();
-  else if (order !== "as found") {
-    const items = yield* mapInSteps(payloads, (payload) => sortItem(payload, order));
-    const sorted = yield* sortInSteps(items, order.compare);
-    payloads = yield* mapInSteps(sorted, (item) => item.payload);
-  }
-  const { shown, more } = applyLimit(request, payloads);
-  const returned = request.keysOnly ? yield* mapInSteps(shown, withoutValue) : shown;
-  return rangeResult(found, { payloads: returned, more });
-}
-
-/** The first key-values up to the limit. */
-function applyLimit(
-  request: RangeRequest,
-  payloads: readonly Payload[],
-): { readonly shown: readonly Payload[]; readonly more: boolean } {
-  const limit = clampToNumber(request.limit);
-  const more = limit > 0 && payloads.length > limit;
-  return { shown: more ? payloads.slice(0, limit) : payloads, more };
-}
-
-function rangeResult(
-  { revision, count }: Found,
-  { payloads, more }: Pick<RangeResult, "payloads" | "more">,
-): RangeResult {
-  return { kind: "range", revision, payloads, more, count };
+/** The maximum number of key-values in the response. */
+export function limitOf({ limit }: RangeRequest): number {
+  return limit > 0n ? clampToNumber(limit) : Number.POSITIVE_INFINITY;
 }
 
 export function hasFilter(request: RangeRequest): boolean {
@@ -99,7 +70,7 @@ export function hasFilter(request: RangeRequest): boolean {
 }
 
 /** Which key-values match; undefined if all do. */
-function buildFilter(request: RangeRequest): ((payload: Payload) => boolean) | undefined {
+export function buildFilter(request: RangeRequest): ((payload: Payload) => boolean) | undefined {
   if (!hasFilter(request)) return undefined;
   const within = (value: number, min: bigint, max: bigint): boolean =>
     (min === 0n || value >= min) && (max === 0n || value <= max);
@@ -118,13 +89,13 @@ interface SortItem {
   readonly by: number | Buffer;
 }
 
-interface Sorting {
+export interface Sorting {
   by(pair: mvccpb.KeyValue): number | Buffer;
-  compare(a: SortItem, b: SortItem): number;
+  compare(a: Pick<SortItem, "by">, b: Pick<SortItem, "by">): number;
 }
 
 /** The order of key-values that a request wants; the store returns them in key order. */
-function resolveOrder(request: RangeRequest): "as found" | "backwards" | Sorting {
+export function resolveOrder(request: RangeRequest): "as found" | "backwards" | Sorting {
   const descending = request.sortOrder === SortOrder.DESCEND;
   const by = sortedBy[request.sortTarget];
   if (by === undefined) {
@@ -145,7 +116,7 @@ const sortedBy: Readonly<Record<number, Sorting["by"]>> = {
   [SortTarget.VALUE]: (pair) => pair.value,
 };
 
-function ascending({ by: a }: SortItem, { by: b }: SortItem): number {
+function ascending({ by: a }: Pick<SortItem, "by">, { by: b }: Pick<SortItem, "by">): number {
   return typeof a === "number" ? a - (b as number) : Buffer.compare(a, b as Buffer);
 }
 

@@ -1,6 +1,6 @@
 // Limits on what one request reads. Any request may read the whole store once, as a plain range does. A transaction can
 // read it thousands of times; the limits allow a fixed amount beyond the size of the store.
-import type { Payload, Store } from "../mvcc/index.ts";
+import type { Store } from "../mvcc/index.ts";
 
 export interface ReadLimits {
   /** Maximum number of key-values in a response. */
@@ -9,10 +9,17 @@ export interface ReadLimits {
   readonly bytes: number;
   /** Key-values that are compared, or read in order to sort, filter or count them. */
   readonly scannedKeys: number;
+  /** Bytes of key-values that an entry reads for its response while it is applied. It defers the other reads. */
+  readonly directBytes: number;
 }
 
-/** Allowances beyond the store's own keys and bytes: about 30 MB of heap, 256 MiB, and a few seconds of CPU time. */
-export const readLimitsDefault: ReadLimits = { keys: 500_000, bytes: 256 * 1024 * 1024, scannedKeys: 5_000_000 };
+/** Allowances beyond the store's own keys and bytes, which take a few seconds of CPU time. */
+export const readLimitsDefault: ReadLimits = {
+  keys: 500_000,
+  bytes: 256 * 1024 * 1024,
+  scannedKeys: 5_000_000,
+  directBytes: 64 * 1024,
+};
 
 /** What a request may still read. Exceeding it fails the response; it never changes what is applied. */
 export class ReadBudget {
@@ -35,8 +42,8 @@ export class ReadBudget {
   }
 
   /** Counts key-values that become part of the response. */
-  keep(payloads: readonly Payload[]): void {
-    this.#keys -= payloads.length;
-    for (const { start, end } of payloads) this.#bytes -= end - start;
+  respond(keys: number, bytes: number): void {
+    this.#keys -= keys;
+    this.#bytes -= bytes;
   }
 }

@@ -1,9 +1,52 @@
-import type { Payload } from "../mvcc/index.ts";
+import type { Reservation } from "../../platform/base/index.ts";
+import type { HeldHistory, Payload, Reading } from "../mvcc/index.ts";
 
 // Results of key-value requests. Key-values stay encoded as in the store, so that a response is built by copying,
 // without decoding anything.
 
-export interface RangeResult {
+/** Key-values of a response that stay in the store until the client takes them. */
+export interface StoredPayloads {
+  /** Not 0. */
+  readonly count: number;
+  /** Their encoded size as a repeated field. */
+  readonly bytes: number;
+  readonly largestBytes: number;
+  readonly held: HeldHistory;
+  read(): Reading<readonly Payload[]>;
+}
+
+/** The memory that a response may take. */
+export interface ResponseRoom {
+  readonly memory: Pick<Reservation, "tryGrow" | "shrink">;
+  /** Key-values beyond this size stay in the store. */
+  readonly keptBytesMax: number;
+}
+
+/** Reads that fill in the key-values of a result. */
+export interface PendingReads {
+  /** The owner must release it: after `run`, unless `hasStored`. */
+  readonly held: HeldHistory;
+  readonly hasStored: boolean;
+  /** Reserved for the key-values that are in memory. The owner releases that once they are encoded. */
+  readonly keptBytes: number;
+  /** @throws {EtcdError} ResponseTooLarge; RequestTooManyRequests if there is no memory to sort */
+  run(room: ResponseRoom): Reading<never>;
+}
+
+/** Only the outermost result has these. */
+interface Outermost {
+  /** The entry was applied, but its result lacks key-values until these reads have run. */
+  readonly deferred?: { readonly reads: PendingReads; readonly createdRevision: number | undefined };
+  /** What the client has reserved for the key-values in memory. */
+  readonly reservedBytes?: number;
+}
+
+interface WithKeyValues extends Outermost {
+  /** The result's key-values if they are not in memory. Its own field for them is then empty. */
+  readonly stored?: StoredPayloads | undefined;
+}
+
+export interface RangeResult extends WithKeyValues {
   readonly kind: "range";
   /** The store's revision as the reader saw it. */
   readonly revision: number;
@@ -14,14 +57,14 @@ export interface RangeResult {
   readonly count: number;
 }
 
-export interface PutResult {
+export interface PutResult extends WithKeyValues {
   readonly kind: "put";
   readonly revision: number;
   /** The previous key-value, if it was requested and there was one. */
   readonly previous: Payload | undefined;
 }
 
-export interface DeleteRangeResult {
+export interface DeleteRangeResult extends WithKeyValues {
   readonly kind: "deleteRange";
   readonly revision: number;
   readonly deleted: number;
@@ -29,7 +72,7 @@ export interface DeleteRangeResult {
   readonly previous: readonly Payload[];
 }
 
-export interface TxnResult {
+export interface TxnResult extends Outermost {
   readonly kind: "txn";
   readonly revision: number;
   readonly succeeded: boolean;

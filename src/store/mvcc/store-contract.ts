@@ -102,6 +102,8 @@ export interface KeyState {
 export interface WriteTxn {
   /** The store's revision after the transaction: current + 1 once something is written. For inner response headers. */
   readonly revision: number;
+  /** The point in the history that its reads see now. */
+  readonly moment: Moment;
   /** `value` is copied. Attaching and detaching leases is up to the lessor. */
   put(key: Key, value: Uint8Array, lease: bigint): void;
   /** Writes a tombstone for each live key of the range, in order, at most `keysMax`. @default all of them */

@@ -13,6 +13,7 @@ import {
   listedBytesMax,
   listedChangesMax,
   type Missing,
+  type Moment,
   type RangeEnd,
   type RangeQuery,
   type RangeStep,
@@ -50,6 +51,10 @@ export class StoreWriteTxn implements WriteTxn {
 
   get revision(): number {
     return this.#written === 0 ? this.#main - 1 : this.#main;
+  }
+
+  get moment(): Moment {
+    return { revision: this.revision, sub: this.#written === 0 ? undefined : this.#written };
   }
 
   put(key: Key, value: Uint8Array, lease: bigint): void {

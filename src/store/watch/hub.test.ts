@@ -449,3 +449,15 @@ test("the watchers of a closed stream are removed in steps, and get nothing", as
   await world.settle();
   assert.deepEqual([client.take().length, world.hub.metrics.watchers], [0, 0]);
 });
+
+test("watchers reserve memory until they are cancelled, and one that does not fit is rejected", async () => {
+  const { client } = await createWatchFixture();
+  const one = client({ memoryBytesMax: 2_100 });
+  for (const key of ["a", "b", "c"]) one.create({ key });
+  one.stream.cancel(0n);
+  one.create({ key: "d" });
+  assert.deepEqual(
+    one.take().map(({ cancelReason }) => cancelReason),
+    ["", "", "etcdserver: too many requests", "", ""],
+  );
+});

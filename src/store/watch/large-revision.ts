@@ -3,6 +3,7 @@ import { etcdError } from "../../platform/base/index.ts";
 import {
   type Change,
   type HeldHistory,
+  heldStepBytes,
   isMissing,
   type Payload,
   type Reading,
@@ -44,9 +45,9 @@ export class LargeRevision {
     this.#options = options;
   }
 
-  /** The events that `read` keeps in memory, besides those of one step. */
+  /** The size of the events that `read` keeps in memory, unless a single one is larger. */
   get keptBytes(): number {
-    return this.#options.fragmentBytes ?? gatheredBytesMax;
+    return (this.#options.fragmentBytes ?? gatheredBytesMax) + heldStepBytes;
   }
 
   /** @throws {CompactedError} if a compaction has stopped waiting for it */

@@ -27,6 +27,9 @@ export const syncNotifyWatchersMax = 2_000;
 /** Watchers that one catch-up step moves out of an unsynced batch, or removes from a closed stream. */
 export const watchersPerStep = 100;
 
+/** The memory of a watcher, besides its keys. */
+export const watcherBytes = 1024;
+
 /** Watchers on one stream; further create requests are rejected. etcd has no such limit. */
 export const watchersPerStreamMax = 100_000;
 

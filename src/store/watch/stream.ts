@@ -1,7 +1,7 @@
-import { etcdErrors } from "../../platform/base/index.ts";
+import { etcdErrors, type Reservation } from "../../platform/base/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { LargeRevision } from "./large-revision.ts";
-import { watchersPerStep, watchersPerStreamMax } from "./limits.ts";
+import { watcherBytes, watchersPerStep, watchersPerStreamMax } from "./limits.ts";
 import { parseWatch, type WatchSpec } from "./request.ts";
 import { encodeWatchIdField, noWatchId, type ResponseHeaders, type WatchPieces } from "./response.ts";
 import type { Watcher, WatcherStream } from "./watcher.ts";
@@ -14,6 +14,8 @@ import type { WatcherRegistry } from "./watcher-registry.ts";
  * stream has drained.
  */
 export interface WatchSink {
+  /** Counts the watchers; one that does not fit is rejected. @default no limit */
+  readonly memory?: Pick<Reservation, "tryGrow" | "shrink"> | undefined;
   send(response: WatchPieces): boolean;
   /**
    * Sends a revision at the client's pace, and calls `WatchStream.drained` after all of it and not before. It must not
@@ -78,6 +80,8 @@ export class WatchStream implements WatcherStream {
       this.rejectCreate(etcdErrors.RequestTooManyRequests.message);
     } else if (this.#isTaken(spec.id) && spec.id !== 0n) {
       this.rejectCreate(etcdErrors.WatcherDuplicateId.message);
+    } else if (this.#sink.memory?.tryGrow(sizeOfWatcher(spec)) === false) {
+      this.rejectCreate(etcdErrors.RequestTooManyRequests.message);
     } else {
       this.#begin(spec);
     }
@@ -137,6 +141,7 @@ export class WatchStream implements WatcherStream {
 
   #remove(watcher: Watcher): void {
     this.#watchers.delete(watcher.id);
+    this.#sink.memory?.shrink(sizeOfWatcher(watcher.group.range));
     if (watcher.progressNotify) this.#notified--;
     this.#host.registry.remove(watcher);
   }
@@ -223,4 +228,8 @@ export class WatchStream implements WatcherStream {
     }
     return true;
   }
+}
+
+function sizeOfWatcher({ key, end }: Pick<WatchSpec, "key" | "end">): number {
+  return watcherBytes + key.length + end.length;
 }

@@ -48,6 +48,7 @@ test("the keys of a lease are sent and read in parts", async (t) => {
   const response = await assertNonBlocking(t, "encoding", () =>
     new LongLists(clock).respond(LeaseTimeToLiveResponse, {
       items,
+      memory: { tryGrow: () => true },
       rest,
       fields: (some) => ({ keys: some.map((key) => Buffer.from(key, "latin1")) }),
     }),

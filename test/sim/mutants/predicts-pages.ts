@@ -18,7 +18,7 @@ export const predictsPages: Mutant = {
     },
     {
       file: "src/store/apply/key-txn.ts",
-      find: "      yield* this.scan(query, (step) => {",
+      find: "    yield* this.scan(query, (step) => {",
       replace: `
         assert(this.#write.range(query).kind === "found", "pages are loaded before the transaction that reads them");
         yield* this.scan(query, (step) => {`,

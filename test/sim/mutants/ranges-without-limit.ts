@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 export const rangesWithoutLimit: Mutant = {
   name: "the ranges of a transaction collect any number of key-values",
   file: "src/store/apply/key-txn.ts",
-  find: "    budget.keep(result.payloads);",
+  find: "    this.#respond(result.payloads);",
   replace: "",
   simulation: "replicas",
   seeds: 20,

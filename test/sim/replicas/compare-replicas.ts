@@ -1,12 +1,10 @@
 // Applies one random log to replicas in different conditions. Their state and responses must equal each other's and the
 // model's.
 import { isDeepStrictEqual } from "node:util";
-import { Semaphore } from "../../../src/platform/base/index.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { EntryType } from "../../../src/raft/index.ts";
 import { readTxn } from "../../../src/server/core/kv/read-txn.ts";
-import { clientError, readLimitsDefault } from "../../../src/store/apply/index.ts";
-import { EagerClock } from "../../../src/store/mvcc/testing/eager-clock.ts";
+import { readLimitsDefault } from "../../../src/store/apply/index.ts";
 import { encodeEntry, etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { nestTxn } from "../../../src/wire/protobuf/testing/nest-txn.ts";
 import { SimulationFailure } from "../cluster/failure.ts";
@@ -14,7 +12,7 @@ import { admit } from "./admit.ts";
 import { Model } from "./model.ts";
 import { countKeyValues, keyValueLine, type Outcome } from "./outcome.ts";
 import { type RandomRequest, RandomRequests } from "./random-requests.ts";
-import { type Condition, type LogEntry, Replica, rejection, toOutcome } from "./replica.ts";
+import { type Condition, type LogEntry, Replica } from "./replica.ts";
 
 const { InternalRaftRequest, RangeRequest, RequestHeader, RequestOp, TxnRequest } = etcdserverpb;
 
@@ -24,6 +22,18 @@ const noCache = { pageCacheBytesMax: 0 };
 const conditions: readonly Condition[] = [
   { name: "leader with a warm cache", proposes: "as leader" },
   { name: "leader with a cache of one page", proposes: "as leader", settings: onePage },
+  {
+    name: "leader that defers all reads, and streams them from a cache of one page",
+    proposes: "as leader",
+    settings: onePage,
+    readLimits: { ...readLimitsDefault, directBytes: 0 },
+    keptBytesMax: 0,
+  },
+  {
+    name: "leader that defers most reads",
+    proposes: "as leader",
+    readLimits: { ...readLimitsDefault, directBytes: 50 },
+  },
   { name: "restarted leader", proposes: "as leader", upset: "restart" },
   { name: "proposing follower", proposes: "as follower", settings: noCache, stepKeys: 2 },
   {
@@ -101,8 +111,7 @@ function isReadOnly({ fields: { txn }, depth }: RandomRequest): boolean {
 
 async function readWithoutLog(replica: Replica, request: etcdserverpb.TxnRequest): Promise<Outcome> {
   const { state, ranges } = replica;
-  const reading = { state, clock: new EagerClock(), largeReads: new Semaphore(1) };
-  const outcome = await readTxn(reading, request).then(toOutcome, (error) => rejection(clientError(error)));
+  const outcome = await replica.respond((largeReads, client) => readTxn({ state, largeReads, client }, request));
   replica.ranges = ranges;
   return outcome;
 }

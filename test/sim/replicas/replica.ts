@@ -4,12 +4,16 @@ import { EtcdError, etcdError, type Random } from "../../../src/platform/base/in
 import { ManualClock } from "../../../src/platform/base/testing/manual-clock.ts";
 import { Metrics } from "../../../src/platform/host/index.ts";
 import type { Entry } from "../../../src/raft/index.ts";
-import { deleteRangeResponse, putResponse, txnResponse } from "../../../src/server/api/kv-encoding.ts";
+import { deleteRangeResponse, putResponse, type Response, txnResponse } from "../../../src/server/api/kv-encoding.ts";
+import { ResponseSource } from "../../../src/server/api/response-source.ts";
+import { readSource } from "../../../src/server/api/testing/read-source.ts";
 import { type Proposal, Proposals } from "../../../src/server/core/consensus/proposals.ts";
+import { LargeReads } from "../../../src/server/core/kv/large-reads.ts";
 import { EntryApplier } from "../../../src/server/core/state-machine/entry-applier.ts";
 import { LiveState } from "../../../src/server/core/state-machine/live-state.ts";
 import { loadState, type StateOptions } from "../../../src/server/core/state-machine/load-state.ts";
 import { bytesOf, confState, stateOptions } from "../../../src/server/core/testing/random-state.ts";
+import { TestReadClient } from "../../../src/server/core/testing/read-client.ts";
 import type { OperationResult, ReadLimits } from "../../../src/store/apply/index.ts";
 import { noCluster, silentLogger } from "../../../src/store/apply/testing/key-space.ts";
 import { SimpleTokens } from "../../../src/store/auth/index.ts";
@@ -32,6 +36,8 @@ export interface Condition {
   readonly stepKeys?: number;
   readonly quotaBytes?: number;
   readonly readLimits?: ReadLimits;
+  /** Key-values of a response beyond this size stay in the store until they are sent. */
+  readonly keptBytesMax?: number;
 }
 
 export interface LogEntry {
@@ -146,7 +152,28 @@ export class Replica {
     };
     if (this.condition.proposes === "as leader") this.#proposals.logged(proposal, entry);
     else this.#proposals.forwarded(proposal);
-    return promise.then(toOutcome, rejection);
+    return promise.then(
+      (result) =>
+        this.respond((largeReads, client) =>
+          result ? largeReads.complete(result as OperationResult, client) : undefined,
+        ),
+      rejection,
+    );
+  }
+
+  /** The outcome for a client that reads the whole response. */
+  async respond(
+    read: (largeReads: LargeReads, client: TestReadClient) => OperationResult | Promise<OperationResult> | undefined,
+  ): Promise<Outcome> {
+    const largeReads = new LargeReads(this.#clock, this.condition.keptBytesMax);
+    const client = new TestReadClient();
+    try {
+      return await toOutcome(await read(largeReads, client), largeReads);
+    } catch (error) {
+      return rejection(error);
+    } finally {
+      client.close();
+    }
   }
 
   async #upset(): Promise<void> {
@@ -186,32 +213,31 @@ export class Replica {
   }
 }
 
-export function rejection(error: unknown): Outcome {
+function rejection(error: unknown): Outcome {
   if (error instanceof EtcdError) return { error: error.kind };
   throw error;
 }
 
 /** Through the encoded response, as a client sees it. */
-export function toOutcome(applied: unknown): Outcome {
-  const result = applied as OperationResult | undefined;
+async function toOutcome(result: OperationResult | undefined, member: LargeReads): Promise<Outcome> {
   const header = { identity: Buffer.alloc(0), revision: result?.revision ?? 0, raftTerm: 0 };
-  const encode = <Response>(encoder: MessageEncoder<Response>, response: Response): Buffer => {
-    const bytes = Buffer.alloc(encoder.size(response));
-    encoder.writeBefore(response, bytes, bytes.length);
-    return bytes;
-  };
+  const encode = <Result extends OperationResult>(
+    encoder: MessageEncoder<Response<Result>>,
+    response: Response<Result>,
+  ): Promise<Buffer> =>
+    readSource(new ResponseSource(response, { length: encoder.size(response), member, onClose() {} }));
   const { DeleteRangeResponse, PutResponse, TxnResponse } = etcdserverpb;
   switch (result?.kind) {
     case "put": {
-      const responsePut = PutResponse.decode(encode(putResponse, { header, result }));
+      const responsePut = PutResponse.decode(await encode(putResponse, { header, result }));
       return { lines: responseLines({ responsePut }) };
     }
     case "deleteRange": {
-      const bytes = encode(deleteRangeResponse, { header, result });
+      const bytes = await encode(deleteRangeResponse, { header, result });
       return { lines: responseLines({ responseDeleteRange: DeleteRangeResponse.decode(bytes) }) };
     }
     case "txn": {
-      const responseTxn = TxnResponse.decode(encode(txnResponse, { header, result }));
+      const responseTxn = TxnResponse.decode(await encode(txnResponse, { header, result }));
       return { lines: responseLines({ responseTxn }) };
     }
     default:

@@ -7,7 +7,9 @@ interface PacedReaderDeps {
   readonly turns: ReadTurns;
 }
 
-/** Runs a reading one step per turn, and loads its pages. Between two items it pins none. */
+type Step<Item> = IteratorResult<Item | Missing | undefined, void>;
+
+/** Runs a reading one step per turn, and loads its pages. Between two steps it pins none. */
 export class PacedReader<Item> {
   readonly #reading: Reading<Item>;
   readonly #deps: PacedReaderDeps;
@@ -19,39 +21,39 @@ export class PacedReader<Item> {
 
   /** The next item; undefined at the end. A promise only if it must wait. @throws {EtcdError | BackendError} */
   next(): Item | undefined | Promise<Item | undefined> {
-    for (;;) {
-      const turn = this.#deps.turns.take();
-      if (turn !== undefined) return this.#nextLater(turn);
-      const { done, value } = this.#step();
-      if (done) return undefined;
-      if (isMissing(value)) return this.#nextLater(value);
-      if (value !== undefined) return value;
-    }
-  }
-
-  async #nextLater(first: Promise<void> | Missing): Promise<Item | undefined> {
-    const { held, turns } = this.#deps;
-    for (let wait: Promise<void> | Missing | undefined = first; ; ) {
-      // The step after a load belongs to the turn of the step that asked for it.
-      const lease = isMissing(wait) ? await held.load(wait.pages).catch(rethrowForClient) : await wait;
-      try {
-        const { done, value } = this.#step();
-        if (done) return undefined;
-        if (isMissing(value)) wait = value;
-        else if (value === undefined) wait = turns.take();
-        else return value;
-      } finally {
-        lease?.release();
-      }
-    }
-  }
-
-  #step(): IteratorResult<Item | Missing | undefined, void> {
     try {
-      return this.#reading.next();
+      for (let missing: Missing | undefined; ; ) {
+        const step = this.#step(missing);
+        if (step instanceof Promise) return this.#nextLater(step).catch(rethrowForClient);
+        if (step.done) return undefined;
+        if (isMissing(step.value)) missing = step.value;
+        else if (step.value !== undefined) return step.value;
+      }
     } catch (error) {
       return rethrowForClient(error);
     }
+  }
+
+  async #nextLater(first: Promise<Step<Item>>): Promise<Item | undefined> {
+    for (let step = await first; !step.done; ) {
+      const { value } = step;
+      if (isMissing(value)) step = await this.#step(value);
+      else if (value === undefined) step = await this.#step(undefined);
+      else return value;
+    }
+    return undefined;
+  }
+
+  /** The step after a load belongs to the turn of the step that asked for it. */
+  #step(missing: Missing | undefined): Step<Item> | Promise<Step<Item>> {
+    const { held, turns } = this.#deps;
+    const step = (): Step<Item> => this.#reading.next();
+    if (missing !== undefined) return turns.whenLoaded({ held, pages: missing.pages }, step);
+    const takeTurn = (): Step<Item> => {
+      turns.spend(1);
+      return step();
+    };
+    return turns.isUsedUp ? turns.later(takeTurn) : takeTurn();
   }
 }
 

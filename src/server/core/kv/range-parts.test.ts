@@ -1,13 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../../platform/base/testing/fast-check.ts";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { type RangeResult, rangeQuery, shapeRange } from "../../../store/apply/index.ts";
 import { openState } from "../../../store/apply/testing/key-space.ts";
-import { decodeKeyValue, type Store } from "../../../store/mvcc/index.ts";
+import { decodeKeyValue, heldStepBytes, heldStepRecords, type Store } from "../../../store/mvcc/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
-import { partBytes, partRecordsMax, RangeParts } from "./range-parts.ts";
+import { TestReadClient } from "../testing/read-client.ts";
+import { LargeReads } from "./large-reads.ts";
+import { RangeParts } from "./range-parts.ts";
 
-const { RangeRequest } = etcdserverpb;
+const { RangeRequest, SortTarget } = etcdserverpb;
 const keys = 2_500;
 
 function write(store: Store, key: string, value: Buffer): void {
@@ -39,6 +42,11 @@ function pairsOf({ payloads }: RangeResult): string[] {
   });
 }
 
+function open(store: Store, asked: etcdserverpb.RangeRequest): Promise<RangeParts> {
+  const deps = { store, largeReads: new LargeReads(new ManualClock()), client: new TestReadClient(), checkAccess() {} };
+  return RangeParts.open(deps, asked);
+}
+
 async function restOf(parts: RangeParts) {
   const found: RangeResult[] = [];
   for (let isLast = false; !isLast; ) {
@@ -46,7 +54,6 @@ async function restOf(parts: RangeParts) {
     isLast = next.isLast;
     found.push(next.part);
   }
-  parts.release();
   return found;
 }
 
@@ -55,6 +62,7 @@ test("the parts of a range make up its response, and none is large", async () =>
   const fields = fc.record({
     limit: fc.constantFrom(0n, -1n, 1n, 999n, 1_000n, 2_500n, 9_999n),
     revision: fc.constantFrom(0n, 1_000n, 2_501n, 4_000n),
+    sortTarget: fc.constantFrom(SortTarget.KEY, SortTarget.KEY, SortTarget.MOD),
     keysOnly: fc.boolean(),
     countOnly: fc.constantFrom(false, false, true),
     rangeEnd: fc.constantFrom("l", "k01234", "").map((text) => Buffer.from(text)),
@@ -64,14 +72,14 @@ test("the parts of a range make up its response, and none is large", async () =>
     fc.asyncProperty(fields, async (drawn) => {
       const asked = request(drawn);
       const whole = await store.whenLoaded(() => store.range(rangeQuery(asked)));
-      const parts = await restOf(new RangeParts(store, asked));
+      const parts = await restOf(await open(store, asked));
       const last = parts.at(-1)!;
       const { payloads, ...totals } = shapeRange(asked, whole);
-      assert.deepEqual({ ...last, payloads: [] }, { ...totals, payloads: [] });
+      assert.deepEqual([last.revision, last.more, last.count], [totals.revision, totals.more, totals.count]);
       assert.deepEqual(parts.flatMap(pairsOf), pairsOf({ ...totals, payloads }));
       for (const part of parts) {
         const bytes = part.payloads.reduce((sum, { start, end }) => sum + end - start, 0);
-        assert.ok(part.payloads.length <= partRecordsMax && bytes < partBytes + 3_000);
+        assert.ok(part.payloads.length < 2 * heldStepRecords && bytes < 2 * heldStepBytes + 3_000);
         if (part !== last) assert.deepEqual([part.more, part.count], [false, 0]);
       }
     }),
@@ -79,27 +87,19 @@ test("the parts of a range make up its response, and none is large", async () =>
   );
 });
 
-test("a compaction waits for the parts, but after a release the rest may be compacted", async () => {
+test("a compaction does not wait long for a client that stalls, whose next part then fails", async () => {
   const store = await filled();
-  const before = store.currentRevision;
-  const [held, released] = [new RangeParts(store, request({})), new RangeParts(store, request({}))];
-  await held.next();
-  await released.next();
-  for (let n = 0; n < keys; n++) write(store, `k${String(n).padStart(5, "0")}`, Buffer.alloc(1));
-  released.release();
-  assert.equal((await released.next()).part.payloads.length > 0, true);
-  released.release();
+  const parts = await open(store, request({}));
+  await parts.next();
+  write(store, "k02000", Buffer.alloc(1));
   store.compact(store.currentRevision);
-  const compacted = store.runCompaction();
-  const pairs = (await restOf(held)).flatMap(pairsOf);
-  assert.ok(pairs.every((pair) => pair.endsWith(" 2000") && Number(pair.split(" ")[1]) <= before));
-  await compacted;
-  await assert.rejects(released.next(), { kind: "Compacted" });
+  await store.runCompaction();
+  await assert.rejects(parts.next(), { kind: "Compacted" });
 });
 
 test("a compacted or future revision is rejected at once", async () => {
   const store = await filled();
-  assert.throws(() => new RangeParts(store, request({ revision: 1n << 40n })), { kind: "FutureRev" });
+  await assert.rejects(open(store, request({ revision: 1n << 40n })), { kind: "FutureRev" });
   store.compact(5);
-  assert.throws(() => new RangeParts(store, request({ revision: 2n })), { kind: "Compacted" });
+  await assert.rejects(open(store, request({ revision: 2n })), { kind: "Compacted" });
 });

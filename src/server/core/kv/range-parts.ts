@@ -1,91 +1,98 @@
-import { clampToNumber, clientError, type RangeResult, rangeQuery } from "../../../store/apply/index.ts";
+import { clientError, limitOf, type RangeResult, readInOrder } from "../../../store/apply/index.ts";
 import {
-  type Cursor,
-  decodeKeyValue,
+  type HeldHistory,
+  heldStepBytes,
+  heldStepRecords,
+  isMissing,
   type Payload,
-  type RangeQuery,
-  type Store,
-  withoutValue,
+  type Reading,
 } from "../../../store/mvcc/index.ts";
-import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import type { ReadClient } from "./large-reads.ts";
+import type { PacedReader } from "./paced-reader.ts";
+import { openRange, type ReadDeps, readLarge } from "./read.ts";
 
-/** Size of a part: it ends with the key-value that exceeds this. */
-export const partRecordsMax = 1_000;
-export const partBytes = 256 * 1024;
+interface PartsDeps extends ReadDeps {
+  readonly client: ReadClient;
+  /** Throws once the client is no longer allowed to read the range. */
+  checkAccess(): void;
+}
+
+interface PartsSource {
+  /** The fields of the whole response except the key-values. */
+  readonly totals: RangeResult;
+  readonly count: number;
+  /** undefined if there are no key-values. */
+  readonly reader: PacedReader<readonly Payload[]> | undefined;
+}
 
 /**
- * The response to a range in parts, all at one revision, of any size: only one part is in memory. The key-values come
- * in key order; requests that sort or filter are not supported. Compactions keep what is still to be read until
- * `release`.
+ * The response to a range in parts, all at one revision, of any size: only one part is in memory. Requests that filter
+ * are not supported. The history is held until the client's call is closed.
  */
 export class RangeParts {
-  readonly #store: Store;
-  readonly #query: RangeQuery;
-  readonly #keysOnly: boolean;
+  readonly #source: PartsSource;
   readonly #checkAccess: () => void;
-  /** The fields of the whole response except the key-values. */
-  readonly #whole: RangeResult;
   #leftCount: number;
-  #cursor: Cursor | undefined;
-  #last: Payload | undefined;
 
-  /**
-   * @param checkAccess - throws once the caller is no longer allowed to read the range
-   * @throws {EtcdError} Compacted, FutureRev
-   */
-  constructor(store: Store, request: etcdserverpb.RangeRequest, checkAccess: () => void = () => undefined) {
-    const query = rangeQuery(request);
-    const limit = request.countOnly ? 0 : clampToNumber(request.limit);
-    this.#store = store;
-    this.#checkAccess = checkAccess;
-    this.#keysOnly = request.keysOnly;
+  /** @throws {EtcdError} Compacted, FutureRev */
+  static async open(deps: PartsDeps, request: etcdserverpb.RangeRequest): Promise<RangeParts> {
     try {
-      const counted = store.range({ ...query, countOnly: true });
-      const count = counted.kind === "found" ? counted.count : 0;
-      const { currentRevision: revision } = store;
-      const more = limit > 0 && count > limit;
-      this.#whole = { kind: "range", revision, payloads: [], more, count };
-      this.#leftCount = request.countOnly ? 0 : more ? limit : count;
-      this.#query = { ...query, limit: 0, revision: query.revision > 0 ? query.revision : revision };
-      this.#cursor = store.cursor(this.#query);
+      const isSorted = request.sortTarget !== etcdserverpb.SortTarget.KEY;
+      return new RangeParts(isSorted ? await openSorted(deps, request) : openInOrder(deps, request), deps.checkAccess);
     } catch (error) {
       throw clientError(error);
     }
   }
 
-  /** The next part; the last one has the totals. @throws {EtcdError} Compacted, after a release */
+  private constructor(source: PartsSource, checkAccess: () => void) {
+    this.#source = source;
+    this.#checkAccess = checkAccess;
+    this.#leftCount = source.count;
+  }
+
+  /** The next part; the last one has the totals. @throws {EtcdError} Compacted, if the client was too slow */
   async next(): Promise<{ readonly part: RangeResult; readonly isLast: boolean }> {
-    const payloads = this.#leftCount === 0 ? [] : await this.#read();
+    const { totals, reader } = this.#source;
+    const payloads = (await reader?.next()) ?? [];
     this.#checkAccess();
     this.#leftCount -= payloads.length;
-    this.#last = payloads.at(-1);
     const isLast = this.#leftCount === 0 || payloads.length === 0;
-    const returned = this.#keysOnly ? payloads.map(withoutValue) : payloads;
-    const totals = isLast ? this.#whole : { ...this.#whole, more: false, count: 0 };
-    return { part: { ...totals, payloads: returned }, isLast };
+    return { part: isLast ? { ...totals, payloads } : { ...totals, more: false, count: 0, payloads }, isLast };
   }
+}
 
-  async #read(): Promise<readonly Payload[]> {
-    try {
-      this.#cursor ??= this.#store.cursor(this.#rest());
-      return await this.#cursor.next(Math.min(this.#leftCount, partRecordsMax), partBytes);
-    } catch (error) {
-      throw clientError(error);
+function openInOrder({ store, largeReads, client }: PartsDeps, request: etcdserverpb.RangeRequest): PartsSource {
+  const { query, totals, held } = openRange(store, request);
+  client.onClosed(() => held.release());
+  const count = request.countOnly ? 0 : Math.min(totals.count, limitOf(request));
+  const reader = largeReads.pace(joinSteps(readInOrder({ held, query, request }, count), held), held);
+  return { totals: { ...totals, more: count > 0 && count < totals.count }, count, reader };
+}
+
+/** No key-value can be sent before all keys are sorted. */
+async function openSorted(deps: PartsDeps, request: etcdserverpb.RangeRequest): Promise<PartsSource> {
+  const { largeReads, client } = deps;
+  const room = { memory: client.memory, keptBytesMax: 0 };
+  const { stored, ...totals } = await largeReads.whenFree(() => readLarge(deps, request, room), client);
+  const reader = stored && largeReads.pace(joinSteps(stored.read(), stored.held), stored.held);
+  return { totals, count: stored?.count ?? 0, reader };
+}
+
+/** A step ends at each page that is not in memory, and may be too small for a message of its own. */
+function* joinSteps(steps: Reading<readonly Payload[]>, held: HeldHistory): Reading<readonly Payload[]> {
+  const part: Payload[] = [];
+  let bytes = 0;
+  for (const step of steps) {
+    if (step === undefined || isMissing(step)) {
+      yield step;
+      continue;
     }
+    for (const { start, end } of step) bytes += end - start;
+    const isFull = bytes >= heldStepBytes || part.length + step.length >= heldStepRecords;
+    part.push(...(isFull ? step : held.retain(step)));
+    if (isFull) bytes = 0;
+    yield isFull ? part.splice(0) : undefined;
   }
-
-  #rest(): RangeQuery {
-    const last = this.#last;
-    if (last === undefined) return this.#query;
-    return { ...this.#query, key: `${decodeKeyValue(last).key}\0` };
-  }
-
-  /**
-   * Call this at the end, and while no part is requested for long: compactions may then continue, and the next part may
-   * be gone.
-   */
-  release(): void {
-    this.#cursor?.close();
-    this.#cursor = undefined;
-  }
+  if (part.length > 0) yield part;
 }

@@ -6,7 +6,14 @@ test("each iteration of the event loop has a fixed number of turns, which go to 
   let iteration = Promise.withResolvers<void>();
   const turns = new ReadTurns({ yield: () => iteration.promise });
   const served: number[] = [];
-  for (let n = 0; n < 3 * turnsPerIteration; n++) void Promise.resolve(turns.take()).then(() => served.push(n));
+  for (let n = 0; n < 3 * turnsPerIteration; n++) {
+    const job = (): void => {
+      turns.spend(1);
+      served.push(n);
+    };
+    if (turns.isUsedUp) void turns.later(job);
+    else job();
+  }
   for (let iterations = 1; iterations <= 3; iterations++) {
     await new Promise((resolve) => setImmediate(resolve));
     assert.deepEqual(served, [...Array(iterations * turnsPerIteration).keys()]);

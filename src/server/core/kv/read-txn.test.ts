@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Semaphore } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { openState } from "../../../store/apply/testing/key-space.ts";
 import { decodeKeyValue, type Store } from "../../../store/mvcc/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import { LargeReads } from "./large-reads.ts";
 import { readTxn } from "./read-txn.ts";
 
 const { Compare, CompareResult, CompareTarget, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
-const keys = 5_000;
+const keys = 20_000;
 
 function writeAll(store: Store, value: string): void {
   const txn = store.write();
@@ -56,9 +56,9 @@ test("all ranges of a transaction use the revision of its comparisons, whatever 
     success: [range(), range({ limit: 3_000n }), range({ countOnly: true })],
     failure: [range({ limit: 1n })],
   });
-  const reading = { state, clock, largeReads: new Semaphore(1) };
+  const reading = { state, largeReads: new LargeReads(clock) };
   const result = await readTxn(reading, request);
-  assert.ok(rounds > 2);
+  assert.ok(rounds > 1);
   assert.equal(result.succeeded, true);
   const shown = result.responses.map((response) => {
     assert.equal(response.kind, "range");
@@ -88,7 +88,7 @@ test("a comparison of very many keys sees one revision, and so do the ranges aft
   };
   const all = { ...writtenOnce, key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
   const unreadable = range({ revision: 99n });
-  const reading = { state, clock, largeReads: new Semaphore(1) };
+  const reading = { state, largeReads: new LargeReads(clock) };
   const request = TxnRequest.create({ compare: [all], success: [range({ limit: 2n })], failure: [unreadable] });
   const { succeeded, revision, responses } = await readTxn(reading, request);
   assert.deepEqual([succeeded, revision, responses.length], [true, 2, 1]);
@@ -106,7 +106,7 @@ test("a transaction with an unreadable range releases everything", async () => {
   const state = await openState();
   const { store } = state;
   writeAll(store, "old");
-  const reading = { state, clock: new ManualClock(), largeReads: new Semaphore(1) };
+  const reading = { state, largeReads: new LargeReads(new ManualClock()) };
   const success = [range(), range({ revision: 99n })];
   await assert.rejects(readTxn(reading, TxnRequest.create({ success })), { kind: "FutureRev" });
   writeAll(store, "new");

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Semaphore } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { openState } from "../../../store/apply/testing/key-space.ts";
 import { decodeKeyValue, type PageRef } from "../../../store/mvcc/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import { LargeReads } from "./large-reads.ts";
 import { readRange } from "./read.ts";
 
 test("a small read ends although each page that it loads evicts another that it needs", async (t) => {
@@ -21,7 +21,7 @@ test("a small read ends although each page that it loads evicts another that it 
     assert.ok(mock.callCount() < 10, "the read loads the same pages again and again");
     return load(pages);
   });
-  const deps = { store, clock: new ManualClock(), largeReads: new Semaphore(1) };
+  const deps = { store, largeReads: new LargeReads(new ManualClock()) };
   const read = (key: string, end: string) =>
     readRange(deps, etcdserverpb.RangeRequest.create({ key: Buffer.from(key), rangeEnd: Buffer.from(end) }));
 

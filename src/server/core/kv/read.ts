@@ -1,52 +1,125 @@
-import type { Cancellable, Clock, Semaphore } from "../../../platform/base/index.ts";
-import { type RangeResult, rangeQuery, shapeRange } from "../../../store/apply/index.ts";
-import { type Found, isMissing, type Missing, type Store } from "../../../store/mvcc/index.ts";
+import { etcdError, smallCallBytes } from "../../../platform/base/index.ts";
+import {
+  DeferredReads,
+  type RangeResult,
+  type ResponseRoom,
+  rangeQuery,
+  shapeRange,
+  sizeOfField,
+} from "../../../store/apply/index.ts";
+import {
+  type Found,
+  type HeldHistory,
+  heldStepBytes,
+  heldStepRecords,
+  isMissing,
+  type Missing,
+  type RangeQuery,
+  type Store,
+} from "../../../store/mvcc/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
-import { OpenRange, sliceRecordsMax } from "./open-range.ts";
+import { fill, type LargeReads, type ReadClient } from "./large-reads.ts";
 
-/** Large ranges read concurrently: each may hold as many key-values as there are keys. */
-export const largeReadsMax = 8;
-export const largeReadsWaitingMax = 100_000;
+type RangeRequest = etcdserverpb.RangeRequest;
 
+/** Key-values that are read in one piece: about a millisecond's work. */
+const directRecordsMax = 2_000;
+/** A read of no more key-values than this, and of `smallCallBytes`, needs no turn. */
+const smallRecordsMax = 32;
 /** A read that lacks more pages than this counts as large. */
 const smallReadPagesMax = 4;
 
 export interface ReadDeps {
   readonly store: Store;
-  readonly clock: Clock;
-  readonly largeReads: Semaphore;
-  readonly caller?: Cancellable | undefined;
+  readonly largeReads: LargeReads;
+  readonly client?: ReadClient | undefined;
 }
 
 /**
- * Reads a range of the current state. Small ranges in memory are served at once; large ones are read in slices at one
+ * Reads a range of the current state. Small ranges in memory are served at once; large ones are read in steps at one
  * revision, and pages that are not in memory are loaded, while other requests are served.
  * @throws {EtcdError | CompactedError | FutureRevisionError}
  */
-export function readRange(deps: ReadDeps, request: etcdserverpb.RangeRequest): RangeResult | Promise<RangeResult> {
-  const result = tryRead(deps, request);
-  return isMissing(result) ? readCold(deps, request) : result;
+export function readRange(deps: ReadDeps, request: RangeRequest): RangeResult | Promise<RangeResult> {
+  return readNow(deps, request, !deps.largeReads.turns.isUsedUp);
 }
 
-/** A read of a few evicted values does not wait for its turn among the large ones. */
-async function readCold(deps: ReadDeps, request: etcdserverpb.RangeRequest): Promise<RangeResult> {
-  return await deps.store.whenLoaded(() => tryRead(deps, request));
+function readNow(deps: ReadDeps, request: RangeRequest, hasTurn: boolean): RangeResult | Promise<RangeResult> {
+  const result = tryRead(deps, request, hasTurn);
+  return isMissing(result) ? readCold(deps, request, result) : result;
+}
+
+/** A read of a few evicted values does not wait among the large ones. */
+async function readCold(deps: ReadDeps, request: RangeRequest, { pages }: Missing): Promise<RangeResult> {
+  const { store, largeReads, client } = deps;
+  const bytes = pages.reduce((sum, page) => sum + store.sizeOf(page), 0);
+  // One ordinary page belongs to the cache, and a small call is not refused for it.
+  const reservedBytes = bytes > smallCallBytes ? bytes : 0;
+  if (reservedBytes > 0) await client?.memory.grow(reservedBytes);
+  return await store
+    .whenLoaded(() => tryRead(deps, request, !largeReads.turns.isUsedUp))
+    .finally(() => client?.memory.shrink(reservedBytes));
 }
 
 /** @returns `Missing` only for a small read */
 function tryRead(
-  { store, clock, largeReads, caller }: ReadDeps,
-  request: etcdserverpb.RangeRequest,
+  deps: ReadDeps,
+  request: RangeRequest,
+  hasTurn: boolean,
 ): RangeResult | Promise<RangeResult> | Missing {
+  const { store, largeReads, client } = deps;
+  const { turns } = largeReads;
   const query = rangeQuery(request);
   const wanted = query.limit > 0 ? query.limit : Number.MAX_SAFE_INTEGER;
-  const first = store.range({ ...query, limit: Math.min(wanted, sliceRecordsMax) });
-  if (first.kind === "found" && isWhole(first, wanted)) return shapeRange(request, first);
+  const first = store.range({ ...query, limit: Math.min(wanted, hasTurn ? directRecordsMax : smallRecordsMax) });
   if (first.kind === "missing" && first.pages.length <= smallReadPagesMax) return first;
-  return largeReads.run(() => new OpenRange(store, request).read(clock), caller);
+  const whole = first.kind === "found" && isWhole(first, wanted) ? first : undefined;
+  const records = whole?.payloads.length ?? directRecordsMax;
+  const bytes = whole === undefined ? 0 : sizeOfField(whole.payloads);
+  if (whole !== undefined && records <= smallRecordsMax && bytes <= smallCallBytes) return shapeRange(request, whole);
+  if (!hasTurn && records > 1) {
+    return turns.later(() => {
+      if (client?.isCancelled) throw etcdError("Canceled");
+      return readNow(deps, request, true);
+    });
+  }
+  const { memory, keptBytesMax } = largeReads.roomOf(client);
+  const isDirect = whole !== undefined && bytes <= keptBytesMax && memory.tryGrow(bytes);
+  turns.spend(Math.max(records / heldStepRecords, isDirect ? bytes / heldStepBytes : 0));
+  if (isDirect) return { ...shapeRange(request, whole), reservedBytes: bytes };
+  return largeReads.whenFree(() => readLarge(deps, request), client);
 }
 
 function isWhole(response: Found, wanted: number): boolean {
   const all = Math.min(response.count, wanted);
   return response.payloads.length === all || response.payloads.length === 0;
+}
+
+/** Reads at the revision that is current when it is called. */
+export function readLarge(
+  { store, largeReads, client }: ReadDeps,
+  request: RangeRequest,
+  room: ResponseRoom = largeReads.roomOf(client),
+): Promise<RangeResult> {
+  const { query, totals, held } = openRange(store, request);
+  const reads = new DeferredReads(held, undefined);
+  if (!query.countOnly) reads.add({ request, query, fill: (selection) => Object.assign(totals, selection) });
+  return largeReads.run(fill(totals, reads.run(room)), { reads, client, isAdmitted: true });
+}
+
+interface OpenRange {
+  readonly query: RangeQuery;
+  /** The response without its key-values. */
+  readonly totals: RangeResult;
+  readonly held: HeldHistory;
+}
+
+/** Fixes the revision of a range, and holds the history from there. @throws {CompactedError | FutureRevisionError} */
+export function openRange(store: Store, request: RangeRequest): OpenRange {
+  const asked = rangeQuery(request);
+  // Counting does not need pages.
+  const { revision, count } = store.range({ ...asked, countOnly: true }) as Found;
+  const query = asked.revision > 0 ? asked : { ...asked, revision };
+  const totals: RangeResult = { kind: "range", revision, payloads: [], more: false, count };
+  return { query, totals, held: store.hold(query.revision) };
 }

@@ -8,7 +8,7 @@ import type { LeaderClient } from "../consensus/leader-client.ts";
 import type { Proposer } from "../consensus/proposer.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { RequestIds } from "../consensus/request-id.ts";
-import { sortInSlices } from "../kv/large-range.ts";
+import { sortInSlices } from "../kv/sort-in-slices.ts";
 import { sessionLeaseTtlSeconds } from "../options/limits.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
 

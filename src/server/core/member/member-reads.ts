@@ -1,14 +1,12 @@
-import { type Cancellable, type Clock, etcdError, Semaphore } from "../../../platform/base/index.ts";
+import { type Clock, etcdError } from "../../../platform/base/index.ts";
 import type { Metrics } from "../../../platform/host/index.ts";
 import { clientError, needOfRange, needsOfTxn, type RangeResult, type TxnResult } from "../../../store/apply/index.ts";
 import type { Identity, Need } from "../../../store/auth/index.ts";
-import type { HeldHistory, Reading } from "../../../store/mvcc/index.ts";
 import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
-import { PacedReader } from "../kv/paced-reader.ts";
+import { LargeReads, type ReadClient } from "../kv/large-reads.ts";
 import { RangeParts } from "../kv/range-parts.ts";
-import { largeReadsMax, largeReadsWaitingMax, readRange } from "../kv/read.ts";
-import { ReadTurns } from "../kv/read-turns.ts";
+import { readRange } from "../kv/read.ts";
 import { readTxn } from "../kv/read-txn.ts";
 import { RequestTimer, RequestTimers } from "../kv/request-timer.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
@@ -23,8 +21,7 @@ interface MemberReadsDeps {
 /** The requests for keys that need no log entry. */
 export class MemberReads {
   readonly #deps: MemberReadsDeps;
-  readonly #largeReads = new Semaphore(largeReadsMax, largeReadsWaitingMax);
-  readonly #turns: ReadTurns;
+  readonly large: LargeReads;
   readonly #timers: Readonly<Record<"range" | "readonlyTxn" | "storeRead", RequestTimer>>;
 
   constructor(deps: MemberReadsDeps) {
@@ -37,15 +34,19 @@ export class MemberReads {
       readonlyTxn: timers.find("readonlyTxn"),
       storeRead: new RequestTimer(clock, (success) => metrics.etcd_server_range_duration_seconds.labels(success)),
     };
-    this.#turns = new ReadTurns(clock);
+    this.large = new LargeReads(clock);
   }
 
   /** Returns synchronously if possible, and returns a promise only if it must wait. */
-  range(request: etcdserverpb.RangeRequest, who: Identity, caller: Cancellable): RangeResult | Promise<RangeResult> {
+  range(
+    request: etcdserverpb.RangeRequest,
+    who: Identity,
+    client: ReadClient | undefined,
+  ): RangeResult | Promise<RangeResult> {
     const { barrier, clock } = this.#deps;
     const startedMs = clock.monotonicMs();
     const timer = this.#timers.range;
-    const read = () => timer.measure(startedMs, () => this.#rangeNow(request, who, caller));
+    const read = () => timer.measure(startedMs, () => this.#rangeNow(request, who, client));
     const ready = request.serializable ? undefined : barrier.wait();
     if (ready === undefined) return read();
     return ready.then(read, (error: unknown) => {
@@ -57,10 +58,10 @@ export class MemberReads {
   #rangeNow(
     request: etcdserverpb.RangeRequest,
     who: Identity,
-    caller: Cancellable,
+    client: ReadClient | undefined,
   ): RangeResult | Promise<RangeResult> {
-    if (!this.#deps.state.auth.isEnabled) return this.#read(request, caller);
-    return this.#readFor(who, [needOfRange(request)], () => this.#read(request, caller));
+    if (!this.#deps.state.auth.isEnabled) return this.#read(request, client);
+    return this.#readFor(who, [needOfRange(request)], () => this.#read(request, client));
   }
 
   /**
@@ -83,11 +84,11 @@ export class MemberReads {
     return result instanceof Promise ? result.then(isCurrent) : isCurrent(result);
   }
 
-  #read(request: etcdserverpb.RangeRequest, caller: Cancellable): RangeResult | Promise<RangeResult> {
+  #read(request: etcdserverpb.RangeRequest, client: ReadClient | undefined): RangeResult | Promise<RangeResult> {
     const { state, clock } = this.#deps;
     state.metrics.etcd_mvcc_range_total.inc();
     try {
-      const deps = { store: state.store, clock, largeReads: this.#largeReads, caller };
+      const deps = { store: state.store, largeReads: this.large, client };
       const result = this.#timers.storeRead.measure(clock.monotonicMs(), () => readRange(deps, request));
       return result instanceof Promise ? this.#timedRead(result).catch(rethrowForClient) : result;
     } catch (error) {
@@ -105,37 +106,36 @@ export class MemberReads {
     return result;
   }
 
-  /** The response in parts, for a request that neither sorts nor filters. The caller must release it. */
-  async rangeParts(request: etcdserverpb.RangeRequest, who: Identity): Promise<RangeParts> {
+  /** The response in parts, for a request that does not filter. */
+  async rangeParts(request: etcdserverpb.RangeRequest, who: Identity, client: ReadClient): Promise<RangeParts> {
     const { barrier, state } = this.#deps;
     if (!request.serializable) await barrier.wait();
     const checkAccess = (): void => state.auth.check(who, needOfRange(request));
     checkAccess();
     state.metrics.etcd_mvcc_range_total.inc();
-    return new RangeParts(state.store, request, checkAccess);
+    return RangeParts.open({ store: state.store, largeReads: this.large, client, checkAccess }, request);
   }
 
   /** A transaction with only ranges. */
-  txn(request: etcdserverpb.TxnRequest, who: Identity, caller: Cancellable): TxnResult | Promise<TxnResult> {
+  txn(request: etcdserverpb.TxnRequest, who: Identity, client: ReadClient | undefined): TxnResult | Promise<TxnResult> {
     const startedMs = this.#deps.clock.monotonicMs();
-    return this.#timers.readonlyTxn.measure(startedMs, () => this.#readonlyTxn(request, who, caller));
+    return this.#timers.readonlyTxn.measure(startedMs, () => this.#readonlyTxn(request, who, client));
   }
 
-  async #readonlyTxn(request: etcdserverpb.TxnRequest, who: Identity, caller: Cancellable): Promise<TxnResult> {
+  async #readonlyTxn(
+    request: etcdserverpb.TxnRequest,
+    who: Identity,
+    client: ReadClient | undefined,
+  ): Promise<TxnResult> {
     if (!isSerializable(request)) await this.#deps.barrier.wait();
     const { auth, lessor } = this.#deps.state;
-    if (!auth.isEnabled) return this.#readTxn(request, caller);
-    return this.#readFor(who, needsOfTxn(request, lessor), () => this.#readTxn(request, caller));
+    if (!auth.isEnabled) return this.#readTxn(request, client);
+    return this.#readFor(who, needsOfTxn(request, lessor), () => this.#readTxn(request, client));
   }
 
-  #readTxn(request: etcdserverpb.TxnRequest, caller: Cancellable): Promise<TxnResult> {
-    const { state, clock } = this.#deps;
-    return readTxn({ state, clock, largeReads: this.#largeReads, caller }, request).catch(rethrowForClient);
-  }
-
-  /** Runs a large read in turns with all others. */
-  pace<Item>(reading: Reading<Item>, held: HeldHistory): PacedReader<Item> {
-    return new PacedReader(reading, { held, turns: this.#turns });
+  #readTxn(request: etcdserverpb.TxnRequest, client: ReadClient | undefined): Promise<TxnResult> {
+    const { state } = this.#deps;
+    return readTxn({ state, largeReads: this.large, client }, request).catch(rethrowForClient);
   }
 }
 

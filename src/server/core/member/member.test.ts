@@ -4,8 +4,8 @@ import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { applyRequest, Unfinished } from "../../../store/apply/index.ts";
 import { openState } from "../../../store/apply/testing/key-space.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
-import { sliceRecordsMax } from "../kv/open-range.ts";
-import { largeReadsMax } from "../kv/read.ts";
+import { largeReadsMax } from "../kv/large-reads.ts";
+import { TestReadClient } from "../testing/read-client.ts";
 import { Member, type MemberComponents } from "./member.ts";
 
 const { DeleteRangeRequest, InternalRaftRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
@@ -71,7 +71,7 @@ test("an empty store reports the same size as upstream etcd's, and a larger one 
 
 test("queued large reads are dropped when their caller cancels", async () => {
   const state = await openState();
-  for (let n = 0; n <= sliceRecordsMax; n++) {
+  for (let n = 0; n < 3_000; n++) {
     const put = PutRequest.create({ key: Buffer.from(`k${n}`) });
     applyRequest(state, InternalRaftRequest.create({ put }));
   }
@@ -82,8 +82,9 @@ test("queued large reads are dropped when their caller cancels", async () => {
   const requestRange = RangeRequest.create({ ...keys, serializable: true });
   const txn = TxnRequest.create({ success: [RequestOp.create({ requestRange })] });
   const running = Array.from({ length: largeReadsMax }, async () => member.range(requestRange));
-  const gone = { onCancel: (listener: () => void) => listener() };
+  const gone = new TestReadClient();
   const reads = [member.range(requestRange, undefined, gone), member.txn(txn, undefined, gone)];
+  gone.close();
   await Promise.all(reads.map((read) => assert.rejects(async () => read, /request canceled/)));
-  for (const { count } of await Promise.all(running)) assert.equal(count, sliceRecordsMax + 1);
+  for (const { count } of await Promise.all(running)) assert.equal(count, 3_000);
 });

@@ -1,12 +1,4 @@
-import {
-  type Cancellable,
-  type Clock,
-  etcdError,
-  type Logger,
-  type MonotonicMs,
-  neverCancelled,
-  type Random,
-} from "../../../platform/base/index.ts";
+import { type Clock, etcdError, type Logger, type MonotonicMs, type Random } from "../../../platform/base/index.ts";
 import type { Histogram, Metrics } from "../../../platform/host/index.ts";
 import type { RaftStatus } from "../../../raft/index.ts";
 import {
@@ -15,6 +7,7 @@ import {
   clientError,
   costOf,
   type DeleteRangeResult,
+  type OperationResult,
   type PutResult,
   type RangeResult,
   type RequestKind,
@@ -41,6 +34,7 @@ import type { Proposer } from "../consensus/proposer.ts";
 import type { RaftView } from "../consensus/raft-view.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { RequestIds } from "../consensus/request-id.ts";
+import type { ReadClient } from "../kv/large-reads.ts";
 import type { PacedReader } from "../kv/paced-reader.ts";
 import type { RangeParts } from "../kv/range-parts.ts";
 import { withRevisionChecks } from "../kv/revision-checks.ts";
@@ -180,43 +174,48 @@ export class Member {
   }
 
   // Key space. The default identity, `anonymous`, has no permissions while authentication is enabled. A queued large
-  // read is dropped when its caller cancels.
+  // read is dropped when its client cancels. Only the result for a client may have key-values that are still stored.
 
   /** Returns synchronously if possible, and returns a promise only if it must wait. */
   range(
     request: etcdserverpb.RangeRequest,
     who: Identity = anonymous,
-    caller: Cancellable = neverCancelled,
+    client?: ReadClient,
   ): RangeResult | Promise<RangeResult> {
-    return this.#reads.range(request, who, caller);
+    return this.#reads.range(request, who, client);
   }
 
-  /** The response in parts, for a request that neither sorts nor filters. The caller must release it. */
-  rangeParts(request: etcdserverpb.RangeRequest, who: Identity = anonymous): Promise<RangeParts> {
-    return this.#reads.rangeParts(request, who);
+  /** The response in parts, for a request that does not filter. */
+  rangeParts(request: etcdserverpb.RangeRequest, who: Identity, client: ReadClient): Promise<RangeParts> {
+    return this.#reads.rangeParts(request, who, client);
   }
 
   /** Runs a large read in turns with all others. */
   pace<Item>(reading: Reading<Item>, held: HeldHistory): PacedReader<Item> {
-    return this.#reads.pace(reading, held);
+    return this.#reads.large.pace(reading, held);
   }
 
-  put(request: etcdserverpb.PutRequest, who?: Identity): Promise<PutResult> {
-    return this.#write({ put: request }, who);
+  put(request: etcdserverpb.PutRequest, who?: Identity, client?: ReadClient): Promise<PutResult> {
+    const applied = this.#write({ put: request }, who);
+    return request.prevKv ? this.#complete(applied, client) : applied;
   }
 
-  deleteRange(request: etcdserverpb.DeleteRangeRequest, who?: Identity): Promise<DeleteRangeResult> {
-    return this.#write({ deleteRange: request }, who);
+  deleteRange(
+    request: etcdserverpb.DeleteRangeRequest,
+    who?: Identity,
+    client?: ReadClient,
+  ): Promise<DeleteRangeResult> {
+    return this.#complete(this.#write({ deleteRange: request }, who), client);
+  }
+
+  #complete<Result extends OperationResult>(applied: Promise<Result>, client?: ReadClient): Promise<Result> {
+    return applied.then((result) => this.#reads.large.complete(result, client));
   }
 
   /** A transaction with only ranges does not need the log. */
-  async txn(
-    request: etcdserverpb.TxnRequest,
-    who: Identity = anonymous,
-    caller: Cancellable = neverCancelled,
-  ): Promise<TxnResult> {
-    if (!isReadOnly(request)) return withRevisionChecks(request, (txn) => this.#write({ txn }, who));
-    return this.#reads.txn(request, who, caller);
+  async txn(request: etcdserverpb.TxnRequest, who: Identity = anonymous, client?: ReadClient): Promise<TxnResult> {
+    if (isReadOnly(request)) return this.#reads.txn(request, who, client);
+    return withRevisionChecks(request, (txn) => this.#complete(this.#write({ txn }, who), client));
   }
 
   /** With `physical`, resolves once this member has durably removed the revisions. */

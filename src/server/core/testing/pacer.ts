@@ -1,10 +1,9 @@
 import type { Clock } from "../../../platform/base/index.ts";
-import { PacedReader } from "../kv/paced-reader.ts";
-import { ReadTurns } from "../kv/read-turns.ts";
+import { LargeReads } from "../kv/large-reads.ts";
 import type { Member } from "../member/member.ts";
 
 /** `Member.pace` without a member. */
 export function createPacer(clock: Clock): Member["pace"] {
-  const turns = new ReadTurns(clock);
-  return (reading, held) => new PacedReader(reading, { held, turns });
+  const largeReads = new LargeReads(clock);
+  return (reading, held) => largeReads.pace(reading, held);
 }

@@ -11,6 +11,7 @@ const { WatchCreateRequest, WatchResponse } = etcdserverpb;
 /** The client's end of a watch stream: decodes responses, and accepts only a limited number until it is drained. */
 export class WatchClient implements WatchSink {
   readonly stream: WatchStream;
+  readonly memory: WatchSink["memory"];
   readonly responses: etcdserverpb.WatchResponse[] = [];
   /** Responses accepted before the sink reports that it is full, from the next `drain` on. */
   roomMax: number;
@@ -18,7 +19,17 @@ export class WatchClient implements WatchSink {
   large: LargeRevision | undefined;
   #room: number;
 
-  constructor(hub: WatchHub, options: { roomMax?: number; progressIntervalMs?: number } = {}) {
+  constructor(hub: WatchHub, options: { roomMax?: number; progressIntervalMs?: number; memoryBytesMax?: number } = {}) {
+    let freeBytes = options.memoryBytesMax ?? Number.POSITIVE_INFINITY;
+    const shrink = (bytes: number): void => {
+      freeBytes += bytes;
+    };
+    const tryGrow = (bytes: number): boolean => {
+      if (bytes > freeBytes) return false;
+      freeBytes -= bytes;
+      return true;
+    };
+    this.memory = { tryGrow, shrink };
     this.roomMax = options.roomMax ?? Number.POSITIVE_INFINITY;
     this.#room = this.roomMax;
     const progressIntervalMs = options.progressIntervalMs ?? 600_000;

@@ -1,0 +1,232 @@
+// The reads of one response that run after the request has been decided, from a held part of the history. A gRPC
+// message begins with its length, so each range is first measured. A small result is kept in memory meanwhile. A large
+// one stays in the store, and is read again as the client takes it.
+import { etcdError } from "../../platform/base/index.ts";
+import { type etcdserverpb, sizeDelimited } from "../../wire/protobuf/index.ts";
+import {
+  type HeldHistory,
+  heldStepBytes,
+  heldStepRecords,
+  isMissing,
+  type Key,
+  type Payload,
+  type Reading,
+  readLoaded,
+} from "../mvcc/index.ts";
+import { sortedRunItems, sortInSteps } from "./item-steps.ts";
+import { buildFilter, decode, limitOf, resolveOrder, type Sorting } from "./range.ts";
+import { type HeldQuery, RangeSteps, readInOrder, readKeys, toShown } from "./range-steps.ts";
+import type { ReadBudget } from "./read-budget.ts";
+import type { PendingReads, ResponseRoom, StoredPayloads } from "./results.ts";
+
+type RangeRequest = etcdserverpb.RangeRequest;
+
+/** A response keeps this many bytes of key-values in memory, if the memory budget allows it. */
+export const keptBytesDefault: number = 2 * 1024 * 1024;
+/** The first pause comes after this many key-values. A read without a pause does not wait for large ones. */
+const smallStepRecords = 256;
+const recordWorkBytes = heldStepBytes / heldStepRecords;
+/** The heap that a key takes while it is sorted, besides its bytes and those of a value that it is sorted by. */
+const sortedKeyBytes = 128;
+const sortedValueBytes = 128;
+
+/** The key-values of one range: in memory, or else stored. */
+interface Selection {
+  readonly payloads: readonly Payload[];
+  readonly stored: StoredPayloads | undefined;
+  readonly more: boolean;
+}
+
+interface DeferredRange {
+  readonly request: RangeRequest;
+  readonly query: HeldQuery;
+  fill(selection: Selection): void;
+}
+
+interface SortedKey {
+  readonly key: Key;
+  readonly by: number | Buffer;
+  /** Of its key-value in the response. */
+  readonly bytes: number;
+}
+
+export class DeferredReads implements PendingReads {
+  readonly held: HeldHistory;
+  hasStored = false;
+  keptBytes = 0;
+  readonly #budget: ReadBudget | undefined;
+  readonly #ranges: DeferredRange[] = [];
+  #workBytes = 0;
+  #stepRecords = smallStepRecords;
+
+  /** @param budget - undefined for a single range, which may have any size */
+  constructor(held: HeldHistory, budget: ReadBudget | undefined) {
+    this.held = held;
+    this.#budget = budget;
+  }
+
+  /** The history must be held from the range's revision on. */
+  add(range: DeferredRange): void {
+    this.#ranges.push(range);
+  }
+
+  *run(room: ResponseRoom): Reading<never> {
+    for (const range of this.#ranges.splice(0)) {
+      const order = resolveOrder(range.request);
+      const selecting =
+        order === "as found" ? this.#selectInOrder(range, room) : this.#selectSorted(range, order, room);
+      const selection = yield* selecting;
+      this.hasStored ||= selection.stored !== undefined;
+      range.fill(selection);
+    }
+  }
+
+  /** Passes the range's key-values to `visit` in key order, in steps, until it returns false. */
+  *scan(query: HeldQuery, visit: (payloads: readonly Payload[]) => boolean): Reading<never> {
+    const steps = new RangeSteps(this.held, query);
+    while (!steps.isDone && visit(yield* this.#step(steps, false)));
+  }
+
+  /** Counting needs no pages. At a past revision it examines each key that has changed since. */
+  *count(query: HeldQuery, { isPast }: { readonly isPast: boolean }): Reading<never, number> {
+    yield* this.#pauseIfDue();
+    const count = this.held.count(query);
+    this.#workBytes += recordWorkBytes * (isPast ? count : 1);
+    return count;
+  }
+
+  *#pauseIfDue(): Reading<never> {
+    if (this.#workBytes < this.#stepRecords * recordWorkBytes) return;
+    this.#workBytes = 0;
+    this.#stepRecords = heldStepRecords;
+    yield;
+  }
+
+  *#step(steps: RangeSteps, sizesOnly: boolean): Reading<never, readonly Payload[]> {
+    yield* this.#pauseIfDue();
+    const payloads = yield* readLoaded(() => steps.next({ recordsMax: this.#stepRecords, sizesOnly }));
+    const isFull = !steps.isDone || payloads.length > smallStepRecords;
+    this.#workBytes += isFull ? heldStepBytes : recordWorkBytes * (1 + payloads.length) + sizeOfField(payloads);
+    return payloads;
+  }
+
+  *#selectInOrder({ request, query }: DeferredRange, room: ResponseRoom): Reading<never, Selection> {
+    const { held } = this;
+    const isWanted = buildFilter(request);
+    const limit = limitOf(request);
+    const size = { count: 0, bytes: 0, largestBytes: 0 };
+    let kept: Payload[] | undefined = [];
+    let more = false;
+    for (const steps = new RangeSteps(held, query); !steps.isDone && !more; ) {
+      const sizesOnly: boolean = kept === undefined && isWanted === undefined && !request.keysOnly;
+      const found: readonly Payload[] = yield* this.#step(steps, sizesOnly);
+      const wanted = isWanted === undefined ? found : found.filter(isWanted);
+      more = size.count + wanted.length > limit;
+      const shown = toShown(request, more ? wanted.slice(0, limit - size.count) : wanted);
+      const bytes = sizeOfField(shown);
+      if (kept !== undefined && this.#tryKeep(bytes, room)) kept.push(...held.retain(shown));
+      else if (kept !== undefined) {
+        room.memory.shrink(size.bytes);
+        this.keptBytes -= size.bytes;
+        kept = undefined;
+      }
+      size.count += shown.length;
+      size.bytes += bytes;
+      for (const { start, end } of shown) size.largestBytes = Math.max(size.largestBytes, end - start);
+      this.#spend({ scanned: found.length, keys: shown.length, bytes });
+    }
+    if (kept !== undefined) return { payloads: kept, stored: undefined, more };
+    const read = () => readInOrder({ held, query, request }, size.count);
+    return { payloads: [], stored: { ...size, held, read }, more };
+  }
+
+  *#selectSorted(range: DeferredRange, order: Sorting | "backwards", room: ResponseRoom): Reading<never, Selection> {
+    const { held } = this;
+    const limit = limitOf(range.request);
+    const sorted = yield* this.#sortKeys(range, order, room);
+    const size = { count: Math.min(limit, sorted.length), bytes: 0, largestBytes: 0 };
+    const keys: Key[] = [];
+    for (const { key, bytes } of sorted) {
+      if (keys.length === size.count) break;
+      if (keys.push(key) % (16 * heldStepRecords) === 0) yield;
+      size.bytes += 1 + sizeDelimited(bytes);
+      size.largestBytes = Math.max(size.largestBytes, bytes);
+    }
+    this.#spend({ scanned: 0, keys: size.count, bytes: size.bytes });
+    const more = sorted.length > limit;
+    const read = () => readKeys({ ...range, held }, keys);
+    if (!this.#tryKeep(size.bytes, room)) return { payloads: [], stored: { ...size, held, read }, more };
+    const payloads: Payload[] = [];
+    for (const step of read()) {
+      if (step === undefined || isMissing(step)) yield step;
+      else if (payloads.push(...held.retain(step)) < size.count) yield;
+    }
+    return { payloads, stored: undefined, more };
+  }
+
+  /** At least the first keys up to one beyond the limit. Their memory stays reserved until the call ends. */
+  *#sortKeys(
+    { request, query }: DeferredRange,
+    order: Sorting | "backwards",
+    { memory }: ResponseRoom,
+  ): Reading<never, readonly SortedKey[]> {
+    const isWanted = buildFilter(request);
+    const needed = limitOf(request) + 1;
+    let keys: SortedKey[] = [];
+    for (const steps = new RangeSteps(this.held, query); !steps.isDone; ) {
+      const found = yield* this.#step(steps, false);
+      this.#spend({ scanned: found.length, keys: 0, bytes: 0 });
+      const wanted = isWanted === undefined ? found : found.filter(isWanted);
+      const added = wanted.map((payload) => toSortedKey(payload, { request, order }));
+      if (!memory.tryGrow(sizeOfSorted(added))) throw etcdError("RequestTooManyRequests");
+      if (keys.push(...added) < 2 * needed) continue;
+      const sorted = yield* sort(keys, order);
+      memory.shrink(sizeOfSorted(sorted.slice(needed)));
+      keys = order === "backwards" ? keys.slice(-needed) : sorted.slice(0, needed);
+    }
+    return yield* sort(keys, order);
+  }
+
+  #tryKeep(bytes: number, { memory, keptBytesMax }: ResponseRoom): boolean {
+    if (bytes > 0 && (this.keptBytes + bytes > keptBytesMax || !memory.tryGrow(bytes))) return false;
+    this.keptBytes += bytes;
+    return true;
+  }
+
+  #spend({ scanned, keys, bytes }: Readonly<Record<"scanned" | "keys" | "bytes", number>>): void {
+    this.#budget?.scan(scanned);
+    this.#budget?.respond(keys, bytes);
+    if (this.#budget?.isExceeded) throw etcdError("ResponseTooLarge");
+  }
+}
+
+/** The encoded size of key-values as a repeated field. */
+export function sizeOfField(payloads: readonly Payload[]): number {
+  let size = 0;
+  for (const { start, end } of payloads) size += 1 + sizeDelimited(end - start);
+  return size;
+}
+
+function toSortedKey(
+  payload: Payload,
+  { request, order }: { readonly request: RangeRequest; readonly order: Sorting | "backwards" },
+): SortedKey {
+  const pair = decode(payload);
+  const by = order === "backwards" ? 0 : order.by(pair);
+  const { start, end } = toShown(request, [payload])[0]!;
+  // A view of the value would keep its page in memory.
+  return { key: pair.key.toString("latin1"), by: typeof by === "number" ? by : Buffer.from(by), bytes: end - start };
+}
+
+function sizeOfSorted(keys: readonly SortedKey[]): number {
+  let size = 0;
+  for (const { key, by } of keys) {
+    size += sortedKeyBytes + key.length + (typeof by === "number" ? 0 : sortedValueBytes + by.length);
+  }
+  return size;
+}
+
+function* sort(keys: readonly SortedKey[], order: Sorting | "backwards"): Reading<never, readonly SortedKey[]> {
+  if (order === "backwards") return keys.toReversed();
+  return keys.length <= sortedRunItems ? keys.toSorted(order.compare) : yield* sortInSteps(keys, order.compare);
+}
