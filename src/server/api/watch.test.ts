@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
+import { testBudget } from "../../platform/base/testing/test-budget.ts";
 import { Metrics } from "../../platform/host/index.ts";
 import { createWatchFixture } from "../../store/watch/testing/fixture.ts";
 import { LocalCalls, Metadata } from "../../wire/grpc/index.ts";
@@ -77,3 +78,61 @@ for (const fragment of [false, true]) {
     assert.equal((await fixture.store.runCompaction()).removedRecords, 200);
   });
 }
+
+/** A watch stream beside another client that holds all of the budget that large reservations may use. */
+async function watchWithoutRoom() {
+  const fixture = await createWatchFixture();
+  const { clock, call: hold } = testBudget(1_000_000);
+  const other = hold("other", 750_000);
+  const openWatchStream: Member["openWatchStream"] = (sink) => fixture.hub.openStream(sink, { progressIntervalMs: 1 });
+  const member = { openWatchStream, users: { check() {} } } as unknown as Member;
+  const methods = grpcMethods(watchService(member, { clock, metrics: new Metrics().etcd }), openGate());
+  const head = { metadata: new Metadata([]), timeoutMs: undefined, peer: openCall().peer, memory: hold("watch") };
+  const call = new LocalCalls(methods, { clock, logger }).begin(services["etcdserverpb.Watch"].Watch.path, head)!;
+  const create = (key: string) => {
+    const createRequest = WatchCreateRequest.create({ key: Buffer.from(key) });
+    return call.send(WatchRequest.encode(WatchRequest.create({ createRequest })), { isLast: false });
+  };
+  const next = async () => WatchResponse.decode((await call.next()) as Buffer);
+  return { fixture, clock, other, create, next };
+}
+
+test("a large event waits for room in the memory budget, and later ones stay behind it", async () => {
+  const { fixture, clock, other, create, next } = await watchWithoutRoom();
+  await create("k");
+  await next();
+  fixture.put("k", "v".repeat(200_000));
+  fixture.put("k", "later");
+  await fixture.settle();
+  assert.equal(fixture.hub.eventsSent, 0);
+  other.close();
+  await clock.yield();
+  await fixture.settle();
+  assert.deepEqual(
+    (await next()).events.map(({ kv }) => kv!.value.length),
+    [200_000, 5],
+  );
+});
+
+test("a watch that finds no room ends with Unavailable, which clients resume, instead of being cancelled", async () => {
+  const { fixture, clock, create, next } = await watchWithoutRoom();
+  await create("k");
+  await next();
+  fixture.put("k", "v".repeat(200_000));
+  await clock.advance(10_000);
+  await assert.rejects(next(), { code: 14, message: "etcdserver: too many requests" });
+});
+
+test("a watcher that does not fit is created when there is room", async () => {
+  const { fixture, clock, other, create, next } = await watchWithoutRoom();
+  for (let n = 0; n < 200; n++) {
+    await create(`k${n}`);
+    if (fixture.hub.metrics.watchers === n) break;
+    assert.equal((await next()).canceled, false);
+  }
+  const { watchers } = fixture.hub.metrics;
+  assert.ok(watchers < 200);
+  other.close();
+  await clock.yield();
+  assert.deepEqual([(await next()).created, fixture.hub.metrics.watchers], [true, watchers + 1]);
+});

@@ -1,10 +1,11 @@
-import { type Clock, EtcdError, type EtcdErrorKind, statusNames } from "../../platform/base/index.ts";
+import { type Clock, EtcdError, type EtcdErrorKind, smallCallBytes, statusNames } from "../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../platform/host/index.ts";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import { type etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { type Member, watchedRange } from "../core/index.ts";
+import { type Member, sizeOfWatcher, watchedRange } from "../core/index.ts";
 import { LargeRevisionSender } from "./large-revision-sender.ts";
 import { type Caller, type Method, streaming } from "./method.ts";
+import { StreamRoom } from "./stream-room.ts";
 import type { UserLimits } from "./user-limits/user-limits.ts";
 
 interface WatchDeps {
@@ -15,20 +16,28 @@ interface WatchDeps {
 
 /**
  * etcdserverpb.Watch. Many watchers share a stream. A slow client delays only its own stream: the hub stops pushing to
- * it, and no further requests are read until there is room again.
+ * it, and no further requests are read until there is room again. The same happens while the memory budget has no room
+ * for an event or a watcher. If that lasts, the stream ends in a way that makes its client resume.
  */
 export function watchService(member: Member, { clock, metrics, limits }: WatchDeps): readonly Method[] {
   const controlSeconds = metrics.etcd_debugging_server_watch_send_loop_control_stream_duration_seconds;
   return [
     streaming(services["etcdserverpb.Watch"].Watch, (exchange, caller) => {
       const sender = new LargeRevisionSender({ member, responses: exchange, caller });
+      const fail = (error: unknown): void => caller.abort(toResumable(error));
+      /** A create request that waits for room. */
+      let waiting: etcdserverpb.WatchRequest | undefined;
       const resume = (): void => {
-        if (sender.isSending) return;
+        if (sender.isSending || room.isWaiting || caller.isCancelled) return;
+        if (waiting !== undefined) serve(waiting);
+        if (room.isWaiting) return;
         exchange.resume();
         stream.drained();
       };
+      const room = new StreamRoom({ memory: caller.memory, clock, onReady: resume, onFailure: fail });
       const stream = member.openWatchStream({
         memory: caller.memory,
+        hasRoomFor: (bytes) => bytes <= smallCallBytes || room.has(bytes),
         send(pieces) {
           const hasRoom = exchange.sendEncoded(pieces);
           if (!hasRoom) exchange.pause();
@@ -36,13 +45,19 @@ export function watchService(member: Member, { clock, metrics, limits }: WatchDe
         },
         sendLarge(large) {
           exchange.pause();
-          sender.send(large).then(resume, (error: unknown) => caller.abort(toResumable(error)));
+          sender.send(large).then(resume).catch(fail);
         },
       });
-      exchange.sendHead();
-      exchange.onMessage(({ createRequest, cancelRequest, progressRequest }) => {
+      const serve = (request: etcdserverpb.WatchRequest): void => {
+        const { createRequest, cancelRequest, progressRequest } = request;
         const startMs = clock.monotonicMs();
+        waiting = undefined;
         if (createRequest !== undefined) {
+          if (!room.has(sizeOfWatcher({ key: createRequest.key, end: createRequest.rangeEnd }))) {
+            waiting = request;
+            exchange.pause();
+            return;
+          }
           const rejection =
             checkWatchPermission(createRequest, { member, caller }) ??
             formatGoError(limits?.rejectionOfWatch(caller, stream));
@@ -51,7 +66,9 @@ export function watchService(member: Member, { clock, metrics, limits }: WatchDe
         } else if (cancelRequest !== undefined) stream.cancel(cancelRequest.watchId);
         else if (progressRequest !== undefined) stream.requestProgress();
         controlSeconds.observe((clock.monotonicMs() - startMs) / 1_000);
-      });
+      };
+      exchange.sendHead();
+      exchange.onMessage(serve);
       exchange.onDrain(resume);
       caller.onOver(() => stream.close());
       // A client that ends its requests keeps watching until it cancels the call.

@@ -11,7 +11,7 @@ export {
 } from "../../store/apply/index.ts";
 export { isNewer, isVersionDecided } from "../../store/membership/index.ts";
 export { heldStepBytes, type Payload } from "../../store/mvcc/index.ts";
-export { type LargeOutput, type LargeRevision, watchedRange } from "../../store/watch/index.ts";
+export { type LargeOutput, type LargeRevision, sizeOfWatcher, watchedRange } from "../../store/watch/index.ts";
 export { Member } from "./member/member.ts";
 export type { ClusterMember } from "./membership/cluster.ts";
 export type { Credentials } from "./options/credentials.ts";

@@ -450,14 +450,11 @@ test("the watchers of a closed stream are removed in steps, and get nothing", as
   assert.deepEqual([client.take().length, world.hub.metrics.watchers], [0, 0]);
 });
 
-test("watchers reserve memory until they are cancelled, and one that does not fit is rejected", async () => {
+test("watchers are charged to their stream until they are cancelled", async () => {
   const { client } = await createWatchFixture();
-  const one = client({ memoryBytesMax: 2_100 });
-  for (const key of ["a", "b", "c"]) one.create({ key });
+  const one = client();
+  for (const key of ["a", "b"]) one.create({ key });
+  const { bytes } = one.memory;
   one.stream.cancel(0n);
-  one.create({ key: "d" });
-  assert.deepEqual(
-    one.take().map(({ cancelReason }) => cancelReason),
-    ["", "", "etcdserver: too many requests", "", ""],
-  );
+  assert.ok(bytes > 0 && one.memory.bytes === bytes / 2);
 });

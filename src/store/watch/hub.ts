@@ -177,7 +177,8 @@ export class WatchHub {
       assert(state.kind === "synced", "a group's synced watchers are synced");
       if (this.#revision < state.fromRevision) continue;
       if (fields === undefined || stream.isFull) this.#registry.lag(watcher, this.#revision);
-      else this.#send(watcher, fields);
+      else if (stream.admits(fields)) this.#send(watcher, fields);
+      else this.#registry.lag(watcher, this.#revision);
     }
   }
 
@@ -241,6 +242,10 @@ export class WatchHub {
     } else {
       const missed = this.#history.missedBy(group, nextRevision);
       if (missed.kind === "missing") return missed;
+      if (missed.kind !== "large" && !stream.admits(missed.fields)) {
+        stream.parked.add(watcher);
+        return undefined;
+      }
       if (missed.kind === "large") this.#sendLarge(watcher, missed.revision);
       else if (missed.fields.length > 0) this.#send(watcher, missed.fields);
       if (watcher.state.kind === "cancelled") return undefined;

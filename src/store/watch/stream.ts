@@ -14,8 +14,10 @@ import type { WatcherRegistry } from "./watcher-registry.ts";
  * stream has drained.
  */
 export interface WatchSink {
-  /** Counts the watchers; one that does not fit is rejected. @default no limit */
-  readonly memory?: Pick<Reservation, "tryGrow" | "shrink"> | undefined;
+  /** Counts the watchers. The caller of `create` has checked that there is room for `sizeOfWatcher`. */
+  readonly memory?: Pick<Reservation, "charge" | "shrink"> | undefined;
+  /** Asked before events are sent. After false, the hub waits for `WatchStream.drained`. @default always true */
+  hasRoomFor?(bytes: number): boolean;
   send(response: WatchPieces): boolean;
   /**
    * Sends a revision at the client's pace, and calls `WatchStream.drained` after all of it and not before. It must not
@@ -80,8 +82,6 @@ export class WatchStream implements WatcherStream {
       this.rejectCreate(etcdErrors.RequestTooManyRequests.message);
     } else if (this.#isTaken(spec.id) && spec.id !== 0n) {
       this.rejectCreate(etcdErrors.WatcherDuplicateId.message);
-    } else if (this.#sink.memory?.tryGrow(sizeOfWatcher(spec)) === false) {
-      this.rejectCreate(etcdErrors.RequestTooManyRequests.message);
     } else {
       this.#begin(spec);
     }
@@ -91,6 +91,7 @@ export class WatchStream implements WatcherStream {
     const nextRevision = this.#host.currentRevision() + 1;
     const fromRevision = spec.startRevision === 0 ? nextRevision : spec.startRevision;
     const watcher = this.#add(spec, fromRevision);
+    this.#sink.memory?.charge(sizeOfWatcher(spec));
     this.#control({ watchId: watcher.id, created: true });
     this.#host.start(watcher);
   }
@@ -186,6 +187,13 @@ export class WatchStream implements WatcherStream {
     return true;
   }
 
+  admits(events: readonly Buffer[]): boolean {
+    let bytes = 0;
+    for (const { length } of events) bytes += length;
+    if (this.#sink.hasRoomFor?.(bytes) === false) this.#isFull = true;
+    return !this.#isFull;
+  }
+
   sendEvents(response: WatchPieces): void {
     this.#send(response);
   }
@@ -230,6 +238,6 @@ export class WatchStream implements WatcherStream {
   }
 }
 
-function sizeOfWatcher({ key, end }: Pick<WatchSpec, "key" | "end">): number {
+export function sizeOfWatcher({ key, end }: Readonly<Record<"key" | "end", { readonly length: number }>>): number {
   return watcherBytes + key.length + end.length;
 }

@@ -87,6 +87,8 @@ export interface WatcherStream {
   readonly isFull: boolean;
   /** Lagging watchers that wait for the client. Only the registry changes it. */
   readonly parked: Set<Watcher>;
+  /** Only while not full. False if there is no memory for these events: the stream is then full. */
+  admits(events: readonly Buffer[]): boolean;
   /** Only while not full. */
   sendEvents(response: WatchPieces): void;
   /** Only while not full. The stream is then full until all of it is sent. */

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { type Reservation, unlimitedReservation } from "../../../platform/base/index.ts";
 import { etcdserverpb, type mvccpb } from "../../../wire/protobuf/index.ts";
 import type { WatchHub } from "../hub.ts";
 import type { LargeRevision } from "../large-revision.ts";
@@ -11,7 +12,7 @@ const { WatchCreateRequest, WatchResponse } = etcdserverpb;
 /** The client's end of a watch stream: decodes responses, and accepts only a limited number until it is drained. */
 export class WatchClient implements WatchSink {
   readonly stream: WatchStream;
-  readonly memory: WatchSink["memory"];
+  readonly memory: Reservation;
   readonly responses: etcdserverpb.WatchResponse[] = [];
   /** Responses accepted before the sink reports that it is full, from the next `drain` on. */
   roomMax: number;
@@ -19,17 +20,8 @@ export class WatchClient implements WatchSink {
   large: LargeRevision | undefined;
   #room: number;
 
-  constructor(hub: WatchHub, options: { roomMax?: number; progressIntervalMs?: number; memoryBytesMax?: number } = {}) {
-    let freeBytes = options.memoryBytesMax ?? Number.POSITIVE_INFINITY;
-    const shrink = (bytes: number): void => {
-      freeBytes += bytes;
-    };
-    const tryGrow = (bytes: number): boolean => {
-      if (bytes > freeBytes) return false;
-      freeBytes -= bytes;
-      return true;
-    };
-    this.memory = { tryGrow, shrink };
+  constructor(hub: WatchHub, options: { roomMax?: number; progressIntervalMs?: number } = {}) {
+    this.memory = unlimitedReservation();
     this.roomMax = options.roomMax ?? Number.POSITIVE_INFINITY;
     this.#room = this.roomMax;
     const progressIntervalMs = options.progressIntervalMs ?? 600_000;
