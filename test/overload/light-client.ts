@@ -94,7 +94,7 @@ export class LightClient {
   }
 
   #noteError(action: string, error: CallError): void {
-    const text = `${action}: code ${error.code}: ${error.details.replace(/[\d.]{3,}/g, "N").slice(0, 100)}`;
+    const text = `${action}: code ${error.code}: ${error.details.replace(/(\. Last error| after \d).*/s, "")}`;
     if (isRetryable(error)) this.errors.set(text, (this.errors.get(text) ?? 0) + 1);
     else this.#fail(`got an error that is not retryable: ${text}`);
   }
