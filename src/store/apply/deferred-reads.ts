@@ -22,7 +22,7 @@ import type { PendingReads, ResponseRoom, StoredPayloads } from "./results.ts";
 type RangeRequest = etcdserverpb.RangeRequest;
 
 /** A response keeps this many bytes of key-values in memory, if the memory budget allows it. */
-export const keptBytesDefault: number = 2 * 1024 * 1024;
+export const keptBytesDefault: number = 4 * 1024 * 1024;
 /** The first pause comes after this many key-values. A read without a pause does not wait for large ones. */
 const smallStepRecords = 256;
 const recordWorkBytes = heldStepBytes / heldStepRecords;

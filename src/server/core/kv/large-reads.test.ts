@@ -115,6 +115,17 @@ test("a list for which there is no memory stays in the store, and a compaction w
   await assert.rejects(readAll(result, largeReads), { kind: "Compacted" });
 });
 
+test("while memory is short, a list of ordinary size stays in the store too", async () => {
+  const { store } = await filled(64 << 20);
+  const largeReads = new LargeReads(new ManualClock());
+  for (const isShort of [false, true]) {
+    const client = new TestReadClient();
+    Object.assign(client.memory, { isShort });
+    const { stored, payloads } = await readRange({ store, largeReads, client }, RangeRequest.create(all));
+    assert.deepEqual([stored !== undefined, client.reservedBytes], [isShort, sizeOfField(payloads)]);
+  }
+});
+
 test("sorting reserves its records, and with a limit keeps only a few", async () => {
   const { store } = await filled(64 << 20);
   const sort = async (limit: bigint) =>

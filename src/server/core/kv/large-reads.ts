@@ -5,7 +5,7 @@ import {
   type PendingReads,
   type ResponseRoom,
 } from "../../../store/apply/index.ts";
-import { CompactedError, type HeldHistory, type Reading } from "../../../store/mvcc/index.ts";
+import { CompactedError, type HeldHistory, heldStepBytes, type Reading } from "../../../store/mvcc/index.ts";
 import { PacedReader } from "./paced-reader.ts";
 import { ReadTurns } from "./read-turns.ts";
 
@@ -15,7 +15,7 @@ export const largeReadsMax = 8;
 /** A client that takes a response at its own pace. Without one, all key-values of a result are in memory. */
 export interface ReadClient extends Cancellable {
   readonly isCancelled: boolean;
-  readonly memory: Pick<Reservation, "tryGrow" | "grow" | "shrink">;
+  readonly memory: Pick<Reservation, "tryGrow" | "grow" | "shrink" | "isShort">;
   /** `listener` runs once, when the response was sent or dropped. */
   onClosed(listener: () => void): void;
 }
@@ -46,7 +46,10 @@ export class LargeReads {
   }
 
   roomOf(client: ReadClient | undefined): ResponseRoom {
-    return client === undefined ? unlimitedRoom : { memory: client.memory, keptBytesMax: this.keptBytesMax };
+    if (client === undefined) return unlimitedRoom;
+    const { memory } = client;
+    // A stored result takes one step's memory, so keeping more is only for speed.
+    return { memory, keptBytesMax: memory.isShort ? Math.min(this.keptBytesMax, heldStepBytes) : this.keptBytesMax };
   }
 
   /** Runs `job` when few others do. */

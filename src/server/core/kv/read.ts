@@ -1,6 +1,7 @@
 import { etcdError, smallCallBytes } from "../../../platform/base/index.ts";
 import {
   DeferredReads,
+  hasFilter,
   type RangeResult,
   type ResponseRoom,
   rangeQuery,
@@ -17,13 +18,15 @@ import {
   type RangeQuery,
   type Store,
 } from "../../../store/mvcc/index.ts";
-import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { fill, type LargeReads, type ReadClient } from "./large-reads.ts";
 
 type RangeRequest = etcdserverpb.RangeRequest;
 
-/** Key-values that are read in one piece: about a millisecond's work. */
-const directRecordsMax = 2_000;
+/** Key-values that are read and encoded in one piece: about 3 ms. */
+const directRecordsMax = 12_000;
+/** The same if each must be decoded. */
+const directShapedRecordsMax = 2_000;
 /** A read of no more key-values than this, and of `smallCallBytes`, needs no turn. */
 const smallRecordsMax = 32;
 /** A read that lacks more pages than this counts as large. */
@@ -71,28 +74,33 @@ function tryRead(
   const { turns } = largeReads;
   const query = rangeQuery(request);
   const wanted = query.limit > 0 ? query.limit : Number.MAX_SAFE_INTEGER;
-  const first = store.range({ ...query, limit: Math.min(wanted, hasTurn ? directRecordsMax : smallRecordsMax) });
+  const first = store.range({ ...query, limit: Math.min(wanted, smallRecordsMax) });
   if (first.kind === "missing" && first.pages.length <= smallReadPagesMax) return first;
-  const whole = first.kind === "found" && isWhole(first, wanted) ? first : undefined;
-  const records = whole?.payloads.length ?? directRecordsMax;
-  const bytes = whole === undefined ? 0 : sizeOfField(whole.payloads);
-  if (whole !== undefined && records <= smallRecordsMax && bytes <= smallCallBytes) return shapeRange(request, whole);
+  const records =
+    first.kind === "missing" ? Number.POSITIVE_INFINITY : query.countOnly ? 0 : Math.min(first.count, wanted);
+  const isWhole = first.kind === "found" && records <= smallRecordsMax;
+  if (isWhole && sizeOfField(first.payloads) <= smallCallBytes) return shapeRange(request, first);
+  if (records > (isShaped(request) ? directShapedRecordsMax : directRecordsMax)) {
+    return largeReads.whenFree(() => readLarge(deps, request), client);
+  }
   if (!hasTurn && records > 1) {
     return turns.later(() => {
       if (client?.isCancelled) throw etcdError("Canceled");
       return readNow(deps, request, true);
     });
   }
+  const whole = isWhole ? first : store.range(query);
+  const bytes = whole.kind === "found" ? sizeOfField(whole.payloads) : Number.POSITIVE_INFINITY;
   const { memory, keptBytesMax } = largeReads.roomOf(client);
-  const isDirect = whole !== undefined && bytes <= keptBytesMax && memory.tryGrow(bytes);
+  const isDirect = whole.kind === "found" && bytes <= keptBytesMax && memory.tryGrow(bytes);
   turns.spend(Math.max(records / heldStepRecords, isDirect ? bytes / heldStepBytes : 0));
   if (isDirect) return { ...shapeRange(request, whole), reservedBytes: bytes };
+  if (whole.kind === "missing" && whole.pages.length <= smallReadPagesMax) return whole;
   return largeReads.whenFree(() => readLarge(deps, request), client);
 }
 
-function isWhole(response: Found, wanted: number): boolean {
-  const all = Math.min(response.count, wanted);
-  return response.payloads.length === all || response.payloads.length === 0;
+function isShaped(request: RangeRequest): boolean {
+  return request.keysOnly || hasFilter(request) || request.sortTarget !== etcdserverpb.SortTarget.KEY;
 }
 
 /** Reads at the revision that is current when it is called. */

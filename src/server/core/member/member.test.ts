@@ -71,7 +71,7 @@ test("an empty store reports the same size as upstream etcd's, and a larger one 
 
 test("queued large reads are dropped when their caller cancels", async () => {
   const state = await openState();
-  for (let n = 0; n < 3_000; n++) {
+  for (let n = 0; n < 13_000; n++) {
     const put = PutRequest.create({ key: Buffer.from(`k${n}`) });
     applyRequest(state, InternalRaftRequest.create({ put }));
   }
@@ -86,5 +86,5 @@ test("queued large reads are dropped when their caller cancels", async () => {
   const reads = [member.range(requestRange, undefined, gone), member.txn(txn, undefined, gone)];
   gone.close();
   await Promise.all(reads.map((read) => assert.rejects(async () => read, /request canceled/)));
-  for (const { count } of await Promise.all(running)) assert.equal(count, 3_000);
+  for (const { count } of await Promise.all(running)) assert.equal(count, 13_000);
 });

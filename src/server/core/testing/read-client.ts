@@ -16,6 +16,7 @@ export class TestReadClient implements ReadClient {
     };
     this.memory = {
       tryGrow,
+      isShort: false,
       grow: (bytes) => (tryGrow(bytes) ? Promise.resolve() : Promise.reject(etcdError("RequestTooManyRequests"))),
       shrink: (bytes) => void tryGrow(-bytes),
     };
