@@ -58,7 +58,7 @@ export class Turns {
       wallMs: () => clock.wallMs(),
       after: (delayMs, run) => clock.after(delayMs, run),
       soon: (run) => clock.soon(run),
-      yield: () => new Promise((resolve) => this.wait(resolve, "heavy")),
+      yield: () => this.take("heavy"),
       preempts: () => clock.preempts?.() === true,
     };
   }
@@ -75,6 +75,11 @@ export class Turns {
   spend(durationMs: number): void {
     this.#spentMs += durationMs;
     if (this.#spentMs > turnsMs / 2) this.#schedule();
+  }
+
+  /** Resolves in a later iteration. What follows, up to the next wait for I/O, is the turn. */
+  take(weight: TurnWeight): Promise<void> {
+    return new Promise((resolve) => this.wait(resolve, weight));
   }
 
   /** Calls `work` in a later iteration. */

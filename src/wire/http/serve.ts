@@ -21,7 +21,7 @@ import {
   isWhole,
 } from "./http-handler.ts";
 import { Http2Body, Http2ResponseWriter } from "./http2-body.ts";
-import { requestStateBytes, sendStallMs } from "./limits.ts";
+import { pieceBytes, requestStateBytes, sendStallMs } from "./limits.ts";
 import { serializePipelined } from "./pipelining.ts";
 import { parseTarget } from "./request-target.ts";
 import { outputCopies, whileUnread } from "./unread-output.ts";
@@ -38,6 +38,9 @@ interface HeadTimeout {
 const defaultHeadTimeout: HeadTimeout = { timeoutMs: 10_000, checkMs: 2_000 };
 /** How long an idle connection is kept. */
 const idleTimeoutMs = 60_000;
+
+/** The requests of a connection that holds more than this wait behind those of other connections. */
+const lightConnectionBytes = 256 * 1024;
 
 /** Closes websockets as well, which Node's server leaves open. */
 class EndpointServer extends Server {
@@ -189,9 +192,14 @@ async function callHandler(
   handler: HttpHandler,
   { request, onInternalError, turns }: { readonly request: HttpRequest } & Required<ServeOptions>,
 ): Promise<HttpResponse> {
-  if (turns !== undefined) await new Promise<void>((resolve) => turns.wait(resolve, "light"));
+  const { account } = request.memory;
+  // One HTTP/2 connection can begin thousands of requests in its own turn.
+  await turns?.take(account.bytes - account.idleBytes > lightConnectionBytes ? "heavy" : "light");
   try {
-    return await handler(request);
+    const response = await handler(request);
+    // Many requests may have waited for the same response, such as the metrics.
+    if (isWhole(response.body) && response.body.length > pieceBytes) await turns?.take("heavy");
+    return response;
   } catch (error) {
     if (!isAborted(request.body)) onInternalError(error, request.path);
     return { status: 500, headers: {}, body: "Internal Server Error\n" };
