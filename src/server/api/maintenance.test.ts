@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
-import { alarmText } from "./maintenance.ts";
+import type { Member } from "../core/index.ts";
+import { alarmText, maintenanceService } from "./maintenance.ts";
+import { openCall } from "./testing/caller.ts";
 
 const { AlarmMember, AlarmType } = etcdserverpb;
 
@@ -13,4 +15,21 @@ test("an alarm reads as upstream etcd prints it", () => {
   assert.equal(text(0n, AlarmType.CORRUPT), "alarm:CORRUPT");
   assert.equal(text(3n, AlarmType.NONE), "memberID:3");
   assert.equal(text(3n, 77 as etcdserverpb.AlarmType), "memberID:3 alarm:77");
+});
+
+test("hashes run one at a time, and those whose clients have left are not computed", async () => {
+  const first = Promise.withResolvers<number>();
+  let begun = 0;
+  const member = {
+    hash: async () => (begun++ === 0 ? first.promise : 7),
+    header: () => undefined,
+  } as unknown as Member;
+  const method = maintenanceService(member, "").find(({ shape }) => shape.path.endsWith("/Hash"))!;
+  assert.ok(method.kind === "unary");
+  const callers = [openCall(), openCall(), openCall()];
+  const outcomes = Promise.allSettled(callers.map((caller) => method.handle({}, caller)));
+  callers[1]!.giveUp();
+  assert.equal(begun, 1);
+  first.resolve(7);
+  assert.deepEqual([(await outcomes).map(({ status }) => status), begun], [["fulfilled", "rejected", "fulfilled"], 2]);
 });

@@ -1,4 +1,4 @@
-import { applianceCommit, applianceVersion, etcdError } from "../../platform/base/index.ts";
+import { applianceCommit, applianceVersion, etcdError, Semaphore, SharedRuns } from "../../platform/base/index.ts";
 import { enumName, etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { type Method, unary } from "./method.ts";
@@ -21,6 +21,10 @@ const shapes = services["etcdserverpb.Maintenance"];
 
 /** etcdserverpb.Maintenance: operations on a single member. */
 export function maintenanceService(member: Member, version: string): readonly Method[] {
+  // These read the whole store and cannot be cancelled, and compactions wait for them. So only one of each is under
+  // way.
+  const hashes = new Semaphore(1);
+  const defragmentations = new SharedRuns<"store", void>();
   return [
     unary(shapes.Alarm, async (request, caller) => {
       const to = request.action === AlarmAction.GET ? "enter" : "administer";
@@ -30,15 +34,15 @@ export function maintenanceService(member: Member, version: string): readonly Me
     }),
     unary(shapes.Status, (request) => status(member, { ...request, version })),
     unary(shapes.Defragment, async () => {
-      await member.defragment();
+      await defragmentations.run("store", () => member.defragment());
       return DefragmentResponse.create();
     }),
-    unary(shapes.Hash, async () => {
-      const hash = await member.hash();
+    unary(shapes.Hash, async (_request, caller) => {
+      const hash = await hashes.run(() => member.hash(), caller);
       return HashResponse.create({ header: member.header(), hash });
     }),
-    unary(shapes.HashKV, async ({ revision }) => {
-      const { currentRevision, ...hashed } = await member.hashKv(revision);
+    unary(shapes.HashKV, async ({ revision }, caller) => {
+      const { currentRevision, ...hashed } = await hashes.run(() => member.hashKv(revision), caller);
       return HashKVResponse.create({ header: member.header(currentRevision), ...hashed });
     }),
     unary(shapes.MoveLeader, async ({ targetId }) => {
