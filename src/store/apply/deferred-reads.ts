@@ -29,6 +29,8 @@ const recordWorkBytes = heldStepBytes / heldStepRecords;
 /** The heap that a key takes while it is sorted, besides its bytes and those of a value that it is sorted by. */
 const sortedKeyBytes = 128;
 const sortedValueBytes = 128;
+/** The same once it is sorted. */
+const listedKeyBytes = 32;
 
 /** The key-values of one range: in memory, or else stored. */
 interface Selection {
@@ -143,15 +145,19 @@ export class DeferredReads implements PendingReads {
   *#selectSorted(range: DeferredRange, order: Sorting | "backwards", room: ResponseRoom): Reading<never, Selection> {
     const { held } = this;
     const limit = limitOf(range.request);
-    const sorted = yield* this.#sortKeys(range, order, room);
+    const { sorted, reservedBytes } = yield* this.#sortKeys(range, order, room);
     const size = { count: Math.min(limit, sorted.length), bytes: 0, largestBytes: 0 };
     const keys: Key[] = [];
+    let keysBytes = 0;
     for (const { key, bytes } of sorted) {
       if (keys.length === size.count) break;
       if (keys.push(key) % (16 * heldStepRecords) === 0) yield;
+      keysBytes += listedKeyBytes + key.length;
       size.bytes += 1 + sizeDelimited(bytes);
       size.largestBytes = Math.max(size.largestBytes, bytes);
     }
+    // The keys stay reserved until the call ends.
+    room.memory.shrink(reservedBytes - keysBytes);
     this.#spend({ scanned: 0, keys: size.count, bytes: size.bytes });
     const more = sorted.length > limit;
     const read = () => readKeys({ ...range, held }, keys);
@@ -164,27 +170,32 @@ export class DeferredReads implements PendingReads {
     return { payloads, stored: undefined, more };
   }
 
-  /** At least the first keys up to one beyond the limit. Their memory stays reserved until the call ends. */
+  /** At least the first keys up to one beyond the limit. The caller releases their memory. */
   *#sortKeys(
     { request, query }: DeferredRange,
     order: Sorting | "backwards",
     { memory }: ResponseRoom,
-  ): Reading<never, readonly SortedKey[]> {
+  ): Reading<never, { readonly sorted: readonly SortedKey[]; readonly reservedBytes: number }> {
     const isWanted = buildFilter(request);
     const needed = limitOf(request) + 1;
     let keys: SortedKey[] = [];
+    let reservedBytes = 0;
     for (const steps = new RangeSteps(this.held, query); !steps.isDone; ) {
       const found = yield* this.#step(steps, false);
       this.#spend({ scanned: found.length, keys: 0, bytes: 0 });
       const wanted = isWanted === undefined ? found : found.filter(isWanted);
       const added = wanted.map((payload) => toSortedKey(payload, { request, order }));
-      if (!memory.tryGrow(sizeOfSorted(added))) throw etcdError("RequestTooManyRequests");
+      const addedBytes = sizeOfSorted(added);
+      if (!memory.tryGrow(addedBytes)) throw etcdError("RequestTooManyRequests");
+      reservedBytes += addedBytes;
       if (keys.push(...added) < 2 * needed) continue;
       const sorted = yield* sort(keys, order);
-      memory.shrink(sizeOfSorted(sorted.slice(needed)));
+      const droppedBytes = sizeOfSorted(sorted.slice(needed));
+      memory.shrink(droppedBytes);
+      reservedBytes -= droppedBytes;
       keys = order === "backwards" ? keys.slice(-needed) : sorted.slice(0, needed);
     }
-    return yield* sort(keys, order);
+    return { sorted: yield* sort(keys, order), reservedBytes };
   }
 
   #tryKeep(bytes: number, { memory, keptBytesMax }: ResponseRoom): boolean {

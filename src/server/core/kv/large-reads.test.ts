@@ -137,6 +137,14 @@ test("sorting reserves its records, and with a limit keeps only a few", async ()
   assert.equal((await sort(5n)).payloads.length, 5);
 });
 
+test("a sorted list that waits for its client reserves only its keys", async () => {
+  const { store } = await filled(64 << 20);
+  const client = new TestReadClient();
+  const request = RangeRequest.create({ ...all, sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.VALUE });
+  const { count } = await readRange({ store, largeReads: new LargeReads(new ManualClock(), 0), client }, request);
+  assert.ok(client.reservedBytes > 32 * count && client.reservedBytes < 40 * count, `${client.reservedBytes} bytes`);
+});
+
 test("concurrent lists read a limited number of key-values in each iteration of the event loop", async (t) => {
   const { store } = await filled(64 << 20);
   const meter = new SliceMeter();
