@@ -105,3 +105,38 @@ test("a gRPC proxy joins the events of a revision, and fails the watch if they e
   const failed = await firstEvents(client, await deleteAll());
   assert.match("details" in failed ? failed.details : "", /exceed the memory of this proxy/);
 });
+
+for (const kind of ["reverse", "gRPC"] as const) {
+  test(`a ${kind} proxy responds once to each of a burst of renewals and of watch requests`, async (t) => {
+    const { endpoint } = await start(t, kind);
+    const session = connectHttp2(t, endpoint);
+    const ids = Array.from({ length: 700 }, (_, n) => BigInt(n + 1));
+    const exchange = async (path: string, requests: readonly Buffer[]): Promise<Buffer[]> => {
+      const stream = openGrpc(session, path);
+      stream.write(Buffer.concat(requests.map(framed)));
+      const responses: Buffer[] = [];
+      let rest = Buffer.alloc(0);
+      for await (const chunk of stream) {
+        rest = Buffer.concat([rest, chunk]);
+        while (rest.length >= 5 && rest.length >= 5 + rest.readUInt32BE(1)) {
+          responses.push(rest.subarray(5, 5 + rest.readUInt32BE(1)));
+          rest = rest.subarray(5 + rest.readUInt32BE(1));
+        }
+        if (responses.length >= requests.length) break;
+      }
+      return responses;
+    };
+    const { request, response } = services["etcdserverpb.Lease"].LeaseKeepAlive;
+    const renewals = ids.map((id) => request.encode(request.create({ id })));
+    const renewed = await exchange("/etcdserverpb.Lease/LeaseKeepAlive", renewals);
+    assert.deepEqual(new Set(renewed.map((bytes) => response.decode(bytes).id)), new Set(ids));
+    const watches = ids.map((watchId) =>
+      WatchRequest.encode(WatchRequest.create({ createRequest: WatchCreateRequest.create({ ...all, watchId }) })),
+    );
+    const created = await exchange(Watch.path, watches);
+    assert.deepEqual(
+      created.map((bytes) => Watch.response.decode(bytes).watchId),
+      ids,
+    );
+  });
+}

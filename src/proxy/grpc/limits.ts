@@ -30,6 +30,8 @@ export const proxyLimits = {
   pongMs: 3_000,
   /** Watchers that a client may have on one stream. */
   watchersPerStreamMax: 100_000,
+  /** Unconfirmed watches of one stream; then no further requests are read, as other clients' would wait for them. */
+  creatingPerStreamMax: 128,
   /**
    * A watch gets a stream of its own client instead of the shared one if its request is larger than this, or if the
    * shared stream has this many watches. Members end a stream at a request above 512 KiB + --max-request-bytes, and

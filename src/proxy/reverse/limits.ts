@@ -51,8 +51,8 @@ export const callLimits = {
   renewalBytes: 150,
   /** While a client's connection holds more than this, its new calls use the bulk connection to the member. */
   lightClientBytesMax: 256 * kib,
-  /** A stream with more pending renewals moves there too. */
-  lightRenewalsMax: 256,
+  /** A stream with more pending renewals or watch requests moves there too. */
+  lightPendingMax: 256,
   /** Attempts to send one request. */
   attemptsMax: 5,
   /** Request bytes buffered for a retry until a member responds. Larger requests are not retried. */

@@ -91,7 +91,9 @@ export class ClusterProxy {
     });
     this.#pool = pool;
     this.#follower = new ClusterFollower(shared, pool, options.known);
+    const turns = new Turns(clock);
     const plain = new PlainProxy({
+      turns,
       pool,
       headers,
       isReadonly,
@@ -106,7 +108,7 @@ export class ClusterProxy {
     this.#server = new Http2Server({
       clock,
       budget: deps.budget,
-      turns: new Turns(clock),
+      turns,
       handler: new CallRouter({
         clock,
         pool,

@@ -61,6 +61,7 @@ export class ClientWatches {
       if (createRequest !== undefined) this.#create(createRequest);
       else if (cancelRequest !== undefined) this.#cancel(cancelRequest.watchId);
       else if (progressRequest !== undefined) this.#requestProgress();
+      if (!this.#hasRoom) call.pause();
     });
     // A client that ends its requests keeps watching until it cancels the call.
     call.onEnd(() => undefined);
@@ -94,6 +95,7 @@ export class ClientWatches {
     }
     place.response = response.canceled ? response : this.#admit(watcher, response);
     this.#sendCreated();
+    if (this.#hasRoom) this.#call.resume();
   }
 
   sendEvents(watcher: ClientWatcher, delivery: Delivery): boolean {
@@ -127,6 +129,10 @@ export class ClientWatches {
 
   get #size(): number {
     return this.#watchers.size + this.#spentIds.size + this.#creating.length;
+  }
+
+  get #hasRoom(): boolean {
+    return !this.#isFull && this.#creating.length < proxyLimits.creatingPerStreamMax;
   }
 
   #create(request: CreateRequest): void {
@@ -230,7 +236,7 @@ export class ClientWatches {
     const parked = [...this.#parked];
     this.#parked.clear();
     for (const watcher of parked) this.#join(watcher);
-    this.#call.resume();
+    if (this.#hasRoom) this.#call.resume();
   }
 
   #close(): void {

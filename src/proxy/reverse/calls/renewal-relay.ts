@@ -20,7 +20,7 @@ class Renewals implements StreamTracker {
       this.#pending.push(Buffer.from(bytes.subarray(start - prefixBytes, end)));
       this.heldBytes += callLimits.renewalBytes + prefixBytes + end - start;
     }
-    if (this.#pending.length > callLimits.lightRenewalsMax) this.lane = "bulk";
+    if (this.#pending.length > callLimits.lightPendingMax) this.lane = "bulk";
   }
 
   onMemberMessage(): "pass" {

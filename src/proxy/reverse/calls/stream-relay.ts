@@ -19,8 +19,8 @@ export interface Interjection {
 export interface StreamTracker {
   /** The memory that it takes. */
   readonly heldBytes: number;
-  /** The connection that the stream needs now. @default as for any call */
-  readonly lane?: Lane;
+  /** The connection that the stream needs now; undefined: as for any call. */
+  readonly lane: Lane | undefined;
   /** Called for each message from the client. */
   onClientMessage(bytes: Buffer, start: number, end: number): void;
   /**

@@ -1,6 +1,7 @@
 import { ProtobufError } from "../../../wire/protobuf/index.ts";
 import { callLimits } from "../limits.ts";
 import type { History } from "../members/member-pool.ts";
+import type { Lane } from "../upstream/upstream.ts";
 import type { CallDeps, CallStart } from "./call-deps.ts";
 import { InterruptedWatches } from "./interrupted-watches.ts";
 import { type Interjection, StreamRelay, type StreamTracker } from "./stream-relay.ts";
@@ -51,6 +52,7 @@ export class Watchers implements StreamTracker {
   readonly #interrupted: InterruptedWatches | undefined;
   /** Of the watchers, and of the creations of new ones. */
   heldBytes = 0;
+  lane: Lane | undefined;
 
   constructor(interrupted?: InterruptedWatches) {
     this.#interrupted = interrupted;
@@ -64,6 +66,8 @@ export class Watchers implements StreamTracker {
         const { body, startRevision } = request;
         this.#creations.push({ kind: "new", body, startRevision });
         this.heldBytes += sizeOf({ body });
+        // An existing watcher is not moved without need: its position may have been compacted.
+        if (this.#watchers.size === 0 && this.#creations.length > callLimits.lightPendingMax) this.lane = "bulk";
       } else if (request.kind === "cancel") {
         const watcher = this.#watchers.get(request.watchId);
         if (watcher !== undefined) watcher.isCancelRequested = true;

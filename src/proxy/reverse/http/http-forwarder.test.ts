@@ -5,7 +5,9 @@ import { Agent, createServer, type IncomingMessage, type RequestListener } from 
 import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
+import { Turns } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import { RealClock } from "../../../platform/host/index.ts";
 import { HeaderForwarder } from "../calls/headers.ts";
 import type { MemberPool } from "../members/member-pool.ts";
 import type { Upstream } from "../upstream/upstream.ts";
@@ -40,6 +42,7 @@ async function serve(t: TestContext, ...members: RequestListener[]): Promise<num
   const proxy = new PlainProxy({
     pool,
     headers: new HeaderForwarder("test"),
+    turns: new Turns(new RealClock()),
     isReadonly: false,
     onResponse() {},
     access: { hosts: ["*"], corsOrigins: undefined },

@@ -1,6 +1,6 @@
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
-import { EtcdError, etcdErrors, type Reservation } from "../../../platform/base/index.ts";
+import { EtcdError, etcdErrors, type Reservation, type Turns } from "../../../platform/base/index.ts";
 import {
   type AccessRules,
   corsHeaders,
@@ -45,6 +45,7 @@ export interface ProxyAccess extends Pick<AccessRules, "hosts"> {
 interface PlainProxyOptions extends OwnSource {
   readonly forwarder: HttpForwarder;
   readonly headers: HeaderForwarder;
+  readonly turns: Turns;
   readonly isReadonly: boolean;
   readonly access: ProxyAccess;
   onResponse(method: string, status: number): void;
@@ -108,6 +109,8 @@ export class PlainProxy {
     try {
       request.memory.isEssential = isOwnPath(path);
       await request.memory.grow(httpLimits.stateBytes);
+      // Opening a connection to a member takes much longer than forwarding a gRPC call.
+      await new Promise<void>((resolve) => this.#options.turns.wait(resolve, isOwnPath(path) ? "light" : "heavy"));
       if (isOwnPath(path)) return own(await this.#serveOwn({ method, path, query }, request.memory));
       const response = await this.#options.forwarder.forward({
         ...request,
