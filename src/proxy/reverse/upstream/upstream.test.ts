@@ -111,15 +111,15 @@ test("lanes have their own connections, which outlive each other, and share one 
     return near;
   });
   t.after(() => upstream.destroy());
-  const reach = async (lane: Lane, isWanted = (one: unknown): boolean => one !== undefined) => {
-    while (!isWanted(upstream.connection(lane))) await clock.yield().then(settled);
+  const reach = async (lane: Lane) => {
+    while (upstream.connection(lane) === undefined) await clock.yield().then(settled);
     return upstream.connection(lane)!;
   };
   const common = await reach("common");
   assert.equal(upstream.connection("renewals"), undefined);
   const renewals = await reach("renewals");
-  assert.equal(upstream.connection("bulk"), common);
-  const bulk = await reach("bulk", (one) => one !== common);
+  assert.equal(upstream.connection("bulk"), undefined);
+  const bulk = await reach("bulk");
   assert.equal(new Set([common, renewals, bulk]).size, 3);
 
   isAccepting = false;

@@ -137,10 +137,7 @@ export class Upstream {
   connection(lane: Lane = "common"): Http2ClientConnection | undefined {
     const own = this.#dedicated.get(lane);
     if (own?.hasRoom) return own;
-    if (lane !== "common" && own === undefined) {
-      // A stream of renewals lasts long, so it waits for its connection.
-      if (this.#grow(lane) && lane === "renewals" && !this.#isRefusing) return undefined;
-    }
+    if (lane !== "common" && own === undefined && this.#grow(lane) && !this.#isRefusing) return undefined;
     const [renewals, bulk] = [this.#dedicated.get("renewals"), this.#dedicated.get("bulk")];
     for (const one of this.#connections) if (one !== renewals && one !== bulk && one.hasRoom) return one;
     this.#grow("common");
