@@ -120,7 +120,13 @@ class Run {
       await Promise.all(this.#lights.map((light) => light.check()));
       await this.#admin.compact(this.#compactableRevision());
       if (!(await this.#checkProcesses())) await this.#site.recover();
-      if ((await this.#admin.term()) !== term) this.#fail("there was an election");
+      if ((await this.#admin.term()) !== term) {
+        this.#fail("there was an election");
+        for (const { name, log } of this.#site.cluster.members) {
+          const lines = log.split("\n").filter((line) => /leader|election|too slow/.test(line));
+          for (const line of lines.slice(-6)) print(`  ${name}: ${line}`);
+        }
+      }
     } finally {
       const peaks = [...this.#peakBytes].map(([name, bytes]) => `${name} ${Math.round(bytes / 2 ** 20)}`);
       print(`  peak anonymous memory, MiB: ${peaks.join(", ")}`);
