@@ -34,10 +34,15 @@ export class V2History {
     return this.#events[0]?.node.modifiedIndex ?? 0;
   }
 
-  /** Returns the evicted events. */
-  add(event: V2Event): readonly V2Event[] {
+  /** Adds a stored event. Earlier releases kept more bytes, which stay until the next `add` evicts and deletes them. */
+  load(event: V2Event): void {
     this.#events.push(event);
     this.#bytes += bytesOf(event);
+  }
+
+  /** Returns the evicted events. */
+  add(event: V2Event): readonly V2Event[] {
+    this.load(event);
     let outdated = 0;
     while (this.#events.length - outdated > historyEvents || this.#bytes > historyBytesMax) {
       if (outdated === this.#events.length - 1) break;

@@ -6,8 +6,10 @@ import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
 import { V2Error } from "./errors.ts";
+import type { V2Event } from "./event.ts";
 import { eventJson } from "./event.ts";
-import { nodesPerTick } from "./limits.ts";
+import { V2History } from "./history.ts";
+import { historyBytesMax, nodesPerTick } from "./limits.ts";
 import { loadV2Store } from "./load.ts";
 import { NodeSnapshot } from "./node-snapshot.ts";
 import { parseV2Records, snapshotJson } from "./snapshot-json.ts";
@@ -161,4 +163,13 @@ test("a large directory is sorted in steps and listed node by node", async () =>
   // One pass sorts runs, and at least three merge them.
   assert.ok(pieces.filter((piece) => piece === "").length >= (4 * manyKeys) / nodesPerTick);
   assert.ok(pieces.every((piece) => piece.split('"key"').length <= 2));
+});
+
+test("a stored history of any size is loaded, and the next event evicts it down to its limit", () => {
+  const history = new V2History();
+  const value = "v".repeat(historyBytesMax / 4);
+  const event = (modifiedIndex: number) => ({ node: { key: "/a", value, modifiedIndex } }) as V2Event;
+  for (let index = 1; index <= 6; index++) history.load(event(index));
+  assert.equal(history.firstIndex, 1);
+  assert.deepEqual([history.add(event(7)).length, history.firstIndex], [3, 4]);
 });

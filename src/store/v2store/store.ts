@@ -91,7 +91,7 @@ export class V2Store {
         return;
       }
       case "event":
-        this.#history.add(record.event);
+        this.#history.load(record.event);
         return;
       case "state":
         this.#index = record.state.index;
