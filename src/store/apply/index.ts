@@ -38,5 +38,6 @@ export type {
 } from "./results.ts";
 export { Unfinished } from "./steps.ts";
 export { checkRevisions } from "./txn-path.ts";
+export { allTxns } from "./txn-tree.ts";
 export { findPlaintextPassword, withPasswordHash } from "./users.ts";
 export { applyV2 } from "./v2.ts";

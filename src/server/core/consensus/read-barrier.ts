@@ -12,6 +12,8 @@ export interface ReadIndexSource {
 
 interface Waiter {
   readonly deadlineMs: number;
+  /** False: it needs only the confirmed index. */
+  readonly needsApply: boolean;
   resolve(): void;
   reject(error: Error): void;
 }
@@ -37,6 +39,7 @@ export class ReadBarrier {
   readonly #timeoutMs: number;
   readonly #nextId: () => bigint;
   #applied: number;
+  #confirmedIndex = 0;
   #round: Round | undefined;
   #next: Waiter[] = [];
   /** Confirmed readers by the index they wait for. */
@@ -80,11 +83,23 @@ export class ReadBarrier {
   wait(): Promise<void> | undefined {
     const { leadsAlone, committed } = this.#source;
     if (leadsAlone && this.#applied >= committed) return undefined;
+    return this.#enqueue(true);
+  }
+
+  /** Like `wait`, but resolves with an index that has been confirmed, whether or not it is applied. */
+  async confirm(): Promise<number> {
+    if (this.#source.leadsAlone) return this.#source.committed;
+    await this.#enqueue(false);
+    return this.#confirmedIndex;
+  }
+
+  #enqueue(needsApply: boolean): Promise<void> {
+    const { leadsAlone, committed } = this.#source;
     if (this.#waiting >= waitersMax) return Promise.reject(etcdError("RequestTooManyRequests"));
     this.#waiting++;
     const response = new Promise<void>((resolve, reject) => {
       const deadlineMs = this.#clock.monotonicMs() + this.#timeoutMs;
-      const waiter = { deadlineMs, resolve, reject };
+      const waiter = { deadlineMs, needsApply, resolve, reject };
       if (leadsAlone) this.#await(committed, [waiter]);
       else this.#next.push(waiter);
     });
@@ -100,7 +115,12 @@ export class ReadBarrier {
     const round = this.#round;
     if (round === undefined || !round.context.equals(context)) return;
     this.#round = undefined;
-    this.#await(index, round.waiters);
+    this.#confirmedIndex = Math.max(this.#confirmedIndex, index);
+    for (const waiter of round.waiters) if (!waiter.needsApply) waiter.resolve();
+    this.#await(
+      index,
+      round.waiters.filter(({ needsApply }) => needsApply),
+    );
     if (this.#next.length > 0) this.#startRound();
   }
 

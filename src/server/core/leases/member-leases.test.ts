@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { etcdError, type Logger } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { Metrics } from "../../../platform/host/index.ts";
+import type { Entry } from "../../../raft/index.ts";
 import { AuthStore } from "../../../store/auth/index.ts";
 import type { Backend } from "../../../store/backend/index.ts";
 import type { Lessor, Renewal, TimeToLive } from "../../../store/lease/index.ts";
@@ -31,6 +32,9 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
   const leaderWatch = new LeaderWatch(() => raft.leader, clock);
   const renewals: Renewal[] = [];
   let isConfirmed = false;
+  /** The commit index at each wait for apply. */
+  const waits: number[] = [];
+  const unapplied: Entry[] = [];
   const times: TimeToLive[] = [];
   const settled: (() => void)[] = [];
   const proposed: unknown[] = [];
@@ -52,7 +56,7 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
         get isPrimary() {
           return raft.leader === 1n;
         },
-        has: () => false,
+        has: (id: bigint) => id === 77n,
         keysOf: () => [],
         renew: () => {
           const renewal = isConfirmed ? renewals.shift() : renewals[0];
@@ -67,10 +71,12 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
     },
     proposer: { request: propose, requestAsLeader: propose } as unknown as Proposer,
     barrier: {
-      wait: async () => {
+      wait: async () => void waits.push(raft.committedIndex),
+      confirm: async () => {
         const { term } = raft;
         readings.shift()?.();
         isConfirmed = raft.term === term;
+        return raft.committedIndex;
       },
     } as unknown as ReadBarrier,
     ids: new RequestIds(1n, 0),
@@ -81,12 +87,27 @@ function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
     },
     appliedWait,
     raft,
+    log: { firstIndex: 1, appliedIndex: 0, entries: (lo, hi) => unapplied.slice(lo - 1, hi - 1) },
     write: async ({ leaseGrant }: Partial<etcdserverpb.InternalRaftRequest>) => {
       proposed.push({ leaseGrant });
       return leaseGrant as never;
     },
   });
-  return { clock, raft, readings, leases, renewals, times, settled, proposed, asked, answers: responses, appliedWait };
+  return {
+    clock,
+    raft,
+    readings,
+    leases,
+    renewals,
+    times,
+    settled,
+    proposed,
+    asked,
+    answers: responses,
+    appliedWait,
+    waits,
+    unapplied,
+  };
 }
 
 test("the leader renews leases; a revoked lease has no time left", async () => {
@@ -94,6 +115,24 @@ test("the leader renews leases; a revoked lease has no time left", async () => {
   renewals.push(renewed, { kind: "not-found" });
   assert.equal(await leases.renew(5n), 60n);
   assert.equal(await leases.renew(5n), 0n);
+});
+
+test("a renewal waits for apply only if its lease is unknown or about to be revoked", async () => {
+  const { raft, leases, renewals, waits, unapplied } = startLeases();
+  const { InternalRaftRequest, LeaseRevokeRequest } = etcdserverpb;
+  for (const [revoked, renewedId] of [
+    [76n, 77n],
+    [75n, 78n],
+    [77n, 77n],
+  ] as const) {
+    const data = InternalRaftRequest.encode(
+      InternalRaftRequest.create({ leaseRevoke: LeaseRevokeRequest.create({ id: revoked }) }),
+    );
+    unapplied.push({ type: 0, term: 2, index: ++raft.committedIndex, data });
+    renewals.push(renewed);
+    await leases.renew(renewedId);
+  }
+  assert.deepEqual(waits, [2, 3]);
 });
 
 test("a leader deposed before its confirmation forwards the renewal to the new one", async () => {

@@ -11,6 +11,7 @@ import type { RequestIds } from "../consensus/request-id.ts";
 import { sortInSlices } from "../kv/sort-in-slices.ts";
 import { sessionLeaseTtlSeconds } from "../options/limits.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
+import { type CommittedLog, PendingRevocations } from "./pending-revocations.ts";
 
 const { LeaseCheckpoint, LeaseCheckpointRequest, LeaseGrantRequest, LeaseRevokeRequest } = etcdserverpb;
 
@@ -37,6 +38,7 @@ interface LeaseDeps {
   readonly queries: Pick<PeerQueries, "renewLease" | "leaseTimeToLive">;
   readonly appliedWait: AppliedWait;
   readonly raft: { readonly committedIndex: number; readonly term: number };
+  readonly log: CommittedLog;
   /** Proposes requests that grow the store, or rejects them. */
   write<Fields extends Partial<Pick<etcdserverpb.InternalRaftRequest, "leaseGrant" | "leaseRevoke">>>(
     fields: Fields,
@@ -50,11 +52,13 @@ interface LeaseDeps {
  */
 export class MemberLeases {
   readonly #deps: LeaseDeps;
+  readonly #revocations: PendingRevocations;
   /** By leader and lease. Many clients that renew one lease then take only one of the connections to the leader. */
   readonly #forwarded = new SharedRuns<string, bigint>();
 
   constructor(deps: LeaseDeps) {
     this.#deps = deps;
+    this.#revocations = new PendingRevocations(deps.log);
   }
 
   async grant(request: etcdserverpb.LeaseGrantRequest, who: Identity = anonymous): Promise<LeaseGranted> {
@@ -159,9 +163,9 @@ export class MemberLeases {
     for (;;) {
       const { lessor, metrics } = state;
       // The first renewal keeps the lease from expiring while this member confirms that it leads.
-      if (lessor.renew(id).kind === "not-primary" || !(await this.#isConfirmed(lessor))) return undefined;
-      // Only the second one decides the response. By now this member has applied every grant and revocation that was
-      // acknowledged, by any member, before the request arrived.
+      if (lessor.renew(id).kind === "not-primary" || !(await this.#isConfirmed(lessor, id))) return undefined;
+      // Only the second one decides the response. By now this member has applied every grant and revocation of the
+      // lease that was acknowledged, by any member, before the request arrived.
       const renewal = lessor.renew(id);
       switch (renewal.kind) {
         case "renewed":
@@ -182,12 +186,14 @@ export class MemberLeases {
   /**
    * Whether this member was still the leader after the renewal: if so, any next leader gives the lease its full TTL
    * again. A member that was paused may have been deposed without noticing, and the lease may be revoked (etcd:
-   * ensureLeadership).
+   * ensureLeadership). It waits for apply only if that may change the lease, so slow entries do not let leases expire.
    */
-  async #isConfirmed(lessor: Lessor): Promise<boolean> {
-    const { raft, barrier, state } = this.#deps;
+  async #isConfirmed(lessor: Lessor, id: bigint): Promise<boolean> {
+    const { raft, log, barrier, state } = this.#deps;
     const { term } = raft;
-    await barrier.wait();
+    const index = await barrier.confirm();
+    if (raft.term !== term) return false;
+    if (log.appliedIndex < index && (!lessor.has(id) || this.#revocations.mayRevoke(id, index))) await barrier.wait();
     return raft.term === term && state.lessor === lessor && lessor.isPrimary;
   }
 

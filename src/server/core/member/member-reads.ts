@@ -1,8 +1,16 @@
 import { type Clock, etcdError } from "../../../platform/base/index.ts";
 import type { Metrics } from "../../../platform/host/index.ts";
-import { clientError, needOfRange, needsOfTxn, type RangeResult, type TxnResult } from "../../../store/apply/index.ts";
+import {
+  clientError,
+  needOfRange,
+  needsOfTxn,
+  type RangeResult,
+  rangeQuery,
+  type TxnResult,
+} from "../../../store/apply/index.ts";
 import type { Identity, Need } from "../../../store/auth/index.ts";
-import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import type { Found } from "../../../store/mvcc/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import { LargeReads, type ReadClient } from "../kv/large-reads.ts";
 import { RangeParts } from "../kv/range-parts.ts";
@@ -114,6 +122,12 @@ export class MemberReads {
     checkAccess();
     state.metrics.etcd_mvcc_range_total.inc();
     return RangeParts.open({ store: state.store, largeReads: this.large, client, checkAccess }, request);
+  }
+
+  /** The current number of keys in a range. Counting needs no pages. */
+  count({ key, rangeEnd }: Pick<etcdserverpb.RangeRequest, "key" | "rangeEnd">): number {
+    const query = rangeQuery(etcdserverpb.RangeRequest.create({ key, rangeEnd, countOnly: true }));
+    return (this.#deps.state.store.range(query) as Found).count;
   }
 
   /** A transaction with only ranges. */

@@ -41,6 +41,7 @@ import { withRevisionChecks } from "../kv/revision-checks.ts";
 import type { EarlyElection } from "../leadership/early-election.ts";
 import { moveLeader } from "../leadership/leader-transfer.ts";
 import { MemberLeases } from "../leases/member-leases.ts";
+import type { CommittedLog } from "../leases/pending-revocations.ts";
 import { finishCompaction } from "../maintenance/compaction-runner.ts";
 import type { Cluster, ClusterMember } from "../membership/cluster.ts";
 import { Downgrades } from "../membership/downgrades.ts";
@@ -56,6 +57,7 @@ import { PrefixSize } from "../state-machine/prefix-size.ts";
 import { MemberUsers } from "../users/member-users.ts";
 import { PasswordQueue } from "../users/password-queue.ts";
 import { MemberV2 } from "../v2/member-v2.ts";
+import { CostlyTxns } from "./costly-txns.ts";
 import { MemberAlarms } from "./member-alarms.ts";
 import { MemberReads } from "./member-reads.ts";
 
@@ -97,6 +99,7 @@ export interface MemberComponents {
   readonly cluster: Cluster;
   readonly oldestVersion: OldestVersion;
   readonly hub: WatchHub;
+  readonly log: CommittedLog;
   raftStatus(): RaftStatus;
   /** Asks the raft node to transfer leadership to another member. */
   transfer(target: bigint): void;
@@ -131,11 +134,16 @@ export class Member {
   readonly v2: MemberV2;
   readonly #deps: MemberComponents;
   readonly #reads: MemberReads;
+  readonly #costlyTxns: CostlyTxns;
 
   constructor(deps: MemberComponents) {
     this.#deps = deps;
     const { id: ownId, state } = deps;
     this.#reads = new MemberReads(deps);
+    this.#costlyTxns = new CostlyTxns({
+      countKeys: (range) => this.#reads.count(range),
+      catchUp: () => deps.barrier.wait(),
+    });
     this.alarms = new MemberAlarms(deps);
     const passwords = new PasswordQueue(deps.credentials);
     this.users = new MemberUsers({ ...deps, passwords });
@@ -215,7 +223,10 @@ export class Member {
   /** A transaction with only ranges does not need the log. */
   async txn(request: etcdserverpb.TxnRequest, who: Identity = anonymous, client?: ReadClient): Promise<TxnResult> {
     if (isReadOnly(request)) return this.#reads.txn(request, who, client);
-    return withRevisionChecks(request, (txn) => this.#complete(this.#write({ txn }, who), client));
+    return withRevisionChecks(request, (txn) => {
+      const applied = this.#costlyTxns.run(txn, () => this.#write({ txn }, who), client);
+      return this.#complete(applied, client);
+    });
   }
 
   /** With `physical`, resolves once this member has durably removed the revisions. */

@@ -49,6 +49,7 @@ export function createMember(options: MemberOptions, parts: MemberParts): Member
     id,
     clusterId,
     raft: view,
+    log: raft,
     raftStatus: () => raft.status(),
     transfer: (target) => guardRaft(() => leadership.handOver(target), parts.failed),
     leaderWatch,
