@@ -98,3 +98,12 @@ test("every RPC of upstream etcd has the same series at 0", async (t) => {
   assert.ok(theirs.size > 700);
   assert.deepEqual(missing, []);
 });
+
+test("concurrent scrapes share a rendering, which begins after they have arrived", async () => {
+  const metrics = new Metrics();
+  let renderings = 0;
+  metrics.etcd.etcd_server_has_leader.readFrom(() => ++renderings);
+  const pages = await Promise.all(Array.from({ length: 20 }, () => metrics.scrape()));
+  assert.equal(renderings, 2);
+  assert.match(pages.at(-1)!.text, /^etcd_server_has_leader 2$/m);
+});

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { SharedRuns } from "../../base/index.ts";
 import { StageTimes } from "../stage-times.ts";
 import { GrpcMetrics, grpcExtensiveMetrics, grpcMetrics } from "./grpc-metrics.ts";
@@ -44,6 +45,12 @@ function shareDuplicates(metrics: EtcdMetrics): void {
   ] as const;
   for (const [duplicate, original] of pairs) duplicate.readFrom(() => original.value);
 }
+
+/**
+ * With more scrapes in flight than this, the page is rendered after a pause. It would otherwise be rendered nonstop.
+ */
+const floodScrapes = 8;
+const floodPauseMs = 250;
 
 interface Scrape {
   readonly contentType: string;
@@ -120,6 +127,7 @@ export class Metrics {
   }
 
   async #render(): Promise<Scrape> {
+    if (this.#own.promhttp_metric_handler_requests_in_flight.value > floodScrapes) await sleep(floodPauseMs);
     this.#page ??= this.#buildPage();
     const [page] = await Promise.all([this.#page, this.#process.refresh()]);
     return { contentType: page.contentType, text: await page.text() };
