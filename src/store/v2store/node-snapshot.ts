@@ -3,6 +3,9 @@ import { type ListingOptions, listingJson } from "./listing.ts";
 import { compareText, isHiddenName, keysRoot } from "./paths.ts";
 import type { TreeNode } from "./tree.ts";
 
+/** A listing with more characters than this is written in pieces. */
+const shortTextMax = 16 * 1024;
+
 interface Found {
   readonly path: string;
   readonly node: TreeNode;
@@ -32,7 +35,7 @@ export class NodeSnapshot {
         return;
       }
       this.#begin += value;
-      if (value === "") break;
+      if (value === "" || this.#begin.length > shortTextMax) break;
     }
     freeze();
   }
@@ -40,6 +43,11 @@ export class NodeSnapshot {
   /** Whether encoding the JSON takes negligible time and memory. */
   get isShort(): boolean {
     return this.#isShort;
+  }
+
+  /** Characters that are encoded already. */
+  get begunLength(): number {
+    return this.#begin.length;
   }
 
   /** undefined for a directory. */

@@ -1,5 +1,5 @@
 // /v2/keys: reads, writes and waits for keys.
-import { formatHexId } from "../../../../platform/base/index.ts";
+import { type Clock, formatHexId } from "../../../../platform/base/index.ts";
 import {
   cleanPath,
   eventJson,
@@ -17,7 +17,7 @@ import type { Member } from "../../../core/index.ts";
 import { type Form, readForm } from "./form.ts";
 import type { KeyMetrics } from "./key-metrics.ts";
 import { formBytesPerRequestByte, keyLevelsMax } from "./limits.ts";
-import type { NodeSnapshotResponder } from "./node-snapshots.ts";
+import { respondWithNodes } from "./node-snapshots.ts";
 import { type Headers, jsonLine, keyError, messageResponse, raftHeaders, rejectMethod } from "./responses.ts";
 import type { V2Users } from "./users.ts";
 import type { KeyWaits } from "./waits.ts";
@@ -38,7 +38,7 @@ interface KeyDeps {
   /** undefined: there is no limits file. */
   readonly userLimits: V2UserLimits | undefined;
   readonly waits: KeyWaits;
-  readonly snapshots: NodeSnapshotResponder;
+  readonly clock: Clock;
   readonly metrics: KeyMetrics;
 }
 
@@ -72,7 +72,9 @@ export async function serveKeys(deps: KeyDeps, request: HttpRequest, path: strin
       return { ...waits.respond(parsed.request, request, headers), ...(release && { release }) };
     }
     const recordStatus = metrics.received(parsed.request);
-    const response = await executeKeyRequest(parsed, deps, headers).catch((error: unknown) => keyError(error, headers));
+    const response = await executeKeyRequest(parsed, deps, { headers, memory: request.memory }).catch(
+      (error: unknown) => keyError(error, headers),
+    );
     recordStatus(response.status);
     release?.();
     return response;
@@ -85,8 +87,8 @@ export async function serveKeys(deps: KeyDeps, request: HttpRequest, path: strin
 
 async function executeKeyRequest(
   { request, isBrief }: KeyRequest,
-  { member, snapshots }: KeyDeps,
-  headers: Headers,
+  { member, clock }: KeyDeps,
+  { headers, memory }: { readonly headers: Headers; readonly memory: HttpRequest["memory"] },
 ): Promise<HttpResponse> {
   const { method, path, recursive: isRecursive, sorted: isSorted } = request;
   if (method === "GET" || method === "HEAD") {
@@ -94,7 +96,7 @@ async function executeKeyRequest(
     const reading = isQuorumRead
       ? await member.v2.readQuorum(request)
       : member.v2.read(path, { isRecursive, isSorted });
-    return snapshots.respond(reading, { ...headers, ...raftHeaders(member, reading.index) });
+    return respondWithNodes(reading, { headers: { ...headers, ...raftHeaders(member, reading.index) }, memory, clock });
   }
   const event = await member.v2.write(request);
   const json = isBrief && isShortened(event) ? `{"action":"${event.action}"}` : undefined;

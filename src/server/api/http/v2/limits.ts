@@ -6,7 +6,7 @@ export const formFieldsMax = 1_000;
 export const keyLevelsMax = 200;
 /** Maximum events queued for a client; beyond that its stream ends, as in upstream etcd. */
 export const waitingEventsMax = 2_000;
-/** Large responses that clients are still reading. Each keeps a snapshot of its nodes in memory. */
-export const largeReadsMax = 100;
+/** Reserved for a large listing besides its first piece: later pieces, and the nodes that change while it is read. */
+export const largeReadBytes = 256 * 1024;
 /** Maximum size of a body about members, users or roles. */
 export const jsonBytesMax = 1024 * 1024;

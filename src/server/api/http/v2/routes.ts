@@ -7,7 +7,6 @@ import type { Member } from "../../../core/index.ts";
 import { KeyMetrics } from "./key-metrics.ts";
 import { keysPath, serveKeys, type V2UserLimits } from "./keys.ts";
 import { membersPath, serveMembers } from "./members.ts";
-import { NodeSnapshotResponder } from "./node-snapshots.ts";
 import { messageResponse, rejectMethod } from "./responses.ts";
 import { serveStats, statsPath } from "./stats.ts";
 import { usersPath, V2Users } from "./users.ts";
@@ -36,8 +35,8 @@ export function v2Endpoints(deps: V2Deps): HttpHandler {
     member,
     users,
     userLimits: deps.userLimits,
-    waits: new KeyWaits(member),
-    snapshots: new NodeSnapshotResponder(clock),
+    waits: new KeyWaits(member, clock),
+    clock,
   };
   return async (request) => {
     const bytes = percentDecode(request.path);

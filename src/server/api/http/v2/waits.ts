@@ -1,4 +1,4 @@
-import type { Reservation } from "../../../../platform/base/index.ts";
+import { type Clock, type Reservation, smallCallBytes } from "../../../../platform/base/index.ts";
 import { eventJson, keysRoot, type V2Event, type V2Watcher } from "../../../../store/v2store/index.ts";
 import type { HttpRequest, HttpResponse } from "../../../../wire/http/index.ts";
 import type { etcdserverpb } from "../../../../wire/protobuf/index.ts";
@@ -9,8 +9,10 @@ import { type Headers, raftHeaders } from "./responses.ts";
 /** Serves clients that wait for changes of keys: with the next one, or with all as a stream of lines. */
 export class KeyWaits {
   readonly #member: Pick<Member, "raft" | "v2">;
+  readonly #clock: Clock;
 
-  constructor(member: Pick<Member, "raft" | "v2">) {
+  constructor(member: Pick<Member, "raft" | "v2">, clock: Clock) {
+    this.#clock = clock;
     this.#member = member;
   }
 
@@ -39,13 +41,14 @@ export class KeyWaits {
     return {
       status: 200,
       headers: { ...headers, "Content-Type": "application/json", ...raftHeaders(this.#member, index) },
-      body: events.lines(stream ? Number.POSITIVE_INFINITY : 1),
+      body: events.lines(stream ? Number.POSITIVE_INFINITY : 1, this.#clock),
     };
   }
 }
 
 function bytesOf({ node, previous }: V2Event): number {
-  return (node.value?.length ?? 0) + (previous?.value?.length ?? 0);
+  // The values are shared with other clients, but their JSON and its encoded copy are not.
+  return 2 * ((node.value?.length ?? 0) + (previous?.value?.length ?? 0));
 }
 
 /** Buffers events for a client that may be slow. Its stream ends when there is no room for one. */
@@ -83,7 +86,7 @@ class EventQueue {
     this.#wake();
   }
 
-  async *lines(countMax: number): AsyncGenerator<string> {
+  async *lines(countMax: number, clock: Clock): AsyncGenerator<string> {
     try {
       for (let count = 0; count < countMax; count++) {
         while (this.#events.length === 0) {
@@ -93,6 +96,8 @@ class EventQueue {
           });
         }
         const event = this.#events.shift()!;
+        // One write may give a thousand clients an event.
+        if (bytesOf(event) > smallCallBytes) await clock.yield();
         this.#memory.shrink(bytesOf(event));
         yield `${eventJson(event, keysRoot)}\n`;
       }
