@@ -37,8 +37,9 @@ export class LargeRevisionSender {
     this.#large = large;
     let reservedBytes = 0;
     try {
-      await caller.memory.grow(large.keptBytes);
-      reservedBytes = large.keptBytes;
+      const { keptBytes } = large;
+      await caller.memory.grow(keptBytes);
+      reservedBytes = keptBytes;
       const reader = member.pace(large.read(), large.held);
       while (!this.#isOver && (await sendNext(reader, responses)) && !this.#isOver) {
         this.#written = Promise.withResolvers();

@@ -38,6 +38,10 @@ export class StoreHeldHistory implements HeldHistory {
     this.#reader = reader;
   }
 
+  get largestPageBytes(): number {
+    return this.#view.history.cache.largestPageBytes;
+  }
+
   include(revision: number): void {
     this.#reader.revision = Math.min(this.#reader.revision, revision);
   }

@@ -34,11 +34,17 @@ export class PageCache {
   readonly #pins = new Map<PageRef, number>();
   readonly #loading = new Map<PageRef, Promise<void>>();
   #bytes = 0;
+  #largestPageBytes = 0;
   #hasEvicted = false;
 
   constructor(source: PageSource, bytesMax: number) {
     this.#source = source;
     this.#bytesMax = bytesMax;
+  }
+
+  /** Of all pages that it has ever had. */
+  get largestPageBytes(): number {
+    return this.#largestPageBytes;
   }
 
   get bytes(): number {
@@ -71,6 +77,7 @@ export class PageCache {
     this.#resident[slot] = page;
     this.#pages.set(ref, page);
     this.#bytes += bytes.length;
+    this.#largestPageBytes = Math.max(this.#largestPageBytes, bytes.length);
     this.#evict();
     return page;
   }

@@ -191,6 +191,8 @@ export const heldStepBytes: number = 128 * 1024;
  * but not for a reader that stalls or takes very long (see readers.ts). After either, reads throw a `CompactedError`.
  */
 export interface HeldHistory {
+  /** The largest page that has been in memory. A step reads at least one record, which may be that large. */
+  readonly largestPageBytes: number;
   /** Also holds an earlier revision, which must not be compacted. */
   include(revision: number): void;
   /** The number of keys in the range. `query.revision` must not be 0. */

@@ -45,9 +45,10 @@ export class LargeRevision {
     this.#options = options;
   }
 
-  /** The size of the events that `read` keeps in memory, unless a single one is larger. */
+  /** What `read` keeps in memory: gathered events, and the pages of one step with their encoded copy. */
   get keptBytes(): number {
-    return (this.#options.fragmentBytes ?? gatheredBytesMax) + heldStepBytes;
+    const { fragmentBytes = gatheredBytesMax, hasPrevious } = this.#options;
+    return fragmentBytes + (hasPrevious ? 4 : 2) * Math.max(heldStepBytes, this.held.largestPageBytes);
   }
 
   /** @throws {CompactedError} if a compaction has stopped waiting for it */

@@ -36,7 +36,7 @@ export class LargeReads {
   readonly keptBytesMax: number;
   readonly #running = new Semaphore(largeReadsMax);
 
-  constructor(clock: Pick<Clock, "yield">, keptBytesMax: number = keptBytesDefault) {
+  constructor(clock: Pick<Clock, "yield" | "monotonicMs">, keptBytesMax: number = keptBytesDefault) {
     this.turns = new ReadTurns(clock);
     this.keptBytesMax = keptBytesMax;
   }

@@ -4,7 +4,7 @@ import { ReadTurns, turnsPerIteration } from "./read-turns.ts";
 
 test("each iteration of the event loop has a fixed number of turns, which go to those who asked first", async () => {
   let iteration = Promise.withResolvers<void>();
-  const turns = new ReadTurns({ yield: () => iteration.promise });
+  const turns = new ReadTurns({ yield: () => iteration.promise, monotonicMs: () => 0 });
   const served: number[] = [];
   for (let n = 0; n < 3 * turnsPerIteration; n++) {
     const job = (): void => {
@@ -21,4 +21,13 @@ test("each iteration of the event loop has a fixed number of turns, which go to 
     iteration = Promise.withResolvers();
     resolve();
   }
+});
+
+test("slow steps use up the turns of an iteration early", () => {
+  let nowMs = 0;
+  const turns = new ReadTurns({ yield: () => new Promise(() => undefined), monotonicMs: () => nowMs });
+  turns.spend(1);
+  assert.equal(turns.isUsedUp, false);
+  nowMs = 11;
+  assert.equal(turns.isUsedUp, true);
 });
