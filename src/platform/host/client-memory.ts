@@ -1,5 +1,6 @@
 // Creates the memory budget of a member or proxy, and reports on it.
 import { type Clock, type Logger, MemoryBudget, type MonotonicMs, memoryKinds, shedActions } from "../base/index.ts";
+import { collectGarbage } from "./garbage-limiter.ts";
 import { LogRateLimiter } from "./log-rate-limiter.ts";
 import { memoryLimitBytes } from "./memory.ts";
 import { followPressure, readExcessBytes } from "./memory-pressure.ts";
@@ -15,6 +16,8 @@ const bytesPerRequestByte = 6;
 
 const largestClientsMax = 5;
 const largestClientsKeptMs = 300_000;
+/** A process that stays too large spends only a few percent of its time on extra collections. */
+const collectionPauseMs = 1_000;
 const pollMs = { busy: 50, idle: 1_000 };
 
 interface BudgetSize {
@@ -69,10 +72,18 @@ export function openClientMemory(size: BudgetSize, deps: ClientMemoryDeps): Memo
   for (const action of shedActions) metrics.etcd_client_memory_shed_total.labels(action);
   const largest = new LargestClients(metrics.etcd_client_memory_largest_bytes);
   const bytesMin = smallestBudgetBytes(size);
+  let collectAtMs = 0;
   const poll = (): void => {
+    const nowMs = clock.monotonicMs();
     const isBusy = budget.usedBytes > budget.fullBytes / 16 || budget.bytesMax < budget.fullBytes;
-    if (isBusy) followPressure(budget, { excessBytes: excessBytes(), bytesMin });
-    largest.update(budget, clock.monotonicMs());
+    if (isBusy) {
+      if (nowMs >= collectAtMs && excessBytes() > 0) {
+        collectGarbage();
+        collectAtMs = clock.monotonicMs() + collectionPauseMs;
+      }
+      followPressure(budget, { excessBytes: excessBytes(), bytesMin });
+    }
+    largest.update(budget, nowMs);
     clock.after(isBusy ? pollMs.busy : pollMs.idle, poll);
   };
   poll();

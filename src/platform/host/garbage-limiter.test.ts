@@ -6,14 +6,14 @@ const mib = 2 ** 20;
 
 /** With a limit of 128 MiB. Young garbage is freed by any collection, old garbage by a major one. */
 function simulate() {
-  const heap = { live: 20 * mib, young: 0, old: 0, collections: [] as string[] };
+  const heap = { live: 20 * mib, young: 0, old: 0, collections: [] as string[], trims: 0 };
   const usedBytes = () => heap.live + heap.young + heap.old;
   const collect = (type: string) => {
     heap.collections.push(type);
     heap.young = 0;
     if (type === "major") heap.old = 0;
   };
-  return { heap, limiter: new GarbageLimiter({ usedBytes, collect }, 128 * mib) };
+  return { heap, limiter: new GarbageLimiter({ usedBytes, collect, trim: () => heap.trims++ }, 128 * mib) };
 }
 
 test("a major collection follows only if minor ones do not free enough", () => {
@@ -41,6 +41,15 @@ test("after memory was freed, growth counts from the lower level", () => {
   heap.old = 9 * mib;
   limiter.poll();
   assert.equal(heap.old, 0);
+});
+
+test("memory that V8 has freed by itself is returned to the kernel, once", () => {
+  const { heap, limiter } = simulate();
+  limiter.poll();
+  heap.live = mib;
+  limiter.poll();
+  limiter.poll();
+  assert.deepEqual([heap.collections, heap.trims], [[], 1]);
 });
 
 test("V8 frees buffers that were used for a while before they take a quarter of the limit", () => {

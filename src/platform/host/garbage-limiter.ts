@@ -10,6 +10,8 @@ interface Heap {
   usedBytes(): number;
   /** A minor collection frees what was unused soon after its allocation, in 1 ms. A major one frees all, in 15 ms. */
   collect(type: "minor" | "major"): void;
+  /** Returns free pages to the kernel. */
+  trim(): void;
 }
 
 /** From this memory limit on, V8's own schedule is good enough, and has shorter pauses. */
@@ -27,6 +29,8 @@ export class GarbageLimiter {
   #minorBase: number;
   #majorBase: number;
   #lastBytes: number;
+  /** The most use since the last trim. */
+  #peakBytes = 0;
   #delayMs = pollMs.min;
 
   constructor(heap: Heap, limitBytes: number) {
@@ -40,21 +44,42 @@ export class GarbageLimiter {
   poll(): number {
     const heap = this.#heap;
     let used = heap.usedBytes();
+    this.#peakBytes = Math.max(this.#peakBytes, used);
     const isFast = used - this.#lastBytes > this.#minorBytes / 4;
     this.#delayMs = isFast ? pollMs.min : Math.min(pollMs.max, 2 * this.#delayMs);
     if (used - this.#minorBase > this.#minorBytes) {
       heap.collect("minor");
       used = this.#minorBase = heap.usedBytes();
-      if (used - this.#majorBase > this.#majorBytes) {
-        heap.collect("major");
-        used = this.#majorBase = heap.usedBytes();
-      }
+      if (used - this.#majorBase > this.#majorBytes) used = this.collectAll();
+    }
+    // V8's own collections free memory too, after which nothing may grow for a long time.
+    if (this.#peakBytes - used > this.#majorBytes) {
+      heap.trim();
+      this.#peakBytes = used;
     }
     this.#minorBase = Math.min(this.#minorBase, used);
     this.#majorBase = Math.min(this.#majorBase, used);
     this.#lastBytes = used;
     return this.#delayMs;
   }
+
+  /** @returns the bytes that are still used */
+  collectAll(): number {
+    this.#heap.collect("major");
+    this.#heap.trim();
+    this.#majorBase = this.#peakBytes = this.#heap.usedBytes();
+    return this.#majorBase;
+  }
+}
+
+let running: GarbageLimiter | undefined;
+
+/**
+ * Frees what has become unused although nothing has grown since, such as the buffers of clients that have left. With
+ * ample memory it does nothing, as the heap may then be too large to collect at once.
+ */
+export function collectGarbage(): void {
+  running?.collectAll();
 }
 
 /** For a server, before it loads its data. With enough memory, it allows more garbage instead of less. */
@@ -65,6 +90,7 @@ export function limitGarbage(): void {
     return;
   }
   const limiter = new GarbageLimiter(v8Heap(), limitBytes);
+  running = limiter;
   const poll = (): void => void setTimeout(poll, limiter.poll()).unref();
   poll();
 }
@@ -80,8 +106,8 @@ export function v8Heap(): Heap {
     collect(type) {
       // Otherwise another thread frees the buffers later, and they still count as used.
       withFlag("--no-concurrent-array-buffer-sweeping", "--concurrent-array-buffer-sweeping", () => gc({ type }));
-      if (type === "major") trim?.();
     },
+    trim: () => trim?.(),
   };
 }
 
