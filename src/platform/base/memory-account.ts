@@ -41,8 +41,6 @@ const closed = etcdError("Canceled");
 /** The memory of one call. After `close` it cannot grow, and holds nothing unless it is retained. */
 export class Reservation {
   readonly account: MemoryAccount;
-  /** Small reservations of such a call are never refused, and it is the last of its connection to be dropped. */
-  isEssential = false;
   /** Since when the call has been waiting for its client to read or to send; undefined if it is not. */
   stalledSinceMs: MonotonicMs | undefined = undefined;
   isDropped = false;
@@ -52,6 +50,7 @@ export class Reservation {
   readonly #holder: MemoryHolder;
   #kindIndex: number;
   #bytes = 0;
+  #isEssential = false;
   #isClosed = false;
   /** The owner, and each `retain`. */
   #users = 1;
@@ -65,6 +64,17 @@ export class Reservation {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** Small reservations of such a call are never refused, and it is the last of its connection to be dropped. */
+  get isEssential(): boolean {
+    return this.#isEssential;
+  }
+
+  set isEssential(isEssential: boolean) {
+    if (this.#isClosed) return;
+    this.account.essentialCalls += Number(isEssential) - Number(this.#isEssential);
+    this.#isEssential = isEssential;
   }
 
   /** The budget is more than half used: a producer should queue as little as it can. */
@@ -136,6 +146,7 @@ export class Reservation {
 
   close(): void {
     if (this.#isClosed) return;
+    this.isEssential = false;
     this.#isClosed = true;
     this.release();
     if (this.#closeListeners !== undefined) for (const listener of this.#closeListeners) listener();
@@ -162,6 +173,7 @@ export class MemoryAccount {
   readonly connection: Reservation;
   /** Changed only by its reservations. */
   bytes = 0;
+  essentialCalls = 0;
   readonly #client: MemoryClient;
   #newest: Reservation | undefined;
 

@@ -88,6 +88,14 @@ test("beyond the budget, the largest calls of the largest connection are dropped
   assert.ok(budget.usedBytes <= 14 * mb);
 });
 
+test("a connection within its share is not dropped, even if that would be the only way back into the budget", async () => {
+  const { budget, clock, dropped, connect, call } = testBudget(16 * mb);
+  call("watch", 5_000, connect("light", 6 * mb));
+  budget.resize(4 * mb);
+  await clock.yield();
+  assert.deepEqual(dropped, []);
+});
+
 test("a connection is closed if its own socket holds the most", async () => {
   const { budget, clock, dropped, connect, call } = testBudget(16 * mb);
   const unread = connect("unread", 10_000);

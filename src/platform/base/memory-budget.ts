@@ -7,7 +7,8 @@
 //   above 7/8      small reservations wait too, and only one per account
 //   above all      the largest calls of the largest accounts are dropped
 //
-// An account within its equal share of the last quarter never waits, so other clients cannot keep a light one out.
+// An account within its equal share of the last quarter never waits and is never dropped, so other clients cannot
+// keep a light one out.
 import { etcdError } from "./errors.ts";
 import {
   MemoryAccount,
@@ -26,6 +27,8 @@ export const memoryWaitMs = 5_000;
 /** A call whose client has neither read nor sent for this long is dropped if others wait for its memory. */
 export const stalledClientMs = 1_000;
 const checkMs = 250;
+/** Enough for a watch, a lease and a few small calls, however many connections there are. */
+const shareBytesMin = 2 * smallCallBytes;
 
 /** Shared, as thousands of calls may fail in one tick, and a stack trace for each would block the event loop. */
 const tooManyRequests = etcdError("RequestTooManyRequests");
@@ -172,8 +175,11 @@ export class MemoryBudget implements SharedBudget {
   }
 
   #isWithinShare(account: MemoryAccount, bytes: number): boolean {
-    const shareBytes = (this.#bytesMax - this.#largeBytesMax) / this.#accounts.size;
-    return account.bytes - account.idleBytes + bytes <= Math.max(smallCallBytes, shareBytes);
+    return account.bytes - account.idleBytes + bytes <= this.#shareBytes;
+  }
+
+  get #shareBytes(): number {
+    return Math.max(shareBytesMin, (this.#bytesMax - this.#largeBytesMax) / this.#accounts.size);
   }
 
   /** Never at once: whoever changes the count may be in the middle of serving the calls that would be dropped. */
@@ -255,12 +261,15 @@ export class MemoryBudget implements SharedBudget {
    */
   #dropLargest(wantedBytes: number, isEligible: (reservation: Reservation) => boolean): void {
     if (wantedBytes <= 0) return;
+    const shareBytes = this.#shareBytes;
     const candidates: { readonly reservation: Reservation; readonly rank: number }[] = [];
     for (const account of this.#accounts) {
       // The rank is what the account still holds when its larger reservations are gone.
       let rank = account.bytes - account.idleBytes;
+      if (rank <= shareBytes) continue;
       for (const reservation of account.listForDropping()) {
         if (reservation.isDropped) wantedBytes -= reservation.bytes;
+        else if (rank <= shareBytes) break;
         else if (!isEligible(reservation)) continue;
         else candidates.push({ reservation, rank });
         rank -= reservation.bytes;

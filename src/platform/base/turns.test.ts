@@ -62,6 +62,23 @@ test("light work overtakes heavy work, which still gets one turn in every iterat
   assert.deepEqual([iterate(), iterate(), iterate()], ["abcC", "dD", "E"]);
 });
 
+test("essential work overtakes light work", () => {
+  const { turns, work, iterate } = setUp(100);
+  for (const name of "abc") turns.wait(work(name, 3), "light");
+  turns.wait(work("!", 3), "essential");
+  assert.equal(iterate(), "!a");
+});
+
+test("clients get half as much time as other work has taken since their last turn, up to a limit", () => {
+  const { turns, work, iterate } = setUp(100);
+  for (let n = 0; n < 100; n++) turns.wait(work("x", 1), "light");
+  const served = [0, 40, 1_000].map((otherMs) => {
+    work("", otherMs)();
+    return iterate().length;
+  });
+  assert.deepEqual(served, [5, 20, 40]);
+});
+
 test("the time of what follows a yield counts towards the iteration", async () => {
   let [nowMs, iteration] = [0, 0];
   const turns = new Turns(Object.assign(new ManualClock(), { monotonicMs: () => nowMs }));

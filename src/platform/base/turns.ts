@@ -2,11 +2,18 @@ import type { Clock, MonotonicMs } from "./ports.ts";
 
 /** How long work for clients may take in one iteration of the event loop before the rest waits. */
 const turnsMs = 5;
+const turnsMsMax = 40;
+const overloadMs = 5_000;
 /** The same as a number of turns, each of which also has costs that are not measured, such as its system calls. */
 const turnsMaxDefault = 250;
+/** A heavy turn may only resume a socket, whose data is then read outside of any turn. */
+const heavyTurnsMax = 32;
 
-/** Work that has used up its previous turn is heavy. It runs after the light work. */
-export type TurnWeight = "light" | "heavy";
+/**
+ * The order of waiting work. A connection that has used up its previous turn is heavy. Otherwise it is essential while
+ * it has such a call, for example a stream of lease renewals.
+ */
+export type TurnWeight = "essential" | "light" | "heavy";
 
 type Work = () => void;
 
@@ -39,7 +46,7 @@ export class Turns {
   readonly clock: Clock;
   readonly #base: Clock;
   readonly #turnsMax: number;
-  readonly #waiting = { light: new WorkQueue(), heavy: new WorkQueue() };
+  readonly #waiting = { essential: new WorkQueue(), light: new WorkQueue(), heavy: new WorkQueue() };
   /** Work that ran without waiting, since the last `#begin`. */
   #admitted = 0;
   #spentMs = 0;
@@ -49,6 +56,11 @@ export class Turns {
   #stepsLeft = 0;
   #beganMs: MonotonicMs = 0;
   #hasServedHeavy = false;
+  #allowedMs = turnsMs;
+  /** Work was left waiting when the last turn began, at this time. */
+  #isBehind = false;
+  #endedMs: MonotonicMs = 0;
+  #behindMs: MonotonicMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, turnsMax: number = turnsMaxDefault) {
     this.#base = clock;
@@ -65,11 +77,20 @@ export class Turns {
 
   /** Whether work may run now; otherwise it has to `wait`. Report its duration with `spend`. */
   admits(): boolean {
-    if (this.#waiting.light.length > 0 || this.#admitted >= this.#turnsMax || this.#spentMs >= turnsMs) return false;
+    if (this.#lightCount > 0 || this.#admitted >= this.#turnsMax || this.#spentMs >= turnsMs) return false;
     // Under light load the counts carry over between iterations: resetting them each time would cost more than the
     // work.
     if (++this.#admitted > this.#turnsMax / 2) this.#schedule();
     return true;
+  }
+
+  get #lightCount(): number {
+    return this.#waiting.essential.length + this.#waiting.light.length;
+  }
+
+  /** Work has had to wait for more than one iteration within the last seconds. */
+  get isOverloaded(): boolean {
+    return this.#base.monotonicMs() - this.#behindMs < overloadMs;
   }
 
   spend(durationMs: number): void {
@@ -93,7 +114,7 @@ export class Turns {
    * too. The callbacks that come after the time is used up do nothing.
    */
   #schedule(): void {
-    const wanted = Math.min(this.#turnsMax, this.#waiting.light.length + this.#waiting.heavy.length);
+    const wanted = Math.min(this.#turnsMax, this.#lightCount + Math.min(heavyTurnsMax, this.#waiting.heavy.length));
     if (!this.#isDue) {
       this.#isDue = true;
       this.#requested = 0;
@@ -108,18 +129,29 @@ export class Turns {
     this.#stepsLeft = this.#requested;
     this.#hasServedHeavy = false;
     this.#beganMs = this.#base.monotonicMs();
+    // If other work makes the iterations long, a fixed time would leave the clients almost nothing.
+    const otherMs = this.#isBehind ? this.#beganMs - this.#endedMs : 0;
+    this.#allowedMs = Math.min(turnsMsMax, Math.max(turnsMs, otherMs / 2));
   };
 
   readonly #step = (): void => {
-    const { light, heavy } = this.#waiting;
+    const { essential, heavy } = this.#waiting;
+    const light = essential.length > 0 ? essential : this.#waiting.light;
     const isLast = --this.#stepsLeft === 0;
-    const hasTime = this.#base.monotonicMs() - this.#beganMs < turnsMs;
+    const hasTime = this.#base.monotonicMs() - this.#beganMs < this.#allowedMs;
     // Heavy work gets the last turn if it has had none, so that light work cannot starve it.
     const isOwed = isLast && !this.#hasServedHeavy && heavy.length > 0;
     const queue = isOwed || light.length === 0 ? heavy : light;
     const work = hasTime || isOwed ? queue.shift() : undefined;
     if (work !== undefined && queue === heavy) this.#hasServedHeavy = true;
-    if (isLast && light.length + heavy.length > 0) this.#schedule();
+    if (isLast) {
+      this.#isBehind = this.#lightCount + heavy.length > 0;
+      this.#endedMs = this.#base.monotonicMs();
+      if (this.#isBehind) {
+        this.#behindMs = this.#endedMs;
+        this.#schedule();
+      }
+    }
     work?.();
   };
 }

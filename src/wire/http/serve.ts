@@ -1,6 +1,6 @@
 import { type IncomingMessage, Server, type ServerOptions, type ServerResponse } from "node:http";
 import type { Readable } from "node:stream";
-import type { Logger, Reservation, Turns } from "../../platform/base/index.ts";
+import type { Logger, Turns } from "../../platform/base/index.ts";
 import {
   ErrorCode,
   findAccount,
@@ -24,7 +24,7 @@ import { Http2Body, Http2ResponseWriter } from "./http2-body.ts";
 import { pieceBytes, requestStateBytes, sendStallMs } from "./limits.ts";
 import { serializePipelined } from "./pipelining.ts";
 import { parseTarget } from "./request-target.ts";
-import { outputCopies, whileUnread } from "./unread-output.ts";
+import { type Output, outputCopies, whileUnread } from "./unread-output.ts";
 import { isWebsocket, Websockets } from "./websocket.ts";
 import { wholeLines } from "./whole-lines.ts";
 
@@ -41,6 +41,8 @@ const idleTimeoutMs = 60_000;
 
 /** The requests of a connection that holds more than this wait behind those of other connections. */
 const lightConnectionBytes = 256 * 1024;
+
+const essentialPaths = /^\/(health|livez|readyz)\b|\/lease\/keepalive$/;
 
 /** Closes websockets as well, which Node's server leaves open. */
 class EndpointServer extends Server {
@@ -98,7 +100,7 @@ export function http1Server(
     serializePipelined((incoming, outgoing) => {
       const { socket } = incoming;
       const memory = findAccount(socket).reserve({ drop: () => socket.destroy() }, "http");
-      memory.charge(requestStateBytes);
+      memory.charge(requestStateBytes + findReadAheadBytes(incoming));
       // A whole response is still in the socket when `serve` returns.
       memory.retain();
       if (socket.destroyed) memory.close();
@@ -107,7 +109,7 @@ export function http1Server(
         const response = await respond({ ...fromHttp1(incoming, onClientGone(incoming, outgoing)), memory });
         try {
           discardRest(incoming, turns);
-          await sendHttp1(outgoing, response, memory);
+          await sendHttp1(outgoing, response, { memory, turns });
         } finally {
           response.release?.();
         }
@@ -164,7 +166,7 @@ export function http2Handler(
       const response = await callHandler(handler, { request, onInternalError, turns });
       try {
         body.resume();
-        await sendHttp2(outlet, response, { isHead: head.method === "HEAD" });
+        await sendHttp2(outlet, response, { isHead: head.method === "HEAD", turns });
       } finally {
         response.release?.();
       }
@@ -194,7 +196,8 @@ async function callHandler(
 ): Promise<HttpResponse> {
   const { account } = request.memory;
   // One HTTP/2 connection can begin thousands of requests in its own turn.
-  await turns?.take(account.bytes - account.idleBytes > lightConnectionBytes ? "heavy" : "light");
+  const weight = essentialPaths.test(request.path) ? "essential" : "light";
+  await turns?.take(account.bytes - account.idleBytes > lightConnectionBytes ? "heavy" : weight);
   try {
     const response = await handler(request);
     // Many requests may have waited for the same response, such as the metrics.
@@ -204,6 +207,11 @@ async function callHandler(
     if (!isAborted(request.body)) onInternalError(error, request.path);
     return { status: 500, headers: {}, body: "Internal Server Error\n" };
   }
+}
+
+/** Node reads the start of a body before anybody asks for it. */
+function findReadAheadBytes({ headers }: IncomingMessage): number {
+  return Math.min(2 * pieceBytes, Number(headers["content-length"]) || 0);
 }
 
 /** Reads what the handler has left of a body, one chunk per turn. */
@@ -239,7 +247,7 @@ function fromHttp1(incoming: IncomingMessage, onGone: HttpRequest["onGone"]): Ht
 async function sendHttp1(
   outgoing: ServerResponse,
   { status, headers, body, hasLines }: HttpResponse,
-  memory: Reservation,
+  { memory, turns }: Output,
 ): Promise<void> {
   if (isWhole(body)) {
     const length = Buffer.byteLength(body);
@@ -253,7 +261,7 @@ async function sendHttp1(
   outgoing.flushHeaders();
   for await (const piece of hasLines ? wholeLines(body, { memory }) : body) {
     if (outgoing.destroyed) return;
-    if (!outgoing.write(piece)) await whileUnread(drained(outgoing), { memory, bytes: outgoing.writableLength });
+    if (!outgoing.write(piece)) await whileUnread(drained(outgoing), { memory, turns, bytes: outgoing.writableLength });
   }
   outgoing.end();
 }
@@ -296,7 +304,7 @@ function fromHttp2(
 async function sendHttp2(
   outlet: Http2ResponseWriter,
   { status, headers, body }: HttpResponse,
-  { isHead }: { readonly isHead: boolean },
+  { isHead, turns }: { readonly isHead: boolean; readonly turns: Turns | undefined },
 ): Promise<void> {
   const fields = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value] as const);
   if (isWhole(body)) {
@@ -308,6 +316,7 @@ async function sendHttp2(
     for await (const piece of isHead ? [] : body) {
       if (outlet.isLost) return;
       await outlet.write(Buffer.from(piece));
+      if (piece.length >= pieceBytes) await turns?.take("heavy");
     }
   }
   outlet.finish();

@@ -1,16 +1,22 @@
-import type { Reservation } from "../../platform/base/index.ts";
+import type { Reservation, Turns } from "../../platform/base/index.ts";
 
 /** Node keeps a string that is written to a socket, and its encoded copy. */
 export const outputCopies = 2;
 
-/** Charges output to a request until the client has read it. */
+export interface Output {
+  readonly memory: Reservation;
+  readonly turns: Turns | undefined;
+}
+
+/** Charges output to a request until the client has read it, and it is the request's turn to produce more. */
 export async function whileUnread(
   read: Promise<void>,
-  { memory, bytes }: { readonly memory: Reservation; readonly bytes: number },
+  { memory, turns, bytes }: Output & { readonly bytes: number },
 ): Promise<void> {
   memory.charge(outputCopies * bytes);
   memory.awaitClient(true);
   await read;
   memory.awaitClient(false);
   memory.shrink(outputCopies * bytes);
+  if (bytes > 0) await turns?.take("heavy");
 }

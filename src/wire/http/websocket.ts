@@ -5,12 +5,12 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { PassThrough } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
-import type { Reservation, Turns } from "../../platform/base/index.ts";
+import type { Turns } from "../../platform/base/index.ts";
 import { findAccount, type OnInternalError } from "../http2/index.ts";
 import { type HttpRequest, type HttpResponse, isCallError } from "./http-handler.ts";
 import { pieceBytes, requestStateBytes, sendStallMs, websocketMessageBytesMax } from "./limits.ts";
 import { intermediaryField } from "./proxy-protocol.ts";
-import { whileUnread } from "./unread-output.ts";
+import { type Output, whileUnread } from "./unread-output.ts";
 
 /** The header of a ping or pong from a client, with its mask. */
 const controlHeadBytes = 6;
@@ -59,7 +59,7 @@ export class Websockets {
       };
       const upgraded = { ...request, method: "POST", isWebsocket: true, headers, body, memory, onGone };
       this.#handler(upgraded)
-        .then((response) => send(websocket, response, memory).finally(response.release))
+        .then((response) => send(websocket, response, { memory, turns }).finally(response.release))
         .catch((error: unknown) => {
           if (!isCallError(error)) onInternalError(error, request.path);
           websocket.terminate();
@@ -75,7 +75,7 @@ export class Websockets {
 /** `ws` collects each message before it can be refused, so input is charged as it arrives, and until it is read. */
 function createBody(
   websocket: WebSocket,
-  { socket, memory, turns }: { socket: Duplex; memory: Reservation; turns: Turns | undefined },
+  { socket, memory, turns }: Output & { readonly socket: Duplex },
 ): PassThrough {
   const body = new PassThrough();
   let arrivingBytes = 0;
@@ -134,14 +134,14 @@ function forwardedHeaders(headers: HttpRequest["headers"]): HttpRequest["headers
   return forwarded;
 }
 
-async function send(websocket: WebSocket, { body }: HttpResponse, memory: Reservation): Promise<void> {
+async function send(websocket: WebSocket, { body }: HttpResponse, output: Output): Promise<void> {
   const pieces = typeof body === "string" || Buffer.isBuffer(body) ? [String(body)] : body;
   let isMidLine = false;
   for await (const piece of pieces) {
     for (const part of String(piece).split(/(?<=\n)/)) {
       const isEnd = part.endsWith("\n");
       const sent = sendPart(websocket, isEnd ? part.slice(0, -1) : part, { fin: isEnd });
-      await whileUnread(sent, { memory, bytes: websocket.bufferedAmount });
+      await whileUnread(sent, { ...output, bytes: websocket.bufferedAmount });
       isMidLine = !isEnd;
     }
     if (websocket.readyState !== websocket.OPEN) return;

@@ -293,6 +293,10 @@ export class Http2Connection implements FrameSink, SenderHost, PacedInput {
     return this.#sender.isCongested;
   }
 
+  get hasEssentialCall(): boolean {
+    return this.#memory.account.essentialCalls > 0;
+  }
+
   readFrames(chunk: Buffer): number {
     let read = chunk.length;
     this.#isReading = true;

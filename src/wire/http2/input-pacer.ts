@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import type { Clock, MonotonicMs, Turns, TurnWeight } from "../../platform/base/index.ts";
+import type { Clock, MonotonicMs, Turns } from "../../platform/base/index.ts";
 
 /** A frame counts as one more frame per this many bytes: it may hold a transaction of a hundred puts. */
 const countedFrameBytes = 512;
@@ -13,6 +13,7 @@ export interface PacedInput {
   readonly isOver: boolean;
   /** The client does not take its output, so its input is not read either. */
   readonly isCongested: boolean;
+  readonly hasEssentialCall: boolean;
   /** Serves the frames of a chunk until `countFrame` returns false. @returns the number of bytes read */
   readFrames(chunk: Buffer): number;
 }
@@ -37,7 +38,7 @@ export class InputPacer {
   #framesLeft: number;
   #uncheckedFrames = 0;
   #beganMs: MonotonicMs = 0;
-  #weight: TurnWeight = "light";
+  #isHeavy = false;
   #isWaiting = false;
   #isResetDue = false;
 
@@ -93,7 +94,7 @@ export class InputPacer {
     const spentMs = this.#clock.monotonicMs() - this.#beganMs;
     this.#turns.spend(spentMs);
     if (this.#input.isOver) return;
-    this.#weight = this.#framesLeft <= 0 || spentMs >= turnMs ? "heavy" : "light";
+    this.#isHeavy = this.#framesLeft <= 0 || spentMs >= turnMs;
     if (this.#framesLeft <= 0) {
       this.#socket.pause();
       this.#awaitTurn();
@@ -102,7 +103,8 @@ export class InputPacer {
 
   #awaitTurn(): void {
     this.#isWaiting = true;
-    this.#turns.wait(() => this.#resume(), this.#weight);
+    const weight = this.#input.hasEssentialCall ? "essential" : "light";
+    this.#turns.wait(() => this.#resume(), this.#isHeavy ? "heavy" : weight);
   }
 
   #resume(): void {

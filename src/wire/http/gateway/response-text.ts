@@ -1,5 +1,5 @@
 // Converts responses to JSON text, as fast as the client reads.
-import type { Clock } from "../../../platform/base/index.ts";
+import { type Clock, smallCallBytes } from "../../../platform/base/index.ts";
 import type { LocalResponse } from "../../grpc/index.ts";
 import { MessageWriter, writeMessage } from "../../json/index.ts";
 import type { AnyCodec } from "../../protobuf/index.ts";
@@ -19,18 +19,16 @@ export async function runInSlices<Result>(work: Generator<unknown, Result>, cloc
 
 /** The JSON of an encoded message, in pieces of about `pieceBytes`. */
 export function messageText(codec: AnyCodec, message: LocalResponse, clock: Clock): AsyncGenerator<string> {
-  return Buffer.isBuffer(message) ? streamText(writeMessage(codec, message), clock) : slicedText(codec, message, clock);
+  const isSmall = Buffer.isBuffer(message) && message.length <= smallCallBytes;
+  return isSmall ? streamText(writeMessage(codec, message), clock) : largeText(codec, message, clock);
 }
 
-async function* slicedText(
-  codec: AnyCodec,
-  { length, slices }: Exclude<LocalResponse, Buffer>,
-  clock: Clock,
-): AsyncGenerator<string> {
-  const writer = new MessageWriter(codec, length);
-  for await (const slice of slices) {
-    yield* streamText(writer.write(slice), clock);
+/** Even the first slice waits for a turn, as one write may give a thousand watchers an event. */
+async function* largeText(codec: AnyCodec, message: LocalResponse, clock: Clock): AsyncGenerator<string> {
+  const writer = new MessageWriter(codec, message.length);
+  for await (const slice of Buffer.isBuffer(message) ? [message] : message.slices) {
     await clock.yield();
+    yield* streamText(writer.write(slice), clock);
   }
 }
 
