@@ -93,6 +93,11 @@ export class RaftNode {
     return this.#core.log.committed > this.#core.log.durable;
   }
 
+  /** Data of the entries that are not on this member's disk yet. It takes time in proportion to their number. */
+  get unwrittenBytes(): number {
+    return this.#core.log.unstable().reduce((sum, { data }) => sum + data.length, 0);
+  }
+
   /** Last index reported by `applied`. */
   get appliedIndex(): number {
     return this.#core.log.applied;

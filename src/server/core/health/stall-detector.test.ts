@@ -21,6 +21,7 @@ function patient() {
     electionTimeoutMs,
     isLeader: true,
     isOvertaken: true,
+    unwrittenBytes: 0,
     writingSinceMs: undefined as number | undefined,
     diskTrouble: undefined as string | undefined,
     successor: 2n as bigint | undefined,
@@ -52,6 +53,26 @@ test("a leader with a slow disk stays until the others have committed without it
   await live(5_000);
   assert.deepEqual(handedTo.slice(), []);
   deps.isOvertaken = true;
+  await live(tickMs);
+  assert.deepEqual(handedTo, [2n]);
+});
+
+test("a late tick causes no transfer while clients overload the leader", async () => {
+  const { clock, care: detector, live, handedTo } = patient();
+  for (const isOverloaded of [true, false]) {
+    detector.observeLoad(() => isOverloaded);
+    await live(tickMs);
+    await clock.advance(electionTimeoutMs);
+    detector.check(tickMs);
+    assert.deepEqual(handedTo, isOverloaded ? [] : [2n]);
+  }
+});
+
+test("a large write may take three election timeouts", async () => {
+  const { clock, deps, live, handedTo } = patient();
+  Object.assign(deps, { writingSinceMs: clock.monotonicMs(), unwrittenBytes: 10_000_000 });
+  await live(3 * electionTimeoutMs - tickMs);
+  assert.deepEqual(handedTo.slice(), []);
   await live(tickMs);
   assert.deepEqual(handedTo, [2n]);
 });

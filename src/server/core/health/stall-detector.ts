@@ -10,6 +10,7 @@ interface StallDetectorDeps {
   readonly writingSinceMs: MonotonicMs | undefined;
   /** See `RaftNode.isOvertaken`. */
   readonly isOvertaken: boolean;
+  readonly unwrittenBytes: number;
   /** Why writes cannot be persisted right now: a full disk. */
   readonly diskTrouble: string | undefined;
   /** The voter that should lead instead; undefined while no other one could. */
@@ -31,6 +32,9 @@ export const recoveryMs = 10_000;
 /** Minimum time between two transfers; doubled each time, as the others may not be better. */
 export const pauseMinMs = 30_000;
 const pauseMaxMs = 600_000;
+/** With this much to write, a healthy disk may be slow too. A write then gets this many election timeouts. */
+const heavyWriteBytes = 2 * 1024 * 1024;
+const heavyWriteTimeouts = 3;
 
 /**
  * Detects a member that is too slow: its disk delays a write, or its event loop was blocked, for half an election
@@ -43,11 +47,17 @@ export class StallDetector {
   #state: State = { kind: "well" };
   #dueMs: MonotonicMs | undefined;
   #pauseMs = pauseMinMs;
+  #isOverloaded = (): boolean => false;
   #transferredMs: MonotonicMs | undefined;
 
   constructor(deps: StallDetectorDeps) {
     this.#deps = deps;
     this.#stallMs = deps.electionTimeoutMs / 2;
+  }
+
+  /** See `Member.observeLoad`. */
+  observeLoad(isOverloaded: () => boolean): void {
+    this.#isOverloaded = isOverloaded;
   }
 
   /** What is wrong with this member; undefined for a healthy one. */
@@ -101,12 +111,20 @@ export class StallDetector {
     const { isLeader, successor, logger } = this.#deps;
     // Act only on a current symptom. Earlier ones were handled when they were seen.
     if (!isLeader || lastSeenMs !== nowMs || successor === undefined) return;
-    // If heavy writes slow down every disk, another leader would be no faster.
-    if (cause === "disk" && this.#deps.diskTrouble === undefined && !this.#deps.isOvertaken) return;
-    if (!this.#mayTransfer(nowMs)) return;
+    if (this.#isDueToLoad(nowMs, cause) || !this.#mayTransfer(nowMs)) return;
     logger.warn("slow leader is transferring leadership", { cause, symptom, to: successor.toString(16) });
     this.#deps.steppedAside(cause);
     this.#deps.handOver(successor);
+  }
+
+  /** Whether the load explains the symptom, so that another leader would be no faster. */
+  #isDueToLoad(nowMs: MonotonicMs, cause: Cause): boolean {
+    const deps = this.#deps;
+    if (cause === "event-loop") return this.#isOverloaded();
+    if (deps.diskTrouble !== undefined) return false;
+    if (!deps.isOvertaken) return true;
+    if (nowMs - deps.writingSinceMs! >= heavyWriteTimeouts * deps.electionTimeoutMs) return false;
+    return this.#isOverloaded() || deps.unwrittenBytes > heavyWriteBytes;
   }
 
   #mayTransfer(nowMs: MonotonicMs): boolean {

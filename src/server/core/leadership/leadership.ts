@@ -75,6 +75,9 @@ export class Leadership {
       get isOvertaken() {
         return raft.isOvertaken;
       },
+      get unwrittenBytes() {
+        return raft.unwrittenBytes;
+      },
       get writingSinceMs() {
         return writingSinceMs();
       },
@@ -87,6 +90,10 @@ export class Leadership {
       handOver: (to) => this.handOver(to),
       steppedAside: (cause) => metrics.etcd_server_leader_stepped_aside_total.labels(cause).inc(),
     });
+  }
+
+  observeLoad(isOverloaded: () => boolean): void {
+    this.#stallDetector.observeLoad(isOverloaded);
   }
 
   /** Called at every tick. */

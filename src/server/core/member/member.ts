@@ -118,6 +118,8 @@ export interface MemberComponents {
   isAlive(): boolean;
   /** Why this member should not lead at the moment; undefined for a healthy one. */
   slowness(): string | undefined;
+  /** See `Member.observeLoad`. */
+  observeLoad(isOverloaded: () => boolean): void;
 }
 
 /**
@@ -173,6 +175,11 @@ export class Member {
 
   get limits(): Pick<MemberComponents, "txnOperationsMax" | "requestBytesMax"> {
     return this.#deps;
+  }
+
+  /** While `isOverloaded` is true, a leader does not transfer leadership because of a blocked event loop. */
+  observeLoad(isOverloaded: () => boolean): void {
+    this.#deps.observeLoad(isOverloaded);
   }
 
   /** Header of a response; without a revision, with the store's current one. */

@@ -52,6 +52,7 @@ export function createMember(options: MemberOptions, parts: MemberParts): Member
     log: raft,
     raftStatus: () => raft.status(),
     transfer: (target) => guardRaft(() => leadership.handOver(target), parts.failed),
+    observeLoad: (isOverloaded) => leadership.observeLoad(isOverloaded),
     leaderWatch,
     earlyElection: leadership.earlyElection,
     onLeaderLoss: (listener) => loss.onLoss(listener),
