@@ -66,34 +66,43 @@ export async function waitForPredecessors(
   member: Member,
   { name, revision, caller }: { readonly name: Buffer; readonly revision: number; readonly caller: Caller },
 ): Promise<void> {
-  const prefix = candidatePrefix(name);
   for (;;) {
-    const before = await member.range(
-      RangeRequest.create({
-        key: prefix,
-        rangeEnd: prefixEnd(prefix),
-        sortOrder: SortOrder.DESCEND,
-        sortTarget: SortTarget.CREATE,
-        limit: 1n,
-        maxCreateRevision: BigInt(revision - 1),
-      }),
-      caller.who,
-    );
-    const last = before.payloads[0];
-    if (last === undefined) return;
-    await waitForDelete(member, { pair: pairOf(last), caller });
+    const predecessor = await findPredecessor(member, { name, revision, caller });
+    if (predecessor === undefined) return;
+    await waitForDelete(member, { ...predecessor, caller });
   }
+}
+
+/** It has no views of the store's pages, which a long wait would keep in memory. */
+interface Predecessor {
+  readonly key: string;
+  readonly createRevision: mvccpb.KeyValue["createRevision"];
+}
+
+async function findPredecessor(
+  member: Member,
+  { name, revision, caller }: { readonly name: Buffer; readonly revision: number; readonly caller: Caller },
+): Promise<Predecessor | undefined> {
+  const request = RangeRequest.create({
+    ...oldestCandidate(name),
+    sortOrder: SortOrder.DESCEND,
+    maxCreateRevision: BigInt(revision - 1),
+    keysOnly: true,
+  });
+  const [last] = (await member.range(request, caller.who)).payloads;
+  if (last === undefined) return undefined;
+  const { key, createRevision } = pairOf(last);
+  return { key: key.toString("latin1"), createRevision };
 }
 
 /** Resolves when this key is deleted or recreated. */
 async function waitForDelete(
   member: Member,
-  { pair, caller }: { readonly pair: mvccpb.KeyValue; readonly caller: Caller },
+  { key, createRevision, caller }: Predecessor & { readonly caller: Caller },
 ): Promise<void> {
-  const key = pair.key.toString("latin1");
   const isGone = (): boolean => {
     const state = member.keyState(key);
-    return state !== "changing" && state?.createRevision !== pair.createRevision;
+    return state !== "changing" && state?.createRevision !== createRevision;
   };
   if (isGone()) return;
   const { promise, resolve, reject } = Promise.withResolvers<void>();

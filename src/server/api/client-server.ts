@@ -66,6 +66,7 @@ interface ClientServer {
 
 export function createClientServer(options: ClientServerOptions): ClientServer {
   const { clock, budget, turns, logger, member, receiveBytesMax, onInternalError } = options;
+  member.observeLoad(() => budget.isShort || turns.isOverloaded);
   const slow = createSlowCallLog(options);
   const gate = new Gate({ member, metrics: options.metrics.etcd });
   const revision = (): number => member.header().revision;
@@ -147,7 +148,7 @@ function allMethods(
     ...maintenanceService(member, version),
     snapshotMethod({ member, clock, logger }),
     ...authService(member, lists),
-    ...concurrencyServices(member),
+    ...concurrencyServices(member, clock),
     ...healthService(),
   ];
   return limits === undefined ? methods : methods.map((method) => limits.over(method));

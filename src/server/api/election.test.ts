@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { beginLife, type Life, Machine, passTimeUntil, settle } from "../../../test/sim/member-life.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { etcdserverpb, v3electionpb, v3lockpb } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
@@ -96,6 +97,7 @@ test("an observer sees each proclaimed value, and the next leader", async (t) =>
   const seen: string[] = [];
   const caller = openCall();
   await observe(member, {
+    clock: new ManualClock(),
     request: LeaderRequest.create({ name }),
     caller,
     send: ({ kv }) => {
@@ -121,6 +123,7 @@ test("a slow observer gets the latest state once it reads again", async (t) => {
   const member = await startMember(t);
   const seen: string[] = [];
   const drained = await observe(member, {
+    clock: new ManualClock(),
     request: LeaderRequest.create({ name }),
     caller: openCall(),
     send: ({ kv }) => {
@@ -135,6 +138,7 @@ test("a slow observer gets the latest state once it reads again", async (t) => {
   }
   assert.deepEqual(seen, ["one"]);
   drained();
+  await settle();
   assert.deepEqual(seen, ["one", "c"]);
 });
 

@@ -1,3 +1,4 @@
+import type { Clock } from "../../platform/base/index.ts";
 import { EtcdError } from "../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import { services } from "../../wire/protobuf/index.ts";
@@ -8,7 +9,7 @@ import { type Caller, type Method, serverStreaming, unary } from "./method.ts";
 import { observe } from "./observe-election.ts";
 
 /** v3lockpb.Lock and v3electionpb.Election: recipes on the key space that the server executes for its clients. */
-export function concurrencyServices(member: Member): readonly Method[] {
+export function concurrencyServices(member: Member, clock: Clock): readonly Method[] {
   const locks = services["v3lockpb.Lock"];
   const elections = services["v3electionpb.Election"];
   return [
@@ -39,7 +40,7 @@ export function concurrencyServices(member: Member): readonly Method[] {
     serverStreaming(elections.Observe, async (request, responses, caller) => {
       try {
         const send = responses.send.bind(responses);
-        responses.onDrain(await observe(member, { request, caller, send }));
+        responses.onDrain(await observe(member, { request, caller, clock, send }));
       } catch (error) {
         throw recipeStatusOf(error);
       }

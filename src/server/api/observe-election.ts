@@ -1,14 +1,17 @@
+import { type Clock, smallCallBytes } from "../../platform/base/index.ts";
 import { type mvccpb, v3electionpb } from "../../wire/protobuf/index.ts";
 import { type Member, pairOf } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
 import { candidatePrefix, oldestCandidate } from "./candidates.ts";
 import type { Caller } from "./method.ts";
+import { StreamRoom } from "./stream-room.ts";
 
 const { LeaderResponse } = v3electionpb;
 
 interface Observation {
   readonly request: v3electionpb.LeaderRequest;
   readonly caller: Caller;
+  readonly clock: Clock;
   /** False if the client is slow. Until it reads again, changes are merged into the latest state. */
   readonly send: (response: v3electionpb.LeaderResponse) => boolean;
 }
@@ -35,12 +38,17 @@ class ElectionObserver {
   /** The last revision that touched a candidate. */
   #changedAt = 0;
   #hasRoom = true;
-  #unsent: { readonly kv: mvccpb.KeyValue; readonly revision: number } | undefined;
+  /** A value was not sent. It is read again later, so that a slow client holds none. */
+  #isBehind = false;
+  readonly #room: StreamRoom;
 
   constructor(member: Member, observation: Observation) {
     this.#member = member;
     this.#observation = observation;
     this.#prefix = candidatePrefix(observation.request.name).toString("latin1");
+    const { caller, clock } = observation;
+    const onFailure = (error: unknown): void => caller.abort(error);
+    this.#room = new StreamRoom({ memory: caller.memory, clock, onReady: () => this.#catchUp(), onFailure });
   }
 
   /** @returns a function that stops the observer */
@@ -58,9 +66,9 @@ class ElectionObserver {
         else this.#leader = undefined;
       }
       // As in etcd, a failed search ends nothing: the next change starts another one.
-      if (this.#leader === undefined && this.#changedAt === revision) {
-        this.findLeader().catch(() => undefined);
-      }
+      if (this.#leader !== undefined || this.#changedAt !== revision) return;
+      if (this.#hasRoom && !this.#room.isWaiting) this.findLeader().catch(() => undefined);
+      else this.#isBehind = true;
     });
   }
 
@@ -72,6 +80,7 @@ class ElectionObserver {
     try {
       for (;;) {
         const found = await this.#member.range(oldestCandidate(request.name), caller.who);
+        if (caller.isCancelled) return;
         // The result lacks changes since the range was read.
         if (this.#changedAt > found.revision) continue;
         const oldest = found.payloads[0];
@@ -88,16 +97,17 @@ class ElectionObserver {
 
   drained(): void {
     this.#hasRoom = true;
-    const unsent = this.#unsent;
-    this.#unsent = undefined;
-    if (unsent !== undefined) this.#show(unsent.kv, unsent.revision);
+    this.#catchUp();
+  }
+
+  #catchUp(): void {
+    if (this.#isBehind) this.findLeader().catch((error: unknown) => this.#observation.caller.abort(error));
   }
 
   #show(kv: mvccpb.KeyValue, revision: number): void {
-    if (!this.#hasRoom) {
-      this.#unsent = { kv, revision };
-      return;
-    }
+    const bytes = kv.key.length + kv.value.length;
+    this.#isBehind = !this.#hasRoom || (bytes > smallCallBytes && !this.#room.has(bytes));
+    if (this.#isBehind) return;
     const header = this.#member.header(revision);
     this.#hasRoom = this.#observation.send(LeaderResponse.create({ header, kv }));
   }
