@@ -89,6 +89,14 @@ export class DeferredReads implements PendingReads {
     while (!steps.isDone && visit(yield* this.#step(steps, false)));
   }
 
+  /** The encoded size of the range's key-values. Measuring needs no pages. */
+  *measure(query: HeldQuery): Reading<never, number> {
+    let bytes = 0;
+    for (const steps = new RangeSteps(this.held, query); !steps.isDone; )
+      bytes += sizeOfField(yield* this.#step(steps, true));
+    return bytes;
+  }
+
   /** Counting needs no pages. At a past revision it examines each key that has changed since. */
   *count(query: HeldQuery, { isPast }: { readonly isPast: boolean }): Reading<never, number> {
     yield* this.#pauseIfDue();
