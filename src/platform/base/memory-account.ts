@@ -74,7 +74,7 @@ export class Reservation {
   set isEssential(isEssential: boolean) {
     if (this.#isClosed) return;
     this.account.essentialCalls += Number(isEssential) - Number(this.#isEssential);
-    this.#isEssential = isEssential;
+    this.account.wasLastEssential = this.#isEssential = isEssential;
   }
 
   /** The budget is more than half used: a producer should queue as little as it can. */
@@ -146,7 +146,7 @@ export class Reservation {
 
   close(): void {
     if (this.#isClosed) return;
-    this.isEssential = false;
+    if (this.#isEssential) this.account.essentialCalls--;
     this.#isClosed = true;
     this.release();
     if (this.#closeListeners !== undefined) for (const listener of this.#closeListeners) listener();
@@ -174,6 +174,7 @@ export class MemoryAccount {
   /** Changed only by its reservations. */
   bytes = 0;
   essentialCalls = 0;
+  wasLastEssential = false;
   readonly #client: MemoryClient;
   #newest: Reservation | undefined;
 
@@ -186,6 +187,11 @@ export class MemoryAccount {
 
   get address(): string {
     return this.#client.address;
+  }
+
+  /** Its next request is probably essential too. A gRPC proxy begins a call for each renewal, and a client a stream. */
+  get isEssential(): boolean {
+    return this.essentialCalls > 0 || this.wasLastEssential;
   }
 
   /** Begins a call. Its owner must `close` the reservation. */

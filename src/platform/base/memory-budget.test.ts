@@ -119,6 +119,19 @@ test("a dropped call that retains its memory costs no other call its place", asy
   assert.equal(budget.usedBytes, 7 * mb + 1);
 });
 
+test("a connection is essential while it has an essential call, and until another call follows the last one", () => {
+  const { connect, call } = testBudget(16 * mb);
+  const account = connect("client");
+  const begin = (isEssential: boolean) => Object.assign(call("call", 0, account), { isEssential });
+  begin(true).close();
+  assert.equal(account.isEssential, true);
+  const stream = begin(true);
+  begin(false).close();
+  assert.equal(account.isEssential, true);
+  stream.close();
+  assert.equal(account.isEssential, false);
+});
+
 test("idle connections take at most half of the budget", () => {
   const { budget, connect } = testBudget(16 * mb);
   const first = connect("first", 4 * mb);

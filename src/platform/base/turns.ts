@@ -10,8 +10,8 @@ const turnsMaxDefault = 250;
 const heavyTurnsMax = 32;
 
 /**
- * The order of waiting work. A connection that has used up its previous turn is heavy. Otherwise it is essential while
- * it has such a call, for example a stream of lease renewals.
+ * The order of waiting work. A connection that has used up its previous turn is heavy. Otherwise it is essential if
+ * its calls are, for example lease renewals.
  */
 export type TurnWeight = "essential" | "light" | "heavy";
 

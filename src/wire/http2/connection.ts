@@ -293,8 +293,8 @@ export class Http2Connection implements FrameSink, SenderHost, PacedInput {
     return this.#sender.isCongested;
   }
 
-  get hasEssentialCall(): boolean {
-    return this.#memory.account.essentialCalls > 0;
+  get isEssential(): boolean {
+    return this.#memory.account.isEssential;
   }
 
   readFrames(chunk: Buffer): number {

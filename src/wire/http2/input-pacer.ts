@@ -13,7 +13,8 @@ export interface PacedInput {
   readonly isOver: boolean;
   /** The client does not take its output, so its input is not read either. */
   readonly isCongested: boolean;
-  readonly hasEssentialCall: boolean;
+  /** See `MemoryAccount.isEssential`. */
+  readonly isEssential: boolean;
   /** Serves the frames of a chunk until `countFrame` returns false. @returns the number of bytes read */
   readFrames(chunk: Buffer): number;
 }
@@ -103,7 +104,7 @@ export class InputPacer {
 
   #awaitTurn(): void {
     this.#isWaiting = true;
-    const weight = this.#input.hasEssentialCall ? "essential" : "light";
+    const weight = this.#input.isEssential ? "essential" : "light";
     this.#turns.wait(() => this.#resume(), this.#isHeavy ? "heavy" : weight);
   }
 
