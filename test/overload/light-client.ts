@@ -18,6 +18,8 @@ const writePauseMs = 50;
 
 /** UNAVAILABLE, DEADLINE_EXCEEDED, or a request to slow down. */
 function isRetryable({ code, details }: CallError): boolean {
+  // Upstream's client repeats a request that has overlapped a change of users or roles.
+  if (details === "etcdserver: revision of auth store is old") return true;
   return code === 14 || code === 4 || details === "etcdserver: too many requests";
 }
 
