@@ -95,7 +95,9 @@ export class InputPacer {
     const spentMs = this.#clock.monotonicMs() - this.#beganMs;
     this.#turns.spend(spentMs);
     if (this.#input.isOver) return;
-    this.#isHeavy = this.#framesLeft <= 0 || spentMs >= turnMs;
+    // A garbage collection can make any turn slow. That alone must not put a lease renewal behind all heavy work.
+    const isSlow = this.#framesLeft <= 0 || spentMs >= turnMs;
+    this.#isHeavy = this.#input.isEssential ? this.#unread.length > 0 : isSlow;
     if (this.#framesLeft <= 0) {
       this.#socket.pause();
       this.#awaitTurn();

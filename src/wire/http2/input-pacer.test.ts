@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { PassThrough } from "node:stream";
+import { test } from "node:test";
+import type { Turns } from "../../platform/base/index.ts";
+import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
+import { InputPacer } from "./input-pacer.ts";
+
+test("a slow turn makes a connection heavy, but an essential one only if it has more input", () => {
+  const weightAfterSlowTurn = (isEssential: boolean, readBytes: number): string | undefined => {
+    let [nowMs, admitted] = [0, 0];
+    const weights: string[] = [];
+    const clock = Object.assign(new ManualClock(), { monotonicMs: () => nowMs });
+    const turns = {
+      admits: () => admitted++ === 0,
+      spend() {},
+      wait: (_: unknown, weight: string) => weights.push(weight),
+    };
+    const readFrames = (): number => {
+      nowMs += 50;
+      return readBytes;
+    };
+    const input = { isOver: false, isCongested: false, isEssential, readFrames };
+    const options = { socket: new PassThrough(), clock, turns: turns as unknown as Turns, turnFrames: 250 };
+    const pacer = new InputPacer(input, options);
+    pacer.push(Buffer.alloc(10));
+    pacer.push(Buffer.alloc(10));
+    return weights[0];
+  };
+  assert.equal(weightAfterSlowTurn(false, 10), "heavy");
+  assert.equal(weightAfterSlowTurn(true, 10), "essential");
+  assert.equal(weightAfterSlowTurn(true, 5), "heavy");
+});
