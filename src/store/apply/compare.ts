@@ -62,13 +62,13 @@ function holdsForAll(compare: Compare, payloads: readonly Payload[]): boolean {
   return payloads.every((payload) => holds(compare, decode(payload)));
 }
 
-function holdsForNone(compare: Compare): boolean {
+export function holdsForNone(compare: Compare): boolean {
   return compare.target !== CompareTarget.VALUE && holds(compare, absent);
 }
 
 const absent = mvccpb.KeyValue.create();
 
-function holds(compare: Compare, pair: mvccpb.KeyValue): boolean {
+export function holds(compare: Compare, pair: mvccpb.KeyValue): boolean {
   const order = orderOf(compare, pair);
   switch (compare.result) {
     case CompareResult.EQUAL:

@@ -13,11 +13,11 @@ import {
   type Reading,
   readLoaded,
 } from "../mvcc/index.ts";
-import { sortedRunItems, sortInSteps } from "./item-steps.ts";
-import { buildFilter, decode, limitOf, resolveOrder, type Sorting } from "./range.ts";
+import { buildFilter, limitOf, resolveOrder, type Sorting } from "./range.ts";
 import { type HeldQuery, RangeSteps, readInOrder, readKeys, toShown } from "./range-steps.ts";
 import type { ReadBudget } from "./read-budget.ts";
 import type { PendingReads, ResponseRoom, StoredPayloads } from "./results.ts";
+import { type SortedKey, SortPass } from "./sort-pass.ts";
 
 type RangeRequest = etcdserverpb.RangeRequest;
 
@@ -26,10 +26,7 @@ export const keptBytesDefault: number = 4 * 1024 * 1024;
 /** The first pause comes after this many key-values. A read without a pause does not wait for large ones. */
 const smallStepRecords = 256;
 const recordWorkBytes = heldStepBytes / heldStepRecords;
-/** The heap that a key takes while it is sorted, besides its bytes and those of a value that it is sorted by. */
-const sortedKeyBytes = 128;
-const sortedValueBytes = 128;
-/** The same once it is sorted. */
+/** The heap that a sorted key takes until the response is sent, besides its bytes. */
 const listedKeyBytes = 32;
 
 /** The key-values of one range: in memory, or else stored. */
@@ -43,13 +40,6 @@ interface DeferredRange {
   readonly request: RangeRequest;
   readonly query: HeldQuery;
   fill(selection: Selection): void;
-}
-
-interface SortedKey {
-  readonly key: Key;
-  readonly by: number | Buffer;
-  /** Of its key-value in the response. */
-  readonly bytes: number;
 }
 
 export class DeferredReads implements PendingReads {
@@ -87,14 +77,6 @@ export class DeferredReads implements PendingReads {
   *scan(query: HeldQuery, visit: (payloads: readonly Payload[]) => boolean): Reading<never> {
     const steps = new RangeSteps(this.held, query);
     while (!steps.isDone && visit(yield* this.#step(steps, false)));
-  }
-
-  /** The encoded size of the range's key-values. Measuring needs no pages. */
-  *measure(query: HeldQuery): Reading<never, number> {
-    let bytes = 0;
-    for (const steps = new RangeSteps(this.held, query); !steps.isDone; )
-      bytes += sizeOfField(yield* this.#step(steps, true));
-    return bytes;
   }
 
   /** Counting needs no pages. At a past revision it examines each key that has changed since. */
@@ -152,22 +134,28 @@ export class DeferredReads implements PendingReads {
 
   *#selectSorted(range: DeferredRange, order: Sorting | "backwards", room: ResponseRoom): Reading<never, Selection> {
     const { held } = this;
-    const limit = limitOf(range.request);
-    const { sorted, reservedBytes } = yield* this.#sortKeys(range, order, room);
-    const size = { count: Math.min(limit, sorted.length), bytes: 0, largestBytes: 0 };
+    const { request } = range;
+    const limit = limitOf(request);
+    const size = { count: 0, bytes: 0, largestBytes: 0 };
     const keys: Key[] = [];
-    let keysBytes = 0;
-    for (const { key, bytes } of sorted) {
-      if (keys.length === size.count) break;
-      if (keys.push(key) % (16 * heldStepRecords) === 0) yield;
-      keysBytes += listedKeyBytes + key.length;
-      size.bytes += 1 + sizeDelimited(bytes);
-      size.largestBytes = Math.max(size.largestBytes, bytes);
+    let more = true;
+    for (let after: SortedKey | undefined; more && keys.length < limit; ) {
+      const pass: SortPass = new SortPass({ request, order, memory: room.memory, after, wanted: limit - keys.length });
+      yield* this.#feed(pass, range, { isFirst: after === undefined });
+      let listedBytes = 0;
+      for (const sorted of yield* pass.finish()) {
+        size.count = keys.push(sorted.key);
+        size.bytes += 1 + sizeDelimited(sorted.bytes);
+        size.largestBytes = Math.max(size.largestBytes, sorted.bytes);
+        listedBytes += listedKeyBytes + sorted.key.length;
+        after = sorted;
+        if (size.count % (16 * heldStepRecords) === 0) yield;
+      }
+      // The keys stay reserved until the call ends.
+      room.memory.shrink(pass.reservedBytes - listedBytes);
+      more = pass.hasMore;
     }
-    // The keys stay reserved until the call ends.
-    room.memory.shrink(reservedBytes - keysBytes);
     this.#spend({ scanned: 0, keys: size.count, bytes: size.bytes });
-    const more = sorted.length > limit;
     const read = () => readKeys({ ...range, held }, keys);
     if (!this.#tryKeep(size.bytes, room)) return { payloads: [], stored: { ...size, held, read }, more };
     const payloads: Payload[] = [];
@@ -178,32 +166,14 @@ export class DeferredReads implements PendingReads {
     return { payloads, stored: undefined, more };
   }
 
-  /** At least the first keys up to one beyond the limit. The caller releases their memory. */
-  *#sortKeys(
-    { request, query }: DeferredRange,
-    order: Sorting | "backwards",
-    { memory }: ResponseRoom,
-  ): Reading<never, { readonly sorted: readonly SortedKey[]; readonly reservedBytes: number }> {
+  /** Only the first pass counts towards the limits of a transaction, which must not depend on the free memory. */
+  *#feed(pass: SortPass, { request, query }: DeferredRange, { isFirst }: { isFirst: boolean }): Reading<never> {
     const isWanted = buildFilter(request);
-    const needed = limitOf(request) + 1;
-    let keys: SortedKey[] = [];
-    let reservedBytes = 0;
     for (const steps = new RangeSteps(this.held, query); !steps.isDone; ) {
       const found = yield* this.#step(steps, false);
-      this.#spend({ scanned: found.length, keys: 0, bytes: 0 });
-      const wanted = isWanted === undefined ? found : found.filter(isWanted);
-      const added = wanted.map((payload) => toSortedKey(payload, { request, order }));
-      const addedBytes = sizeOfSorted(added);
-      if (!memory.tryGrow(addedBytes)) throw etcdError("RequestTooManyRequests");
-      reservedBytes += addedBytes;
-      if (keys.push(...added) < 2 * needed) continue;
-      const sorted = yield* sort(keys, order);
-      const droppedBytes = sizeOfSorted(sorted.slice(needed));
-      memory.shrink(droppedBytes);
-      reservedBytes -= droppedBytes;
-      keys = order === "backwards" ? keys.slice(-needed) : sorted.slice(0, needed);
+      if (isFirst) this.#spend({ scanned: found.length, keys: 0, bytes: 0 });
+      yield* pass.add(isWanted === undefined ? found : found.filter(isWanted));
     }
-    return { sorted: yield* sort(keys, order), reservedBytes };
   }
 
   #tryKeep(bytes: number, { memory, keptBytesMax }: ResponseRoom): boolean {
@@ -224,28 +194,4 @@ export function sizeOfField(payloads: readonly Payload[]): number {
   let size = 0;
   for (const { start, end } of payloads) size += 1 + sizeDelimited(end - start);
   return size;
-}
-
-function toSortedKey(
-  payload: Payload,
-  { request, order }: { readonly request: RangeRequest; readonly order: Sorting | "backwards" },
-): SortedKey {
-  const pair = decode(payload);
-  const by = order === "backwards" ? 0 : order.by(pair);
-  const { start, end } = toShown(request, [payload])[0]!;
-  // A view of the value would keep its page in memory.
-  return { key: pair.key.toString("latin1"), by: typeof by === "number" ? by : Buffer.from(by), bytes: end - start };
-}
-
-function sizeOfSorted(keys: readonly SortedKey[]): number {
-  let size = 0;
-  for (const { key, by } of keys) {
-    size += sortedKeyBytes + key.length + (typeof by === "number" ? 0 : sortedValueBytes + by.length);
-  }
-  return size;
-}
-
-function* sort(keys: readonly SortedKey[], order: Sorting | "backwards"): Reading<never, readonly SortedKey[]> {
-  if (order === "backwards") return keys.toReversed();
-  return keys.length <= sortedRunItems ? keys.toSorted(order.compare) : yield* sortInSteps(keys, order.compare);
 }

@@ -27,6 +27,11 @@ export function* sortInSteps<T>(items: readonly T[], compare: Comparison<T>): St
 
 function* merge<T>(left: readonly T[], right: readonly T[], compare: Comparison<T>): Steps<readonly T[]> {
   if (right.length === 0) return left;
+  // A range in descending order of keys is found in exactly the reverse order.
+  if (compare(right.at(-1)!, left[0]!) < 0) {
+    yield;
+    return right.concat(left);
+  }
   const merged: T[] = [];
   let leftAt = 0;
   let rightAt = 0;
@@ -38,4 +43,9 @@ function* merge<T>(left: readonly T[], right: readonly T[], compare: Comparison<
   const rest = leftAt < left.length ? left.slice(leftAt) : right.slice(rightAt);
   for (const item of rest) merged.push(item);
   return merged;
+}
+
+/** Ascending order of keys, which have one character per byte. */
+export function compareKeys(a: { readonly key: string }, b: { readonly key: string }): number {
+  return a.key < b.key ? -1 : a.key > b.key ? 1 : 0;
 }

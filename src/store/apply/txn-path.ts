@@ -5,6 +5,7 @@ import { openEnd, type Store } from "../mvcc/index.ts";
 import { compareInIndex, compareInSteps } from "./compare.ts";
 import { type KeyTxn, needsExisting } from "./key-txn.ts";
 import { clampToNumber, keyRangeQuery } from "./range.ts";
+import { RangeComparisons } from "./range-comparisons.ts";
 import type { KeySpace } from "./replicated-state.ts";
 import type { Steps } from "./steps.ts";
 
@@ -31,12 +32,17 @@ export function* choosePath(txn: KeyTxn, request: etcdserverpb.TxnRequest): Step
   /** The operations still to visit, last first; undefined ends a transaction. */
   const stack: (RequestOp | undefined)[] = [];
   let entered: etcdserverpb.TxnRequest | undefined = request;
+  let ranges: RangeComparisons | undefined;
   do {
     if (entered !== undefined) {
       let succeeded = true;
       for (const compare of entered.compare) {
-        if (txn.isDue(compare.rangeEnd.length === 0 ? 1 : rangeCostKeys)) yield;
-        succeeded = compareInIndex(compare, txn) ?? (yield* compareInSteps(compare, txn));
+        const isRange = compare.rangeEnd.length > 0;
+        if (txn.isDue(isRange ? rangeCostKeys : 1)) yield;
+        if (isRange) {
+          ranges ??= new RangeComparisons(txn, request);
+          succeeded = yield* ranges.evaluate(compare);
+        } else succeeded = compareInIndex(compare, txn) ?? (yield* compareInSteps(compare, txn));
         if (!succeeded) break;
       }
       path.push({ kind: "begin", succeeded });

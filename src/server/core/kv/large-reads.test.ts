@@ -126,11 +126,35 @@ test("while memory is short, a list of ordinary size stays in the store too", as
   }
 });
 
-test("sorting reserves its records, and with a limit keeps only a few", async () => {
+test("a range that cannot be sorted in memory at once has the same result in several passes", async () => {
+  const [warm, cold] = [await filled(64 << 20), await filled(400_000)];
+  const fields = fc.record({
+    limit: fc.constantFrom(0n, 0n, 1_500n, 2_349n, 2_350n),
+    sortTarget: fc.constantFrom(...Object.values(SortTarget)),
+    keysOnly: fc.boolean(),
+    minModRevision: fc.constantFrom(0n, 45n),
+  });
+  await fc.assert(
+    fc.asyncProperty(fields, fc.boolean(), fc.boolean(), async (drawn, isCold, isAscending) => {
+      const sortOrder = isAscending && drawn.sortTarget !== SortTarget.KEY ? SortOrder.ASCEND : SortOrder.DESCEND;
+      const request = RangeRequest.create({ ...all, ...drawn, sortOrder });
+      const expected = readAtOnce(warm.store, request);
+      // One pass would take at least 190,000 bytes.
+      const [largeReads, client] = [new LargeReads(new ManualClock(), 0), new TestReadClient(160_000)];
+      const result = await readLarge({ store: (isCold ? cold : warm).store, largeReads, client }, request);
+      assert.deepEqual([result.count, result.more], [expected.count, expected.more]);
+      assert.ok(joined(await readAll(result, largeReads)) === joined(expected.payloads));
+      client.close();
+    }),
+    { numRuns: 30 },
+  );
+});
+
+test("a sort fails if it gets only a small part of its memory, and with a limit it needs little", async () => {
   const { store } = await filled(64 << 20);
   const sort = async (limit: bigint) =>
     readRange(
-      { store, largeReads: new LargeReads(new ManualClock()), client: new TestReadClient(200_000) },
+      { store, largeReads: new LargeReads(new ManualClock()), client: new TestReadClient(40_000) },
       RangeRequest.create({ ...all, limit, sortOrder: SortOrder.DESCEND, sortTarget: SortTarget.MOD }),
     );
   await assert.rejects(sort(0n), { kind: "RequestTooManyRequests" });

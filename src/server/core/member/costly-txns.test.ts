@@ -16,20 +16,15 @@ const keeping = TxnRequest.create({
 function setUp() {
   const [writes, catchUps] = [[] as PromiseWithResolvers<void>[], [] as PromiseWithResolvers<void>[]];
   const next = (list: typeof writes) => () => list[list.push(Promise.withResolvers()) - 1]!.promise;
-  const txns = new CostlyTxns({
-    countKeys: ({ rangeEnd }) => Number(String(rangeEnd)),
-    catchUp: next(catchUps),
-    exceedsStore: async (ranges) => ranges.length > 2,
-  });
+  const txns = new CostlyTxns({ countKeys: ({ rangeEnd }) => Number(String(rangeEnd)), catchUp: next(catchUps) });
   return { writes, catchUps, run: (txn: etcdserverpb.TxnRequest) => txns.run(txn, next(writes)) };
 }
 
 test("costly transactions are proposed one at a time, and others do not wait for them", async () => {
   const { writes, run } = setUp();
   for (const txn of [comparing(33), keeping, comparing(32), TxnRequest.create()]) void run(txn);
-  await settle();
   assert.equal(writes.length, 3);
-  for (const write of writes) write.resolve();
+  writes[0]!.resolve();
   await settle();
   assert.equal(writes.length, 4);
 });
@@ -38,7 +33,6 @@ test("after a timeout, the next one waits until the member has applied its log",
   const { writes, catchUps, run } = setUp();
   const first = run(keeping);
   void run(keeping);
-  await settle();
   writes[0]!.reject(etcdError("Timeout"));
   await assert.rejects(first, { kind: "Timeout" });
   catchUps[0]!.reject(etcdError("TimeoutWaitAppliedIndex"));
@@ -47,11 +41,4 @@ test("after a timeout, the next one waits until the member has applied its log",
   catchUps[1]!.resolve();
   await settle();
   assert.equal(writes.length, 2);
-});
-
-test("a transaction whose comparisons read far more than the key space is not proposed", async () => {
-  const { writes, run } = setUp();
-  const txn = TxnRequest.create({ compare: Array(3).fill(comparing(33).compare[0]) });
-  await assert.rejects(run(txn), { kind: "ResponseTooLarge" });
-  assert.equal(writes.length, 0);
 });

@@ -1,17 +1,12 @@
-import { type Cancellable, EtcdError, etcdError, Semaphore } from "../../../platform/base/index.ts";
+import { type Cancellable, EtcdError, Semaphore } from "../../../platform/base/index.ts";
 import { allTxns } from "../../../store/apply/index.ts";
 import { type etcdserverpb, PlainPuts } from "../../../wire/protobuf/index.ts";
-import type { RequestedRange } from "./member-reads.ts";
 
 /** A transaction is costly if applying it reads more values than this, besides those of single-key comparisons. */
 const cheapValuesMax = 32;
-/** Overlapping comparisons read the same values again. They may add this much to the whole key space. */
-const extraComparedBytesMax = 256 * 1024 * 1024;
 
 interface CostlyTxnDeps {
-  countKeys(range: RequestedRange): number;
-  /** Whether these ranges together have more than the whole key space and `extraBytes`. */
-  exceedsStore(ranges: readonly RequestedRange[], extraBytes: number): Promise<boolean>;
+  countKeys(range: Pick<etcdserverpb.Compare, "key" | "rangeEnd">): number;
   /** See `ReadBarrier.wait`. */
   catchUp(): Promise<void> | undefined;
 }
@@ -29,13 +24,12 @@ export class CostlyTxns {
     this.#deps = deps;
   }
 
-  /** Calls `write`, for a costly transaction when it is its turn. @throws {EtcdError} also ResponseTooLarge */
+  /** Calls `write`, for a costly transaction when it is its turn. */
   run<Result>(txn: etcdserverpb.TxnRequest, write: () => Promise<Result>, caller?: Cancellable): Promise<Result> {
     if (!this.#isCostly(txn)) return write();
     return new Promise((resolve, reject) => {
       const job = async (): Promise<void> => {
         try {
-          await this.#checkComparisons(txn);
           resolve(await write());
         } catch (error) {
           reject(error);
@@ -45,14 +39,6 @@ export class CostlyTxns {
       };
       this.#running.run(job, caller).catch(reject);
     });
-  }
-
-  /** Decided before the proposal, as the effect of an entry must not depend on the release that applies it. */
-  async #checkComparisons(txn: etcdserverpb.TxnRequest): Promise<void> {
-    const ranges = allTxns(txn).flatMap(({ compare }) => compare.filter(({ rangeEnd }) => rangeEnd.length > 0));
-    if (ranges.length > 1 && (await this.#deps.exceedsStore(ranges, extraComparedBytesMax))) {
-      throw etcdError("ResponseTooLarge");
-    }
   }
 
   #isCostly(txn: etcdserverpb.TxnRequest): boolean {

@@ -2,7 +2,6 @@ import { type Clock, etcdError } from "../../../platform/base/index.ts";
 import type { Metrics } from "../../../platform/host/index.ts";
 import {
   clientError,
-  DeferredReads,
   needOfRange,
   needsOfTxn,
   type RangeResult,
@@ -10,7 +9,7 @@ import {
   type TxnResult,
 } from "../../../store/apply/index.ts";
 import type { Identity, Need } from "../../../store/auth/index.ts";
-import type { Found, RangeQuery, Reading } from "../../../store/mvcc/index.ts";
+import type { Found } from "../../../store/mvcc/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import { LargeReads, type ReadClient } from "../kv/large-reads.ts";
@@ -19,8 +18,6 @@ import { readRange } from "../kv/read.ts";
 import { readTxn } from "../kv/read-txn.ts";
 import { RequestTimer, RequestTimers } from "../kv/request-timer.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
-
-export type RequestedRange = Pick<etcdserverpb.RangeRequest, "key" | "rangeEnd">;
 
 interface MemberReadsDeps {
   readonly state: LiveState;
@@ -128,27 +125,9 @@ export class MemberReads {
   }
 
   /** The current number of keys in a range. Counting needs no pages. */
-  count(range: RequestedRange): number {
-    return (this.#deps.state.store.range({ ...queryOf(range), countOnly: true }) as Found).count;
-  }
-
-  /** Whether the key-values of these ranges add up to more than `bytesMax`. */
-  async exceeds(ranges: readonly RequestedRange[], bytesMax: number): Promise<boolean> {
-    const { store } = this.#deps.state;
-    const revision = store.currentRevision;
-    const reads = new DeferredReads(store.hold(revision), undefined);
-    function* measure(): Reading<boolean> {
-      let bytes = 0;
-      for (const range of ranges) {
-        if (bytes <= bytesMax) bytes += yield* reads.measure({ ...queryOf(range), revision });
-      }
-      yield bytes > bytesMax;
-    }
-    try {
-      return (await this.large.pace(measure(), reads.held).next())!;
-    } finally {
-      reads.held.release();
-    }
+  count({ key, rangeEnd }: Pick<etcdserverpb.RangeRequest, "key" | "rangeEnd">): number {
+    const query = rangeQuery(etcdserverpb.RangeRequest.create({ key, rangeEnd, countOnly: true }));
+    return (this.#deps.state.store.range(query) as Found).count;
   }
 
   /** A transaction with only ranges. */
@@ -172,10 +151,6 @@ export class MemberReads {
     const { state } = this.#deps;
     return readTxn({ state, largeReads: this.large, client }, request).catch(rethrowForClient);
   }
-}
-
-function queryOf({ key, rangeEnd }: RequestedRange): RangeQuery {
-  return rangeQuery(etcdserverpb.RangeRequest.create({ key, rangeEnd }));
 }
 
 function isSerializable(request: etcdserverpb.TxnRequest): boolean {

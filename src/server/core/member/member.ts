@@ -144,7 +144,6 @@ export class Member {
     this.#reads = new MemberReads(deps);
     this.#costlyTxns = new CostlyTxns({
       countKeys: (range) => this.#reads.count(range),
-      exceedsStore: (ranges, extraBytes) => this.#reads.exceeds(ranges, this.sizeInUseBytes + extraBytes),
       catchUp: () => deps.barrier.wait(),
     });
     this.alarms = new MemberAlarms(deps);
