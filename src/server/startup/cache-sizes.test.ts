@@ -5,9 +5,9 @@ import { cacheSizes } from "./cache-sizes.ts";
 const mib = 2 ** 20;
 const inMib = (limit: number): number[] => Object.values(cacheSizes(limit * mib)).map((bytes) => bytes / mib);
 
-test("page cache, raft log and backend backlog grow with the memory limit, between their bounds", () => {
-  assert.deepEqual(inMib(64), [4, 4, 2]);
-  assert.deepEqual(inMib(128), [4, 4, 2]);
-  assert.deepEqual(inMib(1120), [64, 64, 16]);
-  assert.deepEqual(inMib(65_536), [64, 256, 64]);
+test("page cache, raft log, backend backlog and v2 history grow with the memory limit, between their bounds", () => {
+  assert.deepEqual(inMib(64), [4, 4, 2, 8]);
+  assert.deepEqual(inMib(128), [4, 4, 2, 8]);
+  assert.deepEqual(inMib(1376), [64, 80, 20, 64]);
+  assert.deepEqual(inMib(65_536), [64, 256, 64, 256]);
 });

@@ -7,8 +7,11 @@ export const runtimeBytes = 96 * mib;
 const pageCache = { share: 1 / 8, min: 4 * mib, max: 64 * mib };
 const raftLog = { share: 1 / 16, min: 4 * mib, max: 256 * mib };
 const backendBacklog = { share: 1 / 64, min: 2 * mib, max: 64 * mib };
+const v2History = { share: 1 / 20, min: 8 * mib, max: 256 * mib };
 
-type CacheSizes = Pick<MemberOptions, "pageCacheBytesMax" | "logBytesMax" | "backendBacklogBytesMax">;
+type CacheSizes = Required<
+  Pick<MemberOptions, "pageCacheBytesMax" | "logBytesMax" | "backendBacklogBytesMax" | "v2HistoryBytesMax">
+>;
 
 /** Sizes of a member's caches and queues for a memory limit. */
 export function cacheSizes(limitBytes: number): CacheSizes {
@@ -18,5 +21,6 @@ export function cacheSizes(limitBytes: number): CacheSizes {
     pageCacheBytesMax: size(pageCache),
     logBytesMax: size(raftLog),
     backendBacklogBytesMax: size(backendBacklog),
+    v2HistoryBytesMax: size(v2History),
   };
 }

@@ -1,6 +1,6 @@
 import { V2Error } from "./errors.ts";
 import type { V2Event } from "./event.ts";
-import { historyBytesMax, historyEvents } from "./limits.ts";
+import { historyBytesDefault, historyEvents } from "./limits.ts";
 import { isBelow } from "./paths.ts";
 
 /** The events that a watcher waits for. */
@@ -23,7 +23,12 @@ function bytesOf({ node }: V2Event): number {
 export class V2History {
   /** In order of their indexes. */
   readonly #events: V2Event[] = [];
+  readonly #bytesMax: number;
   #bytes = 0;
+
+  constructor(bytesMax: number = historyBytesDefault) {
+    this.#bytesMax = bytesMax;
+  }
 
   get events(): readonly V2Event[] {
     return this.#events;
@@ -34,7 +39,7 @@ export class V2History {
     return this.#events[0]?.node.modifiedIndex ?? 0;
   }
 
-  /** Adds a stored event. Earlier releases kept more bytes, which stay until the next `add` evicts and deletes them. */
+  /** Adds a stored event. Those stored under a higher limit stay until the next `add` evicts and deletes them. */
   load(event: V2Event): void {
     this.#events.push(event);
     this.#bytes += bytesOf(event);
@@ -44,7 +49,7 @@ export class V2History {
   add(event: V2Event): readonly V2Event[] {
     this.load(event);
     let outdated = 0;
-    while (this.#events.length - outdated > historyEvents || this.#bytes > historyBytesMax) {
+    while (this.#events.length - outdated > historyEvents || this.#bytes > this.#bytesMax) {
       if (outdated === this.#events.length - 1) break;
       this.#bytes -= bytesOf(this.#events[outdated++]!);
     }

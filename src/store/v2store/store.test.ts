@@ -9,7 +9,7 @@ import { V2Error } from "./errors.ts";
 import type { V2Event } from "./event.ts";
 import { eventJson } from "./event.ts";
 import { V2History } from "./history.ts";
-import { historyBytesMax, nodesPerTick } from "./limits.ts";
+import { nodesPerTick } from "./limits.ts";
 import { loadV2Store } from "./load.ts";
 import { NodeSnapshot } from "./node-snapshot.ts";
 import { parseV2Records, snapshotJson } from "./snapshot-json.ts";
@@ -166,8 +166,8 @@ test("a large directory is sorted in steps and listed node by node", async () =>
 });
 
 test("a stored history of any size is loaded, and the next event evicts it down to its limit", () => {
-  const history = new V2History();
-  const value = "v".repeat(historyBytesMax / 4);
+  const history = new V2History(400);
+  const value = "v".repeat(100);
   const event = (modifiedIndex: number) => ({ node: { key: "/a", value, modifiedIndex } }) as V2Event;
   for (let index = 1; index <= 6; index++) history.load(event(index));
   assert.equal(history.firstIndex, 1);

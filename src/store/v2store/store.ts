@@ -22,6 +22,8 @@ type Steps<Result> = Generator<undefined, Result, undefined>;
 
 export interface V2StoreDeps {
   readonly stored: V2Persistence;
+  /** The size of the values in the event history. Members may differ: only their own watchers read it. */
+  readonly historyBytesMax?: number | undefined;
   /** Unix time. Members may differ: it only decides which TTLs are shown. */
   nowNs(): bigint;
 }
@@ -49,12 +51,13 @@ export class V2Store {
   readonly #nowNs: () => bigint;
   readonly #tree = new Tree();
   readonly #expirations = new Expirations();
-  readonly #history = new V2History();
+  readonly #history: V2History;
   readonly #watchers = new Watchers();
   #counts: Counts = newCounts();
   #index = 0;
 
-  constructor({ stored, nowNs }: V2StoreDeps) {
+  constructor({ stored, nowNs, historyBytesMax }: V2StoreDeps) {
+    this.#history = new V2History(historyBytesMax);
     this.#stored = stored;
     this.#nowNs = nowNs;
     const never = { createdIndex: 0, modifiedIndex: 0 };

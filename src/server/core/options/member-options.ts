@@ -51,6 +51,8 @@ export interface MemberOptions {
   readonly logBytesMax: number;
   /** Changes that are applied but not in the backend; beyond this size, applying waits for the disk. */
   readonly backendBacklogBytesMax: number;
+  /** Values in the event history of the v2 store. @default 256 MiB */
+  readonly v2HistoryBytesMax?: number;
   readonly leaseCheckpoint: boolean;
   readonly leaseCheckpointPersist: boolean;
   /** The feature gate PriorityRequest. @default false */

@@ -27,6 +27,7 @@ export interface StateOptions
     | "leaseCheckpoint"
     | "leaseCheckpointPersist"
     | "pageCacheBytesMax"
+    | "v2HistoryBytesMax"
     | "compactionBatchRecords"
     | "compactionPauseMs"
     | "learnersMax"
@@ -43,7 +44,7 @@ export type LoadOptions = Pick<StateOptions, "pageCacheBytesMax">;
  */
 export async function loadState(backend: Backend, options: StateOptions): Promise<LoadedState> {
   const { clock, learnersMax } = options;
-  const v2 = await loadV2Store({ backend, nowNs: () => unixNs(clock) });
+  const v2 = await loadV2Store({ backend, nowNs: () => unixNs(clock), historyBytesMax: options.v2HistoryBytesMax });
   const onWrite: WriteListener = (action, path) => v2.countClusterWrite(action, path);
   const membership = await loadMembership({ backend, learnersMax, onWrite });
   const alarms = await loadAlarms(backend);
