@@ -4,7 +4,7 @@ import type { PullSource } from "../../wire/http2/index.ts";
 interface Slices {
   /** Bytes of all slices together. */
   readonly length: number;
-  /** The next slice; a promise only if it must wait. */
+  /** The next slice; a promise only if it must wait. It is freed once it is sent, so the producer must not keep it. */
   next(): Buffer | Promise<Buffer>;
   /** Called once, when everything was read or is no longer wanted. */
   onClose(): void;
@@ -14,13 +14,18 @@ interface Slices {
 export class SliceSource implements PullSource {
   readonly length: number;
   readonly #slices: Slices;
-  #rest: Buffer = Buffer.alloc(0);
+  #slice: Buffer = Buffer.alloc(0);
+  #rest = this.#slice;
   #state: "ready" | "waiting" | { readonly error: unknown } = "ready";
   #wake: () => void = () => undefined;
 
   constructor(slices: Slices) {
     this.length = slices.length;
     this.#slices = slices;
+  }
+
+  get spent(): Buffer | undefined {
+    return this.#rest.length === 0 ? this.#slice : undefined;
   }
 
   onReady(wake: () => void): void {
@@ -33,7 +38,7 @@ export class SliceSource implements PullSource {
       if (this.#state === "waiting") return undefined;
       const next = this.#slices.next();
       if (next instanceof Promise) void this.#await(next);
-      else this.#rest = next;
+      else this.#rest = this.#slice = next;
     }
     const part = this.#rest.subarray(0, maxBytes);
     this.#rest = this.#rest.subarray(part.length);
@@ -43,7 +48,7 @@ export class SliceSource implements PullSource {
   async #await(next: Promise<Buffer>): Promise<void> {
     this.#state = "waiting";
     try {
-      this.#rest = await next;
+      this.#rest = this.#slice = await next;
       this.#state = "ready";
     } catch (error) {
       this.#state = { error };

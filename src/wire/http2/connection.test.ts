@@ -212,6 +212,21 @@ test("a pulled body is generated as the window opens, and closed when the client
   client.hangUp();
 });
 
+test("the buffer that a source has used up is freed, but only after it is written", async () => {
+  const { client, handler } = serveRaw({});
+  client.begin();
+  client.write(client.headersFrame(1, endAll));
+  await client.settled();
+  const { stream } = handler.requests[0]!;
+  const spent = Buffer.alloc(16_000, "s");
+  stream.sendHeaders([[":status", "200"]]);
+  stream.sendSource({ length: spent.length, pull: () => spent, spent });
+  assert.deepEqual((await client.frameOf(FrameType.data, 1)).payload, Buffer.alloc(16_000, "s"));
+  await client.settled();
+  assert.equal(spent.length, 0);
+  client.hangUp();
+});
+
 test("a source without data continues when it is woken, and one that throws resets its stream", async () => {
   let ready: Buffer | undefined;
   const errors: unknown[] = [];

@@ -1,5 +1,5 @@
 import type { Duplex } from "node:stream";
-import { assert, type MemoryBudget, type TurnWeight } from "../../platform/base/index.ts";
+import { assert, freeBuffer, type MemoryBudget, type TurnWeight } from "../../platform/base/index.ts";
 import type { ErrorCode } from "./error-code.ts";
 import {
   addEndStream,
@@ -426,6 +426,8 @@ export class Sender {
     assert(bytes.length > 0 && bytes.length <= maxBytes, "a source gives 1 to maxBytes bytes");
     this.#dataFrameHead(stream, bytes.length);
     this.#outbox.append(bytes);
+    const { spent } = queued.source;
+    if (spent !== undefined) this.#outbox.onceWritten(() => freeBuffer(spent));
     queued.leftBytes -= bytes.length;
     if (queued.leftBytes === 0) {
       stream.queue.shift();

@@ -43,6 +43,8 @@ export interface PullSource {
    * and any other is reported as a bug.
    */
   pull(maxBytes: number): Buffer | undefined;
+  /** A buffer that the last pull has used up and that nothing else refers to. It may be freed once it is written. */
+  readonly spent?: Buffer | undefined;
   /** Called before the first pull with the stream's `wake`, for a source that may have to wait for its data. */
   onReady?(wake: () => void): void;
   /** Called once when nothing more will be pulled: everything was read, or the stream ended early. */
