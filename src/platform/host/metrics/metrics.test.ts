@@ -107,3 +107,15 @@ test("concurrent scrapes share a rendering, which begins after they have arrived
   assert.equal(renderings, 2);
   assert.match(pages.at(-1)!.text, /^etcd_server_has_leader 2$/m);
 });
+
+test("the page is rendered after a pause during a flood of scrapes, and otherwise at once", async (t) => {
+  const metrics = new Metrics();
+  await metrics.prepare();
+  const timers = t.mock.method(globalThis, "setTimeout", (run: () => void) => setImmediate(run));
+  const pausesFor = async (scrapes: number): Promise<unknown[]> => {
+    timers.mock.resetCalls();
+    await Promise.all(Array.from({ length: scrapes }, () => metrics.scrape()));
+    return timers.mock.calls.map((call) => call.arguments[1]);
+  };
+  assert.deepEqual([await pausesFor(20), await pausesFor(8)], [[250], []]);
+});

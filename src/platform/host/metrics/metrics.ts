@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { SharedRuns } from "../../base/index.ts";
 import { StageTimes } from "../stage-times.ts";
 import { GrpcMetrics, grpcExtensiveMetrics, grpcMetrics } from "./grpc-metrics.ts";
@@ -127,7 +126,9 @@ export class Metrics {
   }
 
   async #render(): Promise<Scrape> {
-    if (this.#own.promhttp_metric_handler_requests_in_flight.value > floodScrapes) await sleep(floodPauseMs);
+    if (this.#own.promhttp_metric_handler_requests_in_flight.value > floodScrapes) {
+      await new Promise((resolve) => setTimeout(resolve, floodPauseMs));
+    }
     this.#page ??= this.#buildPage();
     const [page] = await Promise.all([this.#page, this.#process.refresh()]);
     return { contentType: page.contentType, text: await page.text() };
