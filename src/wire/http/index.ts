@@ -33,5 +33,6 @@ export {
 export { parseTarget, type RequestTarget } from "./request-target.ts";
 export { http1Server, http2Handler, onClientGone } from "./serve.ts";
 export { streamText } from "./stream-text.ts";
+export { chooseTurnWeight } from "./turn-weight.ts";
 export { isWebsocket } from "./websocket.ts";
 export { wholeLines } from "./whole-lines.ts";

@@ -24,6 +24,7 @@ import { Http2Body, Http2ResponseWriter } from "./http2-body.ts";
 import { pieceBytes, requestStateBytes, sendStallMs } from "./limits.ts";
 import { serializePipelined } from "./pipelining.ts";
 import { parseTarget } from "./request-target.ts";
+import { chooseTurnWeight } from "./turn-weight.ts";
 import { type Output, outputCopies, whileUnread } from "./unread-output.ts";
 import { isWebsocket, Websockets } from "./websocket.ts";
 import { wholeLines } from "./whole-lines.ts";
@@ -38,11 +39,6 @@ interface HeadTimeout {
 const defaultHeadTimeout: HeadTimeout = { timeoutMs: 10_000, checkMs: 2_000 };
 /** How long an idle connection is kept. */
 const idleTimeoutMs = 60_000;
-
-/** The requests of a connection that holds more than this wait behind those of other connections. */
-const lightConnectionBytes = 256 * 1024;
-
-const essentialPaths = /^\/(health|livez|readyz)\b|\/lease\/keepalive$/;
 
 /** Closes websockets as well, which Node's server leaves open. */
 class EndpointServer extends Server {
@@ -194,10 +190,7 @@ async function callHandler(
   handler: HttpHandler,
   { request, onInternalError, turns }: { readonly request: HttpRequest } & Required<ServeOptions>,
 ): Promise<HttpResponse> {
-  const { account } = request.memory;
-  // One HTTP/2 connection can begin thousands of requests in its own turn.
-  const weight = essentialPaths.test(request.path) ? "essential" : "light";
-  await turns?.take(account.bytes - account.idleBytes > lightConnectionBytes ? "heavy" : weight);
+  await turns?.take(chooseTurnWeight(request, "light"));
   try {
     const response = await handler(request);
     // Many requests may have waited for the same response, such as the metrics.

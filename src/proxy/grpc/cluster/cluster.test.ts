@@ -13,7 +13,7 @@ const { Put } = services["etcdserverpb.KV"];
 const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
-test("renewals, the calls of heavy clients and other calls use three connections", async (t) => {
+test("light and heavy clients have separate connections for their renewals and for their other calls", async (t) => {
   const sessions: unknown[] = [];
   const member = createServer().on("stream", (stream: ServerHttp2Stream) => {
     sessions.push(stream.session);
@@ -36,6 +36,6 @@ test("renewals, the calls of heavy clients and other calls use three connections
   }
   assert.deepEqual(
     sessions.map((session) => sessions.indexOf(session)),
-    [0, 1, 2, 2, 0, 1],
+    [0, 1, 2, 3, 0, 1],
   );
 });

@@ -48,10 +48,10 @@ const slowMethods: ReadonlySet<string> = new Set(
 );
 
 /**
- * A member serves connections in turn, and sheds the largest first. So lease renewals and the calls of heavy clients
- * each have a connection of their own.
+ * A member serves connections in turn, and sheds the largest first. So light and heavy clients have separate
+ * connections. Each group has another one for lease renewals, as a client with a hundred leases counts as heavy.
  */
-type Lane = "common" | "renewals" | "bulk";
+type Lane = "common" | "renewals" | "bulk" | "bulkRenewals";
 
 interface ForwardOptions extends CallOptions {
   /** Of the client's call. @default the call is the proxy's own */
@@ -60,8 +60,9 @@ interface ForwardOptions extends CallOptions {
 
 function chooseLane(path: string, memory: Reservation | undefined): Lane {
   const heldBytes = memory === undefined ? 0 : memory.account.bytes - memory.account.idleBytes;
-  if (heldBytes > proxyLimits.lightClientBytesMax) return "bulk";
-  return path === LeaseKeepAlive.path ? "renewals" : "common";
+  const isHeavy = heldBytes > proxyLimits.lightClientBytesMax;
+  if (path === LeaseKeepAlive.path) return isHeavy ? "bulkRenewals" : "renewals";
+  return isHeavy ? "bulk" : "common";
 }
 
 /** The connections to one list of endpoints. */
@@ -265,7 +266,7 @@ export class Cluster {
     return {
       endpoints,
       tls: resolveClientSettings(options).tls,
-      lanes: { common: light(), renewals: light(), bulk: light() },
+      lanes: { common: light(), renewals: light(), bulk: light(), bulkRenewals: light() },
       streams: new Client(options),
       calls: 0,
     };

@@ -3,6 +3,7 @@ import type { Readable } from "node:stream";
 import { EtcdError, etcdErrors, type Reservation, type Turns } from "../../../platform/base/index.ts";
 import {
   type AccessRules,
+  chooseTurnWeight,
   corsHeaders,
   type HttpResponse,
   hostRejection,
@@ -107,10 +108,11 @@ export class PlainProxy {
     const { method } = request;
     const { originForm, path, query } = request.target;
     try {
-      request.memory.isEssential = isOwnPath(path);
-      await request.memory.grow(httpLimits.stateBytes);
       // Opening a connection to a member takes much longer than forwarding a gRPC call.
-      await new Promise<void>((resolve) => this.#options.turns.wait(resolve, isOwnPath(path) ? "light" : "heavy"));
+      const weight = chooseTurnWeight({ path, memory: request.memory }, isOwnPath(path) ? "light" : "heavy");
+      request.memory.isEssential = weight !== "heavy";
+      await request.memory.grow(httpLimits.stateBytes);
+      await this.#options.turns.take(weight);
       if (isOwnPath(path)) return own(await this.#serveOwn({ method, path, query }, request.memory));
       const response = await this.#options.forwarder.forward({
         ...request,
