@@ -68,9 +68,9 @@ export class Gate {
    * Resolves when the call may be served; undefined if it need not wait. See `EarlyElection` and
    * `MemberUsers.whenKnown`. @throws {EtcdError} NoLeader
    */
-  whenReady(call: Pick<ServerCall, "metadata" | "receivedBytes">): Promise<unknown> | undefined {
+  whenReady(call: Pick<ServerCall, "metadata">): Promise<unknown> | undefined {
     if (!this.#lacksLeader(call.metadata)) return this.#whenKnown(call);
-    return this.#deps.member.earlyElection.hold(call.receivedBytes).then((hasLeader) => {
+    return this.#deps.member.earlyElection.hold().then((hasLeader) => {
       if (!hasLeader) throw etcdError("NoLeader");
       return this.#whenKnown(call);
     });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
-import { ReadBarrier } from "./read-barrier.ts";
+import { ReadBarrier, waitersMax } from "./read-barrier.ts";
 
 function setUp({ leadsAlone = false, committed = 10, applied = 10 } = {}) {
   const clock = new ManualClock();
@@ -86,4 +86,14 @@ test("stopping fails all waiting readers", async () => {
   barrier.stop();
   await read;
   assert.equal(clock.pendingTimers, 0);
+});
+
+test("a flood of reads leaves room for the confirmation of a lease renewal", async () => {
+  const { barrier, asked } = setUp();
+  for (let n = 0; n < waitersMax; n++) void barrier.wait();
+  await assert.rejects(barrier.wait()!, { kind: "RequestTooManyRequests" });
+  const confirmation = barrier.confirm();
+  barrier.confirmed(11, asked[0]!);
+  barrier.confirmed(12, asked[1]!);
+  assert.equal(await confirmation, 12);
 });

@@ -25,8 +25,13 @@ interface Round {
 
 /** Interval at which a round without a response is retried (etcd: readIndexRetryTime). */
 const retryMs = 500;
-/** Reads that may wait for a confirmation or for being applied; above it clients get "too many requests". */
-const waitersMax = 100_000;
+/**
+ * Reads that may wait for a confirmation or for being applied; above it clients get "too many requests". They may all
+ * resume in one iteration of the event loop.
+ */
+export const waitersMax = 100_000;
+/** Further places for `confirm`, so that a flood of reads cannot make lease renewals fail. */
+const confirmReserve = 20_000;
 
 /**
  * Makes reads linearizable: a read waits until this member has applied everything that was committed when the read
@@ -95,7 +100,8 @@ export class ReadBarrier {
 
   #enqueue(needsApply: boolean): Promise<void> {
     const { leadsAlone, committed } = this.#source;
-    if (this.#waiting >= waitersMax) return Promise.reject(etcdError("RequestTooManyRequests"));
+    const places = needsApply ? waitersMax : waitersMax + confirmReserve;
+    if (this.#waiting >= places) return Promise.reject(etcdError("RequestTooManyRequests"));
     this.#waiting++;
     const response = new Promise<void>((resolve, reject) => {
       const deadlineMs = this.#clock.monotonicMs() + this.#timeoutMs;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
-import { heldCallBytesMax, heldCallsMax } from "../options/limits.ts";
+import { heldCallsMax } from "../options/limits.ts";
 import { EarlyElection } from "./early-election.ts";
 
 function begin() {
@@ -13,7 +13,7 @@ function begin() {
 
 test("calls are held until a leader is elected", async () => {
   const { clock, election } = begin();
-  const held = election.hold(10);
+  const held = election.hold();
   await clock.advance(1_999);
   election.end({ hasLeader: true });
   assert.equal(await held, true);
@@ -22,20 +22,19 @@ test("calls are held until a leader is elected", async () => {
 
 test("after two election timeouts held calls fail, and no more are held", async () => {
   const { clock, election } = begin();
-  const held = election.hold(10);
+  const held = election.hold();
   await clock.advance(2_000);
-  assert.deepEqual([election.isRunning, await held, await election.hold(10)], [false, false, false]);
+  assert.deepEqual([election.isRunning, await held, await election.hold()], [false, false, false]);
 });
 
-test("calls beyond the limits are not held, and the next election has room again", async () => {
+test("calls beyond the limit are not held, and the next election has room again", async () => {
   const { election } = begin();
-  const large = election.hold(heldCallBytesMax);
-  assert.equal(await election.hold(1), false);
-  for (let n = 1; n < heldCallsMax; n++) void election.hold(0);
-  assert.equal(await election.hold(0), false);
+  const first = election.hold();
+  for (let n = 1; n < heldCallsMax; n++) void election.hold();
+  assert.equal(await election.hold(), false);
   election.end({ hasLeader: true });
   election.begin();
-  const next = election.hold(1);
+  const next = election.hold();
   election.end({ hasLeader: true });
-  assert.deepEqual([await large, await next], [true, true]);
+  assert.deepEqual([await first, await next], [true, true]);
 });

@@ -1,11 +1,10 @@
 import type { Clock, Timer } from "../../../platform/base/index.ts";
-import { electionHoldTimeouts, heldCallBytesMax, heldCallsMax } from "../options/limits.ts";
+import { electionHoldTimeouts, heldCallsMax } from "../options/limits.ts";
 
 interface Election {
   readonly outcome: PromiseWithResolvers<boolean>;
   readonly timer: Timer;
   calls: number;
-  bytes: number;
 }
 
 /**
@@ -32,7 +31,6 @@ export class EarlyElection {
       outcome: Promise.withResolvers(),
       timer: this.#clock.after(this.#holdMs, () => this.end({ hasLeader: false })),
       calls: 0,
-      bytes: 0,
     };
   }
 
@@ -43,14 +41,11 @@ export class EarlyElection {
     election?.outcome.resolve(hasLeader);
   }
 
-  /** Resolves to whether a leader was elected; to false at once without an election, or if too much is held. */
-  hold(requestBytes: number): Promise<boolean> {
+  /** Resolves to whether a leader was elected; to false at once without an election, or if too many are held. */
+  hold(): Promise<boolean> {
     const election = this.#election;
-    if (election === undefined || election.calls === heldCallsMax || election.bytes + requestBytes > heldCallBytesMax) {
-      return Promise.resolve(false);
-    }
+    if (election === undefined || election.calls === heldCallsMax) return Promise.resolve(false);
     election.calls++;
-    election.bytes += requestBytes;
     return election.outcome.promise;
   }
 }

@@ -13,12 +13,15 @@ export const applyLagEntriesMax = 5_000;
 /** The same for lease revocations with the feature gate PriorityRequest, so that keys still expire under overload. */
 export const priorityApplyLagEntriesMax = 2 * applyLagEntriesMax;
 
-/** Proposals waiting for their result. etcd has no such limit; above it clients get "too many requests". */
+/**
+ * Proposals waiting for their result, whose deadlines are all checked in one iteration of the event loop. etcd has no
+ * such limit; above it clients get "too many requests".
+ */
 export const pendingProposalsMax = 200_000;
-/** Bytes of proposals waiting for their result, so that many large requests cannot fill the memory. */
+/** Bytes of proposals waiting for their result, which must fit in one write of the WAL with any memory budget. */
 export const pendingProposalBytesMax = 256 * 1024 * 1024;
 
-/** Requests that may wait for a leader; each holds its bytes meanwhile. */
+/** Requests that may wait for a leader; they are all proposed at once when there is one. */
 export const leaderlessRequestsMax = 1_000;
 
 /** How long one iteration of the apply loop may block the event loop. */
@@ -50,9 +53,8 @@ export const heldProposalMaxMs = 5_000;
  * up to that long to notice the loss.
  */
 export const electionHoldTimeouts = 2;
-/** Calls that are held meanwhile, and the bytes of their requests. Further ones get "no leader". */
+/** Calls that are held meanwhile, and then resume in one iteration of the event loop. Further ones get "no leader". */
 export const heldCallsMax = 100_000;
-export const heldCallBytesMax = 256 * 1024 * 1024;
 
 /** gRPC's overhead in addition to the request limit (etcd: grpcOverheadBytes). */
 export const grpcOverheadBytes = 512 * 1024;
@@ -64,8 +66,8 @@ export const grpcOverheadBytes = 512 * 1024;
 export const unwrittenBytesMax = 64 * 1024 * 1024;
 
 /**
- * Concurrent snapshots for clients; etcd has no such limit. Each keeps a view of the store open, and uses some 8 MB of
- * memory including data in transit.
+ * Concurrent snapshots for clients; etcd has no such limit. Each keeps a view of the store open, and with it the files
+ * that compaction would remove.
  */
 export const clientSnapshotsMax = 4;
 /** How long preparing a client's snapshot may block the event loop at a time. */
