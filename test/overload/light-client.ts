@@ -1,4 +1,4 @@
-// A well-behaved client on one connection: it writes, watches its writes and holds a lease.
+// A well-behaved client on one connection: it writes, watches its writes and holds leases.
 import { setTimeout as sleep } from "node:timers/promises";
 import { etcdserverpb, type MethodDescriptor, services } from "../../src/wire/protobuf/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
@@ -11,6 +11,8 @@ const { Put } = services["etcdserverpb.KV"];
 const { Watch } = services["etcdserverpb.Watch"];
 
 const ttlSeconds = 5;
+/** They are renewed together on one stream, as by a host that has registered several services. */
+const leaseCount = 20;
 /** As in upstream's client: the interval of renewals, and the pause before a stream is opened again. */
 const renewalMs = (ttlSeconds * 1_000) / 3;
 const reopenMs = 500;
@@ -37,7 +39,7 @@ export class LightClient {
   #metadata: Readonly<Record<string, string>> = {};
   #streams = new AbortController();
   #writer: Promise<void> | undefined;
-  #lease = 0n;
+  readonly #leases = new Set<bigint>();
   #writtenRevision = 0;
   /** Of the key in the last event; undefined if unknown. */
   #version: number | undefined;
@@ -49,11 +51,11 @@ export class LightClient {
     this.#fail = (text) => fail(`the light client of ${server.name} ${text}`);
   }
 
-  /** Starts, or continues after `pause` with the same lease and at the same revision. */
+  /** Starts, or continues after `pause` with the same leases and at the same revision. */
   async resume(metadata: Readonly<Record<string, string>>): Promise<void> {
     this.#metadata = metadata;
     this.#streams = new AbortController();
-    await this.#holdLease();
+    await this.#holdLeases();
     this.#watch();
     this.#renew();
     this.#writer = this.#write(this.#streams.signal);
@@ -64,15 +66,16 @@ export class LightClient {
     await this.#writer;
   }
 
-  /** Checks that the lease exists, and that the watch receives the last acknowledged write. */
+  /** Checks that the leases exist, and that the watch receives the last acknowledged write. */
   async check(): Promise<void> {
     const revision = this.#writtenRevision;
     await eventually("the watch catches up", async () => this.watchedRevision >= revision).catch(() => {
       this.#fail(`did not get the event of revision ${revision}`);
     });
-    const request = LeaseTimeToLiveRequest.create({ id: this.#lease });
-    if (this.#lease !== 0n && (await this.#ask(LeaseTimeToLive, request)).ttl < 0) this.#loseLease(request.id);
-    await this.#holdLease();
+    for (const id of this.#leases) {
+      if ((await this.#ask(LeaseTimeToLive, LeaseTimeToLiveRequest.create({ id }))).ttl < 0) this.#loseLease(id);
+    }
+    await this.#holdLeases();
   }
 
   close(): void {
@@ -84,15 +87,14 @@ export class LightClient {
     return eventually(method.name, () => this.#client.ask(method, request, { metadata: this.#metadata }));
   }
 
-  async #holdLease(): Promise<void> {
-    if (this.#lease !== 0n) return;
-    this.#lease = (await this.#ask(LeaseGrant, LeaseGrantRequest.create({ ttl: BigInt(ttlSeconds) }))).id;
+  async #holdLeases(): Promise<void> {
+    const request = LeaseGrantRequest.create({ ttl: BigInt(ttlSeconds) });
+    const grants = Array.from({ length: leaseCount - this.#leases.size }, () => this.#ask(LeaseGrant, request));
+    for (const { id } of await Promise.all(grants)) this.#leases.add(id);
   }
 
   #loseLease(id: bigint): void {
-    if (id !== this.#lease) return;
-    this.#lease = 0n;
-    this.#fail("lost its lease");
+    if (this.#leases.delete(id)) this.#fail("lost a lease");
   }
 
   #noteError(action: string, error: CallError): void {
@@ -132,7 +134,9 @@ export class LightClient {
 
   #renew(): void {
     const stream = this.#open(LeaseKeepAlive, () => this.#renew());
-    const send = () => this.#lease === 0n || stream.write(LeaseKeepAliveRequest.create({ id: this.#lease }));
+    const send = (): void => {
+      for (const id of this.#leases) stream.write(LeaseKeepAliveRequest.create({ id }));
+    };
     const timer = setInterval(send, renewalMs);
     stream.on("status", () => clearInterval(timer));
     stream.on("data", ({ id, ttl }: etcdserverpb.LeaseKeepAliveResponse) => ttl > 0 || this.#loseLease(id));

@@ -1,17 +1,12 @@
 import type { LargeMessage } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
+import { keepAliveMethod } from "./keep-alive.ts";
 import type { LongLists } from "./long-lists.ts";
-import { type Caller, type Exchange, type Method, streaming, unary } from "./method.ts";
+import { type Caller, type Method, unary } from "./method.ts";
 
-const {
-  LeaseGrantResponse,
-  LeaseKeepAliveResponse,
-  LeaseLeasesResponse,
-  LeaseRevokeResponse,
-  LeaseStatus,
-  LeaseTimeToLiveResponse,
-} = etcdserverpb;
+const { LeaseGrantResponse, LeaseLeasesResponse, LeaseRevokeResponse, LeaseStatus, LeaseTimeToLiveResponse } =
+  etcdserverpb;
 const shapes = services["etcdserverpb.Lease"];
 
 /** etcdserverpb.Lease: keys that live as long as a client keeps them alive. */
@@ -35,7 +30,7 @@ export function leaseService(member: Member, lists: LongLists): readonly Method[
         fields: (ids) => ({ leases: ids.map((id) => LeaseStatus.create({ id })) }),
       });
     }),
-    streaming(shapes.LeaseKeepAlive, (exchange, caller) => keepAlive(member, exchange, caller)),
+    keepAliveMethod(member),
   ];
 }
 
@@ -51,39 +46,5 @@ async function timeToLive(
     memory: caller.memory,
     rest: LeaseTimeToLiveResponse.create({ header: member.header(), id, ttl, grantedTtl }),
     fields: (some) => ({ keys: some.map((key) => Buffer.from(key, "latin1")) }),
-  });
-}
-
-type KeepAlives = Exchange<etcdserverpb.LeaseKeepAliveRequest, etcdserverpb.LeaseKeepAliveResponse>;
-
-/**
- * Serves the requests of a stream in order, one at a time; further ones wait in the stream's window. For an expired
- * lease the response has TTL 0, and the stream continues.
- */
-function keepAlive(member: Member, exchange: KeepAlives, caller: Caller): void {
-  let ended = false;
-  let busy = false;
-  exchange.onMessage(({ id }) => {
-    // As in etcd, the revision is that before the renewal.
-    const header = member.header();
-    busy = true;
-    exchange.pause();
-    const renewing = async (): Promise<bigint> => member.leases.renew(id, caller.who);
-    renewing().then(
-      (ttl) => {
-        busy = false;
-        if (exchange.send(LeaseKeepAliveResponse.create({ header, id, ttl }))) exchange.resume();
-        if (ended) exchange.end();
-      },
-      (error: unknown) => exchange.fail(error),
-    );
-  });
-  // A client that does not read its responses gets no more.
-  exchange.onDrain(() => {
-    if (!busy) exchange.resume();
-  });
-  exchange.onEnd(() => {
-    ended = true;
-    if (!busy) exchange.end();
   });
 }

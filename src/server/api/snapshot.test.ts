@@ -2,9 +2,10 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
+import { findAccount } from "../../wire/http2/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { ClientSnapshot } from "../core/index.ts";
-import { snapshotPieceBytes, snapshotStallMs } from "./limits.ts";
+import { snapshotPieceBytes, snapshotStallMs, snapshotWorkBytes } from "./limits.ts";
 import { snapshotMethod } from "./snapshot.ts";
 import { callOnce, messagesOf, openWindows, statusOf } from "./testing/raw-call.ts";
 
@@ -102,5 +103,20 @@ test("clients beyond the limit are rejected with the reason", async () => {
     "grpc-status: 8",
     "grpc-message: etcdserver: too many snapshots are being sent: 4 at a time are allowed",
   ]);
+  client.hangUp();
+});
+
+test("a snapshot counts in the memory budget from before the store is read until it is sent", async (t) => {
+  const snapshot = new FakeSnapshot(1);
+  const chargedBytes = (): number => findAccount(client.serverSide).bytes - findAccount(client.serverSide).idleBytes;
+  let whilePreparing = 0;
+  t.mock.method(snapshot, "prepare", async () => {
+    whilePreparing = chargedBytes();
+    return chunkBytes;
+  });
+  const { client } = ask(snapshot);
+  openWindows(client);
+  assert.deepEqual(await statusOf(client), ["grpc-status: 0"]);
+  assert.ok(whilePreparing >= snapshotWorkBytes && chargedBytes() < snapshotWorkBytes);
   client.hangUp();
 });

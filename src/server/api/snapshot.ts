@@ -11,7 +11,7 @@ import {
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ClientSnapshot, clientSnapshotsMax, type Member } from "../core/index.ts";
-import { snapshotPieceBytes, snapshotStallMs } from "./limits.ts";
+import { snapshotPieceBytes, snapshotStallMs, snapshotWorkBytes } from "./limits.ts";
 import { type Caller, type Method, type Responses, serverStreaming } from "./method.ts";
 
 const { SnapshotResponse } = etcdserverpb;
@@ -36,6 +36,8 @@ export function snapshotMethod(deps: SnapshotDeps): Method {
     const snapshot = deps.member.snapshots.open({ withV2 });
     if (snapshot === undefined) throw tooMany();
     caller.onOver(() => snapshot.close());
+    // A backup does not wait for memory: only a few run at a time, and other clients get less meanwhile.
+    caller.memory.charge(snapshotWorkBytes);
     try {
       await new SnapshotStreamer({ responses, caller }, deps).send(snapshot);
     } catch (error) {
