@@ -96,6 +96,22 @@ test("a connection within its share is not dropped, even if that would be the on
   assert.deepEqual(dropped, []);
 });
 
+test("renewals beyond a connection's share are kept, but a flood of them and unread ones are dropped", async () => {
+  const { budget, clock, dropped, connect, call } = testBudget(16 * mb);
+  for (let n = 0; n < 500; n++) call("lock", 20_000);
+  const renew = (name: string, count: number): Reservation[] => {
+    const account = connect(name);
+    account.connection.charge(1_000);
+    return Array.from({ length: count }, () => Object.assign(call(name, 2_000, account), { isEssential: true }));
+  };
+  renew("flood", 480);
+  renew("proxy", 100);
+  for (const unread of renew("unread", 50)) unread.awaitClient(true);
+  budget.resize(4 * mb);
+  await clock.yield();
+  assert.deepEqual(new Set(dropped), new Set(["flood", "unread"]));
+});
+
 test("a connection is closed if its own socket holds the most", async () => {
   const { budget, clock, dropped, connect, call } = testBudget(16 * mb);
   const unread = connect("unread", 10_000);

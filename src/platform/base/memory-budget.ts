@@ -8,7 +8,7 @@
 //   above all      the largest calls of the largest accounts are dropped
 //
 // An account within its equal share of the last quarter never waits and is never dropped, so other clients cannot
-// keep a light one out.
+// keep a light one out. Essential calls have a further reserve, as a client with many leases exceeds that share.
 import { etcdError } from "./errors.ts";
 import {
   MemoryAccount,
@@ -18,6 +18,7 @@ import {
   type Reservation,
   type SharedBudget,
 } from "./memory-account.ts";
+import { chooseDropped } from "./memory-shedding.ts";
 import type { Clock, MonotonicMs, Timer } from "./ports.ts";
 
 /** A call that holds no more than this is small: an ordinary put, get or watch. */
@@ -29,6 +30,8 @@ export const stalledClientMs = 1_000;
 const checkMs = 250;
 /** Enough for a watch, a lease and a few small calls, however many connections there are. */
 const shareBytesMin = 2 * smallCallBytes;
+/** Essential calls that together hold this share of the full budget are not dropped. */
+const essentialShare = 1 / 16;
 
 /** Shared, as thousands of calls may fail in one tick, and a stack trace for each would block the event loop. */
 const tooManyRequests = etcdError("RequestTooManyRequests");
@@ -255,33 +258,11 @@ export class MemoryBudget implements SharedBudget {
     return true;
   }
 
-  /**
-   * Drops reservations that hold `wantedBytes` together, beginning with the largest of the largest account. A dropped
-   * one may keep its memory for a while, such as a write in the log: it counts as dropped meanwhile.
-   */
   #dropLargest(wantedBytes: number, isEligible: (reservation: Reservation) => boolean): void {
-    if (wantedBytes <= 0) return;
-    const shareBytes = this.#shareBytes;
-    const candidates: { readonly reservation: Reservation; readonly rank: number }[] = [];
-    for (const account of this.#accounts) {
-      // The rank is what the account still holds when its larger reservations are gone.
-      let rank = account.bytes - account.idleBytes;
-      if (rank <= shareBytes) continue;
-      for (const reservation of account.listForDropping()) {
-        if (reservation.isDropped) wantedBytes -= reservation.bytes;
-        else if (rank <= shareBytes) break;
-        else if (!isEligible(reservation)) continue;
-        else candidates.push({ reservation, rank });
-        rank -= reservation.bytes;
-      }
-    }
-    for (const { reservation } of candidates.sort((a, b) => b.rank - a.rank)) {
-      if (wantedBytes <= 0) return;
+    const reserves = { shareBytes: this.#shareBytes, essentialBytes: essentialShare * this.fullBytes };
+    for (const reservation of chooseDropped(this.#accounts, { wantedBytes, isEligible, ...reserves })) {
       const { account } = reservation;
-      if (reservation.isDropped || account.connection.isDropped) continue;
-      const isConnection = reservation === account.connection;
-      wantedBytes -= isConnection ? account.bytes : reservation.bytes;
-      this.#onShed?.(isConnection ? "dropped connection" : "dropped call", account);
+      this.#onShed?.(reservation === account.connection ? "dropped connection" : "dropped call", account);
       reservation.drop();
     }
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { unlimitedReservation } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { services } from "../../../wire/protobuf/index.ts";
@@ -13,20 +13,28 @@ const { Put } = services["etcdserverpb.KV"];
 const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
 const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
-test("light and heavy clients have separate connections for their renewals and for their other calls", async (t) => {
-  const sessions: unknown[] = [];
-  const member = createServer().on("stream", (stream: ServerHttp2Stream) => {
-    sessions.push(stream.session);
-    stream
-      .on("error", () => {})
-      .respond({ "content-type": "application/grpc", "grpc-status": "3" }, { endStream: true });
-  });
+async function connectTo(t: TestContext, serve: (stream: ServerHttp2Stream) => void): Promise<Cluster> {
+  const member = createServer().on("stream", (stream: ServerHttp2Stream) => serve(stream.on("error", () => {})));
   await once(member.listen(0, "127.0.0.1"), "listening");
   const endpoints = [`127.0.0.1:${(member.address() as AddressInfo).port}`];
   const cluster = new Cluster({ endpoints }, { clock: new ManualClock(), logger });
   t.after(() => {
     cluster.close();
     member.close();
+  });
+  return cluster;
+}
+
+test("a call that the member drops fails with Unavailable", async (t) => {
+  const cluster = await connectTo(t, (stream) => stream.destroy(new Error("dropped")));
+  await assert.rejects(cluster.forward(Put.path, Buffer.alloc(0)), { code: 14, message: /INTERNAL_ERROR/ });
+});
+
+test("light and heavy clients have separate connections for their renewals and for their other calls", async (t) => {
+  const sessions: unknown[] = [];
+  const cluster = await connectTo(t, (stream) => {
+    sessions.push(stream.session);
+    stream.respond({ "content-type": "application/grpc", "grpc-status": "3" }, { endStream: true });
   });
   const [light, heavy] = [unlimitedReservation(), unlimitedReservation()];
   heavy.charge(proxyLimits.lightClientBytesMax + 1);

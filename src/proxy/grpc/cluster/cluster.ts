@@ -34,6 +34,8 @@ interface ClusterDeps {
 /** Members ignore the certificate of a call with this field, which etcd's JSON gateway sets for the same reason. */
 const certificateIsNoUser = ["grpcgateway-accept", "application/grpc"] as const;
 
+const droppedText = "stream terminated by RST_STREAM with error code: INTERNAL_ERROR";
+
 /** These methods wait for other clients or for the disk, so a late response does not mean a slow member. */
 const slowMethods: ReadonlySet<string> = new Set(
   [
@@ -234,6 +236,8 @@ export class Cluster {
    */
   statusOf(error: unknown): unknown {
     if (!(error instanceof ClientError)) return error;
+    // A member that is short of memory drops calls of the shared connections, even those of a light client.
+    if (error.message === droppedText) return new StatusError(StatusCode.unavailable, error.message);
     if (!error.isUnsent) return new StatusError(error.code as StatusCode, error.message);
     if (this.#deps.reportsDialErrors === true) {
       const text = `cannot reach ${this.endpoints.join(", ")}: ${reasonOf(error)}`;
