@@ -35,4 +35,4 @@ export { http1Server, http2Handler, onClientGone } from "./serve.ts";
 export { streamText } from "./stream-text.ts";
 export { chooseTurnWeight } from "./turn-weight.ts";
 export { isWebsocket } from "./websocket.ts";
-export { wholeLines } from "./whole-lines.ts";
+export { wholeLines, writeLine } from "./whole-lines.ts";

@@ -27,7 +27,7 @@ import { parseTarget } from "./request-target.ts";
 import { chooseTurnWeight } from "./turn-weight.ts";
 import { type Output, outputCopies, whileUnread } from "./unread-output.ts";
 import { isWebsocket, Websockets } from "./websocket.ts";
-import { wholeLines } from "./whole-lines.ts";
+import { wholeLines, writeLine } from "./whole-lines.ts";
 
 interface HeadTimeout {
   /** How long a client may take to send a request's head. */
@@ -254,7 +254,8 @@ async function sendHttp1(
   outgoing.flushHeaders();
   for await (const piece of hasLines ? wholeLines(body, { memory }) : body) {
     if (outgoing.destroyed) return;
-    if (!outgoing.write(piece)) await whileUnread(drained(outgoing), { memory, turns, bytes: outgoing.writableLength });
+    const hasRoom = hasLines ? writeLine(outgoing, piece as Buffer) : outgoing.write(piece);
+    if (!hasRoom) await whileUnread(drained(outgoing), { memory, turns, bytes: outgoing.writableLength });
   }
   outgoing.end();
 }

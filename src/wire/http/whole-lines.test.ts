@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
+import { Writable } from "node:stream";
 import { test } from "node:test";
 import { unlimitedReservation } from "../../platform/base/index.ts";
 import { testBudget } from "../../platform/base/testing/test-budget.ts";
-import { wholeLines } from "./whole-lines.ts";
+import { wholeLines, writeLine } from "./whole-lines.ts";
 
 async function regroup(pieces: readonly (string | Buffer)[], options = {}): Promise<string[]> {
   async function* source() {
@@ -34,4 +35,15 @@ test("a line is passed on in parts if the budget has no room for it", async () =
   const memory = testBudget(100_000).call("lines");
   const lines = await regroup([...Array(4).fill("a".repeat(20_000)), "\n"], { memory });
   assert.deepEqual([lines.map(({ length }) => length), memory.bytes], [[40_000, 40_000, 1], 0]);
+});
+
+test("a long line is freed when it has been written, and not before", async () => {
+  const line = Buffer.alloc(100_000);
+  const [begun, written] = [Promise.withResolvers<() => void>(), Promise.withResolvers<void>()];
+  writeLine(new Writable({ write: (_line, _encoding, done) => begun.resolve(done) }), line, written.resolve);
+  const complete = await begun.promise;
+  assert.equal(line.length, 100_000);
+  complete();
+  await written.promise;
+  assert.equal(line.length, 0);
 });

@@ -1,5 +1,6 @@
-import type { Reservation } from "../../platform/base/index.ts";
-import { wholeLineBytesMax } from "./limits.ts";
+import type { Writable } from "node:stream";
+import { freeBuffer, type Reservation } from "../../platform/base/index.ts";
+import { pieceBytes, wholeLineBytesMax } from "./limits.ts";
 
 const newline = 0x0a;
 
@@ -36,4 +37,15 @@ export async function* wholeLines(
     }
   }
   if (heldBytes > 0) yield takeParts();
+}
+
+/**
+ * Like `sink.write`, and frees a long line once it is written. The generators that it came from would keep it until the
+ * next line, outside the memory budget, and an idle watch may not get another one for hours.
+ */
+export function writeLine(sink: Writable, line: Buffer, onDone?: () => void): boolean {
+  return sink.write(line, (error) => {
+    if (!error && line.length > pieceBytes) freeBuffer(line);
+    onDone?.();
+  });
 }

@@ -1,5 +1,5 @@
 import { type IncomingMessage, Server, type ServerResponse, STATUS_CODES } from "node:http";
-import { type Duplex, Readable } from "node:stream";
+import { type Duplex, Readable, Writable } from "node:stream";
 import type { Reservation } from "../../../platform/base/index.ts";
 import {
   type HttpResponse,
@@ -8,6 +8,7 @@ import {
   parseTarget,
   serializePipelined,
   wholeLines,
+  writeLine,
 } from "../../../wire/http/index.ts";
 import { findAccount, type OnInternalError } from "../../../wire/http2/index.ts";
 import type { ClientSession } from "../members/member-pool.ts";
@@ -85,11 +86,8 @@ export class Http1Proxy extends Server {
     // A truncated response must not look complete.
     response.on("error", () => outgoing.destroy());
     response.on("aborted", () => outgoing.destroy());
-    // Node's parser does not keep the member's chunks, so the messages of a stream are put together again.
-    const body = isJsonStream(request.target.path)
-      ? Readable.from(wholeLines(response, { memory }), { highWaterMark: 0 }).on("error", () => outgoing.destroy())
-      : response;
-    pipeToClient(body, outgoing, memory);
+    if (isJsonStream(request.target.path)) pipeLines(response, outgoing, memory);
+    else pipeToClient(response, outgoing, memory);
   }
 
   #request(incoming: IncomingMessage, memory: Reservation) {
@@ -144,6 +142,15 @@ export class Http1Proxy extends Server {
     });
     upgrade.end();
   }
+}
+
+/** Node's parser does not keep the member's chunks, so the messages of a stream are put together again. */
+function pipeLines(response: IncomingMessage, outgoing: ServerResponse, memory: Reservation): void {
+  const lines = Readable.from(wholeLines(response, { memory }), { highWaterMark: 0 });
+  const sink = new Writable({ write: (line: Buffer, _encoding, done) => writeLine(outgoing, line, done) });
+  lines.on("error", () => outgoing.destroy());
+  sink.on("finish", () => outgoing.end());
+  pipeToClient(lines, sink, memory);
 }
 
 function reserveUntilClosed(socket: Duplex, user: Duplex | ServerResponse): Reservation {

@@ -1,6 +1,6 @@
 // The v3 API as JSON over HTTP, compatible with grpc-gateway in upstream etcd 3.7. Requests and responses are JSON
 // objects. Streaming methods accept several requests in the body and return a line `{"result": ...}` per response.
-import { type Clock, EtcdError } from "../../../platform/base/index.ts";
+import { type Clock, EtcdError, freeBuffer } from "../../../platform/base/index.ts";
 import {
   type LocalCall,
   type LocalCalls,
@@ -202,6 +202,8 @@ class GatewayCall {
           isMidLine = true;
         }
         isMidLine = false;
+        // This generator would keep it while the stream is idle, when it no longer counts in the memory budget.
+        if (Buffer.isBuffer(next) && next.length > pieceBytes) freeBuffer(next);
         yield "}\n";
       }
     } catch (error) {
