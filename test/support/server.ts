@@ -26,7 +26,8 @@ async function isReady(endpoint: string): Promise<boolean> {
   if (health?.status !== 200 || !health.body.includes("true")) return false;
   const version = await getText(`http://${endpoint}/version`);
   const body = version?.body ?? "";
-  return /"etcdcluster":"3\.[1-9]/.test(body) && !/"storage":"(3\.5\.0|unknown)"/.test(body);
+  const clusterMinor = Number(/"etcdcluster":"3\.(\d+)/.exec(body)?.[1] ?? 0);
+  return clusterMinor >= 6 ? !/"storage":"(3\.5\.0|unknown)"/.test(body) : clusterMinor > 0;
 }
 
 export class TestServer {
