@@ -45,7 +45,8 @@ async function assertNoQuorum(member: ClusterMember): Promise<void> {
     return member.client.call(Range, RangeRequest.create({ key: rejectedKey, serializable }), options);
   };
   const metadata = { hasleader: "true" };
-  const longTimeout: CallOptions = { withinMs: 15_000 };
+  // Upstream requests one read index at a time. A read that arrives during the load's fails after two timeouts of 9 s.
+  const longTimeout: CallOptions = { withinMs: 25_000 };
   const [written, read, writtenToLeader, readOfLeader, local] = await Promise.all([
     put(longTimeout),
     range(longTimeout),
