@@ -170,9 +170,11 @@ async function forceNewClusterStep(context: Context): Promise<Step> {
       recordChange(`${statePath} is written`);
       await stopForcing(options);
       const marker = await createMarker(context);
-      await actAs(owner, () => replaceFile(path, JSON.stringify(marker), { mode: 0o600 }));
-      recordChange(`${path} is written`);
-      await restarter.restart(own, reporter);
+      if (marker !== "alone") {
+        await actAs(owner, () => replaceFile(path, JSON.stringify(marker), { mode: 0o600 }));
+        recordChange(`${path} is written`);
+        await restarter.restart(own, reporter);
+      }
       await pollUntil({
         what: `${own.shown} to come back`,
         timeoutMs: options.waitMs,
@@ -191,15 +193,18 @@ async function forceNewClusterStep(context: Context): Promise<Step> {
   };
 }
 
-/** The log ends for good only when the member has noticed that there is no leader. */
-function createMarker({ options, own, peerUrl }: Context): Promise<RecoveryMarker> {
-  return pollUntil({
+/**
+ * The log ends for good only when the member has noticed that there is no leader.
+ * @returns "alone" if the restart of an interrupted run has taken effect since this run made its plan
+ */
+function createMarker({ options, own, peerUrl }: Context): Promise<RecoveryMarker | "alone"> {
+  return pollUntil<RecoveryMarker | "alone">({
     what: `${own.shown} to report that it has no leader`,
     timeoutMs: options.waitMs,
     async poll() {
       const state = await queryPeerState(getPeerTls(options.settings), peerUrl);
       if (typeof state === "string") throw new Error("it does not respond");
-      if (state.leader !== "0") return undefined;
+      if (state.leader !== "0") return (await isAlone(options.settings)) ? "alone" : undefined;
       const expiresAtMs = options.now().getTime() + options.waitMs + markerMarginMs;
       return { lastTerm: state.lastTerm, lastIndex: state.lastIndex, expiresAtMs };
     },

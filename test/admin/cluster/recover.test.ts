@@ -7,6 +7,7 @@ import { dataDirLockName, tryLock } from "../../../src/platform/host/index.ts";
 import { etcdserverpb, services } from "../../../src/wire/protobuf/index.ts";
 import { Load } from "../../support/cluster/load.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
+import { Conversation } from "../../support/command.ts";
 import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
 
@@ -97,4 +98,32 @@ test("the most up-to-date survivor continues with all data, and the other one re
   await more.finish();
   const { stdout: list } = await operator.run("member", "list");
   assert.equal(list.match(/, started, m[12], .*, false$/gm)?.length, 2, list);
+});
+
+test("a run continues if the restart that an interrupted run requested takes effect after its plan", async (t) => {
+  const machines = await Machines.open(t);
+  const [m1, m2] = [await machines.add("m1"), await machines.add("m2")];
+  for (const member of machines.members) {
+    machines.writeSettings(member);
+    member.start();
+  }
+  await machines.ready();
+  await m2.kill();
+  const env = { ETCDCTL_ENDPOINTS: m1.endpoint };
+  const recover = ["cluster", "recover", "--yes", "--file", machines.fileOf("m1"), "--out", machines.directory];
+  const interrupted = new Operator(t, env).begin(...recover);
+  await interrupted.until(/restart it there/, 60_000);
+  interrupted.kill("SIGKILL");
+  await interrupted.end();
+
+  const program = join(import.meta.dirname, "suspended-etcdctl.ts");
+  const again = new Conversation(process.execPath, [program, ...recover], { env });
+  t.after(() => again.kill("SIGKILL"));
+  await again.until(/suspended/, 60_000);
+  await machines.restart("m1");
+  await machines.ready();
+  again.kill("SIGCONT");
+  const { exit, stdout, stderr } = await again.end(60_000);
+  assert.equal(exit, 0, stderr + stdout);
+  assert.doesNotMatch(stdout, /restart it there/);
 });
