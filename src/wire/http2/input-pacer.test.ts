@@ -5,8 +5,8 @@ import type { Turns } from "../../platform/base/index.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { InputPacer } from "./input-pacer.ts";
 
-test("a slow turn makes a connection heavy, but an essential one only if it has more input", () => {
-  const weightAfterSlowTurn = (isEssential: boolean, readBytes: number): string | undefined => {
+test("a slow turn makes a connection heavy, but an essential one only if it has much more input", () => {
+  const weightAfterSlowTurn = (isEssential: boolean, leftBytes: number): string | undefined => {
     let [nowMs, admitted] = [0, 0];
     const weights: string[] = [];
     const clock = Object.assign(new ManualClock(), { monotonicMs: () => nowMs });
@@ -17,16 +17,17 @@ test("a slow turn makes a connection heavy, but an essential one only if it has 
     };
     const readFrames = (): number => {
       nowMs += 50;
-      return readBytes;
+      return 10;
     };
     const input = { isOver: false, isCongested: false, isEssential, readFrames };
     const options = { socket: new PassThrough(), clock, turns: turns as unknown as Turns, turnFrames: 250 };
     const pacer = new InputPacer(input, options);
-    pacer.push(Buffer.alloc(10));
+    pacer.push(Buffer.alloc(10 + leftBytes));
     pacer.push(Buffer.alloc(10));
     return weights[0];
   };
-  assert.equal(weightAfterSlowTurn(false, 10), "heavy");
-  assert.equal(weightAfterSlowTurn(true, 10), "essential");
-  assert.equal(weightAfterSlowTurn(true, 5), "heavy");
+  assert.equal(weightAfterSlowTurn(false, 0), "heavy");
+  assert.equal(weightAfterSlowTurn(true, 0), "essential");
+  assert.equal(weightAfterSlowTurn(true, 500), "essential");
+  assert.equal(weightAfterSlowTurn(true, 5_000), "heavy");
 });

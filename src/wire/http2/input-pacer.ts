@@ -7,6 +7,8 @@ const countedFrameBytes = 512;
 const turnMs = 2;
 /** The clock is read once per this many frames. */
 const framesPerCheck = 4;
+/** An essential connection keeps its rank while its turn leaves no more than this unread: about 170 lease renewals. */
+const essentialBytesMax = 4 * 1024;
 
 export interface PacedInput {
   /** The connection reads nothing more. */
@@ -95,9 +97,9 @@ export class InputPacer {
     const spentMs = this.#clock.monotonicMs() - this.#beganMs;
     this.#turns.spend(spentMs);
     if (this.#input.isOver) return;
-    // A garbage collection can make any turn slow. That alone must not put a lease renewal behind all heavy work.
+    // A garbage collection can make any turn slow. That alone must not put lease renewals behind all heavy work.
     const isSlow = this.#framesLeft <= 0 || spentMs >= turnMs;
-    this.#isHeavy = this.#input.isEssential ? this.#unread.length > 0 : isSlow;
+    this.#isHeavy = this.#input.isEssential ? this.#unreadBytes > essentialBytesMax : isSlow;
     if (this.#framesLeft <= 0) {
       this.#socket.pause();
       this.#awaitTurn();
