@@ -19,6 +19,7 @@ export * from "./memory-budget.ts";
 export * from "./node-variables.ts";
 export * from "./page-aligned-blocks.ts";
 export * from "./ports.ts";
+export { Queue } from "./queue.ts";
 export * from "./redact.ts";
 export * from "./semaphore.ts";
 export * from "./serial-queue.ts";

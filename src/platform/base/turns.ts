@@ -1,4 +1,5 @@
 import type { Clock, MonotonicMs } from "./ports.ts";
+import { Queue } from "./queue.ts";
 
 /** How long work for clients may take in one iteration of the event loop before the rest waits. */
 const turnsMs = 5;
@@ -17,25 +18,6 @@ export type TurnWeight = "essential" | "light" | "heavy";
 
 type Work = () => void;
 
-/** A FIFO queue. `Array.shift` takes linear time for long arrays. */
-class WorkQueue {
-  #front: Work[] = [];
-  #back: Work[] = [];
-
-  get length(): number {
-    return this.#front.length + this.#back.length;
-  }
-
-  push(work: Work): void {
-    this.#back.push(work);
-  }
-
-  shift(): Work | undefined {
-    if (this.#front.length === 0) [this.#front, this.#back] = [this.#back.reverse(), this.#front];
-    return this.#front.pop();
-  }
-}
-
 /**
  * Limits the time that all clients together get in one iteration of the event loop. Slices alone do not: a thousand
  * requests that each yield after 2 ms still take two seconds. Raft, apply and timers do not take turns, so they run in
@@ -46,7 +28,7 @@ export class Turns {
   readonly clock: Clock;
   readonly #base: Clock;
   readonly #turnsMax: number;
-  readonly #waiting = { essential: new WorkQueue(), light: new WorkQueue(), heavy: new WorkQueue() };
+  readonly #waiting = { essential: new Queue<Work>(), light: new Queue<Work>(), heavy: new Queue<Work>() };
   /** Work that ran without waiting, since the last `#begin`. */
   #admitted = 0;
   #spentMs = 0;

@@ -1,4 +1,4 @@
-import { etcdError, type Reservation } from "../../platform/base/index.ts";
+import { etcdError, Queue, type Reservation } from "../../platform/base/index.ts";
 import { decompressMessage } from "./gzip.ts";
 import { prefixBytes, prefixLength } from "./message-prefix.ts";
 import { StatusCode, StatusError } from "./status.ts";
@@ -57,7 +57,7 @@ export class MessageInput {
   readonly #sink: MessageSink;
   readonly #stream: InputStream;
   readonly #options: InputOptions;
-  readonly #chunks: Chunk[] = [];
+  readonly #chunks = new Queue<Chunk>();
   /** A prefix that spans frames, and how much of it has arrived. */
   #prefix: Buffer | undefined;
   #prefixFilled = 0;
@@ -102,7 +102,9 @@ export class MessageInput {
   stop(): void {
     this.#isStopped = true;
     this.#expected = undefined;
-    for (const chunk of [...this.#chunks]) this.#take(chunk, chunk.end - chunk.start);
+    for (let chunk = this.#chunks.first; chunk !== undefined; chunk = this.#chunks.first) {
+      this.#take(chunk, chunk.end - chunk.start);
+    }
   }
 
   #read(): void {
@@ -120,7 +122,7 @@ export class MessageInput {
   /** Takes one step. False if that needs more of the body. */
   #advance(): boolean {
     const expected = this.#expected;
-    const chunk = this.#chunks[0];
+    const chunk = this.#chunks.first;
     if (expected?.isReserved === false) this.#reserve(expected);
     else if (expected?.length === 0) this.#deliver(expected, Buffer.alloc(0), 0);
     else if (chunk !== undefined && expected === undefined) this.#readPrefix(chunk);

@@ -1,10 +1,11 @@
 import { Readable } from "node:stream";
+import { Queue } from "../../platform/base/index.ts";
 import type { HeaderPair, Http2Stream } from "../http2/index.ts";
 
 /** The body of an HTTP/2 request. Reading it lets the client send more. */
 export class Http2Body extends Readable {
   readonly #stream: Http2Stream;
-  readonly #chunks: Buffer[] = [];
+  readonly #chunks = new Queue<Buffer>();
   #isWhole: boolean;
   #isWanted = false;
 
