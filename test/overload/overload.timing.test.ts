@@ -7,17 +7,17 @@ import { runOverload } from "./overload.ts";
 const rounds = 6;
 const skip = !canLimitMemory() && "needs a writable memory cgroup";
 
-for (const [at, limitMib] of [256, 1024].entries()) {
-  test(`with ${limitMib} MiB, heavy clients kill no process and do not disrupt light clients`, { skip }, async (t) => {
-    const failures = await runOverload({
-      limitMib,
-      rounds,
-      seed: testSeed + at * rounds,
-      minutes: 5,
-      isUpstream: false,
-      electionTimeoutMs: 1_000,
-      print: (line) => t.diagnostic(line),
-    });
-    assert.deepEqual(failures, []);
+const runs = [
+  { limitMib: 256, rounds, seed: testSeed },
+  { limitMib: 1024, rounds, seed: testSeed + rounds },
+  // Requests in so many frames that a queue with a linear-time `shift` causes an election.
+  { limitMib: 1024, rounds: 1, seed: 297791833 },
+];
+
+for (const run of runs) {
+  const name = `${run.limitMib} MiB, seed ${run.seed}: heavy clients kill no process and do not disrupt light clients`;
+  test(name, { skip }, async (t) => {
+    const print = (line: string) => t.diagnostic(line);
+    assert.deepEqual(await runOverload({ ...run, minutes: 5, isUpstream: false, electionTimeoutMs: 1_000, print }), []);
   });
 }

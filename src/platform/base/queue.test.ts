@@ -10,7 +10,10 @@ test("a queue agrees with an array after any pushes and shifts", () => {
       for (const [n, isPush] of operations.entries()) {
         if (isPush) for (const list of [queue, array]) list.push(n);
         else assert.equal(queue.shift(), array.shift());
-        assert.deepEqual([queue.first, queue.length], [array[0], array.length]);
+        assert.deepEqual(
+          [queue.first, queue.last, queue.length, [...queue]],
+          [array[0], array.at(-1), array.length, array],
+        );
       }
     }),
   );

@@ -2,7 +2,12 @@
 export class Queue<Item> {
   /** The oldest items, last first. */
   #front: Item[] = [];
-  #back: Item[] = [];
+  #back: Item[];
+
+  /** Takes ownership of `items`. */
+  constructor(items: Item[] = []) {
+    this.#back = items;
+  }
 
   get length(): number {
     return this.#front.length + this.#back.length;
@@ -12,6 +17,10 @@ export class Queue<Item> {
     return this.#front.length > 0 ? this.#front.at(-1) : this.#back[0];
   }
 
+  get last(): Item | undefined {
+    return this.#back.length > 0 ? this.#back.at(-1) : this.#front[0];
+  }
+
   push(item: Item): void {
     this.#back.push(item);
   }
@@ -19,5 +28,10 @@ export class Queue<Item> {
   shift(): Item | undefined {
     if (this.#front.length === 0) [this.#front, this.#back] = [this.#back.reverse(), this.#front];
     return this.#front.pop();
+  }
+
+  *[Symbol.iterator](): Generator<Item> {
+    yield* this.#front.toReversed();
+    yield* this.#back;
   }
 }

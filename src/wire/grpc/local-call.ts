@@ -1,6 +1,6 @@
 // A gRPC call from within the process, without a connection. Gateways use it for requests in other protocols. Methods
 // see no difference, so size limits, deadlines, metrics and errors are the same.
-import { assert, EtcdError, type Reservation } from "../../platform/base/index.ts";
+import { assert, EtcdError, Queue, type Reservation } from "../../platform/base/index.ts";
 import {
   Http2Stream,
   type InPlaceBody,
@@ -51,7 +51,7 @@ export class LocalCall implements StreamHost {
   readonly #memory: Reservation;
   readonly #stream: Http2Stream;
   readonly #method: ReturnType<ServerMethod["begin"]>;
-  readonly #responses: QueuedResponse[] = [];
+  #responses = new Queue<QueuedResponse>();
   #responseBytes = 0;
   /** The response that the caller got last. It is in use until the caller requests the next one, or cancels. */
   #current: QueuedResponse | undefined;
@@ -120,7 +120,7 @@ export class LocalCall implements StreamHost {
   cancel(): void {
     this.#abandon(undefined);
     this.#closeSource();
-    this.#responses.length = 0;
+    this.#responses = new Queue();
     this.#memory.shrink(this.#responseBytes + (this.#current?.bytes ?? 0));
     this.#responseBytes = 0;
     this.#current = undefined;
@@ -167,7 +167,7 @@ export class LocalCall implements StreamHost {
 
   /** A response counts as written when the caller has moved on to the next one. */
   onceWritten(_stream: Http2Stream, written: () => void): void {
-    const last = this.#responses.at(-1) ?? this.#current;
+    const last = this.#responses.last ?? this.#current;
     if (last === undefined) written();
     else last.onWritten.push(written);
   }

@@ -1,7 +1,7 @@
 // All watches of a client on one stream. When the stream breaks, another one is opened and each watch resumes at the
 // revision after the last one delivered, so that no event is lost or duplicated. A watch with a slow reader leaves the
 // stream and returns in the same way, so that it does not delay the others.
-import { assert } from "../../../platform/base/index.ts";
+import { assert, Queue } from "../../../platform/base/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { type ClientDeps, ClientError, Status } from "../../light/index.ts";
 import type { ClientStream } from "../client-stream.ts";
@@ -31,7 +31,7 @@ interface WatchServers {
 interface OpenStream {
   readonly stream: WatchStream;
   /** Requested and not confirmed yet, in order: the server confirms in the order of the requests. */
-  readonly creating: WatchSubscription[];
+  readonly creating: Queue<WatchSubscription>;
   readonly active: Map<bigint, WatchSubscription>;
   readonly fragments: FragmentJoiner;
 }
@@ -114,7 +114,7 @@ export class Watcher {
 
   /** Resolves when the stream ends. @throws {ClientError} if it broke */
   async #serve(stream: WatchStream): Promise<void> {
-    this.#open = { stream, creating: [], active: new Map(), fragments: new FragmentJoiner() };
+    this.#open = { stream, creating: new Queue(), active: new Map(), fragments: new FragmentJoiner() };
     const open = this.#open;
     try {
       for (const subscription of this.#subscriptions) this.#create(subscription);

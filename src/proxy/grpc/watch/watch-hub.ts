@@ -4,7 +4,7 @@
 
 import { type ClientStream, isHalting, isStaleToken, StreamLoop } from "../../../client/core/index.ts";
 import type { ClientDeps, ClientError } from "../../../client/light/index.ts";
-import { assert, type Clock, etcdErrors, type Timer } from "../../../platform/base/index.ts";
+import { assert, type Clock, etcdErrors, Queue, type Timer } from "../../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster, Hold } from "../cluster/cluster.ts";
@@ -53,7 +53,7 @@ interface RangeWatches {
 interface OpenStream {
   readonly stream: Stream;
   /** Requested and not confirmed yet: the cluster confirms in the order of the requests. */
-  readonly creating: ClusterWatch[];
+  readonly creating: Queue<ClusterWatch>;
   readonly active: Map<bigint, ClusterWatch>;
   /** The stream is cancelled as soon as the token is renewed. */
   isTokenStale: boolean;
@@ -149,7 +149,7 @@ export class WatchHub {
 
   /** Resolves when the stream ends. @throws {ClientError} if it broke */
   async #serve(stream: Stream): Promise<void> {
-    const open = { stream, creating: [], active: new Map(), isTokenStale: false };
+    const open = { stream, creating: new Queue<ClusterWatch>(), active: new Map(), isTokenStale: false };
     const hold = this.#hold;
     this.#open = open;
     try {

@@ -1,3 +1,4 @@
+import { Queue } from "../../../platform/base/index.ts";
 import { ProtobufError } from "../../../wire/protobuf/index.ts";
 import { callLimits } from "../limits.ts";
 import type { History } from "../members/member-pool.ts";
@@ -39,7 +40,7 @@ type Creation =
 /** The watchers of a stream and their positions. */
 export class Watchers implements StreamTracker {
   readonly #watchers = new Map<number, Watcher>();
-  #creations: Creation[] = [];
+  #creations = new Queue<Creation>();
   /** The client's pending progress requests. */
   #pendingProgressRequests = 0;
   /** The proxy's own progress request is pending. */
@@ -126,9 +127,9 @@ export class Watchers implements StreamTracker {
     this.#progressRevision = 0;
     this.#isOwnProgressPending = false;
     for (const [, watcher] of watchers) watcher.hasSeenProgress = false;
-    const pending = this.#creations.filter((creation) => creation.kind === "new");
+    const pending = [...this.#creations].filter((creation) => creation.kind === "new");
     const again = watchers.map(([watchId]) => ({ kind: "again", watchId }) as const);
-    this.#creations = [...again, ...pending];
+    this.#creations = new Queue<Creation>([...again, ...pending]);
     return [
       // Watcher 0 comes first: a request without an ID gets the first free one.
       ...watchers.map(([id, { body, nextRevision }]) => encodeResumeRequest(body, nextRevision, id)),
