@@ -29,7 +29,9 @@ export class LightClient {
   readonly name: string;
   /** From the first attempt of each write until one has succeeded. */
   readonly latenciesMs: number[] = [];
-  /** Retryable errors, by their text. */
+  /** From each renewal until its response. */
+  readonly renewalsMs: number[] = [];
+  /** Retryable errors and other events that are no failure, by their text. */
   readonly errors = new Map<string, number>();
   /** The watch has received everything up to here. */
   watchedRevision = 0;
@@ -40,6 +42,8 @@ export class LightClient {
   #streams = new AbortController();
   #writer: Promise<void> | undefined;
   readonly #leases = new Set<bigint>();
+  /** When the last renewals were sent. If a lease is lost, they show whether this client was late itself. */
+  #renewedAtMs: number[] = [];
   #writtenRevision = 0;
   /** Of the key in the last event; undefined if unknown. */
   #version: number | undefined;
@@ -55,6 +59,12 @@ export class LightClient {
   async resume(metadata: Readonly<Record<string, string>>): Promise<void> {
     this.#metadata = metadata;
     this.#streams = new AbortController();
+    // No renewal is sent during a pause. If that took too long, the leases may rightly expire.
+    const silentMs = performance.now() - (this.#renewedAtMs.at(-1) ?? Number.POSITIVE_INFINITY);
+    if (silentMs > 2 * renewalMs) {
+      this.#leases.clear();
+      this.#count(`took new leases, as the test had paused its renewals for ${Math.round(silentMs)} ms`);
+    }
     await this.#holdLeases();
     this.#watch();
     this.#renew();
@@ -94,13 +104,19 @@ export class LightClient {
   }
 
   #loseLease(id: bigint): void {
-    if (this.#leases.delete(id)) this.#fail("lost a lease");
+    if (!this.#leases.delete(id)) return;
+    const intervalsMs = this.#renewedAtMs.slice(1).map((atMs, n) => Math.round(atMs - this.#renewedAtMs[n]!));
+    this.#fail(`lost a lease; it had sent renewals at intervals of ${intervalsMs.join(", ")} ms`);
   }
 
   #noteError(action: string, error: CallError): void {
     const text = `${action}: code ${error.code}: ${error.details.replace(/(\. Last error| after \d).*/s, "")}`;
-    if (isRetryable(error)) this.errors.set(text, (this.errors.get(text) ?? 0) + 1);
+    if (isRetryable(error)) this.#count(text);
     else this.#fail(`got an error that is not retryable: ${text}`);
+  }
+
+  #count(text: string): void {
+    this.errors.set(text, (this.errors.get(text) ?? 0) + 1);
   }
 
   async #write(signal: AbortSignal): Promise<void> {
@@ -134,12 +150,20 @@ export class LightClient {
 
   #renew(): void {
     const stream = this.#open(LeaseKeepAlive, () => this.#renew());
+    const pendingSinceMs: number[] = [];
     const send = (): void => {
-      for (const id of this.#leases) stream.write(LeaseKeepAliveRequest.create({ id }));
+      this.#renewedAtMs = [...this.#renewedAtMs.slice(-8), performance.now()];
+      for (const id of this.#leases) {
+        pendingSinceMs.push(performance.now());
+        stream.write(LeaseKeepAliveRequest.create({ id }));
+      }
     };
     const timer = setInterval(send, renewalMs);
     stream.on("status", () => clearInterval(timer));
-    stream.on("data", ({ id, ttl }: etcdserverpb.LeaseKeepAliveResponse) => ttl > 0 || this.#loseLease(id));
+    stream.on("data", ({ id, ttl }: etcdserverpb.LeaseKeepAliveResponse) => {
+      this.renewalsMs.push(performance.now() - pendingSinceMs.shift()!);
+      if (ttl <= 0) this.#loseLease(id);
+    });
     send();
   }
 

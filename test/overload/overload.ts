@@ -108,11 +108,12 @@ class Run {
       revision: await this.#admin.revision(),
       compactableRevision: this.#compactableRevision(),
     });
-    const slowest = this.#lights.map(({ name, latenciesMs }, at) => {
-      const ofRound = latenciesMs.slice(written[at]);
-      return `${name} ${ofRound.length === 0 ? "none" : Math.round(Math.max(...ofRound))}`;
-    });
+    const slowest = this.#lights.map(
+      (light, at) => `${light.name} ${formatSlowest(light.latenciesMs.slice(written[at]))}`,
+    );
     print(`  slowest light write, ms: ${slowest.join(", ")}`);
+    const renewals = this.#lights.map(({ name, renewalsMs }) => `${name} ${formatSlowest(renewalsMs.splice(0))}`);
+    print(`  slowest renewal, ms: ${renewals.join(", ")}`);
     try {
       if (!(await this.#checkProcesses()) && !keepsGoing) return;
       await this.#site.recover();
@@ -174,4 +175,8 @@ class Run {
       for (const [text, count] of errors) this.#options.print(`  ${count} x ${text}`);
     }
   }
+}
+
+function formatSlowest(durationsMs: readonly number[]): string {
+  return durationsMs.length === 0 ? "none" : Math.max(...durationsMs).toFixed(0);
 }
