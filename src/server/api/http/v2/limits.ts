@@ -6,6 +6,8 @@ export const formFieldsMax = 1_000;
 export const keyLevelsMax = 200;
 /** Maximum events queued for a client; beyond that its stream ends, as in upstream etcd. */
 export const waitingEventsMax = 2_000;
+/** The same for the memory that they reserve, so that a stuck client is noticed long before a large budget is full. */
+export const waitingBytesMax = 16 * 1024 * 1024;
 /** Reserved for a large listing besides its first piece: later pieces, and the nodes that change while it is read. */
 export const largeReadBytes = 256 * 1024;
 /** Maximum size of a body about members, users or roles. */

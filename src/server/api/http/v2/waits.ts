@@ -3,7 +3,7 @@ import { eventJson, keysRoot, type V2Event, type V2Watcher } from "../../../../s
 import type { HttpRequest, HttpResponse } from "../../../../wire/http/index.ts";
 import type { etcdserverpb } from "../../../../wire/protobuf/index.ts";
 import type { Member } from "../../../core/index.ts";
-import { waitingEventsMax } from "./limits.ts";
+import { waitingBytesMax, waitingEventsMax } from "./limits.ts";
 import { type Headers, raftHeaders } from "./responses.ts";
 
 /** Serves clients that wait for changes of keys: with the next one, or with all as a stream of lines. */
@@ -57,6 +57,7 @@ class EventQueue {
   readonly #memory: Reservation;
   #wake: () => void = () => undefined;
   #whenEnded: () => void = () => undefined;
+  #queuedBytes = 0;
   #isEnded = false;
 
   constructor(memory: Reservation) {
@@ -70,11 +71,13 @@ class EventQueue {
 
   add(event: V2Event): void {
     if (this.#isEnded) return;
-    if (this.#events.length >= waitingEventsMax || !this.#memory.tryGrow(bytesOf(event))) {
+    const isFull = this.#events.length >= waitingEventsMax || this.#queuedBytes >= waitingBytesMax;
+    if (isFull || !this.#memory.tryGrow(bytesOf(event))) {
       this.end();
       return;
     }
     this.#events.push(event);
+    this.#queuedBytes += bytesOf(event);
     this.#wake();
   }
 
@@ -96,6 +99,7 @@ class EventQueue {
           });
         }
         const event = this.#events.shift()!;
+        this.#queuedBytes -= bytesOf(event);
         // One write may give a thousand clients an event.
         if (bytesOf(event) > smallCallBytes) await clock.yield();
         this.#memory.shrink(bytesOf(event));
