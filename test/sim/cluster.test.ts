@@ -11,7 +11,7 @@ import { passingRuns } from "./passing-runs.ts";
 /** `few-seeds.quick.test.ts` has those before them; docs/testing/simulation.md says how to run more. */
 const fixedSeeds = Array.from({ length: byTier({ gate: 8, full: 20 }) }, (_, place) => place + 7);
 /** Each of these has failed once. */
-const regressionSeeds = [73, 300_579_293];
+const regressionSeeds = [26, 73, 300_579_293];
 
 let fixedRuns: Promise<RunReport[]> | undefined;
 const runFixed = (): Promise<RunReport[]> => (fixedRuns ??= passingRuns(fixedSeeds));

@@ -47,3 +47,26 @@ export async function revokeLeases(client: Client, isOver: () => boolean): Promi
     }
   }
 }
+
+/**
+ * Keeps a short lease alive through changing members, without waiting for one that does not respond. So the lease
+ * outlives the pause of a leader, which then wrongly considers it expired.
+ */
+export async function holdLeases(client: Client, isOver: () => boolean): Promise<void> {
+  const renewals: Promise<void>[] = [];
+  while (!isOver()) {
+    await client.sleep(100);
+    const lease = BigInt(1 + client.random.below(1 << 30));
+    let isAlive = (await client.perform({ kind: "grant", lease, ttlSeconds: 2 })).kind === "ok";
+    const renew = async (): Promise<void> => {
+      const outcome = await client.perform({ kind: "keepAlive", lease });
+      if (outcome.kind === "ok" && outcome.ttlSeconds === 0) isAlive = false;
+    };
+    while (isAlive && !isOver()) {
+      client.changeMember();
+      renewals.push(renew());
+      await client.sleep(200);
+    }
+  }
+  await Promise.all(renewals);
+}

@@ -70,6 +70,19 @@ export class Nemesis {
     }
   }
 
+  /** Like `run`, but first the leader of a healthy cluster is paused until it is replaced and short leases are due. */
+  async runAfterLeaderPause(isOver: () => boolean): Promise<void> {
+    const { loop } = this.#deps;
+    await loop.sleep(4_000);
+    const leader = this.#leader();
+    if (leader !== undefined && !isOver()) {
+      leader.hold(4_000);
+      this.#note("process paused", [leader]);
+      await loop.sleep(6_000);
+    }
+    await this.run(isOver);
+  }
+
   /** Ends all faults. */
   endAllFaults(): void {
     const { loop, network, machines } = this.#deps;

@@ -13,7 +13,7 @@ import { FinalChecks } from "./final-checks.ts";
 import { hashOf } from "./hash-of.ts";
 import { HistoryRecorder } from "./history-recorder.ts";
 import { readKeys, useKeys } from "./key-value-client.ts";
-import { revokeLeases, useLeases } from "./lease-client.ts";
+import { holdLeases, revokeLeases, useLeases } from "./lease-client.ts";
 import { LogChecker } from "./log-checker.ts";
 import { MembershipChanger } from "./membership-changer.ts";
 import { Nemesis } from "./nemesis.ts";
@@ -162,7 +162,7 @@ export class SimulatedCluster {
     const accounts = new AccountClient(this.#client("accounts"));
     clients.push(accounts.run(isOver));
     this.#pollMembers();
-    const nemesis = this.#nemesis.run(isOver);
+    const nemesis = this.#pausesLeader ? this.#nemesis.runAfterLeaderPause(isOver) : this.#nemesis.run(isOver);
     const changer = this.#plan.changesMembers ? this.#changer.run(isOver) : undefined;
     await this.#loop.sleep(this.#options.minutes * 60_000);
     this.#isEnding = true;
@@ -203,6 +203,14 @@ export class SimulatedCluster {
     });
   }
 
+  /**
+   * Random faults rarely let a lease outlive a paused leader, so some runs begin with that. The seed chooses them,
+   * because a further random number would change the runs that have found bugs.
+   */
+  get #pausesLeader(): boolean {
+    return this.#options.seed % 13 === 0;
+  }
+
   #startClients(isOver: () => boolean): Promise<void>[] {
     const { keyValue, readers, lease, watch } = this.#plan.clients;
     const running: Promise<void>[] = [];
@@ -210,6 +218,7 @@ export class SimulatedCluster {
     for (let n = 1; n <= readers; n++) running.push(readKeys(this.#client(`reader${n}`), isOver));
     for (let n = 1; n <= lease; n++) running.push(useLeases(this.#client(`lease${n}`), isOver));
     running.push(revokeLeases(this.#client("revoker"), isOver));
+    if (this.#pausesLeader) running.push(holdLeases(this.#client("holder"), isOver));
     for (let n = 1; n <= watch; n++) {
       const range = n === 1 ? everything : { key: "b", end: "e" };
       const now = () => this.#loop.nowMs;

@@ -27,7 +27,7 @@ const found: TimeToLive = { kind: "found", ttl: 9n, grantedTtl: 60n, keys: { toA
  */
 function startLeases({ leader = 1n, committedIndex = 0 } = {}) {
   const clock = new ManualClock();
-  const raft = { leader, committedIndex, term: 2 };
+  const raft = { leader, isLeader: true, committedIndex, term: 2 };
   const readings: (() => void)[] = [];
   const leaderWatch = new LeaderWatch(() => raft.leader, clock);
   const renewals: Renewal[] = [];

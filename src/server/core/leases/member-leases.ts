@@ -37,7 +37,7 @@ interface LeaseDeps {
   readonly leaderClient: LeaderClient;
   readonly queries: Pick<PeerQueries, "renewLease" | "leaseTimeToLive">;
   readonly appliedWait: AppliedWait;
-  readonly raft: { readonly committedIndex: number; readonly term: number };
+  readonly raft: { readonly committedIndex: number; readonly term: number; readonly isLeader: boolean };
   readonly log: CommittedLog;
   /** Proposes requests that grow the store, or rejects them. */
   write<Fields extends Partial<Pick<etcdserverpb.InternalRaftRequest, "leaseGrant" | "leaseRevoke">>>(
@@ -192,7 +192,8 @@ export class MemberLeases {
     const { raft, log, barrier, state } = this.#deps;
     const { term } = raft;
     const index = await barrier.confirm();
-    if (raft.term !== term) return false;
+    // The lessor is demoted a little later than raft. A follower gets an index too, which its log may not have yet.
+    if (raft.term !== term || !raft.isLeader) return false;
     if (log.appliedIndex < index && (!lessor.has(id) || this.#revocations.mayRevoke(id, index))) await barrier.wait();
     return raft.term === term && state.lessor === lessor && lessor.isPrimary;
   }
