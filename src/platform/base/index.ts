@@ -2,6 +2,7 @@ export * from "./assert.ts";
 export * from "./base64.ts";
 export * from "./commit.ts";
 export * from "./crc32c.ts";
+export type { DataCondition } from "./data-condition.ts";
 export * from "./errors.ts";
 export * from "./exact-text.ts";
 export * from "./finding.ts";
