@@ -5,15 +5,14 @@ import { type ConnectOptions, withCaller } from "../connection.ts";
 import { fetchPage, type Page } from "../fetch-page.ts";
 import { parseMetrics } from "../server-metrics.ts";
 import {
-  type BackupCheck,
   type ClientTls,
   type ClusterFacts,
-  examineBackups,
   examineCluster,
   examineServer,
   examineSettings,
   type ServerFacts,
 } from "./examine.ts";
+import { type BackupCheck, examineBackups } from "./examine-backups.ts";
 import { examineRecorder } from "./examine-recorder.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
@@ -40,7 +39,7 @@ export async function diagnose(options: DoctorOptions): Promise<Finding[]> {
     ...examineCluster(facts),
     ...facts.servers.flatMap((server) => examineServer(server, facts.now)),
     ...(clientTls === undefined ? [] : await examineSettings(clientTls, facts.now)),
-    ...(backups === undefined ? [] : [await examineBackups(backups, facts.now)]),
+    ...(backups === undefined ? [] : await examineBackups(backups, facts.now)),
     ...(backups === undefined ? [] : await examineRecorder(backups, { now: options.now() })),
   ]);
 }

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { examineBackups } from "./examine.ts";
+import { examineBackups } from "./examine-backups.ts";
 
 const now = new Date("2030-06-15T12:00:00Z");
 
@@ -21,7 +21,7 @@ async function fileOf(directory: string, name: string, writtenAt: string): Promi
 }
 
 async function describe(path: string, serviceDirectory: string): Promise<string> {
-  const { severity, text } = await examineBackups({ path, serviceDirectory }, now);
+  const { severity, text } = (await examineBackups({ path, serviceDirectory }, now))[0]!;
   return `${severity}: ${text}`;
 }
 

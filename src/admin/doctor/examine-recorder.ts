@@ -5,7 +5,7 @@ import { uptimeMs } from "../backup/recorder-status.ts";
 import { backupDirectoryDefault } from "../backup/settings.ts";
 import { readClusterState, readRecorderState } from "../backup/state-files.ts";
 import { finding } from "./catalog.ts";
-import type { BackupCheck } from "./examine.ts";
+import type { BackupCheck } from "./examine-backups.ts";
 
 const about = "backups";
 

@@ -1,5 +1,6 @@
 import { diagnose } from "../../admin/doctor/doctor.ts";
-import type { BackupCheck, ClientTls } from "../../admin/doctor/examine.ts";
+import type { ClientTls } from "../../admin/doctor/examine.ts";
+import type { BackupCheck } from "../../admin/doctor/examine-backups.ts";
 import { findEndpoints } from "../../admin/doctor/find-endpoints.ts";
 import { formatFinding } from "../../platform/base/index.ts";
 import {

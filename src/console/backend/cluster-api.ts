@@ -2,7 +2,8 @@
 import { backupDirectoryDefault } from "../../admin/backup/settings.ts";
 import type { ConnectOptions } from "../../admin/connection.ts";
 import { diagnose } from "../../admin/doctor/doctor.ts";
-import type { BackupCheck, ClientTls } from "../../admin/doctor/examine.ts";
+import type { ClientTls } from "../../admin/doctor/examine.ts";
+import type { BackupCheck } from "../../admin/doctor/examine-backups.ts";
 import { fetchPage } from "../../admin/fetch-page.ts";
 import { applianceVersion, etcdErrors } from "../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
