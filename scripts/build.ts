@@ -18,6 +18,7 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { build as bundle, type Metafile, type Plugin } from "esbuild";
+import { applianceVersion } from "../src/platform/base/version.ts";
 import { bundlePrograms } from "./build/bundle-programs.ts";
 import { findBundledPackages, writeLicenses } from "./build/bundled-packages.mjs";
 import { commitInside, findCommit, formatCommit } from "./build/commit.mjs";
@@ -197,7 +198,8 @@ export async function buildPrograms(options: BuildOptions): Promise<string[]> {
   await placeNativeParts(lib);
   const bundled = findBundledPackages([...metafiles, ...threads]);
   await writeLicenses(lib, [...bundled, "node_modules/sd-notify", `node_modules/node-linux-${process.arch}`]);
-  await writeFile(join(lib, "package.json"), '{ "type": "commonjs" }\n');
+  // A running member reads the release here to notice an upgrade.
+  await writeFile(join(lib, "package.json"), `${JSON.stringify({ type: "commonjs", applianceVersion })}\n`);
   for (const program of Object.keys(entryPoints)) {
     await writeFile(join(bin, program), launcher(program, join(outDir, "lib", "etcd")));
     await chmod(join(bin, program), 0o755);

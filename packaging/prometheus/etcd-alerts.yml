@@ -1,4 +1,5 @@
 # Alert rules for Prometheus. Members are the targets whose job matches .*etcd.*; change that if yours have other names.
+# Give proxies a job that also contains "proxy", so that they do not count towards a quorum.
 groups:
   - name: etcd
     rules:
@@ -10,14 +11,14 @@ groups:
           summary: "etcd: member {{ $labels.instance }} is down"
           description: "Check the service there: systemctl status etcd, journalctl -u etcd. The cluster keeps working as long as it has a quorum."
       - alert: EtcdInsufficientMembers
-        expr: sum by (job) (up{job=~".*etcd.*"} == bool 1) < ((count by (job) (up{job=~".*etcd.*"}) + 1) / 2)
+        expr: sum by (job) (up{job=~".*etcd.*", job!~".*proxy.*"} == bool 1) < ((count by (job) (up{job=~".*etcd.*"}) + 1) / 2)
         for: 3m
         labels: { severity: critical }
         annotations:
           summary: "etcd: {{ $labels.job }} has {{ $value }} members up, fewer than a quorum"
-          description: "Writes are failing. Bring members back; restore a snapshot only if quorum is permanently lost."
+          description: "Writes are failing. Start the members that are down; etcdctl doctor --cluster checks which are left."
       - alert: EtcdNoLeader
-        expr: etcd_server_has_leader{job=~".*etcd.*"} == 0
+        expr: etcd_server_has_leader{job=~".*etcd.*"} == 0 and on (job, instance) etcd_server_id
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -79,12 +80,100 @@ groups:
           summary: "etcd: {{ $labels.instance }} will reach its quota within four hours"
           description: "Predicted from the database's growth over the last four hours."
       - alert: EtcdUnhealthy
-        expr: etcd_server_healthcheck{job=~".*etcd.*"} == 0
+        expr: etcd_server_condition{job=~".*etcd.*", code=~"server-no-leader|disk-full|alarm-corrupt"} == 1
         for: 3m
         labels: { severity: warning }
         annotations:
-          summary: "etcd: check {{ $labels.name }} fails on {{ $labels.instance }}"
-          description: "curl its /readyz?verbose for the reason."
+          summary: "etcd: {{ $labels.instance }} is not ready: {{ $labels.code }}"
+          description: "etcdctl doctor --cluster has the cause and the remedy."
+      - alert: EtcdPeerUnreachable
+        expr: etcd_server_condition{job=~".*etcd.*", code="peers-unreachable"} == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: {{ $labels.instance }} cannot reach another member"
+          description: "systemctl status etcd there names it. If that member runs, check the network between their peer URLs."
+      - alert: EtcdDiskFull
+        expr: etcd_server_condition{job=~".*etcd.*", code="disk-full"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "etcd: the disk of {{ $labels.instance }} is full"
+          description: "This member rejects writes. Free some space; it resumes without a restart."
+      - alert: EtcdDiskNearlyFull
+        expr: etcd_server_condition{job=~".*etcd.*", code="disk-nearly-full"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: the disk of {{ $labels.instance }} is at least 90% full"
+          description: "Free some space, or enlarge the disk."
+      - alert: EtcdDiskSlow
+        expr: etcd_server_condition{job=~".*etcd.*", code="disk-slow"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: the disk of {{ $labels.instance }} is slow"
+          description: "Proxies avoid this member. Stop other heavy I/O on its disk, or move it to a faster one."
+      - alert: EtcdQuotaExceeded
+        expr: etcd_server_condition{job=~".*etcd.*", code="alarm-nospace"} == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "etcd: {{ $labels.instance }} rejects writes because of a NOSPACE alarm"
+          description: "The database has reached its quota. etcdctl doctor --cluster prints the commands that free space."
+      - alert: EtcdCorruptAlarm
+        expr: etcd_server_condition{job=~".*etcd.*", code="alarm-corrupt"} == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "etcd: {{ $labels.instance }} rejects writes because of a CORRUPT alarm"
+          description: "The alarm applies to all members. etcdctl doctor --cluster names the one whose data differs."
+      - alert: EtcdDataRepaired
+        expr: etcd_server_condition{job=~".*etcd.*", code="data-repaired"} == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: {{ $labels.instance }} has repaired its data in the last 7 days"
+          description: "Check the disk and the memory of this machine."
+      - alert: EtcdDataNotIntact
+        expr: etcd_server_data_state{job=~".*etcd.*", state!~"intact|repairing"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "etcd: the data of {{ $labels.instance }} is not intact: {{ $labels.state }}"
+          description: "It is not repairing itself. etcdctl doctor --cluster has the cause and the remedy."
+      - alert: EtcdRepairIsSlow
+        expr: etcd_server_data_state{job=~".*etcd.*", state="repairing"} == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: {{ $labels.instance }} is still repairing its data"
+          description: "It serves no clients meanwhile. systemctl status etcd there shows what it waits for."
+      - alert: EtcdClockDiffers
+        expr: etcd_server_condition{job=~".*etcd.*", code="clock-differs"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: the clock of {{ $labels.instance }} differs from those of the other members"
+          description: "Run timedatectl set-ntp true there."
+      - alert: EtcdMembersDiffer
+        expr: etcd_server_condition{job=~".*etcd.*", code=~"setting-differs|release-differs"} == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: {{ $labels.instance }} differs from the other members: {{ $labels.code }}"
+          description: "A change of settings or an upgrade is unfinished. systemctl status etcd there shows the difference."
+      - alert: EtcdRestartPending
+        expr: etcd_server_condition{job=~".*etcd.*", code="restart-pending"} == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: {{ $labels.instance }} does not run the installed release"
+          description: "Restart it while the other members are healthy: systemctl restart etcd."
+      - alert: EtcdProxyWithoutCluster
+        expr: etcd_server_condition{job=~".*etcd.*", code=~"proxy-no-members|proxy-no-leader"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "etcd: the proxy {{ $labels.instance }} cannot serve clients: {{ $labels.code }}"
+          description: "Check the members, and the network between the proxy and them."
       - alert: EtcdCertificateEndsSoon
         expr: etcd_server_certificate_expiry_timestamp_seconds{job=~".*etcd.*"} - time() < 14 * 24 * 3600
         for: 15m

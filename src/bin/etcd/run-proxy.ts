@@ -4,12 +4,13 @@ import { mkdir, readFile } from "node:fs/promises";
 import { METHODS } from "node:http";
 import type { Socket } from "node:net";
 import { join } from "node:path";
-import type { Clock, Logger } from "../../platform/base/index.ts";
+import { type Clock, type Logger, proxyConditionCatalog } from "../../platform/base/index.ts";
 import type { RunResolution, Settings } from "../../platform/config/index.ts";
 import { lookupSrv } from "../../platform/dial/index.ts";
 import {
   dataDirLockName,
   exitWithSignal,
+  exportConditions,
   internalErrorReporter,
   type Listener,
   type Log,
@@ -87,6 +88,7 @@ async function serve(
   const options = await loadProxyOptions(resolution, { clock, logger: log.logger("proxy"), file });
   const certs = settings.autoRenewCerts ? await import("../../server/certs/index.ts") : undefined;
   const proxy = new ClusterProxy(options, deps);
+  exportConditions(metrics.etcd, { catalog: proxyConditionCatalog, list: () => proxy.listConditions() });
   const listeners = await listen(settings, { proxy, tls, clock, limiters });
   for (const { url } of listeners) logger.info("serving client traffic", { address: url });
   proxy.start();
@@ -135,7 +137,8 @@ async function serve(
 function statusLine({ proxy: mode }: Settings, proxy: ClusterProxy): string {
   const kind = mode === "readonly" ? "read-only proxy" : "proxy";
   const { members } = proxy;
-  if (members.length === 0) return `${kind}, no member can be reached`;
+  const [condition] = proxy.listConditions();
+  if (condition !== undefined) return `${kind}, ${condition.text}`;
   return `${kind} to ${members.length} of ${proxy.memberCount} members: ${members.join(", ")}`;
 }
 

@@ -1,4 +1,5 @@
 // Results of checking a running cluster (`etcdctl doctor`) or settings before a start (`etcd --check-config`).
+import { shellQuote } from "./shell-quote.ts";
 
 /** fine: checked. note: worth knowing, or could not be checked. warning: will be a problem. problem: already is one. */
 export type Severity = "fine" | "note" | "warning" | "problem";
@@ -7,6 +8,8 @@ export interface Finding {
   readonly severity: Severity;
   /** An endpoint, a setting as `--name`, or a word such as "cluster" or "backups". */
   readonly about: string;
+  /** The name of the member at the endpoint in `about`, if it is known. */
+  readonly member?: string;
   readonly text: string;
   /** What to do; absent if there is nothing to do. */
   readonly remedy?: string;
@@ -55,8 +58,8 @@ export function sortBySeverity<T extends Finding>(findings: readonly T[]): T[] {
 }
 
 /** One line, and a second one if there is something to do; no newline at the end. */
-export function formatFinding({ severity, about, text, remedy }: Finding): string {
-  const line = `${severity.padEnd(7)}  ${about}: ${text}`;
+export function formatFinding({ severity, about, member, text, remedy }: Finding): string {
+  const line = `${severity.padEnd(7)}  ${member === undefined ? "" : `${member} at `}${about}: ${text}`;
   return remedy === undefined ? line : `${line}\n         -> ${remedy}`;
 }
 
@@ -70,9 +73,21 @@ type Expiry = {
   readonly daysLeft: number;
   /** Absent if `about` identifies the certificate. */
   readonly file?: string;
+  /** For a file that a member reports: the flag that names it, and the member. */
+  readonly setting?: string;
+  readonly holder?: string;
 };
 
-const subject = ({ file }: Expiry): string => (file === undefined ? "the certificate" : `the certificate ${file}`);
+function subject({ file, setting = "--cert-file" }: Expiry): string {
+  if (file !== undefined) return `the certificate ${file}`;
+  return setting === "--cert-file" ? "the certificate" : `the certificate in ${setting}`;
+}
+
+function adviseRenewal({ setting, holder }: Expiry): string {
+  if (holder === undefined) return "renew it";
+  const command = setting?.endsWith("-ca-file") ? "rotate-ca" : `renew ${shellQuote(holder)}`;
+  return `renew it: run etcdctl certs ${command} on its machine, or replace the file if the CA is elsewhere`;
+}
 
 /** Part of the catalogs of both producers. */
 export const certificateExpiryCatalog = {
@@ -83,23 +98,23 @@ export const certificateExpiryCatalog = {
   "certificate-expiring": (expiry: Expiry) => ({
     severity: "warning",
     text: `${subject(expiry)} expires in ${expiry.daysLeft} days, on ${expiry.date}`,
-    remedy: "renew it",
+    remedy: adviseRenewal(expiry),
   }),
   "certificate-expired": (expiry: Expiry) => ({
     severity: "problem",
     text: `${subject(expiry)} expired on ${expiry.date}`,
-    remedy: "renew it",
+    remedy: adviseRenewal(expiry),
   }),
 } satisfies FindingCatalog;
 
 /** Reports how long a certificate remains valid. */
 export function examineCertificateExpiry(
   about: string,
-  { end, now, file }: { readonly end: Date; readonly now: Date; readonly file?: string },
+  { end, now, ...names }: { readonly end: Date; readonly now: Date } & Pick<Expiry, "file" | "setting" | "holder">,
 ): Finding {
   const daysLeft = Math.floor((end.getTime() - now.getTime()) / dayMs);
   const code =
     daysLeft < 0 ? "certificate-expired" : daysLeft < daysLeftMin ? "certificate-expiring" : "certificate-valid";
-  const params = { date: end.toISOString().slice(0, 10), daysLeft, ...(file !== undefined && { file }) };
+  const params = { date: end.toISOString().slice(0, 10), daysLeft, ...names };
   return findingFactory(certificateExpiryCatalog)(code, about, params);
 }

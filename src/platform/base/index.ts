@@ -1,6 +1,7 @@
 export * from "./assert.ts";
 export * from "./base64.ts";
 export * from "./commit.ts";
+export * from "./conditions.ts";
 export * from "./crc32c.ts";
 export type { DataCondition } from "./data-condition.ts";
 export * from "./errors.ts";

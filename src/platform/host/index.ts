@@ -20,6 +20,7 @@ export * from "./log-rate-limiter.ts";
 export type { LogSink } from "./log-sink.ts";
 export * from "./member-paths.ts";
 export { memoryLimitBytes } from "./memory.ts";
+export { exportConditions } from "./metrics/export-conditions.ts";
 export { Counter, Histogram } from "./metrics/instruments.ts";
 export { internalErrorReporter, surviveUncaughtErrors } from "./metrics/internal-errors.ts";
 export { type EtcdMetrics, Metrics } from "./metrics/metrics.ts";

@@ -1,6 +1,13 @@
 import type { Server } from "node:http";
 import type { Duplex } from "node:stream";
-import { type Clock, type Logger, type MemoryBudget, type StatusCode, Turns } from "../../platform/base/index.ts";
+import {
+  type Clock,
+  type Finding,
+  type Logger,
+  type MemoryBudget,
+  type StatusCode,
+  Turns,
+} from "../../platform/base/index.ts";
 import { http1Server } from "../../wire/http/index.ts";
 import {
   type ConnectionError,
@@ -138,9 +145,15 @@ export class ClusterProxy {
     this.#listeners.push(listener);
   }
 
-  /** Members that can serve now. */
+  /** Members that get requests now. */
   get members(): readonly string[] {
-    return this.#pool.fit.map(({ url }) => url);
+    const { fit } = this.#pool;
+    const least = Math.min(...fit.map(({ impairment }) => impairment));
+    return fit.filter(({ impairment }) => impairment === least).map(({ url }) => url);
+  }
+
+  listConditions(): Finding[] {
+    return this.#pool.listConditions();
   }
 
   /** Members that are known. */

@@ -163,6 +163,20 @@ export interface PeerHandler {
   downgradeEnabled?(): Promise<boolean>;
 }
 
+/** A member's response to the periodic probe. */
+export interface PeerProbe {
+  /** By how much its clock is certainly ahead, whatever part of the round trip each direction took. */
+  readonly aheadMs: number;
+  /** Values that should be equal on all members, by name. Upstream etcd and release 1.0 report none. */
+  readonly traits: Readonly<Record<string, string>>;
+}
+
+export interface ProbeListener {
+  /** What this member responds to probes. */
+  readonly traits: PeerProbe["traits"];
+  probed(id: bigint, probe: PeerProbe): void;
+}
+
 /** Counts the traffic between members. IDs are hex; sizes are bytes. */
 export interface PeerMetrics {
   sentBytes(to: string, bytes: number): void;

@@ -26,6 +26,7 @@ import {
   type PeerMetrics,
   type PeerQueries,
   type PeerTransport,
+  type ProbeListener,
   type SnapshotBody,
 } from "./port.ts";
 import {
@@ -51,6 +52,7 @@ interface TransportDeps {
   readonly logger: Logger;
   /** @default nothing is counted */
   readonly metrics?: PeerMetrics;
+  readonly probes?: ProbeListener | undefined;
   /** Receives unexpected exceptions of endpoints. @default logs the error */
   readonly onInternalError?: OnInternalError;
   /** @default over its own pools */
@@ -92,7 +94,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
   #wasRemoved = false;
 
   constructor(own: PeerIdentity, handler: PeerHandler, deps: TransportDeps) {
-    const { clock, logger, metrics = noPeerMetrics } = deps;
+    const { clock, logger, probes, metrics = noPeerMetrics } = deps;
     const logLimiter = new PeerLogLimiter({ clock, logger });
     const dialer = deps.dial === undefined ? peerDialer(deps.routes) : { dial: deps.dial, close() {} };
     const { dial } = dialer;
@@ -104,7 +106,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     this.#logLimiter = logLimiter;
     const toMember = { own, clock, dial, urlsOf: (id: bigint) => this.#links.get(id)?.picker };
     this.queries = createQueries(toMember);
-    this.#prober = new Prober({ ...toMember, metrics });
+    this.#prober = new Prober({ ...toMember, metrics, probes });
     this.#snapshots = new SnapshotUploader({
       ...toMember,
       deps: this.#deps,
@@ -112,7 +114,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
       onRemoved: () => this.#removed(),
     });
     const bodies = { bytes: 0 };
-    const served = { own, handler, directory: this, logLimiter, clock, bodies, logger, metrics };
+    const served = { own, handler, directory: this, logLimiter, clock, bodies, logger, metrics, probes };
     const router = requestRouter(served, deps.onInternalError ?? logInternalErrors(logger));
     this.#server = new HttpServer(router, { clock, logLimiter });
   }
@@ -342,7 +344,7 @@ function requestRouter(options: SnapshotEndpointOptions, onInternalError: OnInte
   const snapshots = new SnapshotEndpoint(options);
   const exact: ReadonlyMap<string, Endpoint> = new Map<string, Endpoint>([
     ["/raft", (request, response) => serveMessage(options, request, response)],
-    ["/raft/probing", (request, response) => serveProbe(options.clock, request, response)],
+    ["/raft/probing", (request, response) => serveProbe(options, request, response)],
     ["/raft/snapshot", (request, response) => snapshots.serve(request, response)],
     ["/members", (request, response) => serveMembers(options, request, response)],
     ["/members/hashkv", (request, response) => serveHash(options, request, response)],

@@ -4,7 +4,7 @@ import { etcdVersion, type Settings } from "../../platform/config/index.ts";
 import { internalErrorReporter, type Log, type Metrics, restoreNotePath } from "../../platform/host/index.ts";
 import type { MemberCerts } from "../certs/index.ts";
 import type { MemberDeps } from "../core/index.ts";
-import { createTransport } from "../peer/index.ts";
+import { createTransport, type ProbeListener } from "../peer/index.ts";
 import type { MemberTls } from "../service/index.ts";
 import type { Listeners } from "./listeners.ts";
 import type { MovedMembers } from "./moved-members.ts";
@@ -17,13 +17,14 @@ interface ConnectPeersDeps {
   readonly listeners: Listeners;
   readonly tls: MemberTls;
   readonly certs?: Pick<MemberCerts, "sharedCa"> | undefined;
+  readonly probes?: ProbeListener;
   readonly moved?: MovedMembers | undefined;
 }
 
 /** Connects a member with the others: etcd's protocol, served at the peer listeners. */
 export function connectPeers(
   settings: Settings,
-  { clock, log, metrics, listeners, tls, certs, moved }: ConnectPeersDeps,
+  { clock, log, metrics, listeners, tls, certs, probes, moved }: ConnectPeersDeps,
 ): MemberDeps["connect"] {
   const peerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   const logger = log.logger("peer");
@@ -38,6 +39,7 @@ export function connectPeers(
         logger,
         metrics: peerMetrics(metrics.etcd, own.memberId.toString(16)),
         onInternalError: internalErrorReporter({ clock, logger, metrics: metrics.etcd }),
+        probes,
         routes: tls.peerRoutes,
         movedUrls: moved && ((id, recorded) => moved.urlsOf(id, recorded)),
       },

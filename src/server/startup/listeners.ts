@@ -39,10 +39,12 @@ import {
 } from "../service/index.ts";
 import type { Tracing } from "../tracing/index.ts";
 import { runtimeBytes } from "./cache-sizes.ts";
+import type { MemberConditions } from "./conditions/member-conditions.ts";
 import { debugVars } from "./debug-vars.ts";
 
 interface ListenersDeps {
   readonly member: Member;
+  readonly conditions: MemberConditions;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics;
@@ -236,6 +238,7 @@ export class Listeners {
 }
 
 function endpointSource({
+  conditions,
   member,
   metrics,
 }: ListenersDeps): Omit<EndpointSource, "console" | "gateway" | "profiles" | "v2"> {
@@ -245,7 +248,8 @@ function endpointSource({
     clusterVersion: () => member.clusterVersion,
     storageVersion: () => member.storageVersion ?? "unknown",
     metrics: async () => (await metrics.scrape()).text,
-    clusterReport: () => reportCluster(member),
+    clusterReport: () => reportCluster(member, conditions.list()),
+    conditions: () => conditions.report(),
     debugVars: () => debugVars(member),
     health: {
       activeAlarms: () => member.alarms.active(),

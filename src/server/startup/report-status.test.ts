@@ -1,9 +1,16 @@
 // Goal: the status line of `systemctl status` says why a member does not serve, and names members.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { createCondition, type Finding } from "../../platform/base/index.ts";
 import { type StatusSource, statusLine } from "./report-status.ts";
 
-function lineOf({ leader = 0n, isReady = false, failures = [] as string[], invalid = [] as string[] }): string {
+function lineOf({
+  leader = 0n,
+  isReady = false,
+  failures = [] as string[],
+  invalid = [] as string[],
+  found = [] as Finding[],
+}): string {
   const peers = [undefined, failures[0], failures[1]].map((failure, n) => ({
     id: BigInt(n + 1),
     name: `m${n + 1}`,
@@ -13,9 +20,14 @@ function lineOf({ leader = 0n, isReady = false, failures = [] as string[], inval
     failure,
   }));
   const raft = { leader, isLeader: leader === 1n, appliedIndex: 7 };
-  const member = { id: 1n, peers, raft, sizeBytes: 0, alarms: { active: () => [] }, header: () => ({ revision: 3 }) };
+  const member = { id: 1n, peers, raft, sizeBytes: 0, header: () => ({ revision: 3 }) };
   const tls = { listInvalidCertificates: () => invalid };
-  const line = statusLine({ member: member as unknown as StatusSource["member"], tls, isReady: () => isReady });
+  const line = statusLine({
+    member: member as unknown as StatusSource["member"],
+    tls,
+    conditions: { list: () => found },
+    isReady: () => isReady,
+  });
   return line.replace(/, revision 3, db .*/, "");
 }
 
@@ -29,6 +41,14 @@ test("without a quorum it names the missing members and why they are missing", (
     /m2 \(closes the .* certificate\) or m3 \(timeout\)/,
   );
   assert.equal(lineOf({ failures: ["timeout"] }), "no leader, waiting for an election");
+});
+
+test("problems come before the role, and warnings after it", () => {
+  const found = [createCondition("disk-full", "m1"), createCondition("peers-unreachable", "m1", { peers: ["m3"] })];
+  assert.equal(
+    lineOf({ leader: 2n, isReady: true, found }),
+    "PROBLEM: its disk is full, so it rejects writes, follower, leader m2, WARNING: cannot reach m3",
+  );
 });
 
 test("the leader is named, and an invalid certificate comes first", () => {

@@ -1,16 +1,15 @@
-import { applianceVersion, type Clock, formatHexId } from "../../platform/base/index.ts";
+import { applianceVersion, type Clock, formatHexId, type Severity } from "../../platform/base/index.ts";
 import type { SystemdNotify } from "../../platform/host/index.ts";
-import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import type { MemberTls } from "../service/index.ts";
-
-const { AlarmType } = etcdserverpb;
+import type { MemberConditions } from "./conditions/member-conditions.ts";
 
 /** How often the status in `systemctl status` is updated. */
 const intervalMs = 1_000;
 
 export interface StatusSource {
-  readonly member: Pick<Member, "id" | "alarms" | "diskTrouble" | "header" | "peers" | "raft" | "sizeBytes">;
+  readonly member: Pick<Member, "id" | "header" | "peers" | "raft" | "sizeBytes">;
+  readonly conditions: Pick<MemberConditions, "list">;
   readonly tls: Pick<MemberTls, "listInvalidCertificates">;
   /** Whether clients are served. */
   isReady(): boolean;
@@ -32,14 +31,23 @@ export function reportStatus(
 }
 
 /**
- * Problems first, then role, leader, revision, size, and the running release, which after an upgrade is not the
- * installed one.
+ * Problems first, then role, leader, warnings, revision, size, and the running release, which after an upgrade is
+ * not the installed one.
  */
-export function statusLine({ member, tls, isReady }: StatusSource): string {
+export function statusLine({ member, conditions, tls, isReady }: StatusSource): string {
   const { raft } = member;
-  const problems = [...tls.listInvalidCertificates(), ...writeBlockers(member)];
+  // The line has more details about these two than the conditions, which anyone may request.
+  const found = conditions.list().filter(({ code }) => code !== "server-no-leader" && code !== "certificate-expired");
+  const describe = (wanted: Severity): string[] =>
+    found.filter(({ severity }) => severity === wanted).map(({ text }) => `${wanted.toUpperCase()}: ${text}`);
+  const problems = [...tls.listInvalidCertificates(), ...describe("problem")];
   const size = (member.sizeBytes / (1024 * 1024)).toFixed(1);
-  const facts = [`revision ${member.header().revision}`, `db ${size} MiB`, `version ${applianceVersion}`];
+  const facts = [
+    ...describe("warning"),
+    `revision ${member.header().revision}`,
+    `db ${size} MiB`,
+    `version ${applianceVersion}`,
+  ];
   if (raft.leader === 0n) return [...problems, describeNoLeader(member), ...facts].join(", ");
   const leader = `leader ${findName(member, raft.leader)}`;
   if (isReady()) return [...problems, raft.isLeader ? "leader" : "follower", leader, ...facts].join(", ");
@@ -67,16 +75,4 @@ function explain(failure = "no response yet"): string {
 function findName({ peers }: StatusSource["member"], id: bigint): string {
   const peer = peers.find((one) => one.id === id);
   return peer?.name || peer?.peerUrls[0] || formatHexId(id);
-}
-
-/** Conditions that block writes. */
-function writeBlockers(member: StatusSource["member"]): string[] {
-  const { alarms, diskTrouble } = member;
-  if (diskTrouble !== undefined) return [`NOT WRITING: ${diskTrouble}`];
-  return alarms.active().map(({ alarm, memberId }) => {
-    const on = `member ${findName(member, memberId)}`;
-    return alarm === AlarmType.NOSPACE
-      ? `REFUSING WRITES: the database of ${on} has reached its quota`
-      : `REFUSING WRITES: ${on} has damaged data`;
-  });
 }

@@ -47,6 +47,9 @@ import {
   tlsAsClient,
 } from "../service/index.ts";
 import type { Tracing } from "../tracing/index.ts";
+import { readMachineFacts } from "./conditions/machine-facts.ts";
+import { MemberConditions } from "./conditions/member-conditions.ts";
+import { listTraits, PeerComparison } from "./conditions/peer-comparison.ts";
 import { connectPeers } from "./connect-peers.ts";
 import type { MemberConsoleDeps } from "./console/member-api.ts";
 import { findClusterFor } from "./find-cluster.ts";
@@ -149,6 +152,7 @@ async function serve(
   const listeners = await Listeners.bind(settings, { clock, logger, metrics: metrics.etcd });
   const lock = await lockDataDir(settings.dataDir, { clock, log: logger });
   const moved = isNew ? undefined : await MovedMembers.read(settings.dataDir);
+  const probes = new PeerComparison(listTraits(settings), clock);
   const running = await openMember(settings, {
     clock,
     log,
@@ -156,6 +160,7 @@ async function serve(
     listeners,
     tls,
     certs,
+    probes,
     moved,
     found,
     notify,
@@ -195,7 +200,16 @@ async function serve(
   running.removed.then(stop).then(() => process.exit(0), fatal);
   const { member } = running;
   let isReady = false;
-  const status = { member, tls, isReady: () => isReady };
+  const readMachine = () => readMachineFacts([settings.dataDir, settings.walDir].filter((path) => path !== ""));
+  const conditions = new MemberConditions({
+    name: settings.name,
+    member,
+    clock,
+    metrics: metrics.etcd,
+    probes,
+    readMachine,
+  });
+  const status = { member, tls, conditions, isReady: () => isReady };
   reportStatus(status, { clock, notify });
   // Loaded while waiting for the others. Once the member serves, an upgrade may replace files that are not loaded yet.
   const prepared = metrics.prepare().catch(({ message }: Error) => {
@@ -221,6 +235,7 @@ async function serve(
     logger: log.logger("api"),
     metrics,
     tls,
+    conditions,
     audit,
     limits,
     profiler,
@@ -306,6 +321,7 @@ async function openMember(
     readonly listeners: Listeners;
     readonly tls: MemberTls;
     readonly certs: MemberCerts | undefined;
+    readonly probes: PeerComparison;
     readonly moved: MovedMembers | undefined;
     readonly found: FoundCluster | undefined;
     readonly notify: Parameters<typeof reportMigration>[0]["notify"];

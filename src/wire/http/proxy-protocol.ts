@@ -29,6 +29,8 @@ export interface ClusterReport {
   /** 0 if the member knows no leader. */
   readonly leader: bigint;
   readonly isLearner: boolean;
+  /** See `rateImpairment`. Release 1.0 does not report it. */
+  readonly impairment?: number;
   /** Log indexes. */
   readonly committed: number;
   readonly applied: number;
@@ -53,6 +55,7 @@ export function decodeClusterReport(text: string): ClusterReport {
     memberId: parseId(report.memberId),
     leader: parseId(report.leader),
     isLearner: report.isLearner === true,
+    ...(report.impairment !== undefined && { impairment: parseCount(report.impairment) }),
     committed: parseCount(report.committed),
     applied: parseCount(report.applied),
     revision: parseCount(report.revision),

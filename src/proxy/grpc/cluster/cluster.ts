@@ -7,7 +7,7 @@ import {
   resolveClientSettings,
   type TlsMaterial,
 } from "../../../client/light/index.ts";
-import type { Clock, Logger, Reservation } from "../../../platform/base/index.ts";
+import { type Clock, etcdErrors, type Logger, type Reservation } from "../../../platform/base/index.ts";
 import { LogRateLimiter } from "../../../platform/host/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
 import { http2Limits } from "../../../wire/http2/index.ts";
@@ -167,6 +167,7 @@ export class Cluster {
         try {
           return await connection.send({ path, message, metadata, sink }, limit);
         } catch (error) {
+          if (error instanceof ClientError && mayBeLocalFault(error)) avoid();
           // Only a ClientError is retried.
           throw sink?.hasBegun ? this.statusOf(error) : error;
         } finally {
@@ -279,6 +280,13 @@ export class Cluster {
   #closeIfOld(connections: Connections): void {
     if (connections !== this.#current) closeUnused(connections);
   }
+}
+
+/** A full disk, damaged data or a missing leader may affect only the member that reports it. */
+function mayBeLocalFault({ code, message }: ClientError): boolean {
+  return (
+    code === StatusCode.dataLoss || message === etcdErrors.NoSpace.message || message === etcdErrors.NoLeader.message
+  );
 }
 
 function closeUnused(connections: Connections): void {

@@ -1,9 +1,11 @@
 // Endpoints that the proxy serves itself: its health and metrics, and the members it uses. Everything else goes to a
 // member.
+import { type ConditionReport, conditionsPath } from "../../../platform/base/index.ts";
 import {
   type HttpEndpoints,
   type HttpRequest,
   type HttpResponse,
+  jsonResponse,
   methodNotAllowed,
   notFound,
   textResponse,
@@ -48,6 +50,8 @@ const endpoints = {
     if (reason !== "") return textResponse(503, `${body}\n`);
     return { status: 200, headers: { "Content-Type": "text/plain; charset=utf-8" }, body };
   },
+  [conditionsPath]: ({ pool }: OwnSource): HttpResponse =>
+    jsonResponse(200, { role: "proxy", conditions: pool.listConditions() } satisfies ConditionReport),
   "/livez": (): HttpResponse => textResponse(200, "ok\n"),
   "/readyz": ({ pool }: OwnSource): HttpResponse => {
     const reason = findHealthProblem(pool, false);
@@ -63,7 +67,7 @@ const endpoints = {
 
 /** Empty: requests can be served. */
 function findHealthProblem(pool: MemberPool, isSerializable: boolean): string {
-  const states = pool.upstreams.map(({ health }) => health);
-  if (states.every((health) => health === "unfit")) return "NO MEMBER CAN BE REACHED";
-  return isSerializable || states.some((health) => health === "fit" || health === "behind") ? "" : "RAFT NO LEADER";
+  const [condition] = pool.listConditions();
+  if (condition?.code === "proxy-no-members") return "NO MEMBER CAN BE REACHED";
+  return isSerializable || condition === undefined ? "" : "RAFT NO LEADER";
 }

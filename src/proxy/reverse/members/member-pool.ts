@@ -1,3 +1,4 @@
+import { createCondition, type Finding } from "../../../platform/base/index.ts";
 import type { ClusterReport } from "../../../wire/http/index.ts";
 import { choose } from "../upstream/classify-health.ts";
 import { Upstream, type UpstreamDeps } from "../upstream/upstream.ts";
@@ -85,14 +86,23 @@ export class MemberPool {
   /** The member for a client's next request; undefined if none can serve. */
   upstreamFor(session: ClientSession): Upstream | undefined {
     const { upstream } = session;
-    if (upstream?.health === "fit") return upstream;
+    if (upstream?.health === "fit" && (upstream.impairment === 0 || !this.hasBetterThan(upstream))) return upstream;
     session.upstream = choose(this.#upstreams, this.#roundRobin++);
     return session.upstream;
   }
 
-  /** Whether a healthy member other than this one is available. */
+  /** Whether a healthy member other than this one is available. Equally impaired members keep their clients. */
   hasBetterThan(upstream: Upstream): boolean {
-    return this.#upstreams.some((other) => other !== upstream && other.health === "fit");
+    const isBetter = ({ impairment }: Upstream): boolean =>
+      upstream.health !== "fit" || impairment === 0 || impairment < upstream.impairment;
+    return this.#upstreams.some((other) => other !== upstream && other.health === "fit" && isBetter(other));
+  }
+
+  /** What keeps this proxy from serving. */
+  listConditions(): Finding[] {
+    const states = this.#upstreams.map(({ health }) => health);
+    if (states.includes("fit") || states.includes("behind")) return [];
+    return [createCondition(states.includes("leaderless") ? "proxy-no-leader" : "proxy-no-members", "proxy")];
   }
 
   /** Calls `tryAgain` once when there may be a member. @returns a function to stop waiting */
@@ -134,7 +144,7 @@ export class MemberPool {
   }
 
   #changed(): void {
-    const states = this.#upstreams.map(({ health }) => health).join();
+    const states = this.#upstreams.map(({ health, impairment }) => health + impairment).join();
     if (states !== this.#states) {
       this.#states = states;
       this.#options.changed();

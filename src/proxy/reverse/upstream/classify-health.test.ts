@@ -28,3 +28,11 @@ test("equal members are chosen round-robin", () => {
   const chosen = [0, 1, 2, 3].map((turn) => members.indexOf(choose(members, turn)!));
   assert.deepEqual(chosen, [0, 1, 2, 0]);
 });
+
+test("an impaired member is chosen only if no other with a leader is better", () => {
+  const [full, slow] = [2, 1].map((impairment) => ({ ...member("fit"), impairment }));
+  const busy = member("fit", 99);
+  assert.equal(choose([full!, slow!, busy], 0), busy);
+  assert.equal(choose([full!, slow!], 0), slow);
+  assert.equal(choose([member("leaderless"), full!], 0), full);
+});

@@ -30,6 +30,8 @@ const order: readonly Health[] = ["fit", "behind", "leaderless"];
 
 interface Candidate {
   readonly health: Health;
+  /** See `rateImpairment`. @default 0 */
+  readonly impairment?: number;
   readonly openStreams: number;
 }
 
@@ -45,6 +47,7 @@ export function choose<C extends Candidate>(candidates: readonly C[], turn: numb
 }
 
 function isBetter(one: Candidate, other: Candidate): boolean {
-  const difference = order.indexOf(one.health) - order.indexOf(other.health);
+  const difference =
+    order.indexOf(one.health) - order.indexOf(other.health) || (one.impairment ?? 0) - (other.impairment ?? 0);
   return difference < 0 || (difference === 0 && one.openStreams < other.openStreams);
 }

@@ -72,6 +72,7 @@ export class Upstream {
   /** Those of them that serve only one lane. */
   readonly #dedicated = new Map<Lane, Http2ClientConnection>();
   #health: Health = "unfit";
+  #impairment = 0;
   #memberId = 0n;
   #hasCommonName = false;
   #isReporting = false;
@@ -117,6 +118,11 @@ export class Upstream {
 
   get health(): Health {
     return this.isConnected && !this.#isStopped ? this.#health : "unfit";
+  }
+
+  /** See `rateImpairment`. An impaired member is used only while no other is better. */
+  get impairment(): number {
+    return this.#impairment;
   }
 
   get openStreams(): number {
@@ -303,7 +309,7 @@ export class Upstream {
     if (this.#isStopped) return;
     this.#memberId = state.memberId;
     this.#events.reached(state.committed);
-    this.#setHealth(classifyHealth(state, expected));
+    this.#setHealth(classifyHealth(state, expected), result.kind === "report" ? result.state.impairment : 0);
   }
 
   /** For a learner that withholds its status, and has rejected a call. It is not used until the next probe. */
@@ -334,13 +340,14 @@ export class Upstream {
     }
   }
 
-  #setHealth(health: Health): void {
-    const before = this.#health;
+  #setHealth(health: Health, impairment = 0): void {
+    const isChanged = health !== this.#health || impairment !== this.#impairment;
+    this.#impairment = impairment;
     this.#health = health;
     this.#failure = "";
-    this.#badReports = health === "fit" ? 0 : this.#badReports + 1;
-    if (before !== health) {
-      const fields = { address: this.url, state: health };
+    this.#badReports = health === "fit" && impairment === 0 ? 0 : this.#badReports + 1;
+    if (isChanged) {
+      const fields = { address: this.url, state: health, ...(impairment > 0 && { impairment }) };
       this.#deps.logger.info("a member's state has changed", fields);
     }
     this.#events.changed();

@@ -16,6 +16,7 @@ function source(health: Partial<HealthSource> = {}): EndpointSource {
     metrics: async () => "# HELP\n",
     clusterReport: () => Promise.reject(new Error("not requested")),
     debugVars: async () => ({ cmdline: ["etcd"], file_descriptor_limit: 7 }),
+    conditions: () => assert.fail("not requested"),
     gateway: undefined,
     profiles: undefined,
     v2: undefined,

@@ -1,5 +1,10 @@
 import { posix } from "node:path";
-import { applianceCommit, applianceVersion } from "../../../platform/base/index.ts";
+import {
+  applianceCommit,
+  applianceVersion,
+  type ConditionReport,
+  conditionsPath,
+} from "../../../platform/base/index.ts";
 import {
   type AccessRules,
   type ClusterReport,
@@ -28,6 +33,7 @@ export interface EndpointSource {
   /** Prometheus text. */
   metrics(): Promise<string>;
   debugVars(): Promise<Record<string, unknown>>;
+  conditions(): ConditionReport;
   clusterReport(): Promise<ClusterReport>;
   /** Handles paths below `/v3/`; undefined if the gateway is disabled. */
   readonly gateway: HttpHandler | undefined;
@@ -57,6 +63,8 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
       method === "GET"
         ? { status: 200, headers: reportHeaders, body: encodeClusterReport(await source.clusterReport()) }
         : methodNotAllowed("GET"),
+    [conditionsPath]: ({ method }) =>
+      method === "GET" ? jsonResponse(200, source.conditions()) : methodNotAllowed("GET"),
     "/debug/vars": async (request) =>
       request.method === "GET" ? variables(await source.debugVars()) : methodNotAllowed("GET"),
     "/version": (request) =>

@@ -1,8 +1,9 @@
+import { type Finding, rateImpairment } from "../../../platform/base/index.ts";
 import type { ClusterReport } from "../../../wire/http/index.ts";
 import type { Member } from "../../core/index.ts";
 
 /** What proxies poll. It is read locally, so a member without a quorum responds too. */
-export async function reportCluster(member: Member): Promise<ClusterReport> {
+export async function reportCluster(member: Member, conditions: readonly Finding[]): Promise<ClusterReport> {
   const { restoredAtMs, origin, ancestors } = await member.lineage();
   const members = await member.members.list({ linearizable: false });
   const { raft, users } = member;
@@ -11,6 +12,7 @@ export async function reportCluster(member: Member): Promise<ClusterReport> {
     memberId: member.id,
     leader: raft.leader,
     isLearner: member.isLearner,
+    impairment: rateImpairment(conditions),
     committed: raft.committedIndex,
     applied: raft.appliedIndex,
     revision: member.header().revision,

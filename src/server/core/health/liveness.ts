@@ -30,6 +30,10 @@ export class Liveness {
     this.#progressAtMs = clock.monotonicMs();
   }
 
+  get writingSinceMs(): MonotonicMs | undefined {
+    return this.#work.writingSinceMs;
+  }
+
   /** Call this every few seconds, as the watchdog does: progress is any change since the last call. */
   isAlive(): boolean {
     const nowMs = this.#clock.monotonicMs();

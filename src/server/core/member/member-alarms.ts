@@ -41,10 +41,15 @@ export class MemberAlarms {
     return proposer.request({ alarm: request });
   }
 
+  /** The alarms that apply to all members. */
+  replicated(): Alarms {
+    return this.#deps.state.alarms.list(AlarmType.NONE);
+  }
+
   /** The cluster's alarms, plus NOSPACE for this member while its disk is full, which no log entry can record. */
   active(): Alarms {
-    const { state, id, diskTrouble } = this.#deps;
-    const alarms = state.alarms.list(AlarmType.NONE);
+    const { id, diskTrouble } = this.#deps;
+    const alarms = this.replicated();
     const isRaised = alarms.some((a) => a.alarm === AlarmType.NOSPACE && a.memberId === id);
     if (diskTrouble() === undefined || isRaised) return alarms;
     return [...alarms, AlarmMember.create({ memberId: id, alarm: AlarmType.NOSPACE })];

@@ -116,6 +116,7 @@ export interface MemberComponents {
   diskTrouble(): string | undefined;
   /** See `Member.isAlive`. */
   isAlive(): boolean;
+  writingSinceMs(): MonotonicMs | undefined;
   /** Why this member should not lead at the moment; undefined for a healthy one. */
   slowness(): string | undefined;
   /** See `Member.observeLoad`. */
@@ -364,6 +365,11 @@ export class Member {
   /** Both the apply loop and the disk make progress: the watchdog checks this every few seconds. */
   get isAlive(): boolean {
     return this.#deps.isAlive();
+  }
+
+  /** When the WAL write in progress began; undefined if there is none. */
+  get writingSinceMs(): MonotonicMs | undefined {
+    return this.#deps.writingSinceMs();
   }
 
   /** Why its disk or its event loop is too slow for a leader; undefined if they are not. */

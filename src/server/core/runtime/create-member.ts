@@ -69,6 +69,7 @@ export function createMember(options: MemberOptions, parts: MemberParts): Member
     requestBytesMax,
     diskTrouble: () => disk.trouble,
     isAlive: () => liveness.isAlive(),
+    writingSinceMs: () => liveness.writingSinceMs,
     slowness: () => leadership.slowness,
   });
 }

@@ -16,7 +16,7 @@ import {
 import type { PeerLogLimiter } from "../http/server.ts";
 import { type BodiesInMemory, RequestError, readBody, requireMethod, respondNoContent } from "../http/server.ts";
 import { messageBytesMax } from "../limits.ts";
-import type { PeerCandidate, PeerHandler, PeerMetrics, StoreKind } from "../port.ts";
+import type { PeerCandidate, PeerHandler, PeerMetrics, ProbeListener, StoreKind } from "../port.ts";
 import type { StreamKind } from "./stream-reader.ts";
 
 /** Receives the requests of other members. */
@@ -35,6 +35,7 @@ export interface PeerDirectory {
 }
 
 export interface RaftEndpointOptions {
+  readonly probes?: ProbeListener | undefined;
   readonly own: PeerIdentity;
   readonly handler: PeerHandler;
   readonly directory: PeerDirectory;
@@ -190,9 +191,13 @@ function decodeBody(
 }
 
 /** `GET /raft/probing`: to measure the round trip and compare clocks. */
-export function serveProbe(clock: Clock, request: IncomingMessage, response: ServerResponse): void {
+export function serveProbe(
+  { clock, probes }: RaftEndpointOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+): void {
   requireMethod(request, response, "GET");
   const now = new Date(clock.wallMs()).toISOString();
   response.setHeader("Content-Type", "application/json");
-  response.end(`${JSON.stringify({ OK: true, Now: now })}\n`);
+  response.end(`${JSON.stringify({ OK: true, Now: now, traits: probes?.traits })}\n`);
 }

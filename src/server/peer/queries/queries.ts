@@ -22,7 +22,7 @@ import {
 } from "../http/client.ts";
 import { clusterIdHeader, type PeerIdentity, readHeader, requestHeaders } from "../http/identity.ts";
 import { hashTimeoutMs, probeIntervalMs, promotionTimeoutMs, versionTimeoutMs } from "../limits.ts";
-import type { PeerHash, PeerLease, PeerMetrics, PeerQueries, PeerVersions } from "../port.ts";
+import type { PeerHash, PeerLease, PeerMetrics, PeerProbe, PeerQueries, PeerVersions, ProbeListener } from "../port.ts";
 
 type ToMember = Omit<ProberOptions, "metrics">;
 
@@ -157,9 +157,21 @@ interface ProberOptions {
   readonly dial: PeerDialer;
   readonly urlsOf: (id: bigint) => UrlPicker | undefined;
   readonly metrics: PeerMetrics;
+  readonly probes?: ProbeListener | undefined;
 }
 
-/** Measures how long members take to respond. Only metrics depend on it, so failures are ignored. */
+/** Traits end up in commands for the operator, so only plain words are accepted. @throws {SyntaxError} */
+function parseProbe(body: Buffer, wall: { readonly sentMs: number; readonly receivedMs: number }): PeerProbe {
+  const parsed: unknown = JSON.parse(body.toString());
+  const theirsMs = Date.parse(String(fieldOf(parsed, "Now")));
+  const traits = Object.entries(fieldOf(parsed, "traits") ?? {}).filter(
+    (entry): entry is [string, string] => typeof entry[1] === "string" && /^[\w.+-]{1,40}$/.test(entry[1]),
+  );
+  const nearestMs = Math.min(Math.max(theirsMs, wall.sentMs), wall.receivedMs);
+  return { aheadMs: theirsMs - nearestMs || 0, traits: Object.fromEntries(traits) };
+}
+
+/** Measures how long members take to respond. Only monitoring depends on it, so failures are ignored. */
 export class Prober {
   readonly #options: ProberOptions;
   readonly #timers = new Map<bigint, Timer>();
@@ -189,18 +201,21 @@ export class Prober {
   }
 
   async #probe(id: bigint): Promise<void> {
-    const { own, clock, urlsOf, metrics } = this.#options;
+    const { own, clock, urlsOf, metrics, probes } = this.#options;
     const url = urlsOf(id)?.pick();
     if (url === undefined) return;
     const startMs = clock.monotonicMs();
+    const sentMs = clock.wallMs();
     try {
-      const { status } = await exchange(this.#options, peerUrl(url, "/raft/probing"), {
+      const { status, body } = await exchange(this.#options, peerUrl(url, "/raft/probing"), {
         method: "GET",
         headers: requestHeaders(own),
         timeoutMs: probeIntervalMs,
         responseBytesMax,
       });
-      if (status === 200) metrics.roundTrip(formatHexId(id), (clock.monotonicMs() - startMs) / 1000);
+      if (status !== 200) return;
+      metrics.roundTrip(formatHexId(id), (clock.monotonicMs() - startMs) / 1000);
+      probes?.probed(id, parseProbe(body, { sentMs, receivedMs: clock.wallMs() }));
     } catch {
       // The streams show whether the member is reachable.
     }

@@ -1,0 +1,146 @@
+// What a member or proxy finds wrong with itself. Its status line, its metrics, proxies, doctor and the console show
+// these conditions. Scripts and alerts rely on the codes and parameter names: never change or reuse one.
+import type { DataCondition } from "./data-condition.ts";
+import { certificateExpiryCatalog, type Finding, type FindingCatalog, findingFactory } from "./finding.ts";
+import { humanBytes } from "./human-bytes.ts";
+
+export const conditionsPath = "/appliance/conditions";
+
+/** The response at `conditionsPath`. It needs no user and no quorum, so it has no keys, users or peer URLs. */
+export type ConditionReport = { readonly conditions: readonly Finding[] } & (
+  | { readonly role: "proxy" }
+  | { readonly role: "member"; readonly memberId: string; readonly members: readonly NamedMember[] }
+);
+
+interface NamedMember {
+  /** Hexadecimal. */
+  readonly id: string;
+  readonly name: string;
+  readonly clientUrls: readonly string[];
+  readonly isLearner: boolean;
+}
+
+/** `member` is null for an alarm that names no member. */
+type AlarmParams = { memberId: string; member: string | null };
+type DataParams = { detail: string; remedy: string };
+
+const spaceRemedy = "free space on the disk of its data directory or WAL, or enlarge it; no restart is needed";
+const restartRemedy = "run systemctl restart etcd on its machine";
+
+function describeData(summary: string) {
+  return (p: DataParams) =>
+    ({
+      severity: "problem",
+      text: `${summary}: ${p.detail}`,
+      remedy: p.remedy || "wait: the member repairs itself",
+    }) as const;
+}
+
+/** `unchecked` is present if a majority was compared and no data differ. It names the members that were left out. */
+function adviseOnCorruption({ unchecked }: { unchecked?: readonly string[] }): string {
+  if (unchecked === undefined) {
+    return "first fix the members whose data etcdctl doctor --cluster reports; then run etcdctl alarm disarm";
+  }
+  if (unchecked.length === 0) return "all members have the same data: run etcdctl alarm disarm";
+  return `a majority has the same data, but ${unchecked.join(", ")} could not be compared: stop etcd there, run etcdctl alarm disarm, and replace each member that had other data`;
+}
+
+export const memberConditionCatalog = {
+  "server-no-leader": (p: { isIsolated: boolean }) => ({
+    severity: "problem",
+    text: p.isIsolated ? "has no leader: it is cut off from the other members, which have a quorum" : "has no leader",
+    remedy: p.isIsolated
+      ? "restore the network between its peer URL and theirs; systemctl status etcd on its machine shows the errors"
+      : "check the network between the members, and that a majority of them is running",
+  }),
+  "peers-unreachable": (p: { peers: readonly string[] }) => ({
+    severity: "warning",
+    text: `cannot reach ${p.peers.join(", ")}`,
+    remedy: "check that etcd runs there (systemctl status etcd), and the network between the peer URLs",
+  }),
+  "disk-full": () => ({ severity: "problem", text: "its disk is full, so it rejects writes", remedy: spaceRemedy }),
+  "disk-nearly-full": (p: { usedPercent: number; freeBytes: number }) => ({
+    severity: "warning",
+    text: `its disk is ${p.usedPercent}% full (${humanBytes(p.freeBytes)} free)`,
+    remedy: spaceRemedy,
+  }),
+  "disk-slow": (p: { fsyncMs: number }) => ({
+    severity: "warning",
+    text: `its disk is slow: a WAL fsync takes ${p.fsyncMs} ms`,
+    remedy: "stop other heavy I/O on its disk, or move it to a faster one",
+  }),
+  "alarm-nospace": (p: AlarmParams & { revision: number }) => ({
+    severity: "problem",
+    text: `the database${p.member === null ? "" : ` of ${p.member}`} has reached its quota: the cluster rejects writes`,
+    remedy: `run etcdctl compaction --physical ${p.revision}, then etcdctl defrag --cluster, then etcdctl alarm disarm; if the alarm returns, delete keys or raise --quota-backend-bytes`,
+  }),
+  "alarm-corrupt": (p: AlarmParams & { unchecked?: readonly string[] }) => ({
+    severity: "problem",
+    text: `a CORRUPT alarm is raised${p.member === null ? "" : ` for ${p.member}`}: the cluster rejects writes`,
+    remedy: adviseOnCorruption(p),
+  }),
+  "data-damaged": describeData("its data is damaged"),
+  "data-diverged": describeData("its data has diverged"),
+  "data-disputed": describeData("no majority confirms its data"),
+  "data-repairing": describeData("it is repairing its data"),
+  "data-failing-disk": describeData("its disk is failing"),
+  "data-repaired": (p: { repairs: number; reason: string }) => ({
+    severity: "warning",
+    text: `its data was repaired in the last 7 days (repairs: ${p.repairs})`,
+    remedy: `check the disk and the memory of its machine; the last cause was: ${p.reason}`,
+  }),
+  "clock-differs": (p: { aheadMs: number; peer: string }) => ({
+    severity: "warning",
+    text: `its clock is ${Math.round(Math.abs(p.aheadMs) / 1_000)} s ${p.aheadMs > 0 ? "ahead of" : "behind"} that of ${p.peer}`,
+    remedy: "run timedatectl set-ntp true on its machine: certificates, tokens and backups depend on the time",
+  }),
+  "setting-differs": (p: { setting: string; value: string; peer: string; peerValue: string }) => ({
+    severity: "warning",
+    text: `${p.setting} is ${p.value}, but ${p.peerValue} on ${p.peer}`,
+    remedy: `set ${p.setting}=${p.peerValue} in its settings and ${restartRemedy}, or change the other members`,
+  }),
+  "release-differs": (p: { running: string; peer: string; peerValue: string }) => ({
+    severity: "warning",
+    text: `runs release ${p.running}, but ${p.peer} runs ${p.peerValue}`,
+    remedy: "install the same release on all machines, and run systemctl restart etcd on one at a time",
+  }),
+  "restart-pending": (p: { running: string; installed: string | null }) => ({
+    severity: "warning",
+    text: `runs release ${p.running}, but ${p.installed ?? "another program file"} is installed`,
+    remedy: `${restartRemedy}, while the other members are healthy`,
+  }),
+  "certificate-expiring": certificateExpiryCatalog["certificate-expiring"],
+  "certificate-expired": certificateExpiryCatalog["certificate-expired"],
+} satisfies FindingCatalog;
+
+export const proxyConditionCatalog = {
+  "proxy-no-members": () => ({
+    severity: "problem",
+    text: "no member can be reached from this proxy",
+    remedy: "restore the network between the proxy and the members, or start them; the proxy's log has the errors",
+  }),
+  "proxy-no-leader": () => ({
+    severity: "problem",
+    text: "no member that this proxy reaches has a leader",
+    remedy: "run etcdctl doctor --cluster on a member's machine",
+  }),
+} satisfies FindingCatalog;
+
+export const createCondition = findingFactory({ ...memberConditionCatalog, ...proxyConditionCatalog });
+
+export function listDataConditions(about: string, { state, detail, remedy, repairs }: DataCondition): Finding[] {
+  if (state !== "intact") return [createCondition(`data-${state}`, about, { detail, remedy })];
+  if (repairs.length === 0) return [];
+  return [createCondition("data-repaired", about, { repairs: repairs.length, reason: repairs.at(-1)!.cause })];
+}
+
+/** Whether the member's data cannot be trusted. */
+export function isDataProblem({ code, severity }: Finding): boolean {
+  return severity === "problem" && code?.startsWith("data-") === true;
+}
+
+/** Proxies prefer the member with the lowest value. 1: it serves slowly. 2: it fails requests that others serve. */
+export function rateImpairment(conditions: readonly Finding[]): number {
+  if (conditions.some((one) => one.code === "disk-full" || isDataProblem(one))) return 2;
+  return conditions.some(({ code }) => code === "disk-slow") ? 1 : 0;
+}

@@ -1,0 +1,149 @@
+import {
+  applianceVersion,
+  type Clock,
+  type ConditionReport,
+  createCondition,
+  type DataCondition,
+  examineCertificateExpiry,
+  type Finding,
+  formatHexId,
+  listDataConditions,
+  type MonotonicMs,
+  memberConditionCatalog,
+  sortBySeverity,
+} from "../../../platform/base/index.ts";
+import { type EtcdMetrics, exportConditions } from "../../../platform/host/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import type { Member } from "../../core/index.ts";
+import type { MachineFacts } from "./machine-facts.ts";
+import type { PeerComparison } from "./peer-comparison.ts";
+
+const { AlarmType } = etcdserverpb;
+
+const pollIntervalMs = 3_000;
+const usedPercentMax = 90;
+/** The limit for the mean of the latest fsyncs. One slow fsync is no slow disk, so a mean needs several. */
+const fsyncMsMax = 250;
+const fsyncsMin = 3;
+/** An idle member forgets the mean after this time. */
+const fsyncValidMs = 60_000;
+/** A WAL write that hangs is in no mean yet. */
+const pendingMsMax = 2_000;
+
+interface ConditionSources {
+  readonly name: string;
+  readonly member: Pick<Member, "id" | "alarms" | "diskTrouble" | "header" | "peers" | "raft" | "writingSinceMs"> & {
+    readonly dataCondition?: DataCondition;
+  };
+  readonly clock: Clock;
+  readonly metrics: EtcdMetrics;
+  readonly probes: Pick<PeerComparison, "list">;
+  readMachine(): Promise<MachineFacts>;
+}
+
+/** Finds what is wrong with this member. See platform/base/conditions.ts. */
+export class MemberConditions {
+  readonly #sources: ConditionSources;
+  #machine: MachineFacts = { space: undefined, installed: applianceVersion };
+  #fsyncs = { sum: 0, count: 0, meanMs: 0, atMs: 0 as MonotonicMs };
+  /** For how many polls in a row each member has been unreachable. */
+  #missedPolls = new Map<bigint, number>();
+
+  /** Polls for the life of the process. */
+  constructor(sources: ConditionSources) {
+    this.#sources = sources;
+    exportConditions(sources.metrics, { catalog: memberConditionCatalog, list: () => this.list() });
+    void this.#poll();
+  }
+
+  /** The current conditions, most severe first. */
+  list(): Finding[] {
+    const { name, member, probes } = this.#sources;
+    const { installed } = this.#machine;
+    const running = applianceVersion;
+    return sortBySeverity([
+      ...(member.dataCondition ? listDataConditions(name, member.dataCondition) : []),
+      ...this.#examineDisk(),
+      ...this.#examineAlarms(),
+      ...this.#examineNetwork(),
+      ...this.#examineCertificates(),
+      ...probes.list(name, member.peers),
+      ...(installed === running ? [] : [createCondition("restart-pending", name, { running, installed })]),
+    ]);
+  }
+
+  report(): ConditionReport {
+    const { member } = this.#sources;
+    const members = member.peers.map(({ id, name, clientUrls, isLearner }) => ({
+      id: formatHexId(id),
+      name,
+      clientUrls,
+      isLearner,
+    }));
+    return { role: "member", memberId: formatHexId(member.id), members, conditions: this.list() };
+  }
+
+  async #poll(): Promise<void> {
+    const { member, clock, metrics, readMachine } = this.#sources;
+    const { sum, count } = metrics.etcd_disk_wal_fsync_duration_seconds;
+    const before = this.#fsyncs;
+    if (count - before.count >= fsyncsMin) {
+      const meanMs = (1_000 * (sum - before.sum)) / (count - before.count);
+      this.#fsyncs = { sum, count, meanMs, atMs: clock.monotonicMs() };
+    }
+    const missing = member.peers.filter(({ id, isReachable }) => id !== member.id && !isReachable);
+    this.#missedPolls = new Map(missing.map(({ id }) => [id, (this.#missedPolls.get(id) ?? 0) + 1]));
+    this.#machine = await readMachine();
+    clock.after(pollIntervalMs, () => void this.#poll());
+  }
+
+  #examineDisk(): Finding[] {
+    const { name, member, clock } = this.#sources;
+    if (member.diskTrouble !== undefined) return [createCondition("disk-full", name)];
+    const { space } = this.#machine;
+    const nowMs = clock.monotonicMs();
+    const pendingMs = nowMs - (member.writingSinceMs ?? nowMs);
+    const meanMs = nowMs - this.#fsyncs.atMs > fsyncValidMs ? 0 : this.#fsyncs.meanMs;
+    const fsyncMs = Math.round(pendingMs > pendingMsMax ? pendingMs : meanMs);
+    return [
+      ...(space && space.usedPercent >= usedPercentMax ? [createCondition("disk-nearly-full", name, space)] : []),
+      ...(fsyncMs > fsyncMsMax ? [createCondition("disk-slow", name, { fsyncMs })] : []),
+    ];
+  }
+
+  #examineAlarms(): Finding[] {
+    const { name, member } = this.#sources;
+    return member.alarms.replicated().flatMap(({ alarm, memberId: id }) => {
+      const memberId = formatHexId(id);
+      const who = { memberId, member: id === 0n ? null : member.peers.find((one) => one.id === id)?.name || memberId };
+      if (alarm === AlarmType.CORRUPT) return [createCondition("alarm-corrupt", name, who)];
+      const { revision } = member.header();
+      return alarm === AlarmType.NOSPACE ? [createCondition("alarm-nospace", name, { ...who, revision })] : [];
+    });
+  }
+
+  #examineNetwork(): Finding[] {
+    const { name, member } = this.#sources;
+    // Only an outside observer can tell an isolated member from a lost quorum.
+    if (member.raft.leader === 0n) return [createCondition("server-no-leader", name, { isIsolated: false })];
+    const peers = member.peers
+      .filter((peer) => peer.name !== "" && !peer.isReachable && (this.#missedPolls.get(peer.id) ?? 0) > 1)
+      .map((peer) => peer.name);
+    return peers.length === 0 ? [] : [createCondition("peers-unreachable", name, { peers: peers.sort() })];
+  }
+
+  /** A certificate that several settings name is reported once. */
+  #examineCertificates(): Finding[] {
+    const { name, clock, metrics } = this.#sources;
+    const settings = new Map<number, string>();
+    for (const { values, child } of metrics.etcd_server_certificate_expiry_timestamp_seconds.series()) {
+      if (!values[0]!.includes("-crl-") && !settings.has(child.value)) settings.set(child.value, values[0]!);
+    }
+    const now = new Date(clock.wallMs());
+    return [...settings]
+      .map(([end, setting]) =>
+        examineCertificateExpiry(name, { end: new Date(end * 1_000), now, setting, holder: name }),
+      )
+      .filter(({ severity }) => severity !== "fine");
+  }
+}

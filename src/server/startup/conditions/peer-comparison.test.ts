@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
+import type { PeerProbe } from "../../peer/index.ts";
+import { PeerComparison } from "./peer-comparison.ts";
+
+const traits = { release: "1.1.0", ETCD_MAX_TXN_OPS: "128" };
+
+function compare(probes: readonly Partial<PeerProbe>[], afterMs = 0): string[] {
+  const clock = new ManualClock();
+  const comparison = new PeerComparison(traits, clock);
+  const peers = probes.map((_, n) => ({ id: BigInt(n + 2), name: `m${n + 2}` }));
+  for (const [n, probe] of probes.entries()) comparison.probed(peers[n]!.id, { aheadMs: 0, traits, ...probe });
+  clock.advance(afterMs);
+  return comparison.list("m1", peers).map(({ text }) => text);
+}
+
+const other = { aheadMs: 60_000, traits: { release: "1.2.0", ETCD_MAX_TXN_OPS: "64" } };
+
+test("only a member outside the majority reports a difference", () => {
+  assert.deepEqual(compare([other, {}]), []);
+  assert.deepEqual(compare([other, other]), [
+    "its clock is 60 s behind that of m2",
+    "runs release 1.1.0, but m2 runs 1.2.0",
+    "ETCD_MAX_TXN_OPS is 128, but 64 on m2",
+  ]);
+  assert.equal(compare([other]).length, 3);
+});
+
+test("members that report no settings, or have stopped responding, are left out", () => {
+  assert.deepEqual(compare([{ traits: {} }, { traits: {} }]), []);
+  assert.deepEqual(compare([other, other], 60_000), []);
+});

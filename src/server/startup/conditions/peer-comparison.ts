@@ -1,0 +1,84 @@
+// Compares this member's clock, release and settings with what the others report when they are probed.
+import {
+  applianceVersion,
+  type Clock,
+  createCondition,
+  type Finding,
+  formatGoDuration,
+  type MonotonicMs,
+} from "../../../platform/base/index.ts";
+import type { Settings } from "../../../platform/config/index.ts";
+import type { PeerProbe, ProbeListener } from "../../peer/index.ts";
+
+const clockSkewMsMax = 2_000;
+/** A member that has missed three probes is left out. */
+const probeValidMs = 15_000;
+
+type Sample = PeerProbe & { readonly name: string };
+
+/** The release, and the settings with which a client's result would depend on the member or on the leader. */
+export function listTraits(settings: Settings): ProbeListener["traits"] {
+  const retention = settings.autoCompactionRetention;
+  const kept = retention.kind === "revision" ? String(retention.revisions) : "0";
+  return {
+    release: applianceVersion,
+    ETCD_QUOTA_BACKEND_BYTES: String(settings.quotaBackendBytes),
+    ETCD_HEARTBEAT_INTERVAL: String(settings.heartbeatIntervalMs),
+    ETCD_ELECTION_TIMEOUT: String(settings.electionTimeoutMs),
+    ETCD_MAX_REQUEST_BYTES: String(settings.maxRequestBytes),
+    ETCD_MAX_TXN_OPS: String(settings.maxTxnOps),
+    ETCD_MAX_LEARNERS: String(settings.maxLearners),
+    ETCD_AUTO_COMPACTION_MODE: retention.kind === "revision" ? "revision" : "periodic",
+    ETCD_AUTO_COMPACTION_RETENTION: retention.kind === "periodic" ? formatGoDuration(retention.periodMs) : kept,
+  };
+}
+
+export class PeerComparison implements ProbeListener {
+  readonly traits: ProbeListener["traits"];
+  readonly #clock: Clock;
+  readonly #probes = new Map<bigint, PeerProbe & { readonly atMs: MonotonicMs }>();
+
+  constructor(traits: ProbeListener["traits"], clock: Clock) {
+    this.traits = traits;
+    this.#clock = clock;
+  }
+
+  probed(id: bigint, probe: PeerProbe): void {
+    this.#probes.set(id, { ...probe, atMs: this.#clock.monotonicMs() });
+  }
+
+  list(about: string, peers: readonly { readonly id: bigint; readonly name: string }[]): Finding[] {
+    const nowMs = this.#clock.monotonicMs();
+    for (const [id, { atMs }] of this.#probes) if (nowMs - atMs > probeValidMs) this.#probes.delete(id);
+    const samples = peers.flatMap(({ id, name }): Sample[] => {
+      const probe = this.#probes.get(id);
+      return probe === undefined || name === "" ? [] : [{ ...probe, name }];
+    });
+    const conditions: Finding[] = [];
+    const [skewed] = findOpponents(samples, ({ aheadMs }) => Math.abs(aheadMs) > clockSkewMsMax);
+    if (skewed !== undefined) {
+      conditions.push(createCondition("clock-differs", about, { aheadMs: -skewed.aheadMs, peer: skewed.name }));
+    }
+    for (const [setting, value] of Object.entries(this.traits)) {
+      const reporting = samples.filter(({ traits }) => traits[setting] !== undefined);
+      const count = (one: Sample) => reporting.filter(({ traits }) => traits[setting] === one.traits[setting]).length;
+      const [other] = findOpponents(reporting, ({ traits }) => traits[setting] !== value).sort(
+        (a, b) => count(b) - count(a),
+      );
+      if (other === undefined) continue;
+      const theirs = { peer: other.name, peerValue: other.traits[setting]! };
+      conditions.push(
+        setting === "release"
+          ? createCondition("release-differs", about, { running: value, ...theirs })
+          : createCondition("setting-differs", about, { setting, value, ...theirs }),
+      );
+    }
+    return conditions;
+  }
+}
+
+/** The members that differ from this one. None if this one is in the majority: the others then report themselves. */
+function findOpponents(samples: readonly Sample[], differs: (sample: Sample) => boolean): Sample[] {
+  const opponents = samples.filter(differs);
+  return 2 * opponents.length > samples.length ? opponents : [];
+}
