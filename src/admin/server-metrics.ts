@@ -21,6 +21,13 @@ export function parseMetrics(text: string): Metrics {
   return metrics;
 }
 
+const releaseMetric = /^etcd_server_appliance_version\{appliance_version="([^"]+)"/;
+
+/** The appliance's release; undefined for upstream etcd and for releases that do not report it. */
+export function findRelease(metrics: Metrics): string | undefined {
+  return [...metrics.keys()].map((key) => releaseMetric.exec(key)?.[1]).find((found) => found !== undefined);
+}
+
 /**
  * An upper bound for this quantile of a histogram's observations; Infinity above its last bound, undefined without
  * observations.

@@ -124,6 +124,8 @@ export interface ConsoleFinding {
   readonly severity: "fine" | "note" | "warning" | "problem";
   /** An endpoint, or a word such as "cluster". */
   readonly about: string;
+  /** The name of the member at that endpoint. */
+  readonly member?: string;
   readonly text: string;
   /** What to do. */
   readonly remedy?: string;

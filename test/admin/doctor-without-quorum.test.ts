@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "../support/cluster/cluster.ts";
+import { eventually } from "../support/cluster/eventually.ts";
 import type { ClusterMember } from "../support/cluster/member.ts";
 import { runCommand } from "../support/command.ts";
 import { ownCommand } from "../support/own-command.ts";
@@ -15,6 +16,9 @@ test("doctor names the members that do not respond, and points to cluster recove
     for (const command of ["user add root:pw", "user grant-role root root", "auth enable"]) await run(command);
     assert.match((await run("doctor --cluster --user=root:wrong")).stderr, /authentication failed/);
     await lost.kill();
+    await eventually("the survivor has no leader", async () =>
+      (await survivor.get("/appliance/conditions"))?.body.includes("server-no-leader"),
+    );
     const { exit, stdout, stderr } = await run(
       "doctor --cluster --user=root:pw --command-timeout=1s --dial-timeout=1s",
     );

@@ -7,7 +7,7 @@ import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
 import { pollUntil } from "../poll.ts";
-import { readMetrics } from "../server-metrics.ts";
+import { findRelease, readMetrics } from "../server-metrics.ts";
 
 const { MemberList } = services["etcdserverpb.Cluster"];
 const { Alarm, HashKV, MoveLeader, Status } = services["etcdserverpb.Maintenance"];
@@ -17,7 +17,6 @@ const transientError =
   /unhealthy cluster|not enough started members|leader changed|timed out|no leader|stopped|leadership/;
 /** A member within this many entries of the leader counts as caught up. Under load the lag is never zero. */
 const entriesBehindMax = 500;
-const releaseMetric = /^etcd_server_appliance_version\{appliance_version="([^"]+)"/;
 
 export interface MemberReport {
   readonly id: bigint;
@@ -172,7 +171,7 @@ export class ClusterAccess {
     const metrics = await readMetrics(...this.#http(endpoint));
     const startedAtSeconds = metrics.get("process_start_time_seconds");
     if (startedAtSeconds === undefined) throw new Error(`${shown} has no start time at /metrics`);
-    const release = [...metrics.keys()].map((key) => releaseMetric.exec(key)?.[1]).find((found) => found !== undefined);
+    const release = findRelease(metrics);
     return { startedAtSeconds, isAppliance: metrics.has("nodejs_eventloop_utilization"), release };
   }
 
@@ -204,7 +203,11 @@ export class ClusterAccess {
     const request = etcdserverpb.AlarmRequest.create({ action: etcdserverpb.AlarmAction.GET });
     const { alarms } = await this.call(Alarm, request);
     const corrupt = alarms.filter(({ alarm }) => alarm === etcdserverpb.AlarmType.CORRUPT);
-    if (corrupt.length > 0) return ["there is a CORRUPT alarm: see etcdctl doctor"];
+    if (corrupt.length > 0) {
+      return [
+        "there is a CORRUPT alarm: stop the member whose data differs, if any, and run etcdctl alarm disarm first",
+      ];
+    }
     const target = leader.status!.raftAppliedIndex;
     return members
       .map(({ shown, status }) => ({ shown, behind: target - status!.raftAppliedIndex }))

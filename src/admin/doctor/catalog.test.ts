@@ -4,6 +4,9 @@ import { doctorCatalog, finding } from "./catalog.ts";
 
 /** Scripts depend on these: add codes, but never rename or remove one. */
 const codes = `
+  clock-differs data-damaged data-disputed data-diverged data-failing-disk data-repaired data-repairing disk-full
+  disk-nearly-full disk-slow hash-mismatch hashes-disputed hashes-ok hashes-unknown peers-unreachable proxy-no-leader
+  proxy-no-members quorum-unknown release-differs restart-pending setting-differs
   alarm-corrupt alarm-nospace alarms-none backend-commit-ok backend-commit-slow backup-missing backup-not-configured
   backup-recent backup-stale backup-unreadable certificate-expired certificate-expiring certificate-valid clock-skew
   clocks-ok clocks-unknown cluster-id-mismatch connection-unencrypted database-fragmented database-near-quota

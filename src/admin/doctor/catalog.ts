@@ -5,6 +5,8 @@ import {
   type FindingCatalog,
   findingFactory,
   humanBytes,
+  memberConditionCatalog,
+  proxyConditionCatalog,
 } from "../../platform/base/index.ts";
 
 type ClusterEndpoints = { readonly id: string; readonly endpoints: readonly string[] };
@@ -27,17 +29,28 @@ function formatTolerance({ voters, tolerated }: { voters: number; tolerated: num
   return `${voters} voting members tolerate ${tolerated} ${tolerated === 1 ? "failure" : "failures"}`;
 }
 
+const silences = {
+  refused: { text: " (nothing listens at this address)", remedy: "run systemctl start etcd on its machine" },
+  timeout: {
+    text: " (it hangs or is still starting, or its machine cannot be reached)",
+    remedy: "check systemctl status etcd on its machine; if it hangs, run systemctl restart etcd",
+  },
+  unknown: {
+    text: "",
+    remedy: "check that it is running (systemctl status etcd) and that the address and certificates are correct",
+  },
+};
+
+type Comparison = { revision: number; peers: readonly string[] };
+
 export const doctorCatalog = {
   // One server.
-  "server-unreachable": (p: { reason: string | null }) => ({
+  ...memberConditionCatalog,
+  ...proxyConditionCatalog,
+  "server-unreachable": (p: { reason: string | null; cause: "refused" | "timeout" | null }) => ({
     severity: "problem",
-    text: `does not respond: ${p.reason ?? "unknown reason"}`,
-    remedy: "check that it is running (systemctl status etcd) and that the address and certificates are correct",
-  }),
-  "server-no-leader": () => ({
-    severity: "problem",
-    text: "has no leader",
-    remedy: "check the network between the members, and that a majority of them is running",
+    text: `does not respond: ${p.reason ?? "unknown reason"}${silences[p.cause ?? "unknown"].text}`,
+    remedy: silences[p.cause ?? "unknown"].remedy,
   }),
   "server-error": (p: { message: string }) => ({
     severity: "problem",
@@ -149,15 +162,21 @@ export const doctorCatalog = {
     remedy:
       "stop the cluster that was created by accident (often an empty one, started by a member that lost its data), and add its member to the other cluster",
   }),
-  "quorum-ok": () => ({
+  "quorum-ok": (p: { isUnanimous: boolean }) => ({
     severity: "fine",
-    text: "the cluster has a quorum, and all queried members follow the same leader",
+    text: `the cluster has a quorum${p.isUnanimous ? ", and all queried members follow the same leader" : ""}`,
   }),
-  "quorum-lost": (p: { reason: string; silent: readonly string[] }) => ({
+  "quorum-lost": (p: { reason: string; silent: readonly string[]; isMajorityRunning: boolean }) => ({
     severity: "problem",
     text: `no quorum: ${p.reason}${p.silent.length > 0 ? `; no response from ${p.silent.join(", ")}` : ""}`,
-    remedy:
-      "start members until a majority is running; if they are permanently lost, run etcdctl cluster recover on a survivor, or without one etcdctl restore",
+    remedy: p.isMajorityRunning
+      ? "a majority is running: fix the problems of its members, and the network between their peer URLs"
+      : "run systemctl start etcd on their machines; only if they are permanently lost, run etcdctl cluster recover on a survivor",
+  }),
+  "quorum-unknown": (p: { reason: string }) => ({
+    severity: "problem",
+    text: `a quorum could not be confirmed from here: ${p.reason}`,
+    remedy: "fix the other problems, or run etcdctl doctor --cluster again on another member's machine",
   }),
   "leader-mismatch": () => ({
     severity: "warning",
@@ -191,17 +210,25 @@ export const doctorCatalog = {
     remedy: "list all endpoints, or use --cluster",
   }),
   "alarms-none": () => ({ severity: "fine", text: "no alarm is raised" }),
-  "alarm-nospace": (p: { memberId: string }) => ({
-    severity: "problem",
-    text: `member ${p.memberId} is out of space: the cluster rejects writes`,
-    remedy:
-      "run etcdctl compaction <revision> and etcdctl defrag --cluster, or raise --quota-backend-bytes; then run etcdctl alarm disarm",
+  "hashes-ok": (p: Comparison) => ({
+    severity: "fine",
+    text: `${p.peers.join(", ")} have the same data at revision ${p.revision}`,
   }),
-  "alarm-corrupt": (p: { memberId: string }) => ({
+  "hash-mismatch": (p: Comparison) => ({
     severity: "problem",
-    text: `the data of member ${p.memberId} differs from that of the other members`,
+    text: `its data differs from that of the majority (${p.peers.join(", ")}) at revision ${p.revision}`,
     remedy:
-      "compare etcdctl endpoint hashkv --cluster; remove the member, delete its data and add it again; then run etcdctl alarm disarm",
+      "with ETCD_AUTO_REPAIR=true, it repairs itself at its next data check; otherwise stop it, disarm a CORRUPT alarm, and replace it with etcdctl init --replace",
+  }),
+  "hashes-disputed": (p: Comparison) => ({
+    severity: "problem",
+    text: `${p.peers.join(", ")} have different data at revision ${p.revision}, and no majority agrees`,
+    remedy: "keep all data directories; start any member that is down, and run etcdctl doctor --cluster again",
+  }),
+  "hashes-unknown": (p: { reason: string }) => ({
+    severity: "note",
+    text: `the data of some members could not be compared: ${p.reason}`,
+    remedy: "run doctor again; with authentication, it needs the role root",
   }),
   "versions-ok": (p: { version: string }) => ({
     severity: "fine",

@@ -1,29 +1,80 @@
 // Findings about a single server. Pure functions.
 
 import { readFile } from "node:fs/promises";
-import { examineCertificateExpiry, type Finding } from "../../platform/base/index.ts";
+import { examineCertificateExpiry, type Finding, isDataProblem } from "../../platform/base/index.ts";
 import { readCertificates } from "../../platform/pem/index.ts";
-import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { estimateQuantile, type Metrics } from "../server-metrics.ts";
 import { finding } from "./catalog.ts";
+import {
+  type ClusterFacts,
+  hasCondition,
+  hasLeader,
+  hasQuorum,
+  isMember,
+  isRunning,
+  type ServerFacts,
+} from "./facts.ts";
 
-const { AlarmType } = etcdserverpb;
-
-export function examineServer(server: ServerFacts, now: Date): Finding[] {
-  const { endpoint, failure, metrics, status, certificateEnd } = server;
+export function examineServer(server: ServerFacts, cluster: ClusterFacts): Finding[] {
+  const { endpoint, failure = null, silence = null, metrics, status } = server;
+  if (!isRunning(server)) return [finding("server-unreachable", endpoint, { reason: failure, cause: silence })];
+  const conditions = [...examineLeader(server, cluster), ...selectConditions(server, cluster)];
   if (status === undefined) {
-    // Its user cannot log in without a quorum, but the server is running.
-    if (metrics?.get("etcd_server_has_leader") === 0) return [finding("server-no-leader", endpoint)];
-    return [finding("server-unreachable", endpoint, { reason: failure ?? null })];
+    if (conditions.some(({ severity }) => severity === "problem")) return conditions;
+    return [finding("server-error", endpoint, { message: `runs, but returns no status: ${failure}` }), ...conditions];
   }
+  const measured =
+    metrics === undefined ? [finding("metrics-unavailable", endpoint)] : examineMetrics(endpoint, metrics);
   return [
-    ...(status.leader === 0n ? [finding("server-no-leader", endpoint)] : []),
-    ...status.errors.map((error) => finding("server-error", endpoint, { message: error })),
+    ...conditions,
+    ...examineErrors(server, cluster),
     ...examineEncryption(server),
-    ...(certificateEnd === undefined ? [] : [examineCertificateExpiry(endpoint, { end: certificateEnd, now })]),
+    ...examineCertificate(server, cluster.now),
     ...examineSpace(server),
-    ...(metrics === undefined ? [finding("metrics-unavailable", endpoint)] : examineMetrics(endpoint, metrics)),
+    // The p99 covers the time since the start, so it shows a disk that has just become slow only much later.
+    ...measured.filter(({ code }) => code !== "wal-fsync-ok" || !hasCondition(server, "disk-slow")),
   ];
+}
+
+function examineLeader(server: ServerFacts, cluster: ClusterFacts): Finding[] {
+  const isOutOfService = server.status === undefined && server.conditions.some(isDataProblem);
+  // A read that has succeeded has waited for the end of an election.
+  if (hasLeader(server) !== false || server.readFailure === undefined || server.isProxy || isOutOfService) return [];
+  // A full disk cannot store a new term, so the network is not to blame.
+  if (hasCondition(server, "disk-full")) return [];
+  return [finding("server-no-leader", server.endpoint, { isIsolated: hasQuorum(cluster) })];
+}
+
+/** The server's own conditions, without those that doctor reports with what it knows of the other members. */
+function selectConditions({ conditions }: ServerFacts, { alarms, members = [], servers }: ClusterFacts): Finding[] {
+  const faulty = members
+    .filter((member) => servers.some((server) => isMember(server, member) && hasLeader(server) !== true))
+    .map(({ name }) => name);
+  return conditions.filter(({ code, params }) => {
+    if (code === "peers-unreachable") return (params!.peers as string[]).some((name) => !faulty.includes(name));
+    return code?.startsWith("alarm-") ? alarms === undefined : code !== "server-no-leader";
+  });
+}
+
+/** The errors of its status and of its read that no other finding explains. */
+function examineErrors(server: ServerFacts, cluster: ClusterFacts): Finding[] {
+  const { endpoint, status, conditions, readFailure } = server;
+  const areAlarmsKnown =
+    cluster.alarms !== undefined || conditions.some(({ code }) => /^alarm-|^disk-full/.test(code!));
+  const messages = status!.errors.filter(
+    (error) => !error.endsWith("no leader") && !(areAlarmsKnown && error.includes("alarm:")),
+  );
+  const isExplained =
+    status!.isLearner || status!.leader === 0n || conditions.some(({ severity }) => severity === "problem");
+  if (readFailure !== undefined && hasQuorum(cluster) && !isExplained) {
+    messages.push(`a linearizable read fails, although the cluster has a quorum: ${readFailure}`);
+  }
+  return messages.map((message) => finding("server-error", endpoint, { message }));
+}
+
+function examineCertificate({ endpoint, certificateEnd: end, conditions }: ServerFacts, now: Date): Finding[] {
+  const isReported = conditions.some(({ params }) => params?.setting === "--cert-file");
+  return end === undefined || isReported ? [] : [examineCertificateExpiry(endpoint, { end, now })];
 }
 
 const loopback = /^(?:https?:\/\/)?(?:127\.|localhost\b|\[::1\])|^unixs?:/;
@@ -43,7 +94,7 @@ const usedShareMin = 0.5;
 function examineSpace({ endpoint, metrics, status }: ServerFacts): Finding[] {
   const size = Number(status!.dbSize);
   const used = Number(status!.dbSizeInUse);
-  const quota = metrics?.get("etcd_server_quota_backend_bytes") || quotaBytesDefault;
+  const quota = metrics?.get("etcd_server_quota_backend_bytes") || Number(status!.dbSizeQuota) || quotaBytesDefault;
   const sizes = { sizeBytes: size, quotaBytes: quota };
   if (size > quota * fullShareMax) {
     return [finding("database-near-quota", endpoint, sizes)];
@@ -112,141 +163,4 @@ export async function examineSettings(
     findings.push(examineCertificateExpiry(about, { file, end: new Date(validTo), now }));
   }
   return findings;
-}
-
-// Findings about the members together. Pure functions.
-
-const aboutCluster = "cluster";
-
-export function examineCluster(facts: ClusterFacts): Finding[] {
-  return [
-    ...examineIdentity(facts),
-    ...examineQuorum(facts),
-    ...examineMembers(facts),
-    ...examineAlarms(facts),
-    ...examineVersions(facts),
-    ...examineClocks(facts),
-  ];
-}
-
-function examineQuorum({ members = [], quorumFailure, servers }: ClusterFacts): Finding[] {
-  const leaders = new Set(servers.flatMap(({ status }) => status?.leader ?? []));
-  if (quorumFailure !== undefined) {
-    const failed = servers.filter(({ status }) => status === undefined).map(({ endpoint }) => endpoint);
-    const silent = members.filter(
-      ({ clientUrls }) => clientUrls.length > 0 && clientUrls.every((url) => failed.includes(url)),
-    );
-    return [finding("quorum-lost", aboutCluster, { reason: quorumFailure, silent: silent.map(({ name }) => name) })];
-  }
-  if (leaders.size > 1) {
-    return [finding("leader-mismatch", aboutCluster)];
-  }
-  return [finding("quorum-ok", aboutCluster)];
-}
-
-/** More members make writes slower without more safety (etcd's FAQ). */
-const votersMax = 7;
-
-function examineMembers({ members, servers }: ClusterFacts): Finding[] {
-  if (members === undefined) return [];
-  const findings: Finding[] = [];
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  const tolerated = Math.floor((voters.length - 1) / 2);
-  if (voters.length === 1) {
-    findings.push(finding("voters-single", aboutCluster));
-  } else if (voters.length % 2 === 0) {
-    findings.push(finding("voters-even", aboutCluster, { voters: voters.length, tolerated }));
-  } else if (voters.length > votersMax) {
-    findings.push(
-      finding("voters-too-many", aboutCluster, { voters: voters.length, quorum: tolerated + 1, limit: votersMax }),
-    );
-  } else findings.push(finding("voters-ok", aboutCluster, { voters: voters.length, tolerated }));
-  for (const { name, id, peerUrls } of members) {
-    if (name !== "") continue;
-    findings.push(finding("member-unstarted", aboutCluster, { memberId: id.toString(16), peerUrls }));
-  }
-  const responding = servers.filter(({ status }) => status !== undefined).length;
-  if (responding < members.length && responding === servers.length) {
-    findings.push(
-      finding("members-not-queried", aboutCluster, { skipped: members.length - responding, members: members.length }),
-    );
-  }
-  return findings;
-}
-
-function examineAlarms({ alarms }: ClusterFacts): Finding[] {
-  if (alarms === undefined) return [];
-  if (alarms.length === 0) return [finding("alarms-none", aboutCluster)];
-  return alarms.map(({ memberId, alarm }) =>
-    finding(alarm === AlarmType.NOSPACE ? "alarm-nospace" : "alarm-corrupt", aboutCluster, {
-      memberId: memberId.toString(16),
-    }),
-  );
-}
-
-/**
- * Detects endpoints of different clusters. This is the worst finding: clients that use them all read and write
- * different data.
- */
-function examineIdentity({ servers }: ClusterFacts): Finding[] {
-  const endpoints = new Map<string, string[]>();
-  for (const { endpoint, status } of servers) {
-    const id = status?.header?.clusterId.toString(16);
-    if (id !== undefined) endpoints.set(id, [...(endpoints.get(id) ?? []), endpoint]);
-  }
-  if (endpoints.size <= 1) return [];
-  const clusters = [...endpoints].map(([id, those]) => ({ id, endpoints: those }));
-  return [finding("cluster-id-mismatch", aboutCluster, { clusters })];
-}
-
-function examineVersions({ servers }: ClusterFacts): Finding[] {
-  const versions = [...new Set(servers.flatMap(({ status }) => status?.version ?? []))].sort();
-  if (versions.length === 0) return [];
-  if (versions.length === 1) return [finding("versions-ok", aboutCluster, { version: versions[0]! })];
-  // Upstream members work together only up to one minor version apart: a larger difference means that some are
-  // appliances.
-  return [finding("versions-mixed", aboutCluster, { versions })];
-}
-
-/** Clocks are reported in whole seconds, so smaller differences are not visible. */
-const clockSkewMsMax = 2_000;
-
-function examineClocks({ servers }: ClusterFacts): Finding[] {
-  const reporting = servers.filter(
-    (server): server is ServerFacts & { clockAheadMs: number } => server.clockAheadMs !== undefined,
-  );
-  // Servers that do not respond at all are reported elsewhere.
-  const responding = servers.filter(({ status }) => status !== undefined).length;
-  if (reporting.length < responding || reporting.length === 0) {
-    return [finding("clocks-unknown", aboutCluster)];
-  }
-  const ahead = reporting.map(({ clockAheadMs }) => clockAheadMs);
-  const skewMs = Math.max(...ahead.map(Math.abs), Math.max(...ahead) - Math.min(...ahead));
-  if (skewMs <= clockSkewMsMax) return [finding("clocks-ok", aboutCluster)];
-  const furthest = reporting.reduce((a, b) => (Math.abs(b.clockAheadMs) > Math.abs(a.clockAheadMs) ? b : a));
-  return [finding("clock-skew", aboutCluster, { endpoint: furthest.endpoint, aheadMs: furthest.clockAheadMs })];
-}
-
-/** The responses of one server; a field is undefined if its request failed. */
-export interface ServerFacts {
-  readonly endpoint: string;
-  readonly isEncrypted: boolean;
-  readonly status: etcdserverpb.StatusResponse | undefined;
-  /** Why there is no status. */
-  readonly failure: string | undefined;
-  readonly metrics: Metrics | undefined;
-  /** How far the server's clock is ahead of this machine's. */
-  readonly clockAheadMs: number | undefined;
-  readonly certificateEnd: Date | undefined;
-}
-
-export interface ClusterFacts {
-  readonly now: Date;
-  /** The endpoints that were queried. */
-  readonly servers: readonly ServerFacts[];
-  /** Undefined if no member responded. */
-  readonly members: readonly etcdserverpb.Member[] | undefined;
-  readonly alarms: readonly etcdserverpb.AlarmMember[] | undefined;
-  /** The error of a linearizable read; undefined if it succeeded. */
-  readonly quorumFailure: string | undefined;
 }

@@ -20,7 +20,13 @@ export async function doctor(invocation: CliInvocation): Promise<void> {
   const { format, text } = connect.output;
   if (format !== "simple" && format !== "json") throw unsupported(format);
   const endpoints = flags.bool("cluster") ? await findEndpoints(connect) : connect.clientOptions.endpoints;
-  const findings = await diagnose({ connect, endpoints, now: () => io.date(), ...readLocalChecks(flags) });
+  const findings = await diagnose({
+    connect,
+    endpoints,
+    comparesHashes: flags.bool("cluster"),
+    now: () => io.date(),
+    ...readLocalChecks(flags),
+  });
   if (format === "json") text.line(JSON.stringify(findings));
   else for (const finding of findings) text.line(formatFinding(finding));
   text.flush();

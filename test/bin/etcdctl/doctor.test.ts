@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { type CertificateFiles, TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { etcdVersion } from "../../../src/platform/base/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
 import { applianceMinor, waitForClusterVersion } from "../../support/cluster/versions.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
@@ -87,7 +88,8 @@ test("the doctor finds missing members and a lost quorum", async () => {
     const quick = ["--command-timeout=1s"];
     await third!.stop();
     await cluster.leader();
-    const silent = (endpoint: string) => `problem ${endpoint}: does not respond: context deadline exceeded`;
+    const silent = (endpoint: string) =>
+      `problem ${endpoint}: does not respond: context deadline exceeded (nothing listens at this address)`;
     const one = await diagnose(endpoints, quick);
     assert.deepEqual(faults(one), [silent(third!.endpoint), noBackup]);
     assert.equal(one.exit, 1);
@@ -96,16 +98,45 @@ test("the doctor finds missing members and a lost quorum", async () => {
       noBackup,
       silent(`http://${third!.endpoint}`),
     ]);
+    const reports = (code: string) =>
+      eventually(code, async () => (await first!.get("/appliance/conditions"))?.body.includes(code));
+    await reports("peers-unreachable");
     const alone = await diagnose([first!.endpoint], quick);
-    assert.deepEqual(faults(alone), ["note cluster: 2 of 3 members were not queried", noBackup]);
+    assert.deepEqual(faults(alone), [
+      `warning ${first!.endpoint}: cannot reach m3`,
+      "note cluster: 2 of 3 members were not queried",
+      noBackup,
+    ]);
 
     await second!.stop();
+    await reports("server-no-leader");
     const two = await diagnose(endpoints, quick);
     assert.equal(two.exit, 1);
     assert.deepEqual(
       faults(two).filter((fault) => fault.startsWith("problem") && !fault.includes("no leader")),
-      ["problem cluster: no quorum: context deadline exceeded", silent(second!.endpoint), silent(third!.endpoint)],
+      [
+        "problem cluster: no quorum: context deadline exceeded; no response from m2, m3",
+        silent(second!.endpoint),
+        silent(third!.endpoint),
+      ],
     );
+  });
+});
+
+test("the doctor compares all members during a CORRUPT alarm, and the metric follows the alarm", async () => {
+  await Cluster.with({ members: [appliance, appliance] }, async ({ members: [first] }) => {
+    const gauge = async () =>
+      /^etcd_server_condition\{code="alarm-corrupt"\} (\d)$/m.exec((await first!.get("/metrics"))!.body)?.[1];
+    const body = JSON.stringify({ action: "ACTIVATE", alarm: "CORRUPT" });
+    await fetch(`${first!.clientUrl}/v3/maintenance/alarm`, { method: "POST", body });
+    assert.equal(await gauge(), "1");
+    const { findings } = await diagnose([first!.endpoint], []);
+    assert.deepEqual(
+      findings.filter(({ severity }) => severity === "problem").map(({ remedy }) => remedy),
+      ["all members have the same data: run etcdctl alarm disarm"],
+    );
+    await etcdctlOf.appliance(["alarm", "disarm", `--endpoints=${first!.endpoint}`], {});
+    assert.equal(await gauge(), "0");
   });
 });
 
@@ -114,7 +145,8 @@ test("the doctor finds members of another version", async (t) => {
   const members = [appliance, appliance, { kind: "upstream" }] as const;
   await Cluster.with({ members }, async (cluster) => {
     await waitForClusterVersion(cluster, `3.${Math.min(upstreamMinor(), applianceMinor)}.0`);
-    const { exit, findings } = await diagnose(cluster.endpoints, []);
+    const { exit, findings } = await diagnose(cluster.endpoints, ["--cluster"]);
+    assert.ok(findings.some(({ text }) => text.startsWith("m1, m2, m3 have the same data")));
     const skew = findings.find(({ text }) => text.startsWith("members run different versions"));
     const versions = [upstreamVersion(), etcdVersion].sort().join(", ");
     assert.equal(skew!.text, `members run different versions: ${versions}`);
@@ -141,14 +173,16 @@ test("the doctor finds certificates that expire soon, the servers' and its own",
   const flagsOf = ({ cert, key }: CertificateFiles) => [`--cacert=${ca.caFile}`, `--cert=${cert}`, `--key=${key}`];
   const ends = (what: string) => `${what} expires in 10 days, on ${day}`;
   const diagnosis = await diagnose([endpoint], flagsOf(ending));
+  // The test's CA expires in an hour.
+  const caEnds = `expires in 0 days, on ${new Date(Date.now() + hourMs).toISOString().slice(0, 10)}`;
   const warnings = diagnosis.findings.filter(({ text }) => / expires in /.test(text));
   assert.deepEqual(
     warnings.map(({ severity, about, text }) => `${severity} ${about}: ${text}`),
     [
       `warning ${endpoint}: ${ends("the certificate")}`,
+      `warning ${endpoint}: the certificate in --trusted-ca-file ${caEnds}`,
       `warning etcdctl: ${ends(`the certificate ${ending.cert}`)}`,
-      // The test's CA expires in an hour.
-      `warning etcdctl: the certificate ${ca.caFile} expires in 0 days, on ${new Date(Date.now() + hourMs).toISOString().slice(0, 10)}`,
+      `warning etcdctl: the certificate ${ca.caFile} ${caEnds}`,
     ],
   );
   for (const { remedy } of warnings) assert.match(remedy!, /renew/);

@@ -118,8 +118,8 @@ export async function addMember(gateway: Gateway, member: NewMember): Promise<vo
 }
 
 export async function readAlarms(gateway: Gateway): Promise<readonly Alarm[]> {
-  const { alarms = [] } = await gateway.call<{ alarms?: { memberID: string; alarm: string }[] }>("maintenance/alarm", {
+  const { alarms = [] } = await gateway.call<{ alarms?: { memberID?: string; alarm: string }[] }>("maintenance/alarm", {
     action: "GET",
   });
-  return alarms.map(({ memberID, alarm }) => ({ memberId: memberID, name: alarm }));
+  return alarms.map(({ memberID = "0", alarm }) => ({ memberId: memberID, name: alarm }));
 }

@@ -46,7 +46,8 @@ export function ClusterView() {
     memberName(a).localeCompare(memberName(b), undefined, { numeric: true }),
   );
   const context: ActionContext = { t, command: host.command, members: list };
-  const nameOf = (id: string) => memberName(list.find((member) => member.id === id) ?? { id, name: "" });
+  const nameOf = (id: string) =>
+    id === "0" ? t.wholeCluster : memberName(list.find((member) => member.id === id) ?? { id, name: "" });
   const dialog = { onClose: () => setAction(undefined), onDone: reload };
   return (
     <div class="page">

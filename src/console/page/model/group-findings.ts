@@ -12,7 +12,7 @@ export function groupFindings(findings: readonly ConsoleFinding[]): FindingGroup
   return kinds.map((same) => ({
     ...same[0]!,
     lines: groupBy(same, ({ text }) => text).map((equal) => ({
-      abouts: equal.map(({ about }) => about),
+      abouts: equal.map(({ about, member }) => (member === undefined ? about : `${member} (${about})`)),
       text: equal[0]!.text,
     })),
   }));

@@ -13,7 +13,39 @@ const diskRemedy = "请为 etcd 单独使用更快的磁盘（SSD）；慢速磁
 const backupRemedy =
   "请运行 systemctl enable --now etcd-backup.timer，或每天以及每次成员变更后运行 etcdctl snapshot save FILE";
 
-const certificate = (file: string | undefined) => (file === undefined ? "证书" : `证书 ${file} `);
+const spaceRemedy = "请释放其数据目录或 WAL 所在磁盘的空间，或扩大磁盘；无需重启";
+const restartRemedy = "在其机器上运行 systemctl restart etcd";
+const silences = {
+  refused: { text: "（没有进程监听此地址）", remedy: "请在其机器上运行 systemctl start etcd" },
+  timeout: {
+    text: "（进程挂起或仍在启动，或其机器不可达）",
+    remedy: "请在其机器上查看 systemctl status etcd；如果进程挂起，请运行 systemctl restart etcd",
+  },
+  unknown: { text: "", remedy: "请检查它是否在运行（systemctl status etcd），以及地址和证书是否正确" },
+};
+
+function certificate({ file, setting = "--cert-file" }: DoctorParams["certificate-valid"]): string {
+  if (file !== undefined) return `证书 ${file} `;
+  return setting === "--cert-file" ? "证书" : `${setting} 中的证书`;
+}
+
+function adviseRenewal({ setting, holder }: DoctorParams["certificate-valid"]): string {
+  if (holder === undefined) return "请更新证书";
+  const command = setting?.endsWith("-ca-file") ? "rotate-ca" : `renew ${holder}`;
+  return `请更新证书：在其机器上运行 etcdctl certs ${command}；如果 CA 在别处，请替换该文件`;
+}
+
+function adviseOnCorruption({ unchecked }: DoctorParams["alarm-corrupt"]): string {
+  if (unchecked === undefined)
+    return "请先修复 etcdctl doctor --cluster 指出数据有问题的成员，然后运行 etcdctl alarm disarm";
+  if (unchecked.length === 0) return "所有成员的数据一致：请运行 etcdctl alarm disarm";
+  return `多数成员的数据一致，但无法比较 ${unchecked.join("、")}：请停止那里的 etcd，运行 etcdctl alarm disarm，并替换数据曾不一致的成员`;
+}
+
+const describeData = (summary: string) => (p: DoctorParams["data-damaged"]) => ({
+  text: `${summary}：${p.detail}`,
+  remedy: p.remedy === "" ? "请等待：该成员会自行修复" : `处理方法：${p.remedy}`,
+});
 const p99 = (ms: number | null) => (ms === null ? "超出可测量的范围" : `为 ${ms} ms`);
 const size = ({ sizeBytes, quotaBytes }: DoctorParams["database-size-ok"], format: Formatter) =>
   `数据库占用 ${format.bytes(sizeBytes)}（配额 ${format.bytes(quotaBytes)}）`;
@@ -21,10 +53,61 @@ const size = ({ sizeBytes, quotaBytes }: DoctorParams["database-size-ok"], forma
 const translations: Translations = {
   // One server.
   "server-unreachable": (p) => ({
-    text: `没有应答：${p.reason ?? "原因未知"}`,
-    remedy: "请检查它是否在运行（systemctl status etcd），以及地址和证书是否正确",
+    text: `没有应答：${p.reason ?? "原因未知"}${silences[p.cause ?? "unknown"].text}`,
+    remedy: silences[p.cause ?? "unknown"].remedy,
   }),
-  "server-no-leader": () => ({ text: "没有领导者", remedy: "请检查成员之间的网络，以及是否有半数以上的成员在运行" }),
+  "server-no-leader": (p) => ({
+    text: p.isIsolated ? "没有领导者：它与仍有法定人数的其他成员断开了连接" : "没有领导者",
+    remedy: p.isIsolated
+      ? "请恢复它与其他成员的对等地址之间的网络；其机器上的 systemctl status etcd 会显示错误"
+      : "请检查成员之间的网络，以及是否有半数以上的成员在运行",
+  }),
+  "peers-unreachable": (p) => ({
+    text: `无法连接 ${p.peers.join("、")}`,
+    remedy: "请检查那里的 etcd 是否在运行（systemctl status etcd），以及对等地址之间的网络",
+  }),
+  "disk-full": () => ({ text: "磁盘已满，因此它拒绝写入", remedy: spaceRemedy }),
+  "disk-nearly-full": (p, format) => ({
+    text: `磁盘已使用 ${p.usedPercent}%（剩余 ${format.bytes(p.freeBytes)}）`,
+    remedy: spaceRemedy,
+  }),
+  "disk-slow": (p) => ({
+    text: `磁盘缓慢：一次 WAL fsync 需要 ${p.fsyncMs} ms`,
+    remedy: "请停止该磁盘上的其他繁重 I/O，或改用更快的磁盘",
+  }),
+  "data-damaged": describeData("数据已损坏"),
+  "data-diverged": describeData("数据与多数成员不一致"),
+  "data-disputed": describeData("没有多数成员确认其数据"),
+  "data-repairing": describeData("正在修复数据"),
+  "data-failing-disk": describeData("磁盘出现故障"),
+  "data-repaired": (p) => ({
+    text: `最近 7 天内其数据被修复过 ${p.repairs} 次`,
+    remedy: `请检查其机器的磁盘和内存；最近一次的原因：${p.reason}`,
+  }),
+  "clock-differs": (p) => ({
+    text: `时钟比 ${p.peer} ${p.aheadMs > 0 ? "快" : "慢"} ${Math.round(Math.abs(p.aheadMs) / 1_000)} 秒`,
+    remedy: "请在其机器上运行 timedatectl set-ntp true：证书、令牌和备份依赖于时间",
+  }),
+  "setting-differs": (p) => ({
+    text: `${p.setting} 为 ${p.value}，但在 ${p.peer} 上为 ${p.peerValue}`,
+    remedy: `请设置 ${p.setting}=${p.peerValue} 并${restartRemedy}，或修改其他成员`,
+  }),
+  "release-differs": (p) => ({
+    text: `运行的版本为 ${p.running}，但 ${p.peer} 运行 ${p.peerValue}`,
+    remedy: "请在所有机器上安装相同的版本，并逐台运行 systemctl restart etcd",
+  }),
+  "restart-pending": (p) => ({
+    text: `运行的版本为 ${p.running}，但已安装 ${p.installed ?? "另一个程序文件"}`,
+    remedy: `请在其他成员健康时，${restartRemedy}`,
+  }),
+  "proxy-no-members": () => ({
+    text: "此代理无法连接任何成员",
+    remedy: "请恢复代理与成员之间的网络，或启动成员；代理的日志中有错误信息",
+  }),
+  "proxy-no-leader": () => ({
+    text: "此代理能连接的成员都没有领导者",
+    remedy: "请在成员的机器上运行 etcdctl doctor --cluster",
+  }),
   "server-error": (p) => ({ text: p.message, remedy: "请查看服务器日志" }),
   "metrics-unavailable": () => ({
     text: "无法在客户端地址读取其指标：磁盘延迟、配额和已打开文件数未知",
@@ -63,12 +146,12 @@ const translations: Translations = {
   }),
 
   // Certificates, and this machine.
-  "certificate-valid": (p) => ({ text: `${certificate(p.file)}有效期至 ${p.date}` }),
+  "certificate-valid": (p) => ({ text: `${certificate(p)}有效期至 ${p.date}` }),
   "certificate-expiring": (p) => ({
-    text: `${certificate(p.file)}将在 ${p.daysLeft} 天后（${p.date}）过期`,
-    remedy: "请更新证书",
+    text: `${certificate(p)}将在 ${p.daysLeft} 天后（${p.date}）过期`,
+    remedy: adviseRenewal(p),
   }),
-  "certificate-expired": (p) => ({ text: `${certificate(p.file)}已于 ${p.date} 过期`, remedy: "请更新证书" }),
+  "certificate-expired": (p) => ({ text: `${certificate(p)}已于 ${p.date} 过期`, remedy: adviseRenewal(p) }),
   "tls-verification-disabled": () => ({
     text: "不验证服务器证书（--insecure-skip-tls-verify）：任何人都可以冒充服务器",
     remedy: "请使用 --cacert",
@@ -103,11 +186,16 @@ const translations: Translations = {
     text: `这些端点属于 ${p.clusters.length} 个不同的集群：${p.clusters.map(({ id, endpoints }) => `${id}（${endpoints.join("、")}）`).join("；")}`,
     remedy: "请停止误建的集群（通常是某个丢失数据的成员所建的空集群），并将其成员加入另一个集群",
   }),
-  "quorum-ok": () => ({ text: "法定人数有应答，所有被询问的成员都跟随同一个领导者" }),
+  "quorum-ok": (p) => ({ text: `法定人数有应答${p.isUnanimous ? "，所有被询问的成员都跟随同一个领导者" : ""}` }),
+  "quorum-unknown": (p) => ({
+    text: `无法从本机确认法定人数：${p.reason}`,
+    remedy: "请解决其他问题，或在另一个成员的机器上再次运行 etcdctl doctor --cluster",
+  }),
   "quorum-lost": (p) => ({
     text: `法定人数没有应答：${p.reason}${p.silent?.length > 0 ? `；${p.silent.join("、")} 没有应答` : ""}`,
-    remedy:
-      "请启动成员，直到半数以上在运行；如果它们已永久丢失，请在幸存的成员上运行 etcdctl cluster recover；没有幸存成员时，请运行 etcdctl restore",
+    remedy: p.isMajorityRunning
+      ? "多数成员在运行：请解决这些成员的问题，并检查其对等地址之间的网络"
+      : "请在它们的机器上运行 systemctl start etcd；仅当它们已永久丢失时，才在幸存的成员上运行 etcdctl cluster recover",
   }),
   "leader-mismatch": () => ({
     text: "成员报告的领导者不一致",
@@ -136,14 +224,26 @@ const translations: Translations = {
   }),
   "alarms-none": () => ({ text: "没有告警" }),
   "alarm-nospace": (p) => ({
-    text: `成员 ${p.memberId} 空间不足：集群不再接受写入`,
-    remedy:
-      "请运行 etcdctl compaction <revision> 和 etcdctl defrag --cluster，或增大 --quota-backend-bytes；然后运行 etcdctl alarm disarm",
+    text: `${p.member === null ? "" : `${p.member} 的`}数据库已达到配额：集群不再接受写入`,
+    remedy: `请依次运行 etcdctl compaction --physical ${p.revision}、etcdctl defrag --cluster 和 etcdctl alarm disarm；如果告警再次出现，请删除键或增大 --quota-backend-bytes`,
   }),
   "alarm-corrupt": (p) => ({
-    text: `成员 ${p.memberId} 的数据与其他成员不同`,
+    text: `已触发${p.member === null ? "" : `针对 ${p.member} 的`} CORRUPT 告警：集群不再接受写入`,
+    remedy: adviseOnCorruption(p),
+  }),
+  "hashes-ok": (p) => ({ text: `${p.peers.join("、")} 在修订版本 ${p.revision} 的数据一致` }),
+  "hash-mismatch": (p) => ({
+    text: `它在修订版本 ${p.revision} 的数据与多数成员（${p.peers.join("、")}）不同`,
     remedy:
-      "请比较 etcdctl endpoint hashkv --cluster 的结果；移除该成员，删除其数据，再重新添加；然后运行 etcdctl alarm disarm",
+      "如果 ETCD_AUTO_REPAIR=true，它会在下次数据检查时自行修复；否则请停止它，解除 CORRUPT 告警，并用 etcdctl init --replace 替换它",
+  }),
+  "hashes-disputed": (p) => ({
+    text: `${p.peers.join("、")} 在修订版本 ${p.revision} 的数据不同，且没有多数成员一致`,
+    remedy: "请保留所有数据目录；启动已停止的成员，然后再次运行 etcdctl doctor --cluster",
+  }),
+  "hashes-unknown": (p) => ({
+    text: `无法比较部分成员的数据：${p.reason}`,
+    remedy: "请再次运行 doctor；启用认证时需要 root 角色",
   }),
   "versions-ok": (p) => ({ text: `所有被询问的成员版本均为 ${p.version}` }),
   "versions-mixed": (p) => ({ text: `成员版本不一致：${p.versions.join(", ")}`, remedy: "请逐个成员完成升级" }),

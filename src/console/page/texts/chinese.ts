@@ -346,6 +346,7 @@ export const chinese: Texts = {
   inUse: (size) => `已用 ${size}`,
   quota: (size) => `上限 ${size}`,
   noAlarms: "没有告警。",
+  wholeCluster: "集群",
   alarmAt: (alarm, member) => `${member} 上的告警 ${alarm}`,
   done: (title) => `已完成：${title}`,
   moveLeaderDots: "设为领导者…",

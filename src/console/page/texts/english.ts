@@ -354,6 +354,7 @@ export const english = {
   inUse: (size: string) => `${size} in use`,
   quota: (size: string) => `quota ${size}`,
   noAlarms: "No alarms.",
+  wholeCluster: "the cluster",
   alarmAt: (alarm: string, member: string) => `Alarm ${alarm} on ${member}`,
   done: (title: string) => `Done: ${title}`,
   moveLeaderDots: "Make leader …",

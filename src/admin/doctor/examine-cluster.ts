@@ -1,0 +1,100 @@
+// Findings about the members together. Pure functions.
+import type { Finding } from "../../platform/base/index.ts";
+import { findRelease } from "../server-metrics.ts";
+import { finding } from "./catalog.ts";
+import { examineData } from "./examine-data.ts";
+import { examineQuorum } from "./examine-quorum.ts";
+import { type ClusterFacts, hasCondition, type ServerFacts } from "./facts.ts";
+
+const aboutCluster = "cluster";
+
+export function examineCluster(facts: ClusterFacts): Finding[] {
+  return [
+    ...examineIdentity(facts),
+    examineQuorum(facts),
+    ...examineMembers(facts),
+    ...examineData(facts),
+    ...examineVersions(facts),
+    ...examineClocks(facts),
+  ];
+}
+
+/** More members make writes slower without more safety (etcd's FAQ). */
+const votersMax = 7;
+
+function examineMembers({ members, servers }: ClusterFacts): Finding[] {
+  if (members === undefined) return [];
+  const findings: Finding[] = [];
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const tolerated = Math.floor((voters.length - 1) / 2);
+  if (voters.length === 1) {
+    findings.push(finding("voters-single", aboutCluster));
+  } else if (voters.length % 2 === 0) {
+    findings.push(finding("voters-even", aboutCluster, { voters: voters.length, tolerated }));
+  } else if (voters.length > votersMax) {
+    findings.push(
+      finding("voters-too-many", aboutCluster, { voters: voters.length, quorum: tolerated + 1, limit: votersMax }),
+    );
+  } else findings.push(finding("voters-ok", aboutCluster, { voters: voters.length, tolerated }));
+  for (const { name, id, peerUrls } of members) {
+    if (name !== "") continue;
+    findings.push(finding("member-unstarted", aboutCluster, { memberId: id.toString(16), peerUrls }));
+  }
+  const responding = servers.filter(({ status }) => status !== undefined).length;
+  if (responding < members.length && responding === servers.length) {
+    findings.push(
+      finding("members-not-queried", aboutCluster, { skipped: members.length - responding, members: members.length }),
+    );
+  }
+  return findings;
+}
+
+/**
+ * Detects endpoints of different clusters. This is the worst finding: clients that use them all read and write
+ * different data.
+ */
+function examineIdentity({ servers }: ClusterFacts): Finding[] {
+  const endpoints = new Map<string, string[]>();
+  for (const { endpoint, status } of servers) {
+    const id = status?.header?.clusterId.toString(16);
+    if (id !== undefined) endpoints.set(id, [...(endpoints.get(id) ?? []), endpoint]);
+  }
+  if (endpoints.size <= 1) return [];
+  const clusters = [...endpoints].map(([id, those]) => ({ id, endpoints: those }));
+  return [finding("cluster-id-mismatch", aboutCluster, { clusters })];
+}
+
+function examineVersions({ servers }: ClusterFacts): Finding[] {
+  const versions = [...new Set(servers.flatMap(({ status }) => status?.version ?? []))].sort();
+  if (versions.length === 0) return [];
+  const releases = [...new Set(servers.flatMap(({ metrics }) => (metrics && findRelease(metrics)) ?? []))].sort();
+  if (versions.length === 1 && releases.length > 1) {
+    return [finding("versions-mixed", aboutCluster, { versions: releases.map((release) => `appliance ${release}`) })];
+  }
+  if (versions.length === 1) return [finding("versions-ok", aboutCluster, { version: versions[0]! })];
+  // Upstream members work together only up to one minor version apart: a larger difference means that some are
+  // appliances.
+  return [finding("versions-mixed", aboutCluster, { versions })];
+}
+
+/** Clocks are reported in whole seconds, so smaller differences are not visible. */
+const clockSkewMsMax = 2_000;
+
+function examineClocks({ servers }: ClusterFacts): Finding[] {
+  const reporting = servers.filter(
+    (server): server is ServerFacts & { clockAheadMs: number } => server.clockAheadMs !== undefined,
+  );
+  // Servers that do not respond at all are reported elsewhere.
+  const responding = servers.filter(({ status }) => status !== undefined).length;
+  if (reporting.length < responding || reporting.length === 0) {
+    return [finding("clocks-unknown", aboutCluster)];
+  }
+  const ahead = reporting.map(({ clockAheadMs }) => clockAheadMs);
+  const skewMs = Math.max(...ahead.map(Math.abs), Math.max(...ahead) - Math.min(...ahead));
+  const outliers = servers.filter((server) => hasCondition(server, "clock-differs"));
+  if (skewMs <= clockSkewMsMax) return outliers.length > 0 ? [] : [finding("clocks-ok", aboutCluster)];
+  const furthest = reporting.reduce((a, b) => (Math.abs(b.clockAheadMs) > Math.abs(a.clockAheadMs) ? b : a));
+  // On the machine with the wrong clock, all the others seem wrong.
+  if (outliers.length > 0 && !outliers.includes(furthest)) return [];
+  return [finding("clock-skew", aboutCluster, { endpoint: furthest.endpoint, aheadMs: furthest.clockAheadMs })];
+}

@@ -1,0 +1,83 @@
+// What doctor has learned from the servers.
+import type { Finding } from "../../platform/base/index.ts";
+import type { etcdserverpb } from "../../wire/protobuf/index.ts";
+import type { Metrics } from "../server-metrics.ts";
+
+/** The responses of one server; a field is undefined if its request failed. */
+export interface ServerFacts {
+  readonly endpoint: string;
+  readonly isEncrypted: boolean;
+  readonly isProxy: boolean;
+  /** Undefined for a proxy, too. */
+  readonly memberId: bigint | undefined;
+  readonly status: etcdserverpb.StatusResponse | undefined;
+  /** Why there is no status. */
+  readonly failure: string | undefined;
+  /** How a plain HTTP request failed, if that shows the cause. */
+  readonly silence: "refused" | "timeout" | undefined;
+  /** The error of a linearizable read; undefined if a quorum has confirmed it. */
+  readonly readFailure: string | undefined;
+  readonly members: readonly etcdserverpb.Member[] | undefined;
+  /** What the server finds wrong with itself. */
+  readonly conditions: readonly Finding[];
+  readonly metrics: Metrics | undefined;
+  /** How far the server's clock is ahead of this machine's. */
+  readonly clockAheadMs: number | undefined;
+  readonly certificateEnd: Date | undefined;
+}
+
+export interface MemberHash {
+  readonly memberId: bigint;
+  readonly endpoint: string;
+  readonly hash: number;
+  readonly compactRevision: number;
+}
+
+export interface HashFacts {
+  readonly revision: number;
+  readonly hashes: readonly MemberHash[];
+  /** Why a member has returned none. */
+  readonly failure: string | undefined;
+}
+
+export interface ClusterFacts {
+  readonly now: Date;
+  /** The endpoints that were queried. */
+  readonly servers: readonly ServerFacts[];
+  /** Undefined if no member responded. */
+  readonly members: readonly etcdserverpb.Member[] | undefined;
+  readonly alarms: readonly etcdserverpb.AlarmMember[] | undefined;
+  /** Undefined if none were requested. */
+  readonly hashes: HashFacts | undefined;
+}
+
+export function hasCondition({ conditions }: ServerFacts, code: string): boolean {
+  return conditions.some((condition) => condition.code === code);
+}
+
+/** A server may run without returning its status: a login needs a quorum, and a repair serves no gRPC. */
+export function isRunning({ status, metrics, conditions }: ServerFacts): boolean {
+  return status !== undefined || metrics !== undefined || conditions.length > 0;
+}
+
+/** Undefined if the server does not say. */
+export function hasLeader({ status, metrics, isProxy }: ServerFacts): boolean | undefined {
+  if (status !== undefined) return status.leader !== 0n;
+  const gauge = isProxy ? undefined : metrics?.get("etcd_server_has_leader");
+  return gauge === undefined ? undefined : gauge === 1;
+}
+
+export function hasQuorum({ servers }: Pick<ClusterFacts, "servers">): boolean {
+  return servers.some(({ readFailure }) => readFailure === undefined);
+}
+
+/** A server that does not name itself is recognised by its address. */
+export function isMember({ memberId, endpoint, isProxy }: ServerFacts, member: etcdserverpb.Member): boolean {
+  if (memberId !== undefined || isProxy) return memberId === member.id;
+  const toAddress = (url: string): string => url.replace(/^\w+:\/\/|\/$/g, "");
+  return member.clientUrls.some((url) => toAddress(url) === toAddress(endpoint));
+}
+
+export function nameMember({ members }: ClusterFacts, id: bigint): string {
+  return members?.find((member) => member.id === id)?.name || id.toString(16);
+}

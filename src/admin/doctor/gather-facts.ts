@@ -1,0 +1,99 @@
+// Decides which servers doctor queries, and whose word counts for the cluster.
+import { isDataProblem } from "../../platform/base/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { type ConnectOptions, withEndpoint } from "../connection.ts";
+import { type ClusterFacts, type HashFacts, hasCondition, isMember, type ServerFacts } from "./facts.ts";
+import { type QueryDeps, queryServer, settle } from "./query-server.ts";
+
+const { Alarm, HashKV } = services["etcdserverpb.Maintenance"];
+
+/** A hash reads the whole store. */
+const hashTimeoutMsMin = 60_000;
+
+export interface GatherOptions extends QueryDeps {
+  /** The servers to examine. */
+  readonly endpoints: readonly string[];
+  /** @default only during a CORRUPT alarm */
+  readonly comparesHashes?: boolean;
+}
+
+/**
+ * Queries the endpoints. If they cannot speak for the cluster, or if data is in doubt, it also queries all other
+ * members: the remedies for those faults can lose data.
+ * @throws {AdminError}
+ */
+export async function gatherFacts(options: GatherOptions): Promise<ClusterFacts> {
+  // Failed attempts are findings here, and need no log lines.
+  const clientOptions = { ...options.connect.clientOptions, onFailedAttempt: () => {} };
+  const connect = { ...options.connect, clientOptions };
+  const query = (endpoints: readonly string[]) =>
+    Promise.all(endpoints.map((endpoint) => queryServer(endpoint, { ...options, connect })));
+  const servers = await query(options.endpoints);
+  let alarms = await fetchAlarms(servers, connect);
+  const isCorrupt = () => alarms?.some(({ alarm }) => alarm === etcdserverpb.AlarmType.CORRUPT) === true;
+  if (!servers.some(isWitness) || isCorrupt() || servers.some(({ conditions }) => conditions.some(isDataProblem))) {
+    // Another member may have a newer list than one that is cut off.
+    for (let rest = listUnqueried(servers); rest.length > 0; rest = listUnqueried(servers)) {
+      servers.push(...(await query(rest)));
+    }
+    alarms ??= await fetchAlarms(servers, connect);
+  }
+  const members = findMembers(servers);
+  const hashes = options.comparesHashes || isCorrupt() ? await fetchHashes(servers, connect) : undefined;
+  return { now: options.now(), servers, members, alarms, hashes };
+}
+
+/** Whether its view of the cluster is current. A member with a full disk also reports an alarm that only it has. */
+function isWitness(server: ServerFacts): boolean {
+  return server.readFailure === undefined && !hasCondition(server, "disk-full");
+}
+
+function findMembers(servers: readonly ServerFacts[]): ClusterFacts["members"] {
+  const listing = servers.filter(({ members }) => members !== undefined);
+  listing.sort((a, b) => (b.status?.raftAppliedIndex ?? 0) - (a.status?.raftAppliedIndex ?? 0));
+  return (listing.find(isWitness) ?? listing[0])?.members;
+}
+
+function listUnqueried(servers: readonly ServerFacts[]): string[] {
+  const urls = (findMembers(servers) ?? [])
+    .filter(({ id }) => !servers.some(({ memberId }) => memberId === id))
+    .flatMap((member) =>
+      member.clientUrls.filter(
+        (url) =>
+          !servers.some((server) => server.endpoint === url || isMember(server, { ...member, clientUrls: [url] })),
+      ),
+    );
+  return [...new Set(urls)];
+}
+
+async function fetchAlarms(servers: readonly ServerFacts[], connect: ConnectOptions): Promise<ClusterFacts["alarms"]> {
+  for (const { endpoint } of servers.filter(isWitness)) {
+    const { response } = await withEndpoint(connect, endpoint, (caller) =>
+      settle(caller.unary(Alarm, etcdserverpb.AlarmRequest.create(), connect.options)),
+    );
+    if (response !== undefined) return response.alarms;
+  }
+  return undefined;
+}
+
+/** Hashes the members that are up to date, at the latest revision that all of them have. */
+async function fetchHashes(servers: readonly ServerFacts[], connect: ConnectOptions): Promise<HashFacts | undefined> {
+  const current = servers.filter((server) => isWitness(server) && !server.isProxy && server.status?.header);
+  const headers = current.map(({ status, endpoint }) => ({ ...status!.header!, endpoint }));
+  const byId = new Map(headers.map(({ memberId, endpoint }) => [memberId, endpoint]));
+  if (byId.size < 2 || new Set(headers.map(({ clusterId }) => clusterId)).size > 1) return undefined;
+  const revision = Math.min(...headers.map((header) => header.revision));
+  const request = etcdserverpb.HashKVRequest.create({ revision: BigInt(revision) });
+  const options = { ...connect.options, timeoutMs: Math.max(connect.options.timeoutMs ?? 0, hashTimeoutMsMin) };
+  const outcomes = await Promise.all(
+    [...byId].map(async ([memberId, endpoint]) => ({
+      memberId,
+      endpoint,
+      ...(await withEndpoint(connect, endpoint, (caller) => settle(caller.unary(HashKV, request, options)))),
+    })),
+  );
+  const hashes = outcomes.flatMap(({ memberId, endpoint, response }) =>
+    response ? [{ memberId, endpoint, hash: response.hash, compactRevision: Number(response.compactRevision) }] : [],
+  );
+  return { revision, hashes, failure: outcomes.find(({ failure }) => failure !== undefined)?.failure };
+}

@@ -1,0 +1,141 @@
+// Everything that doctor requests from one endpoint.
+import { ClientError, formatUpstreamError, parseEndpoint } from "../../client/light/index.ts";
+import {
+  type ConditionReport,
+  conditionsPath,
+  createCondition,
+  etcdErrors,
+  listDataConditions,
+  StatusCode,
+} from "../../platform/base/index.ts";
+import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
+import { type ConnectOptions, withCaller } from "../connection.ts";
+import { fetchPage, type Page } from "../fetch-page.ts";
+import { parseMetrics } from "../server-metrics.ts";
+import type { ServerFacts } from "./facts.ts";
+
+const { MemberList } = services["etcdserverpb.Cluster"];
+const { Range } = services["etcdserverpb.KV"];
+const { Status } = services["etcdserverpb.Maintenance"];
+
+export interface QueryDeps {
+  readonly connect: ConnectOptions;
+  /** Returns the wall-clock time. */
+  readonly now: () => Date;
+}
+
+type Get = (path: string) => Promise<Page>;
+
+/** @throws {AdminError} if the server rejects the credentials */
+export async function queryServer(endpoint: string, { connect, now }: QueryDeps): Promise<ServerFacts> {
+  const { clientOptions, options } = connect;
+  const get: Get = (path) =>
+    fetchPage({ ...clientOptions, endpoints: [endpoint] }, { path, timeoutMs: options.timeoutMs || 5_000 });
+  const [{ status, list, read }, page, reported] = await Promise.all([
+    callServer(endpoint, connect),
+    fetchMetrics(get, now),
+    fetchConditions(get).catch(() => ({ conditions: [] }) as Reported),
+  ]);
+  const { tls } = parseEndpoint(endpoint);
+  const { isProxy = false, conditions } = reported;
+  return {
+    ...page,
+    endpoint,
+    isEncrypted: tls === "always" || (tls === "optional" && clientOptions.tls !== undefined),
+    isProxy,
+    memberId: isProxy ? undefined : (status.response?.header?.memberId ?? reported.memberId),
+    status: status.response,
+    failure: status.failure,
+    readFailure: lateRejections.some((text) => read.failure?.includes(text)) ? undefined : read.failure,
+    members: list.response?.members ?? reported.members,
+    conditions: conditions.map((condition) => ({ ...condition, about: endpoint })),
+  };
+}
+
+/** A read gets these errors only after a quorum has confirmed it. */
+const lateRejections = [etcdErrors.PermissionDenied.message, etcdErrors.Corrupt.message];
+
+/** Any other failure of a login is a finding, because a login needs a quorum and a disk with free space. */
+const credentialErrors: readonly number[] = [
+  StatusCode.invalidArgument,
+  StatusCode.unauthenticated,
+  StatusCode.permissionDenied,
+];
+
+function callServer(endpoint: string, connect: ConnectOptions) {
+  const { options } = connect;
+  return withCaller(connect, [endpoint], async (caller) => {
+    const [status, list, read] = await Promise.all([
+      settle(caller.unary(Status, etcdserverpb.StatusRequest.create(), options)),
+      settle(caller.unary(MemberList, etcdserverpb.MemberListRequest.create(), options)),
+      // The key need not exist.
+      settle(caller.unary(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("health") }), options)),
+    ]);
+    return { status, list, read };
+  }).catch((error: Error) => {
+    if (!(error.cause instanceof ClientError) || credentialErrors.includes(error.cause.code)) throw error;
+    const failed = { response: undefined, failure: error.message };
+    return { status: failed, list: failed, read: failed };
+  });
+}
+
+type Outcome<T> =
+  | { readonly response: T; readonly failure: undefined }
+  | { readonly response: undefined; readonly failure: string };
+
+export async function settle<T>(call: Promise<T>): Promise<Outcome<T>> {
+  try {
+    return { response: await call, failure: undefined };
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    return { response: undefined, failure: formatUpstreamError(error) };
+  }
+}
+
+/** Servers report their clocks in whole seconds. Half of this is added to offset the truncation. */
+const dateResolutionMs = 1_000;
+
+async function fetchMetrics(
+  get: Get,
+  now: () => Date,
+): Promise<Pick<ServerFacts, "metrics" | "clockAheadMs" | "certificateEnd" | "silence">> {
+  const sentAtMs = now().getTime();
+  try {
+    const { status, text, date, certificate } = await get("/metrics");
+    const serverMs = date && date.getTime() + dateResolutionMs / 2;
+    return {
+      metrics: status === 200 ? parseMetrics(text) : undefined,
+      // The server may have read its clock at any time during the request, so a slow response is no skew.
+      clockAheadMs: serverMs && serverMs - Math.min(Math.max(serverMs, sentAtMs), now().getTime()),
+      certificateEnd: certificate?.end,
+      silence: undefined,
+    };
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    const silence = code === "ECONNREFUSED" ? "refused" : code === "ABORT_ERR" ? "timeout" : undefined;
+    return { metrics: undefined, clockAheadMs: undefined, certificateEnd: undefined, silence };
+  }
+}
+
+type Reported = Pick<ServerFacts, "conditions"> & Partial<Pick<ServerFacts, "isProxy" | "memberId" | "members">>;
+
+/** @throws {Error} without a response, or if it is malformed */
+async function fetchConditions(get: Get): Promise<Reported> {
+  const { status, text } = await get(conditionsPath);
+  if (status === 200) return parseReport(JSON.parse(text));
+  // A member that is out of service reports only the state of its data.
+  const integrity = await get("/appliance/integrity");
+  if (integrity.status === 200) return { conditions: listDataConditions("", JSON.parse(integrity.text)) };
+  // Release 1.0 shows a full disk only here. Upstream etcd has no such check.
+  const isFull = (await get("/readyz/disk_writable")).text.startsWith("[-]disk_writable");
+  return { conditions: isFull ? [createCondition("disk-full", "")] : [] };
+}
+
+function parseReport(report: ConditionReport): Reported {
+  const conditions = [...report.conditions];
+  if (report.role === "proxy") return { conditions, isProxy: true };
+  const members = report.members.map((member) =>
+    etcdserverpb.Member.create({ ...member, id: BigInt(`0x${member.id}`) }),
+  );
+  return { conditions, members, memberId: BigInt(`0x${report.memberId}`) };
+}
