@@ -22,11 +22,11 @@ test("power cuts lose no accepted backup, and bring back no removed one", async 
   const directory = await openBackupDirectory(join(folder, "new", "parents/"));
   const [old, next] = [1, 2].map((n) => createBackupEntry(new Date(`2030-06-15T02:15:0${n}Z`), n));
   await save(directory.unverified, "old");
-  await directory.accept(old!, new Date());
+  await directory.accept(old!, { takenAt: new Date() });
   assert.deepEqual(backupsLeft(), [[`new/parents/${old!.name}`, "old"]]);
   power.atEveryStep(() => assert.notDeepEqual(backupsLeft(), []));
   await save(directory.unverified, "next");
-  await directory.accept(next!, new Date());
+  await directory.accept(next!, { takenAt: new Date() });
   await directory.remove(old!);
   await directory.close();
   assert.deepEqual(backupsLeft(), [[`new/parents/${next!.name}`, "next"]]);

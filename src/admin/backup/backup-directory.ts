@@ -1,6 +1,8 @@
 // A directory of backups, used by one process at a time:
 //
-//   etcd-<time>-r<revision>.db    a verified backup
+//   etcd-<time>-r<revision>.db    a backup, which has passed its test restore
+//   etcd-<time>-r<revision>.unverified, etcd-<time>-r<revision>.stale
+//                                 a marker of that backup, with the reason: see `Marker`
 //   etcd-<time>-r<revision>.<first>.changes
 //                                 changes written after that backup, see change-file.ts
 //   .etcd-backup-lock             held during a backup
@@ -21,7 +23,9 @@ import {
   makeDurableDirectory,
   makeNamesDurable,
   pathExists,
+  readTrusted,
   rejectUntrustedLinks,
+  replaceFile,
   tryLock,
 } from "../../platform/host/index.ts";
 import { backupStem, parseChangeFileName } from "./change-file.ts";
@@ -74,14 +78,12 @@ export interface BackupDirectory {
   readonly restored: string;
   /** A file that is encrypted and about to be copied. */
   readonly staged: string;
-  /** Existing backups, in no particular order. */
+  /** Existing backups, the newest first. */
   list(): Promise<Backup[]>;
-  /** With its size, and its real time if the name is ahead of that. */
-  describe(backup: Backup): Promise<Backup & { readonly sizeBytes: number }>;
   /** @throws {Error} if less space is free */
   requireSpace(bytes: number, what: string): Promise<void>;
-  /** Turns the verified snapshot into a backup, durably. It replaces one of the same second and revision. */
-  accept(backup: Backup, takenAt: Date): Promise<void>;
+  /** Turns the snapshot into a backup, durably. @param doubt - the reason for its marker */
+  accept(backup: Backup, facts: { readonly takenAt: Date; readonly doubt?: string | undefined }): Promise<void>;
   /** Removes a backup, durably. */
   remove(backup: Backup): Promise<void>;
   /** Removes everything not accepted, and releases the lock. */
@@ -114,10 +116,6 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
     restored: join(scratch, "restored"),
     staged: join(scratch, "copy"),
     list: () => listBackups(path),
-    async describe(backup) {
-      const { size, mtimeMs } = await stat(join(path, backup.name));
-      return { ...backup, sizeBytes: size, takenAtMs: Math.min(backup.takenAtMs, Math.floor(mtimeMs)) };
-    },
     async requireSpace(bytes, what) {
       const { bavail, bsize } = await statfs(path);
       const free = bavail * bsize;
@@ -126,8 +124,11 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
         `${path} has ${humanBytes(free)} free, but ${what} need ${humanBytes(bytes)}; free up space or choose another --directory`,
       );
     },
-    accept: ({ name }, takenAt) =>
+    accept: ({ name, marker }, { takenAt, doubt = "" }) =>
       asOwner(async () => {
+        // An interrupted run may have left a marker with this name.
+        await removeMarkers(path, name);
+        if (marker !== undefined) await replaceFile(join(path, markerName(name, marker)), doubt, { mode: 0o600 });
         await utimes(unverified, takenAt, takenAt);
         await rename(unverified, join(path, name));
         await makeNamesDurable(hostDisk(), join(path, name));
@@ -140,6 +141,7 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
         }
         await rm(join(path, name));
         await makeNamesDurable(hostDisk(), join(path, name));
+        await removeMarkers(path, name);
       }),
     async close() {
       await clear().finally(() => lock.release());
@@ -148,15 +150,34 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
   };
 }
 
-/** Undefined if there is none. */
+async function removeMarkers(directory: string, name: string): Promise<void> {
+  for (const marker of markers) await rm(join(directory, markerName(name, marker)), { force: true });
+}
+
+/** The backup that recorded changes continue; undefined if there is none. */
 export async function newestBackup(directory: string): Promise<Backup | undefined> {
-  return newestFirst(await listBackups(directory))[0];
+  return (await listBackups(directory)).find(isInOrder);
+}
+
+/** With its size, and its real time if the name is ahead of that. */
+export async function describeBackup(
+  directory: string,
+  backup: Backup,
+): Promise<Backup & { readonly sizeBytes: number }> {
+  const { size, mtimeMs } = await stat(join(directory, backup.name));
+  return { ...backup, sizeBytes: size, takenAtMs: Math.min(backup.takenAtMs, Math.floor(mtimeMs)) };
+}
+
+/** Why the backup is not verified; undefined if it is. */
+export async function readDoubt(directory: string, { name, marker }: Backup): Promise<string | undefined> {
+  if (marker === undefined) return undefined;
+  return (await readTrusted(join(directory, markerName(name, marker)))).toString() || "no majority confirmed its hash";
 }
 
 /** The content of the directory, without creating anything in it. */
 async function listBackups(path: string): Promise<Backup[]> {
   const entries = await readdir(path, { withFileTypes: true });
-  return entries.filter((entry) => entry.isFile()).flatMap(({ name }) => parseBackupName(name) ?? []);
+  return parseBackups(entries.filter((entry) => entry.isFile()).map(({ name }) => name));
 }
 
 export class BackupRunningError extends Error {
@@ -175,14 +196,51 @@ function acquireLock(path: string): { release(): void } {
   return lock;
 }
 
-// The name of a backup contains its time and the cluster's revision: `etcd-2030-06-15T021503Z-r48211.db`. Names sort by
-// time. Files with other names are ignored: a renamed backup is never removed.
+// The name of a backup contains its time and the cluster's revision: `etcd-2030-06-15T021503Z-r48211.db`. Names sort in
+// order of creation. Files with other names are ignored: a renamed backup is never removed.
 
 export interface Backup {
   readonly name: string;
   /** Milliseconds since 1970, in whole seconds. */
   readonly takenAtMs: number;
   readonly revision: number;
+  /** Absent if the backup is verified. */
+  readonly marker?: Marker | undefined;
+}
+
+const markers = ["unverified", "stale"] as const;
+
+/**
+ * `unverified`: no majority has confirmed the hash. `stale`: in addition, the member had no quorum, so the backup may
+ * be behind earlier ones of the same lineage. No changes are recorded after a stale backup.
+ */
+type Marker = (typeof markers)[number];
+
+function markerName(backupName: string, marker: Marker): string {
+  return `${backupStem(backupName)}.${marker}`;
+}
+
+export function isVerified({ marker }: Backup): boolean {
+  return marker === undefined;
+}
+
+/** Whether the backup supersedes all that were made before it. */
+export function isInOrder({ marker }: Backup): boolean {
+  return marker !== "stale";
+}
+
+/** The backups among these files, with their markers, the newest first. */
+export function parseBackups(names: Iterable<string>): Backup[] {
+  const all = new Set(names);
+  return newestFirst([...all].flatMap((name) => parseBackupName(name) ?? [])).map((backup) => {
+    const marker = markers.find((candidate) => all.has(markerName(backup.name, candidate)));
+    return marker === undefined ? backup : { ...backup, marker };
+  });
+}
+
+/** Whether the file may be a snapshot of any tool. Dot files are locks, and a .part file is incomplete. */
+export function isSnapshotName(name: string): boolean {
+  return !/^\.|\.(part|unverified|stale|cluster\.age|changes(\.partial|\.age)?)$/.test(name);
 }
 
 const form = /^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d)Z-r(\d{1,16})\.db$/;
@@ -205,7 +263,7 @@ export function parseBackupName(name: string): Backup | undefined {
   return createBackupEntry(new Date(takenAtMs), revision).name === name ? { name, takenAtMs, revision } : undefined;
 }
 
-// Decides which backups to remove after a new one was verified. Pure functions.
+// Decides which backups to remove after a new one was saved. Pure functions.
 
 export interface Retention {
   /** Maximum number of backups; 0 for no limit. */
@@ -229,14 +287,18 @@ export type Pruning =
 /**
  * The new backup counts, and is never removed. If the cluster has lost revisions nothing is removed: the old backups
  * may be the last ones that contain them. That ends when the later backups alone fill the retention, except for the
- * newest backup that is ahead.
+ * newest backup that is ahead. Only a verified backup displaces the last verified one.
  */
 export function planPruning(
   added: Backup,
   earlier: readonly Backup[],
   { countMax, ageMsMax, countMin }: Retention,
 ): Pruning {
-  const sorted = newestFirst(earlier);
+  // A stale backup says nothing about the cluster's revision, and displaces only its like.
+  const sorted = newestFirst(earlier).filter(
+    (backup) => isInOrder(added) || (!isInOrder(backup) && backup.revision <= added.revision),
+  );
+  const lastVerified = [added, ...sorted].find(isVerified);
   const at = sorted.findIndex(({ revision }) => revision > added.revision);
   const ahead = sorted[at];
   // The later backups are those before `at`, and the new one, which never ends the hold that it begins.
@@ -245,12 +307,14 @@ export function planPruning(
     const place = n + 1;
     const isTooMany = countMax > 0 && place >= countMax;
     const isTooOld = ageMsMax > 0 && added.takenAtMs - backup.takenAtMs > ageMsMax;
-    return isTooMany || (isTooOld && place >= countMin);
+    return backup !== lastVerified && (isTooMany || (isTooOld && place >= countMin));
   });
   if (ahead === undefined || !surplus.includes(ahead)) return { kind: "remove", surplus };
   return { kind: "remove", surplus: surplus.filter((backup) => backup !== ahead), spared: ahead };
 }
 
+/** By the time in the name, which ascends whatever the clock does. Files of other tools have only their own time. */
 export function newestFirst<B extends Backup>(backups: readonly B[]): B[] {
-  return backups.toSorted((a, b) => b.takenAtMs - a.takenAtMs || b.revision - a.revision);
+  const placeOf = (backup: B): number => (parseBackupName(backup.name) ?? backup).takenAtMs;
+  return backups.toSorted((a, b) => placeOf(b) - placeOf(a) || b.revision - a.revision);
 }

@@ -1,15 +1,30 @@
+// Gets a snapshot that passes its test restore, and does not contradict the majority of the members.
+import { rm } from "node:fs/promises";
 import { Client } from "../../client/core/index.ts";
+import { actAs } from "../../platform/host/index.ts";
+import type { TestRestore } from "../../store/datadir/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { withAuthenticated } from "../connection.ts";
 import type { Reporter } from "../reporter.ts";
 import { saveSnapshotFile } from "../snapshot-file.ts";
 import type { BackupDirectory } from "./backup-directory.ts";
 import { type BackupTarget, describeRejection, findSources, type Source } from "./find-sources.ts";
+import { snapshotAttemptsMax } from "./limits.ts";
+import { type Comparison, collectVotes, compareWithMajority, type Hash } from "./majority-hash.ts";
+import { type StoreLog, unlessAborted } from "./operation.ts";
 
 interface DownloadOptions {
   readonly target: BackupTarget;
   readonly reporter: Reporter;
+  readonly storeLog: StoreLog;
   readonly signal: AbortSignal;
+}
+
+interface Download {
+  readonly source: Source;
+  readonly sizeBytes: number;
+  readonly restored: TestRestore;
+  readonly comparison: Comparison;
 }
 
 /** Space for the WAL of the restored member, and for data that LevelDB writes twice while it is filled. */
@@ -20,15 +35,23 @@ const restoreExtraBytes = 128 << 20;
  * still worth saving.
  * @throws {Error} with the reason for every endpoint, or the disk's error
  */
-export async function downloadSnapshot(directory: BackupDirectory, { target, reporter, signal }: DownloadOptions) {
+export async function downloadSnapshot(directory: BackupDirectory, options: DownloadOptions): Promise<Download> {
+  const { target, reporter, signal } = options;
   const rejections: string[] = [];
   for await (const source of findSources(target, { directory: directory.path, signal })) {
     try {
-      const bytes = await downloadFrom(source, directory, signal);
+      const { sizeBytes, comparison } = await downloadAndCompare(source, { ...options, directory });
+      if (comparison.kind === "diverged") {
+        const { reason } = comparison;
+        reporter.warn(`warning: discarded the snapshot of ${source.endpoint}: ${reason}; run etcdctl doctor --cluster`);
+        rejections.push(`${source.endpoint}: ${reason}`);
+        continue;
+      }
+      const restored = await unlessAborted(restoreSnapshot(directory, options.storeLog), signal);
       if (source.failure !== undefined) {
         reporter.warn(`warning: no quorum (${source.failure}); saved this member's data, which may be stale`);
       }
-      return { source, bytes };
+      return { source, sizeBytes, restored, comparison };
     } catch (error) {
       const reason = signal.aborted ? undefined : describeRejection(error);
       if (reason === undefined) throw error;
@@ -36,6 +59,48 @@ export async function downloadSnapshot(directory: BackupDirectory, { target, rep
     }
   }
   throw new Error(signal.aborted ? "interrupted" : `no endpoint returned a snapshot: ${rejections.join("; ")}`);
+}
+
+/** This precedes the test restore, which takes long enough for the members to be compacted meanwhile. */
+async function downloadAndCompare(
+  source: Source,
+  { directory, target, signal }: DownloadOptions & { readonly directory: BackupDirectory },
+): Promise<Pick<Download, "sizeBytes" | "comparison">> {
+  const configured = target.connect.clientOptions.endpoints;
+  for (let attempt = 1; ; attempt++) {
+    await actAs(directory.owner, () => rm(directory.unverified, { force: true }));
+    const sizeBytes = await downloadFrom(source, directory, signal);
+    const own = await unlessAborted(hashSnapshot(directory), signal);
+    const votes = await collectVotes(source, { revision: own.hashRevision, configured, signal });
+    if (signal.aborted) throw new Error("interrupted");
+    const comparison = compareWithMajority(own, votes);
+    if (comparison.kind !== "compacted" || attempt === snapshotAttemptsMax) return { sizeBytes, comparison };
+  }
+}
+
+async function hashSnapshot({ owner, unverified }: BackupDirectory): Promise<Hash & { readonly hashRevision: number }> {
+  const { hashOfFile, openSnapshot } = await import("../../store/datadir/index.ts");
+  return actAs(owner, async () => {
+    const file = await openSnapshot(unverified);
+    return hashOfFile(file.bolt, 0).finally(() => file.close());
+  }).catch(rethrowAsDamaged);
+}
+
+async function restoreSnapshot(
+  { owner, unverified, restored }: BackupDirectory,
+  stderr: StoreLog,
+): Promise<TestRestore> {
+  const { memberTools, testRestore } = await import("../../store/datadir/index.ts");
+  return actAs(owner, () => testRestore(unverified, restored, memberTools({ stderr }))).catch(rethrowAsDamaged);
+}
+
+function rethrowAsDamaged(error: Error): never {
+  throw new Error(`the test restore failed, so the snapshot is not kept: ${formatCauses(error)}`, { cause: error });
+}
+
+/** An error with its cause: only the database's cause says that a disk is full. */
+function formatCauses({ message, cause }: Error): string {
+  return cause instanceof Error ? `${message}: ${formatCauses(cause)}` : message;
 }
 
 function downloadFrom({ connect }: Source, directory: BackupDirectory, signal: AbortSignal): Promise<number> {

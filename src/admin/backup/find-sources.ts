@@ -42,7 +42,7 @@ export interface Source {
 
 /**
  * Yields the members with a quorum first, and queries each only when it is needed. A configured endpoint may belong to
- * any cluster; the others must belong to the one that is remembered in `directory`.
+ * any cluster; the others must belong to that one, or to the one that is remembered in `directory`.
  */
 export async function* findSources(
   target: BackupTarget,
@@ -54,11 +54,18 @@ export async function* findSources(
   const recorded = await listRecordedMembers(target);
   const others = listClientUrls([...recorded, ...(remembered?.members ?? [])], configured);
   const withoutQuorum: Source[] = [];
-  for (const endpoint of [...configured, ...others]) {
+  const endpoints = new Set([...configured, ...others]);
+  const clusterIds = new Set<string | undefined>();
+  for (const endpoint of endpoints) {
     if (signal.aborted) break;
     const source = await probe(target.connect, endpoint, signal);
-    const isConfigured = configured.includes(endpoint);
-    if (!isConfigured && !isRelated(source.view, { remembered, recorded })) continue;
+    const { view } = source;
+    if (!configured.includes(endpoint)) {
+      if (!clusterIds.has(view?.clusterId) && !isRelated(view, { remembered, recorded })) continue;
+    } else if (view !== undefined) {
+      clusterIds.add(view.clusterId);
+      for (const url of listClientUrls(view.members, configured)) endpoints.add(url);
+    }
     if (source.failure === undefined) yield source;
     else withoutQuorum.push(source);
   }
@@ -106,7 +113,7 @@ function isForTarget({ configured, view }: ClusterState, { connect, isOwnMember 
 }
 
 /** Learners serve no watches. Credentials that are meant for TLS are never sent in the clear. */
-function listClientUrls(members: readonly RememberedMember[], configured: readonly string[]): string[] {
+export function listClientUrls(members: readonly RememberedMember[], configured: readonly string[]): string[] {
   const isSecure = (url: string): boolean => /^(https|unixs):/.test(url);
   const urls = members.filter(({ isLearner }) => !isLearner).flatMap(({ clientUrls }) => clientUrls);
   const tried = configured.map(withoutScheme);
@@ -149,7 +156,8 @@ async function probe({ clientOptions, options }: ConnectOptions, endpoint: strin
   return withEndpoint(connect, endpoint, query);
 }
 
-async function checkQuorum(caller: UnaryCaller, options: CallOptions): Promise<string | undefined> {
+/** @returns why a linearizable read failed; undefined if it succeeded */
+export async function checkQuorum(caller: UnaryCaller, options: CallOptions): Promise<string | undefined> {
   try {
     await caller.unary(Range, etcdserverpb.RangeRequest.create({ key: Buffer.from("health") }), options);
     return undefined;

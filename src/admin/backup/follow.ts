@@ -115,9 +115,9 @@ class Recorder {
 
   /** @returns the longest pause before the next attempt */
   async #backUp({ isNewHistory }: { readonly isNewHistory: boolean }): Promise<number> {
-    const { settings, signal } = this.#options;
+    const { signal } = this.#options;
     // Copied in the background, so that a bucket that is down does not delay the recording.
-    const options = { ...this.#options, settings: { ...settings, copies: undefined }, isNewHistory };
+    const options = { ...this.#options, skipsCopy: true, isNewHistory };
     try {
       await this.#status.update({ isBackingUp: true });
       await saveBackup(options).finally(() => this.#status.update({ isBackingUp: false }));

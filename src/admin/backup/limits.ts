@@ -22,6 +22,13 @@ export const knownLeasesMax = 1_000_000;
 /** Maximum number of concurrent lease TTL requests. */
 export const leaseRequestsMax = 100;
 
+/** A time that is further ahead of this machine's clock comes from a wrong clock. */
+export const clockErrorMsMax = 60_000;
+/** Timeout for a member's hash, for which it reads its whole database. */
+export const hashMsMax = 600_000;
+/** Snapshots taken from one member if compactions prevent the comparison of their hashes. */
+export const snapshotAttemptsMax = 3;
+
 // Limits of remote copies.
 
 /** Larger files are uploaded in parts of this size, each retried separately. S3 allows 10,000 parts. */

@@ -12,6 +12,9 @@ import {
   type BackupDirectory,
   BackupRunningError,
   createBackupEntry,
+  describeBackup,
+  isInOrder,
+  isVerified,
   newestFirst,
   openBackupDirectory,
   type Pruning,
@@ -19,16 +22,18 @@ import {
 } from "./backup-directory.ts";
 import { downloadSnapshot } from "./download-snapshot.ts";
 import { type BackupTarget, describeBreak } from "./find-sources.ts";
-import { retryMs } from "./limits.ts";
+import { clockErrorMsMax, retryMs } from "./limits.ts";
 import { formatBackupMetrics, recorderMetricsPath, writeMetricsFile } from "./metrics.ts";
-import { isOperationalError, type OperationClock, type StoreLog } from "./operation.ts";
+import { isOperationalError, type OperationClock, type StoreLog, unlessAborted } from "./operation.ts";
 import type { BackupSettings } from "./settings.ts";
 import {
+  readCopyFailure,
   readRecorderState,
   recallCluster,
   recorderLockName,
   recorderStateName,
   writeClusterState,
+  writeCopyFailure,
 } from "./state-files.ts";
 
 export interface BackupOptions {
@@ -42,6 +47,8 @@ export interface BackupOptions {
   readonly signal: AbortSignal;
   /** Set if the cluster is known not to continue what was recorded. */
   readonly isNewHistory?: boolean;
+  /** Set if the caller copies the backup. */
+  readonly skipsCopy?: boolean;
 }
 
 /** @throws {AdminError} in which case all earlier backups still exist */
@@ -72,30 +79,33 @@ export function rethrowAsFailedBackup(error: unknown): never {
 
 /** Like `createBackup`, for callers that describe the failure themselves. @throws {Error} */
 export async function saveBackup(options: BackupOptions): Promise<BackupResult> {
-  const { settings, clock, signal } = options;
+  const { settings, clock } = options;
   const begunMs = clock.nowMs();
   const directory = await openBackupDirectory(settings.directory);
-  const { copies } = settings;
   const work = async (): Promise<BackupResult> => {
     const target = await options.findTarget();
     const made = await makeBackup(directory, { ...options, target });
     if (!settings.isContinuous) await forgetRecorder(directory, settings);
-    if (copies === undefined) return made;
-    const { Copier } = await import("./copier.ts");
-    try {
-      const copier = new Copier({
-        copies,
-        directory: directory.path,
-        owner: directory.owner,
-        staged: directory.staged,
-      });
-      return { ...made, copied: await unlessAborted(copier.copy(target), signal) };
-    } catch (error) {
-      const text = `${made.backup.name} is saved, but not copied: ${(error as Error).message}`;
-      throw new Error(text, { cause: error });
-    }
+    if (options.skipsCopy) return made;
+    const remember = (failure?: string): Promise<void> =>
+      actAs(directory.owner, () => writeCopyFailure(directory.path, failure));
+    const copied = await copyBackups(directory, { ...options, target }).catch(async (error: Error) => {
+      await remember(error.message);
+      throw new Error(`${made.backup.name} is saved, but not copied: ${error.message}`, { cause: error });
+    });
+    await remember();
+    return { ...made, copied };
   };
   return withMetrics(work, { ...options, directory, begunMs });
+}
+
+async function copyBackups(
+  { path, owner, staged }: BackupDirectory,
+  { settings: { copies }, target, signal }: Attempt,
+): Promise<string[]> {
+  if (copies === undefined) return [];
+  const { Copier } = await import("./copier.ts");
+  return unlessAborted(new Copier({ copies, directory: path, owner, staged }).copy(target), signal);
 }
 
 /** After continuous backup was turned off, its recorder must not be reported as lagging for ever. */
@@ -132,12 +142,14 @@ async function withMetrics(work: () => Promise<BackupResult>, backup: Run): Prom
 
 async function writeRunMetrics(isSuccess: boolean, { directory, settings, clock, begunMs }: Run) {
   if (settings.metricsFile === undefined) return;
-  const backups = newestFirst(await directory.list());
-  const [newest] = backups;
+  const backups = await directory.list();
+  const newest = backups.find(isVerified);
   const text = formatBackupMetrics({
     directory: directory.path,
-    kept: backups.length,
-    newest: newest && (await directory.describe(newest)),
+    kept: backups.filter(isVerified).length,
+    isLastVerified: backups[0] === newest,
+    isCopied: (await readCopyFailure(directory.path)) === undefined,
+    newest: newest && (await describeBackup(directory.path, newest)),
     run: { isSuccess, endedAt: clock.date(), durationMs: clock.nowMs() - begunMs },
   });
   await writeMetricsFile(settings.metricsFile, text);
@@ -147,7 +159,9 @@ export interface BackupResult {
   readonly backup: Backup;
   readonly endpoint: string;
   readonly sizeBytes: number;
-  readonly verified: TestRestore;
+  readonly restored: TestRestore;
+  /** Why the backup is not verified; undefined if it is. */
+  readonly doubt: string | undefined;
   readonly pruning: Pruning;
   /** Names of files copied elsewhere. */
   readonly copied: readonly string[];
@@ -158,36 +172,43 @@ export interface BackupResult {
  * @throws {Error} in which case all earlier backups still exist
  */
 async function makeBackup(directory: BackupDirectory, options: Attempt): Promise<BackupResult> {
-  const { settings, clock, storeLog, signal, target } = options;
-  const takenAt = clock.date();
+  const { settings, clock, reporter, target } = options;
   const earlier = await directory.list();
-  const { source, bytes: sizeBytes } = await downloadSnapshot(directory, options);
-  const verified = await unlessAborted(verify(directory, storeLog), signal);
-  const { revision } = verified.store;
-  const [previous] = newestFirst(earlier);
+  const [last] = newestFirst(earlier);
+  const takenAt = clock.date();
+  const { source, sizeBytes, restored, comparison } = await downloadSnapshot(directory, options);
+  const { revision } = restored.store;
+  const previous = earlier.find(isInOrder);
   const state = await recallCluster(directory.path);
-  const isNewHistory =
-    options.isNewHistory === true ||
-    describeBreak(state?.view, source.view) !== undefined ||
-    revision < (previous?.revision ?? 0);
-  const backup = createBackupEntry(chooseTime(takenAt, { ...options, previous, isNewHistory }), revision);
-  // First, so that the recorder never takes the new backup for a part of the old history.
-  await actAs(directory.owner, () =>
-    writeClusterState(directory.path, {
-      view: source.view ?? (isNewHistory ? undefined : state?.view),
-      configured: target.connect.clientOptions.endpoints,
-      backup: backup.name,
-      historySinceMs: isNewHistory ? backup.takenAtMs : (state?.historySinceMs ?? 0),
-      isContinuous: settings.isContinuous,
-    }),
-  );
-  await directory.accept(backup, takenAt);
-  const others = earlier.filter(({ name }) => name !== backup.name);
-  const pruning = planPruning(backup, others, settings.retention);
+  const isBreak = options.isNewHistory === true || describeBreak(state?.view, source.view) !== undefined;
+  const isStale = source.failure !== undefined && previous !== undefined && !isBreak;
+  const isNewHistory = isBreak || revision < (previous?.revision ?? 0);
+  const doubt = comparison.kind === "verified" ? undefined : comparison.reason;
+  const backup: Backup = {
+    ...createBackupEntry(chooseTime(takenAt, { last, reporter }), revision),
+    ...(doubt === undefined ? {} : { marker: isStale ? "stale" : "unverified" }),
+  };
+  if (!isStale) {
+    // First, so that the recorder never takes the new backup for a part of the old history.
+    await actAs(directory.owner, () =>
+      writeClusterState(directory.path, {
+        view: source.view ?? (isNewHistory ? undefined : state?.view),
+        configured: target.connect.clientOptions.endpoints,
+        backup: backup.name,
+        historySinceMs: isNewHistory ? backup.takenAtMs : (state?.historySinceMs ?? 0),
+        isContinuous: settings.isContinuous,
+      }),
+    );
+  }
+  await directory.accept(backup, { takenAt, doubt });
+  if (doubt !== undefined) reporter.warn(`warning: ${backup.name} is kept, but not verified: ${doubt}`);
+  const dated = await Promise.all((await directory.list()).map((kept) => describeBackup(directory.path, kept)));
+  const others = dated.filter(({ name }) => name !== backup.name);
+  const pruning = planPruning({ ...backup, takenAtMs: takenAt.getTime() }, others, settings.retention);
   if (pruning.kind === "remove") {
     for (const old of pruning.surplus) await removeOldBackup(directory, old, backup);
   }
-  return { backup, endpoint: source.endpoint, sizeBytes, verified, pruning, copied: [] };
+  return { backup, endpoint: source.endpoint, sizeBytes, restored, doubt, pruning, copied: [] };
 }
 
 interface Attempt extends BackupOptions {
@@ -195,23 +216,14 @@ interface Attempt extends BackupOptions {
 }
 
 const secondMs = 1_000;
-/** Backups in quick succession are ahead of the clock by less. */
-const aheadMsMax = 60_000;
 
-/** The time in the name. Names decide which backup is the newest, so they ascend even if the clock was set back. */
-function chooseTime(
-  takenAt: Date,
-  { previous, isNewHistory, reporter }: { previous: Backup | undefined; isNewHistory: boolean; reporter: Reporter },
-): Date {
-  if (previous === undefined) return takenAt;
-  const aheadMs = previous.takenAtMs - takenAt.getTime();
-  if (aheadMs <= (isNewHistory ? -secondMs : 0)) return takenAt;
-  if (aheadMs > aheadMsMax) {
-    reporter.warn(
-      `warning: ${previous.name} is ahead of this machine's clock, so the new backup is dated just after it. If the clock is right, move the backups from the future elsewhere`,
-    );
+/** The time in the name is a logical clock: it is after that of every known backup. */
+function chooseTime(takenAt: Date, { last, reporter }: { last: Backup | undefined; reporter: Reporter }): Date {
+  if (last === undefined) return takenAt;
+  if (last.takenAtMs - takenAt.getTime() > clockErrorMsMax) {
+    reporter.warn(`warning: ${last.name} is ahead of this machine's clock, so the new backup is named just after it`);
   }
-  return new Date(previous.takenAtMs + secondMs);
+  return new Date(Math.max(takenAt.getTime(), last.takenAtMs + secondMs));
 }
 
 async function removeOldBackup(directory: BackupDirectory, old: Backup, made: Backup): Promise<void> {
@@ -221,28 +233,4 @@ async function removeOldBackup(directory: BackupDirectory, old: Backup, made: Ba
     const { message } = error as Error;
     throw new Error(`${made.name} is saved, but ${old.name} cannot be removed: ${message}`, { cause: error });
   }
-}
-
-async function verify({ owner, unverified, restored }: BackupDirectory, storeLog: StoreLog): Promise<TestRestore> {
-  const { memberTools, testRestore } = await import("../../store/datadir/index.ts");
-  try {
-    return await actAs(owner, () => testRestore(unverified, restored, memberTools({ stderr: storeLog })));
-  } catch (error) {
-    const text = `the test restore failed, so the snapshot is not kept: ${formatCauses(error as Error)}`;
-    throw new Error(text, { cause: error });
-  }
-}
-
-/** An error with its cause: only the database's cause says that a disk is full. */
-function formatCauses({ message, cause }: Error): string {
-  return cause instanceof Error ? `${message}: ${formatCauses(cause)}` : message;
-}
-
-/** A restore cannot be interrupted: the process exits, and the next run removes the leftover files. */
-function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  const { promise: aborted, reject: abort } = Promise.withResolvers<never>();
-  const onAbort = (): void => abort(new Error("interrupted"));
-  signal.addEventListener("abort", onAbort, { once: true });
-  if (signal.aborted) onAbort();
-  return Promise.race([work, aborted]).finally(() => signal.removeEventListener("abort", onAbort));
 }

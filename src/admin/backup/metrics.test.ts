@@ -16,13 +16,15 @@ function values(text: string): Record<string, string> {
 
 test("the metrics describe the newest backup and the last run", () => {
   const newest = { ...createBackupEntry(new Date("2030-06-15T02:15:03Z"), 48_211), sizeBytes: 12_345 };
-  const text = formatBackupMetrics({ directory: '/b"\\', kept: 3, newest, run });
+  const text = formatBackupMetrics({ directory: '/b"\\', kept: 3, isLastVerified: false, isCopied: true, newest, run });
   const label = '{directory="/b\\"\\\\"}';
   assert.deepEqual(values(text), {
     [`etcd_backup_last_success_timestamp_seconds${label}`]: "1907720103",
     [`etcd_backup_last_success_size_bytes${label}`]: "12345",
     [`etcd_backup_last_success_revision${label}`]: "48211",
     [`etcd_backup_kept${label}`]: "3",
+    [`etcd_backup_last_verified${label}`]: "0",
+    [`etcd_backup_last_copy_success${label}`]: "1",
     [`etcd_backup_last_run_success${label}`]: "1",
     [`etcd_backup_last_run_timestamp_seconds${label}`]: "1907720160",
     [`etcd_backup_last_run_duration_seconds${label}`]: "57",
@@ -32,7 +34,14 @@ test("the metrics describe the newest backup and the last run", () => {
 
 test("without a backup the time of the last success is 0", () => {
   const failed = { ...run, isSuccess: false };
-  const text = formatBackupMetrics({ directory: "/b", kept: 0, newest: undefined, run: failed });
+  const text = formatBackupMetrics({
+    directory: "/b",
+    kept: 0,
+    isLastVerified: true,
+    isCopied: true,
+    newest: undefined,
+    run: failed,
+  });
   assert.equal(values(text)['etcd_backup_last_success_timestamp_seconds{directory="/b"}'], "0");
   assert.equal(values(text)['etcd_backup_last_run_success{directory="/b"}'], "0");
 });

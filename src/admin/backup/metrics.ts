@@ -7,7 +7,9 @@ import type { RecorderState } from "./state-files.ts";
 interface BackupState {
   readonly directory: string;
   readonly kept: number;
-  /** Undefined: there is none. */
+  readonly isLastVerified: boolean;
+  readonly isCopied: boolean;
+  /** The newest verified backup; undefined if there is none. */
   readonly newest: (Backup & { readonly sizeBytes: number }) | undefined;
   readonly run: { readonly isSuccess: boolean; readonly endedAt: Date; readonly durationMs: number };
 }
@@ -19,17 +21,21 @@ export const backupMetrics = {
   etcd_backup_last_success_size_bytes: "Size of the newest verified backup.",
   etcd_backup_last_success_revision: "Revision of the newest verified backup.",
   etcd_backup_kept: "Verified backups that are kept.",
-  etcd_backup_last_run_success: "Whether the last run made and verified a backup: 1 or 0.",
+  etcd_backup_last_verified: "0 if no majority of the members confirmed the hash of the newest backup, otherwise 1.",
+  etcd_backup_last_copy_success: "0 if the last attempt to copy the backups failed, otherwise 1.",
+  etcd_backup_last_run_success: "Whether the last run saved, test-restored and copied a backup: 1 or 0.",
   etcd_backup_last_run_timestamp_seconds: "When the last run ended, since 1970.",
   etcd_backup_last_run_duration_seconds: "How long the last run took.",
 } as const;
 
-export function formatBackupMetrics({ directory, kept, newest, run }: BackupState): string {
+export function formatBackupMetrics({ directory, kept, isLastVerified, isCopied, newest, run }: BackupState): string {
   const values: Readonly<Record<keyof typeof backupMetrics, number>> = {
     etcd_backup_last_success_timestamp_seconds: (newest?.takenAtMs ?? 0) / 1_000,
     etcd_backup_last_success_size_bytes: newest?.sizeBytes ?? 0,
     etcd_backup_last_success_revision: newest?.revision ?? 0,
     etcd_backup_kept: kept,
+    etcd_backup_last_verified: isLastVerified ? 1 : 0,
+    etcd_backup_last_copy_success: isCopied ? 1 : 0,
     etcd_backup_last_run_success: run.isSuccess ? 1 : 0,
     etcd_backup_last_run_timestamp_seconds: run.endedAt.getTime() / 1_000,
     etcd_backup_last_run_duration_seconds: run.durationMs / 1_000,

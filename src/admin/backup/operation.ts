@@ -18,3 +18,12 @@ export interface StoreLog {
 export function isOperationalError(error: unknown): error is Error {
   return error instanceof Error && !(error instanceof InvariantError || error instanceof TypeError);
 }
+
+/** A restore cannot be interrupted: the process exits, and the next run removes the leftover files. */
+export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+  const { promise: aborted, reject: abort } = Promise.withResolvers<never>();
+  const onAbort = (): void => abort(new Error("interrupted"));
+  signal.addEventListener("abort", onAbort, { once: true });
+  if (signal.aborted) onAbort();
+  return Promise.race([work, aborted]).finally(() => signal.removeEventListener("abort", onAbort));
+}

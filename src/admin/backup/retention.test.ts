@@ -124,3 +124,17 @@ test("files with other names are not backups", () => {
     assert.equal(parseBackupName(name), undefined, name);
   }
 });
+
+test("only a verified backup displaces the last verified one, and a stale one only its like", () => {
+  const [old, verified, third, fourth] = daily(4) as [Backup, Backup, Backup, Backup];
+  const retention = { countMax: 1, ageMsMax: 1, countMin: 1 };
+  for (const marker of ["unverified", "stale"] as const) {
+    const marked = { ...third, marker };
+    const plan = (added: Backup) => planPruning(added, [old, verified, marked], retention);
+    assert.deepEqual(plan({ ...fourth, marker }), {
+      kind: "remove",
+      surplus: marker === "stale" ? [marked] : [marked, old],
+    });
+    assert.deepEqual(plan(fourth), { kind: "remove", surplus: [marked, verified, old] });
+  }
+});

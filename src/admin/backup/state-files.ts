@@ -3,6 +3,8 @@
 //
 //   .etcd-backup-cluster     written by each backup
 //   .etcd-backup-recorder    written by the recorder every few seconds
+//   .etcd-backup-not-copied  why the last backup could not be copied elsewhere
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { readTrusted, replaceFile } from "../../platform/host/index.ts";
 
@@ -53,6 +55,7 @@ export interface RecorderState {
 }
 
 const clusterStateName = ".etcd-backup-cluster";
+const copyFailureName = ".etcd-backup-not-copied";
 export const recorderStateName = ".etcd-backup-recorder";
 export const recorderLockName = ".etcd-backup-changes-lock";
 
@@ -72,6 +75,17 @@ export function writeClusterState(directory: string, state: ClusterState): Promi
 
 export function writeRecorderState(directory: string, state: RecorderState): Promise<void> {
   return replaceFile(join(directory, recorderStateName), JSON.stringify(state), { mode: 0o600 });
+}
+
+export async function readCopyFailure(directory: string): Promise<string | undefined> {
+  return (await readJson<{ readonly reason: string }>(join(directory, copyFailureName)))?.reason;
+}
+
+export function writeCopyFailure(directory: string, reason: string | undefined): Promise<void> {
+  const path = join(directory, copyFailureName);
+  return reason === undefined
+    ? rm(path, { force: true })
+    : replaceFile(path, JSON.stringify({ reason }), { mode: 0o600 });
 }
 
 /** The state of the last backup, with the members that the recorder has seen since. */

@@ -13,8 +13,8 @@ type ClusterEndpoints = { readonly id: string; readonly endpoints: readonly stri
 
 const diskRemedy =
   "use a faster disk (SSD) dedicated to etcd; a slow disk delays every write and causes leader elections";
-const backupRemedy =
-  "run systemctl enable --now etcd-backup.timer, or etcdctl snapshot save FILE daily and after every membership change";
+const backupRemedy = (unit: string): string =>
+  `run systemctl enable --now ${unit}.timer && systemctl start ${unit}; without systemd, run etcdctl backup daily`;
 
 /** A p99 is null if it exceeds the largest bucket of its histogram. */
 function formatP99(p99Ms: number | null): string {
@@ -115,15 +115,30 @@ export const doctorCatalog = {
     severity: "fine",
     text: `the newest, ${p.path}, is ${p.ageHours} hours old`,
   }),
-  "backup-stale": (p: { path: string; ageHours: number }) => ({
+  "backup-stale": (p: { path: string; ageHours: number; unit: string }) => ({
     severity: "warning",
     text: `the newest, ${p.path}, is ${p.ageHours} hours old`,
-    remedy: backupRemedy,
+    remedy: backupRemedy(p.unit),
   }),
-  "backup-missing": (p: { path: string }) => ({
+  "backup-future": (p: { path: string; takenAt: string; unit: string }) => ({
+    severity: "warning",
+    text: `the newest, ${p.path}, is dated ${p.takenAt}, which is in the future: this machine's clock was or is wrong`,
+    remedy: `check the clock with timedatectl, then run systemctl start ${p.unit}`,
+  }),
+  "backup-unverified": (p: { path: string; reason: string; unit: string }) => ({
+    severity: "warning",
+    text: `the newest, ${p.path}, is not verified: ${p.reason}`,
+    remedy: `when this machine reaches a majority of the members, run systemctl start ${p.unit}`,
+  }),
+  "backup-copy-failed": (p: { reason: string; unit: string }) => ({
+    severity: "warning",
+    text: `not all backups are copied elsewhere: ${p.reason}`,
+    remedy: `check the bucket or command in ETCD_BACKUP_COPY_TO, then run systemctl start ${p.unit}`,
+  }),
+  "backup-missing": (p: { path: string; unit: string }) => ({
     severity: "problem",
     text: `there is no snapshot file at ${p.path}`,
-    remedy: backupRemedy,
+    remedy: backupRemedy(p.unit),
   }),
   "backup-not-configured": (p: { setting: string }) => ({
     severity: "note",
@@ -139,20 +154,20 @@ export const doctorCatalog = {
     severity: "fine",
     text: `changes are recorded up to revision ${p.revision}, as of ${p.lagSeconds} s ago`,
   }),
-  "recorder-behind": (p: { lagSeconds: number; reason: string | null }) => ({
+  "recorder-behind": (p: { lagSeconds: number; reason: string | null; unit: string }) => ({
     severity: "warning",
     text: `the changes of the last ${p.lagSeconds} s may not be recorded${p.reason === null ? "" : `: ${p.reason}`}`,
-    remedy: "see systemctl status etcd-backup-changes",
+    remedy: `see systemctl status ${p.unit}`,
   }),
-  "recorder-stopped": (p: { path: string }) => ({
+  "recorder-stopped": (p: { path: string; unit: string }) => ({
     severity: "warning",
     text: `the recorder of changes for ${p.path} is not running`,
-    remedy: "run systemctl start etcd-backup-changes; if continuous backup was turned off, the next backup clears this",
+    remedy: `run systemctl start ${p.unit}; if continuous backup was turned off, the next backup clears this`,
   }),
-  "recorder-copy-failed": (p: { reason: string }) => ({
+  "recorder-copy-failed": (p: { reason: string; unit: string }) => ({
     severity: "warning",
     text: `the recorded changes are not copied elsewhere: ${p.reason}`,
-    remedy: "check the bucket or command in ETCD_BACKUP_COPY_TO",
+    remedy: `check the bucket or command in ETCD_BACKUP_COPY_TO, then run systemctl restart ${p.unit}`,
   }),
 
   // The cluster.

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { examineBackups } from "./examine-backups.ts";
+import { examineBackups, findInstance } from "./examine-backups.ts";
 
 const now = new Date("2030-06-15T12:00:00Z");
 
@@ -47,4 +47,20 @@ test("the age of unreadable backups is unknown", async (t) => {
   // A name that is too long causes an error other than "missing", even for root, who may read everything.
   const path = join(directory, "x".repeat(300));
   assert.match(await describe(path, directory), /^note: their age is unknown: ENAMETOOLONG/);
+});
+
+test("a backup from the future is reported until the next one is made", async (t) => {
+  const directory = await place(t);
+  await fileOf(directory, "etcd-2031-06-15T000000Z-r2.db", "2031-06-15T00:00:00Z");
+  assert.match(await describe(directory, ""), /^warning: .* is dated 2031-06-15T00:00:00.000Z, which is in the future/);
+  await fileOf(directory, "etcd-2031-06-15T000001Z-r3.db", "2030-06-15T10:00:00Z");
+  assert.match(await describe(directory, ""), /^fine: .*-r3.db, is 2 hours old/);
+});
+
+test("remedies name the units of the member's instance", () => {
+  assert.deepEqual(["/var/lib/etcd-backup/default/", "/var/lib/etcd-backup/b", "/srv/b"].map(findInstance), [
+    "",
+    "@b",
+    "",
+  ]);
 });

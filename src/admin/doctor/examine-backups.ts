@@ -1,15 +1,19 @@
 // Findings about the backups on this machine.
 
+import type { Stats } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import type { Finding } from "../../platform/base/index.ts";
+import { describeBackup, isSnapshotName, parseBackups, readDoubt } from "../backup/backup-directory.ts";
+import { clockErrorMsMax } from "../backup/limits.ts";
 import { backupDirectoryDefault } from "../backup/settings.ts";
+import { readCopyFailure } from "../backup/state-files.ts";
 import { finding } from "./catalog.ts";
 
 const hourMs = 3_600 * 1_000;
 const ageHoursMax = 24;
 
-const aboutBackups = "backups";
+const about = "backups";
 
 export interface BackupCheck {
   /** A file, or a directory whose newest file is examined. Empty: `serviceDirectory`, if it exists. */
@@ -24,29 +28,39 @@ export async function examineBackups(
   now: Date,
 ): Promise<Finding[]> {
   try {
-    if (path !== "" || (await isThere(serviceDirectory))) return [await examineAge(path || serviceDirectory, now)];
+    if (path !== "" || (await statIfExists(serviceDirectory))) return await examinePath(path || serviceDirectory, now);
   } catch (error) {
-    return [finding("backup-unreadable", aboutBackups, { reason: (error as Error).message, setting })];
+    return [finding("backup-unreadable", about, { reason: (error as Error).message, setting })];
   }
-  return [finding("backup-not-configured", aboutBackups, { setting })];
+  return [finding("backup-not-configured", about, { setting })];
 }
 
-async function examineAge(path: string, now: Date): Promise<Finding> {
-  const newest = await newestFile(path);
-  if (newest === undefined) return finding("backup-missing", aboutBackups, { path });
-  const ageHours = Math.floor((now.getTime() - newest.writtenAt.getTime()) / hourMs);
-  return finding(ageHours > ageHoursMax ? "backup-stale" : "backup-recent", aboutBackups, {
-    path: newest.path,
-    ageHours,
-  });
+/** `@NAME` for the directory of the units of etcd@NAME, and otherwise empty. */
+export function findInstance(directory: string): string {
+  const isOfService = dirname(directory) === dirname(backupDirectoryDefault);
+  return isOfService && basename(directory) !== basename(backupDirectoryDefault) ? `@${basename(directory)}` : "";
+}
+
+async function examinePath(place: string, now: Date): Promise<Finding[]> {
+  const unit = `etcd-backup${findInstance(place)}`;
+  const newest = await findNewest(place);
+  if (newest === undefined) return [finding("backup-missing", about, { path: place, unit })];
+  const { path, takenAtMs, doubt } = newest;
+  const ageMs = now.getTime() - takenAtMs;
+  const ageHours = Math.max(Math.floor(ageMs / hourMs), 0);
+  const findings: Finding[] = [];
+  if (ageMs < -clockErrorMsMax) {
+    findings.push(finding("backup-future", about, { path, takenAt: new Date(takenAtMs).toISOString(), unit }));
+  }
+  if (ageHours > ageHoursMax) findings.push(finding("backup-stale", about, { path, ageHours, unit }));
+  if (doubt !== undefined) findings.push(finding("backup-unverified", about, { path, reason: doubt, unit }));
+  if (findings.length === 0) findings.push(finding("backup-recent", about, { path, ageHours }));
+  const reason = await readCopyFailure(place);
+  return reason === undefined ? findings : [...findings, finding("backup-copy-failed", about, { reason, unit })];
 }
 
 /** @throws the system's error, if access is denied */
-async function isThere(path: string): Promise<boolean> {
-  return (await statIfExists(path)) !== undefined;
-}
-
-async function statIfExists(path: string) {
+function statIfExists(path: string): Promise<Stats | undefined> {
   return stat(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT" || error.code === "ENOTDIR") return undefined;
     throw error;
@@ -55,19 +69,28 @@ async function statIfExists(path: string) {
 
 interface FoundFile {
   readonly path: string;
-  readonly writtenAt: Date;
+  readonly takenAtMs: number;
+  /** Why it is not verified. */
+  readonly doubt?: string | undefined;
 }
 
-async function newestFile(path: string): Promise<FoundFile | undefined> {
+/** The service's last backup, whatever the dates of its earlier ones, or a newer file of another tool. */
+async function findNewest(path: string): Promise<FoundFile | undefined> {
   const facts = await statIfExists(path);
   if (facts === undefined) return undefined;
-  if (!facts.isDirectory()) return { path, writtenAt: facts.mtime };
+  if (!facts.isDirectory()) return { path, takenAtMs: facts.mtimeMs };
+  const names = (await readdir(path, { withFileTypes: true }))
+    .filter((entry) => entry.isFile())
+    .map(({ name }) => name);
+  const backups = parseBackups(names);
   const files: FoundFile[] = [];
-  for (const entry of await readdir(path, { withFileTypes: true })) {
-    // Dot files are locks. A .part file is incomplete or left by a failed save. Changes are no snapshot.
-    if (!entry.isFile() || /^\.|\.part$|\.changes(\.partial|\.age)?$|\.cluster\.age$/.test(entry.name)) continue;
-    const file = join(path, entry.name);
-    files.push({ path: file, writtenAt: (await stat(file)).mtime });
+  for (const last of backups.slice(0, 1)) {
+    const { takenAtMs } = await describeBackup(path, last);
+    files.push({ path: join(path, last.name), takenAtMs, doubt: await readDoubt(path, last) });
   }
-  return files.sort((a, b) => b.writtenAt.getTime() - a.writtenAt.getTime())[0];
+  for (const name of names.filter(isSnapshotName)) {
+    if (backups.some((backup) => backup.name === name)) continue;
+    files.push({ path: join(path, name), takenAtMs: (await stat(join(path, name))).mtimeMs });
+  }
+  return files.sort((a, b) => b.takenAtMs - a.takenAtMs)[0];
 }

@@ -5,7 +5,7 @@ import { uptimeMs } from "../backup/recorder-status.ts";
 import { backupDirectoryDefault } from "../backup/settings.ts";
 import { readClusterState, readRecorderState } from "../backup/state-files.ts";
 import { finding } from "./catalog.ts";
-import type { BackupCheck } from "./examine-backups.ts";
+import { type BackupCheck, findInstance } from "./examine-backups.ts";
 
 const about = "backups";
 
@@ -15,10 +15,11 @@ export async function examineRecorder(
   { now, nowUptimeMs = uptimeMs() }: { readonly now: Date; readonly nowUptimeMs?: number },
 ): Promise<Finding[]> {
   const directory = path || serviceDirectory;
+  const unit = `etcd-backup-changes${findInstance(directory)}`;
   const state = await readRecorderState(directory);
   const isExpected = state !== undefined || (await readClusterState(directory))?.isContinuous === true;
   if (!isExpected) return [];
-  if (state === undefined || state.isStopped) return [finding("recorder-stopped", about, { path: directory })];
+  if (state === undefined || state.isStopped) return [finding("recorder-stopped", about, { path: directory, unit })];
   // The wall clock may have jumped, and the uptime starts again with the machine.
   const [byClock, byUptime] = [now.getTime() - state.currentAtMs, nowUptimeMs - state.currentAtUptimeMs];
   const lagMs = byUptime >= 0 && (byUptime <= recorderLagMsMax || byClock < 0) ? byUptime : Math.max(byClock, 0);
@@ -26,8 +27,8 @@ export async function examineRecorder(
   const { revision, failure: reason = null, copyFailure } = state;
   return [
     lagMs > recorderLagMsMax
-      ? finding("recorder-behind", about, { lagSeconds, reason })
+      ? finding("recorder-behind", about, { lagSeconds, reason, unit })
       : finding("recorder-current", about, { lagSeconds, revision }),
-    ...(copyFailure === undefined ? [] : [finding("recorder-copy-failed", about, { reason: copyFailure })]),
+    ...(copyFailure === undefined ? [] : [finding("recorder-copy-failed", about, { reason: copyFailure, unit })]),
   ];
 }

@@ -158,14 +158,14 @@ function listRemoved({ pruning }: BackupResult): string[] {
 }
 
 function formatText(made: BackupResult, { copies, directory }: BackupSettings, tookMs: number): string {
-  const { backup, verified, sizeBytes, endpoint } = made;
+  const { backup, restored, doubt, sizeBytes, endpoint } = made;
   const removed = listRemoved(made);
   const facts = [
     `revision ${backup.revision}`,
-    `${verified.store.liveKeys} keys`,
+    `${restored.store.liveKeys} keys`,
     humanBytes(sizeBytes),
     `from ${endpoint}`,
-    `restored and compared`,
+    doubt === undefined ? "restored and compared" : "restored but not verified",
     ...(copies === undefined ? [] : [`${copies.recipients?.length ? "encrypted and " : ""}copied to ${copies.to}`]),
     `in ${(tookMs / 1_000).toFixed(1)} s`,
   ];
@@ -174,18 +174,19 @@ function formatText(made: BackupResult, { copies, directory }: BackupSettings, t
 }
 
 function formatJson(made: BackupResult, { directory }: BackupSettings, tookMs: number): string {
-  const { backup, verified, sizeBytes, endpoint, pruning } = made;
+  const { backup, restored, doubt, sizeBytes, endpoint, pruning } = made;
   return JSON.stringify({
     path: `${directory}/${backup.name}`,
     endpoint,
     revision: backup.revision,
-    hash: verified.store.hash,
-    totalKey: verified.status.totalKeys,
-    liveKeys: verified.store.liveKeys,
+    hash: restored.store.hash,
+    totalKey: restored.status.totalKeys,
+    liveKeys: restored.store.liveKeys,
     totalSize: sizeBytes,
     durationMs: Math.round(tookMs),
     removed: listRemoved(made),
     isHeld: pruning.kind === "hold",
     copied: made.copied,
+    isVerified: doubt === undefined,
   });
 }

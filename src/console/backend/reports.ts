@@ -2,7 +2,7 @@
 
 import { readdir, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { newestFirst, parseBackupName } from "../../admin/backup/backup-directory.ts";
+import { isSnapshotName, newestFirst, parseBackupName } from "../../admin/backup/backup-directory.ts";
 import { backupDirectoryDefault, backupVariable } from "../../admin/backup/settings.ts";
 import { diagnose } from "../../admin/doctor/doctor.ts";
 import { Writers } from "../../admin/history/writers.ts";
@@ -67,8 +67,7 @@ export async function listBackups(place: string, { setting = "--backup" } = {}):
         : `cannot list backups: ${error.message}; set another directory with ${setting}`;
     throw new StatusError(StatusCode.notFound, text);
   });
-  // Dot files are locks, and .part files are incomplete.
-  const files = entries.filter((entry) => entry.isFile() && !/^\.|\.part$/.test(entry.name));
+  const files = entries.filter((entry) => entry.isFile() && isSnapshotName(entry.name));
   const backups = await Promise.all(files.map(({ name }) => describe(place, name)));
   const newest = newestFirst(backups.filter((backup) => backup !== undefined));
   return { place, backups: newest.slice(0, shownMax).map(shown) };

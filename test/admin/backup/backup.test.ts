@@ -96,8 +96,7 @@ test("old backups are removed if there are too many, and nothing else is", async
     ETCD_BACKUP_KEEP_AT_LEAST: "2",
   });
   const said = JSON.parse(stdout) as { removed: string[]; isHeld: boolean };
-  // The new backup is the second one, or it has been replaced, as it was made within the same second.
-  assert.ok(said.removed.length >= 1 && said.removed.every((name) => old.includes(name)));
+  assert.deepEqual(said.removed.sort(), old.slice(1));
   assert.equal(said.isHeld, false);
   assert.deepEqual(
     (await place.names()).filter((name) => others.includes(name)),

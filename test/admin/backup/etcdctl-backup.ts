@@ -54,7 +54,7 @@ export class BackupPlace {
   /** Everything in it except for locks and state files, sorted. */
   async names(): Promise<string[]> {
     return (await readdir(this.path))
-      .filter((name) => !/^\.etcd-backup-(lock|changes-lock|cluster|recorder)$/.test(name))
+      .filter((name) => !/^\.etcd-backup-(lock|changes-lock|cluster|recorder|not-copied)$/.test(name))
       .sort();
   }
 

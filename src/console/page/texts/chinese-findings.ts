@@ -10,8 +10,8 @@ type Translations = {
 };
 
 const diskRemedy = "请为 etcd 单独使用更快的磁盘（SSD）；慢速磁盘会导致领导者丢失，并拖慢每次写入";
-const backupRemedy =
-  "请运行 systemctl enable --now etcd-backup.timer，或每天以及每次成员变更后运行 etcdctl snapshot save FILE";
+const backupRemedy = (unit: string) =>
+  `请运行 systemctl enable --now ${unit}.timer && systemctl start ${unit}；没有 systemd 时，请每天运行 etcdctl backup`;
 
 const spaceRemedy = "请释放其数据目录或 WAL 所在磁盘的空间，或扩大磁盘；无需重启";
 const restartRemedy = "在其机器上运行 systemctl restart etcd";
@@ -157,8 +157,20 @@ const translations: Translations = {
     remedy: "请使用 --cacert",
   }),
   "backup-recent": (p) => ({ text: `最新的备份 ${p.path} 已有 ${p.ageHours} 小时` }),
-  "backup-stale": (p) => ({ text: `最新的备份 ${p.path} 已有 ${p.ageHours} 小时`, remedy: backupRemedy }),
-  "backup-missing": (p) => ({ text: `${p.path} 处没有快照文件`, remedy: backupRemedy }),
+  "backup-stale": (p) => ({ text: `最新的备份 ${p.path} 已有 ${p.ageHours} 小时`, remedy: backupRemedy(p.unit) }),
+  "backup-future": (p) => ({
+    text: `最新的备份 ${p.path} 的时间 ${p.takenAt} 在未来：本机时钟曾经或仍然有误`,
+    remedy: `请用 timedatectl 检查时钟，然后运行 systemctl start ${p.unit}`,
+  }),
+  "backup-unverified": (p) => ({
+    text: `最新的备份 ${p.path} 未经验证：${p.reason}`,
+    remedy: `请在本机能连接多数成员后运行 systemctl start ${p.unit}`,
+  }),
+  "backup-copy-failed": (p) => ({
+    text: `部分备份未能复制到别处：${p.reason}`,
+    remedy: `请检查 ETCD_BACKUP_COPY_TO 中的存储桶或命令，然后运行 systemctl start ${p.unit}`,
+  }),
+  "backup-missing": (p) => ({ text: `${p.path} 处没有快照文件`, remedy: backupRemedy(p.unit) }),
   "backup-not-configured": (p) => ({
     text: "本机上未找到备份",
     remedy: `如需每天备份：systemctl enable --now etcd-backup.timer；或指定备份位置：${p.setting}`,
@@ -170,15 +182,15 @@ const translations: Translations = {
   "recorder-current": (p) => ({ text: `截至 ${p.lagSeconds} 秒前，变更已记录到修订版本 ${p.revision}` }),
   "recorder-behind": (p) => ({
     text: `最近 ${p.lagSeconds} 秒的变更可能未被记录${p.reason === null ? "" : `：${p.reason}`}`,
-    remedy: "请查看 systemctl status etcd-backup-changes",
+    remedy: `请查看 systemctl status ${p.unit}`,
   }),
   "recorder-stopped": (p) => ({
     text: `${p.path} 的变更记录服务未运行`,
-    remedy: "请运行 systemctl start etcd-backup-changes；如果已关闭持续备份，下一次备份会清除此提示",
+    remedy: `请运行 systemctl start ${p.unit}；如果已关闭持续备份，下一次备份会清除此提示`,
   }),
   "recorder-copy-failed": (p) => ({
     text: `已记录的变更未能复制到别处：${p.reason}`,
-    remedy: "请检查 ETCD_BACKUP_COPY_TO 中的存储桶或命令",
+    remedy: `请检查 ETCD_BACKUP_COPY_TO 中的存储桶或命令，然后运行 systemctl restart ${p.unit}`,
   }),
 
   // The cluster.
