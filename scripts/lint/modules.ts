@@ -232,6 +232,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "leadership",
     "snapshots",
     "maintenance",
+    "repair",
     "member",
     "runtime",
     "start",

@@ -89,7 +89,7 @@ function handleHeartbeat(core: Core, message: Message): void {
   if (commit > core.log.lastIndex) {
     throw new RaftError(
       "commitBeyondLog",
-      "Cannot commit as this member has lost entries it had acknowledged to the leader: its data is an old copy, or its disk lost synced writes; replace the member",
+      "Cannot commit as this member has lost entries it had acknowledged to the leader: its data is an old copy, or its disk lost synced writes",
       { leader: hex(from), commit, lastIndex: core.log.lastIndex },
     );
   }

@@ -31,5 +31,6 @@ export { shellQuote } from "./shell-quote.ts";
 export * from "./slicer.ts";
 export * from "./transient-map.ts";
 export * from "./turns.ts";
+export { isUnreadable } from "./unreadable.ts";
 export * from "./version.ts";
 export * from "./write-file.ts";

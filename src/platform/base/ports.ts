@@ -77,14 +77,15 @@ export interface DiskEntry {
   readonly isDirectory: boolean;
 }
 
-export type OpenMode = "create" | "existing" | "bulk";
+export type OpenMode = "create" | "existing" | "bulk" | "uncached";
 
 /** A file system. Creating, renaming or removing is durable only after `syncDirectory` of the parent. */
 export interface Disk {
   /**
    * Opens for reading and writing. "create" creates the file and fails if it exists; "existing" fails if it does not.
    * "bulk" is "create" for a file that is written once, in consecutive blocks, and not read soon: if the system
-   * supports it, the data is not cached in memory. Use blocks of `pageAlignedBlocks` for that.
+   * supports it, the data is not cached in memory. Use blocks of `pageAlignedBlocks` for that. "uncached" is
+   * "existing" for a file that is read from the medium instead of the kernel's cache, if the system supports it.
    */
   open(path: string, mode: OpenMode): Promise<DiskFile>;
   readFile(path: string): Promise<Buffer>;
@@ -97,4 +98,11 @@ export interface Disk {
   rename(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
   syncDirectory(path: string): Promise<void>;
+}
+
+export type ReadOnlyFile = Pick<DiskFile, "read" | "size" | "close">;
+
+/** What verifying files needs of a `Disk`. */
+export interface ReadOnlyDisk extends Pick<Disk, "readFile" | "readDirectory"> {
+  open(path: string, mode: "existing"): Promise<ReadOnlyFile>;
 }

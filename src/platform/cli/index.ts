@@ -10,7 +10,7 @@ export { interruption } from "./interruption.ts";
 export type { CliIo, CliOutput } from "./io.ts";
 export { processIo } from "./process-io.ts";
 export { ProgressLine } from "./progress-line.ts";
-export { redactSecrets } from "./redact-secrets.ts";
+export { getGivenArguments, redactSecrets } from "./redact-secrets.ts";
 export { parseCommandLine, runProgram } from "./run-program.ts";
 export { runToEnd } from "./run-to-end.ts";
 export { completionCommand, helpCommand, optionsCommand, versionCommand } from "./standard-commands.ts";

@@ -1,6 +1,13 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { redactArguments } from "../base/index.ts";
 
+let given: readonly string[] = [];
+
+/** What `redactSecrets` has returned, for a program that executes itself again. */
+export function getGivenArguments(): readonly string[] {
+  return given;
+}
+
 /**
  * Hides passwords, tokens and keys from other processes. Call it first.
  * @returns the arguments after the program's name, as given; `process.argv` and `ps` have them without secrets from now
@@ -8,7 +15,7 @@ import { redactArguments } from "../base/index.ts";
  */
 export function redactSecrets(): readonly string[] {
   leaveMemoryOutOfCoreFiles();
-  const given = process.argv.slice(2);
+  given = process.argv.slice(2);
   const shown = redactArguments(given);
   if (shown.some((text, place) => text !== given[place])) {
     process.argv.splice(2, given.length, ...shown);

@@ -57,3 +57,18 @@ test("files and directories are for their owner only", async (t) => {
   assert.equal((await stat(`${dir}/private`)).mode & 0o777, 0o700);
   assert.equal((await stat(`${dir}/private/file`)).mode & 0o777, 0o600);
 });
+
+test("uncached reads return the same bytes as others, at any position and size, and at the same time", async (t) => {
+  const path = `${await temporaryDirectory(t)}/file`;
+  const content = randomBytes(900_001);
+  await writeFile(path, content);
+  const file = await hostDisk().open(path, "uncached");
+  t.after(() => file.close());
+  for (const position of [0, 1, 4095, 4096, 900_000, 900_001, 900_002, 2 ** 32]) {
+    const check = async (into: Buffer) => {
+      const count = await file.read(into, position);
+      assert.deepEqual(into.subarray(0, count), content.subarray(position, position + into.length));
+    };
+    await Promise.all([0, 1, 4096, 320 << 10, 1 << 20].map((length) => check(Buffer.alloc(length))));
+  }
+});

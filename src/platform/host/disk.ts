@@ -2,11 +2,19 @@
 // make one system call.
 import { close, constants, fdatasync, fstat, ftruncate, open, promises, read, write } from "node:fs";
 import { promisify } from "node:util";
-import { type Disk, type DiskEntry, type DiskFile, memoryPageBytes, type OpenMode } from "../base/index.ts";
+import {
+  type Disk,
+  type DiskEntry,
+  type DiskFile,
+  memoryPageBytes,
+  type OpenMode,
+  pageAlignedBlocks,
+} from "../base/index.ts";
 import { type CachedRead, loadCachedRead } from "./cached-reads.ts";
 import { syncDirectory } from "./names.ts";
 
 const openFile = promisify(open);
+const readOnce = promisify(read);
 const closeFile = promisify(close);
 const syncData = promisify(fdatasync);
 const truncateFile = promisify(ftruncate);
@@ -46,10 +54,38 @@ function readFully(fd: number, into: Buffer, position: number): Promise<number> 
   });
 }
 
+const directBlockBytes = 320 << 10;
+/** Aligned memory is expensive to create, so one block is kept between reads. */
+let idleBlock: Buffer | undefined;
+
+/** Like `readFully`, for a descriptor with O_DIRECT, which needs aligned positions, lengths and memory. */
+async function readPages(fd: number, into: Buffer, position: number): Promise<number> {
+  const block = idleBlock ?? pageAlignedBlocks(1, directBlockBytes)[0]!;
+  idleBlock = undefined;
+  let done = 0;
+  try {
+    while (done < into.length) {
+      const skipped = (position + done) % memoryPageBytes;
+      const pages = Math.ceil((skipped + into.length - done) / memoryPageBytes);
+      const length = Math.min(block.length, pages * memoryPageBytes);
+      const { bytesRead } = await readOnce(fd, block, 0, length, position + done - skipped);
+      if (bytesRead <= skipped) break;
+      done += block.copy(into, done, skipped, bytesRead);
+    }
+    return done;
+  } finally {
+    idleBlock = block;
+  }
+}
+
+function isUnsupported(error: unknown): boolean {
+  return error instanceof Error && "code" in error && error.code === "EINVAL";
+}
+
 /**
  * Descriptors of one file: a plain one; one with O_DSYNC, where a write returns once it is on the medium, which is
- * faster than a write and an fdatasync with two trips through Node's thread pool; and, for a bulk file, one with
- * O_DIRECT.
+ * faster than a write and an fdatasync with two trips through Node's thread pool; and, for a bulk or uncached file,
+ * one with O_DIRECT.
  */
 class HostFile implements DiskFile {
   readonly #path: string;
@@ -65,12 +101,12 @@ class HostFile implements DiskFile {
   }
 
   /**
-   * Writes whole pages bypassing the page cache, if the file system supports it. Copying them into new cache pages
+   * Transfers whole pages past the page cache, if the file system supports it. Copying them into new cache pages
    * costs three times the CPU time, and more on virtual machines, whose memory may have to come from the host.
    */
-  async writeDirectly(): Promise<void> {
+  async bypassCache(): Promise<void> {
     if (process.platform !== "linux") return;
-    this.#directFd = await openFile(this.#alias(), constants.O_WRONLY | constants.O_DIRECT).catch(() => undefined);
+    this.#directFd = await openFile(this.#alias(), constants.O_RDWR | constants.O_DIRECT).catch(() => undefined);
   }
 
   async write(bytes: Buffer, position: number): Promise<void> {
@@ -89,7 +125,7 @@ class HostFile implements DiskFile {
       await writeFully(this.#directFd, bytes.subarray(0, length), position);
       return length;
     } catch (error) {
-      if (!(error instanceof Error && "code" in error && error.code === "EINVAL")) throw error;
+      if (!isUnsupported(error)) throw error;
       return 0;
     }
   }
@@ -105,6 +141,12 @@ class HostFile implements DiskFile {
   }
 
   read(into: Buffer, position: number): Promise<number> {
+    if (this.#directFd !== undefined) {
+      return readPages(this.#directFd, into, position).catch((error: unknown) => {
+        if (!isUnsupported(error)) throw error;
+        return readFully(this.#fd, into, position);
+      });
+    }
     if (this.#readCached?.(this.#fd, into, position)) return Promise.resolve(into.length);
     return readFully(this.#fd, into, position);
   }
@@ -162,9 +204,9 @@ export function hostDisk({ hasCachedReads = false }: HostDiskOptions = {}): Disk
   const readCached = hasCachedReads ? loadCachedRead() : undefined;
   return {
     async open(path, mode: OpenMode) {
-      const create = mode === "existing" ? 0 : constants.O_CREAT | constants.O_EXCL;
+      const create = mode === "existing" || mode === "uncached" ? 0 : constants.O_CREAT | constants.O_EXCL;
       const file = new HostFile(path, await openFile(path, constants.O_RDWR | create, fileMode), readCached);
-      if (mode === "bulk") await file.writeDirectly();
+      if (mode === "bulk" || mode === "uncached") await file.bypassCache();
       return file;
     },
     readFile: (path) => promises.readFile(path),

@@ -18,12 +18,14 @@ export type { Credentials } from "./options/credentials.ts";
 export { clientSnapshotsMax, grpcOverheadBytes } from "./options/limits.ts";
 export type {
   MemberDeps,
+  MemberDirs,
   MemberIdentity,
   MemberPlace,
-  StoreRecovery,
 } from "./options/member-deps.ts";
 export type { JoinedCluster, MemberOptions } from "./options/member-options.ts";
 export { noPeers } from "./peers/no-peers.ts";
+export { type DataFault, isStoreDamage, RepairNeededError } from "./repair/data-fault.ts";
+export { Repair, type RepairSources } from "./repair/repair.ts";
 export type { RunningMember } from "./runtime/member-runtime.ts";
 export type { ClientSnapshot } from "./snapshots/client-snapshots.ts";
 export { startMember } from "./start/start-member.ts";

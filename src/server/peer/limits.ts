@@ -95,6 +95,8 @@ export const queryTimeoutMs = 5_000;
 export const promotionTimeoutMs = 10_000;
 /** A hash requires reading the whole store. */
 export const hashTimeoutMs = 60_000;
+/** The hashes of the regular comparison may queue behind those for other members, and behind a compaction. */
+export const dataHashTimeoutMs = 300_000;
 /**
  * /version and /members are requested from one member after another, and some may be down. etcd: 1 s and an election
  * timeout.

@@ -90,6 +90,35 @@ export interface PeerHash {
   readonly revision: number;
 }
 
+export interface DataQuery {
+  /** Requests the hash of the keys at this revision. */
+  readonly hashRevision?: number;
+  /** Requests a raft snapshot, if the member leads. */
+  readonly withSnapshot?: boolean;
+}
+
+/** What a member with a quorum reports to one that checks or repairs its own data. Identifiers are hex. */
+export interface DataReport {
+  readonly memberId: string;
+  readonly clusterId: string;
+  readonly term: number;
+  readonly revision: number;
+  readonly compactRevision: number;
+  /** The member list as JSON. */
+  readonly members: string;
+  /** Its backend has failed a checksum. */
+  readonly isDamaged: boolean;
+  /** It would send its store to the caller. */
+  readonly sendsStore: boolean;
+  /** Hashes are comparable only if their compact revisions are equal. */
+  readonly hash?: { readonly value: number; readonly compactRevision: number } | undefined;
+  /** Base64. It includes all entries that the leader had when the query arrived. */
+  readonly snapshot?: string | undefined;
+}
+
+/** "silent": the member is down or has no quorum. "unsupported": it is upstream etcd, or release 1.0. */
+export type DataResponse = DataReport | "repairing" | "silent" | "unsupported";
+
 /** A member's state, available even without a quorum. Identifiers are hex. */
 interface PeerState {
   readonly member: string;
@@ -150,6 +179,8 @@ export interface PeerHandler {
   promote(learnerId: bigint, caller?: PeerCaller): Promise<string>;
   hashKv(revision: number): Promise<PeerHash>;
   state(): PeerState;
+  /** Absent: not served. */
+  reportData?(query: DataQuery, caller: PeerCaller): Promise<DataReport>;
   /** Absent: this member does not share a CA. */
   readonly sharedCa?: SharedCaHandler | undefined;
   /** What the member's data were restored from, as JSON; undefined: they were not. Absent: unknown. */

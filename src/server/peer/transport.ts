@@ -29,6 +29,7 @@ import {
   type ProbeListener,
   type SnapshotBody,
 } from "./port.ts";
+import { dataReportPath, serveDataReport } from "./queries/data-report.ts";
 import {
   pathOf,
   serveDowngradeEnabled,
@@ -352,6 +353,7 @@ function requestRouter(options: SnapshotEndpointOptions, onInternalError: OnInte
     ["/leases/internal", (request, response) => serveLeaseTimeToLive(options, request, response)],
     ["/downgrade/enabled", (request, response) => serveDowngradeEnabled(options, request, response)],
     [statePath, (request, response) => serveState(options, request, response)],
+    [dataReportPath, (request, response) => serveDataReport(options, request, response)],
     [sharedCaPath, (request, response) => serveSharedCa(options, request, response)],
     [storePath, (request, response) => serveStore(options, request, response)],
     ["/version", (request, response) => serveVersion(options, request, response)],

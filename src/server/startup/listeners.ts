@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { availableParallelism } from "node:os";
 import type { Duplex } from "node:stream";
-import { type Clock, type Logger, Turns } from "../../platform/base/index.ts";
+import { type Clock, type DataCondition, type Logger, Turns } from "../../platform/base/index.ts";
 import { type EtcdUrl, etcdVersion, type Settings } from "../../platform/config/index.ts";
 import {
   type ConnectionLimiter,
@@ -22,12 +22,14 @@ import {
   clientEndpoints,
   type EndpointSource,
   metricsEndpoints,
+  repairingEndpoints,
   reportCluster,
   v2Endpoints,
 } from "../api/http/index.ts";
 import { type AuditOutput, createClientServer, UserLimits } from "../api/index.ts";
 import { grpcOverheadBytes, type Member } from "../core/index.ts";
 import type { WatchedLimits } from "../limits-file/index.ts";
+import { createRepairingServer } from "../peer/index.ts";
 import {
   type Accept,
   acceptAt,
@@ -63,7 +65,11 @@ interface ListenersDeps {
   readonly console: ((gateway: HttpHandler) => HttpHandler) | undefined;
 }
 
-type Serving = Parameters<typeof acceptAt>[2] & { readonly threads?: IoThreads };
+type Serving = Parameters<typeof acceptAt>[2] & {
+  readonly threads?: IoThreads;
+  /** Called when another server takes over the listener. */
+  onReplaced?(): void;
+};
 
 /** Accepts the connections of one kind of listener. Until the member serves them, they wait unread. */
 class PendingListener {
@@ -72,6 +78,7 @@ class PendingListener {
   readonly limiter: ConnectionLimiter | undefined;
   #waiting: (readonly [ListenAddress, Socket])[] = [];
   #serving: Serving | undefined;
+  #accept: Accept | undefined;
 
   constructor(setting: string, limiter?: ConnectionLimiter) {
     this.setting = setting;
@@ -84,7 +91,11 @@ class PendingListener {
     else socket.destroy();
   }
 
-  open(serving: Serving): void {
+  open(next: Serving): void {
+    this.#serving?.onReplaced?.();
+    // A TLS handshake may end after the next server has taken over.
+    this.#accept = next.accept;
+    const serving = { ...next, accept: (socket: Socket) => this.#accept!(socket) };
     this.#serving = serving;
     this.limiter?.include(() => serving.threads?.connections ?? 0);
     for (const [address, socket] of this.#waiting) dispatch(address, socket, serving);
@@ -149,6 +160,33 @@ export class Listeners {
       }
     }
     return bound;
+  }
+
+  /** Says why the member does not serve. Without HTTP/2, gRPC clients cannot connect, and use other members. */
+  serveRepairing(
+    settings: Settings,
+    deps: Pick<ListenersDeps, "logger" | "tls" | "clock" | "metrics"> & { condition(): DataCondition },
+  ): void {
+    const { logger, tls, clock, condition } = deps;
+    const peers = createRepairingServer(deps);
+    this.#peers.open({
+      accept: (socket) => peers.accept(socket),
+      onReplaced: () => peers.close(),
+      tls: tls.peers,
+      clock,
+    });
+    const source = { condition, metrics: async () => (await deps.metrics.scrape()).text };
+    const rules = { corsOrigins: settings.cors, hosts: settings.hostWhitelist };
+    for (const listener of [this.#clients, this.#metrics]) {
+      const server = http1Server(repairingEndpoints(source, listener === this.#clients ? rules : undefined), logger);
+      const onReplaced = (): void => server.close().closeAllConnections();
+      listener.open({
+        accept: (socket) => void server.emit("connection", socket),
+        onReplaced,
+        tls: tls.clients,
+        clock,
+      });
+    }
   }
 
   /** Serves other members long before clients, as nothing starts without them. */
@@ -250,6 +288,7 @@ function endpointSource({
     metrics: async () => (await metrics.scrape()).text,
     clusterReport: () => reportCluster(member, conditions.list()),
     conditions: () => conditions.report(),
+    dataCondition: () => member.dataCondition,
     debugVars: () => debugVars(member),
     health: {
       activeAlarms: () => member.alarms.active(),

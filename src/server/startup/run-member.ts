@@ -35,7 +35,7 @@ import {
 import type { Profiler } from "../../wire/pprof/index.ts";
 import { type FoundCluster, FullClusterError } from "../bootstrap/index.ts";
 import type { MemberCerts } from "../certs/index.ts";
-import { type Member, type RunningMember, startMember } from "../core/index.ts";
+import { type DataFault, type Member, RepairNeededError, type RunningMember, startMember } from "../core/index.ts";
 import { watchLimitsFile } from "../limits-file/index.ts";
 import {
   describeStart,
@@ -44,7 +44,6 @@ import {
   openMemberTls,
   startServer,
   storeDir,
-  tlsAsClient,
 } from "../service/index.ts";
 import type { Tracing } from "../tracing/index.ts";
 import { readMachineFacts } from "./conditions/machine-facts.ts";
@@ -58,16 +57,18 @@ import { memberOptions } from "./member-options.ts";
 import { MovedMembers } from "./moved-members.ts";
 import { openAuditLog } from "./open-audit-log.ts";
 import { openCredentials } from "./open-credentials.ts";
-import { openStore } from "./open-store.ts";
+import { openRepair } from "./open-repair.ts";
 import { maintainPeersFile } from "./peers-file.ts";
-import { reportMigration } from "./report-migration.ts";
 import { reportStatus, statusLine } from "./report-status.ts";
 import { requireLogins, rootPasswordVariable } from "./require-logins.ts";
+import { restartForRepair, takeInheritedFault } from "./restart-for-repair.ts";
 import { warnReaddressed } from "./warn-readdressed.ts";
 import { watchEventLoop } from "./watch-event-loop.ts";
 
 /** How long running calls may take to finish when the member stops. */
 const stopGraceMs = 300;
+/** A member that needs a repair does not wait longer than this for its own stop. */
+const repairStopMsMax = 10_000;
 
 /**
  * Runs a member until it is told to stop. Resolves when it serves, or if --discovery finds the cluster full and the
@@ -113,6 +114,10 @@ async function serve(
     logger.warn(message, fields);
   }
   const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
+  const fault = takeInheritedFault();
+  let isAlive = (): boolean => true;
+  // To systemd this is still the process that was ready, so it expects pings.
+  if (fault !== undefined) notify.startWatchdog(() => isAlive());
   const metrics = new Metrics({ extensive: settings.metrics === "extensive" });
   metrics.etcd.etcd_server_go_version.labels(process.version).set(1);
   metrics.etcd.etcd_server_appliance_version.labels(applianceVersion).set(1);
@@ -126,7 +131,11 @@ async function serve(
       ? undefined
       : await watchLimitsFile(settings.limitsFile, { clock, logger: log.logger("limits-file") });
   if (settings.heartbeatIntervalMs > stallCheckMsMax) watchEventLoop(clock, metrics.stages);
+  let stopping: Promise<void> | undefined;
+  let dueRepair: DataFault | undefined;
   const fatal = (error: unknown): never => {
+    if (error instanceof RepairNeededError) dueRepair ??= error.fault;
+    if (dueRepair !== undefined && stopping === undefined) restartForRepair(dueRepair, log);
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
     log.logger("server/startup/run-member.ts").fatal("the member stopped on a fatal error", { error: text });
     log.flushNow();
@@ -164,12 +173,12 @@ async function serve(
     moved,
     found,
     notify,
+    fault,
     fatal,
   });
   certs?.start({ member: running.member, tls });
   describeMember(log, running.member);
   let savePeersFile: (() => Promise<void>) | undefined;
-  let stopping: Promise<void> | undefined;
   const stop = (): Promise<void> => {
     stopping ??= stopOnce();
     return stopping;
@@ -198,6 +207,12 @@ async function serve(
   });
   // As in etcd, a removed member has not failed: its service manager must not restart it.
   running.removed.then(stop).then(() => process.exit(0), fatal);
+  void running.repairDue?.then(async (due) => {
+    dueRepair = due;
+    const timeout = new Promise<void>((resolve) => clock.after(repairStopMsMax, resolve));
+    await Promise.race([timeout, Promise.allSettled([listeners.close(0), running.stop()])]);
+    if (stopping === undefined) restartForRepair(due, log);
+  });
   const { member } = running;
   let isReady = false;
   const readMachine = () => readMachineFacts([settings.dataDir, settings.walDir].filter((path) => path !== ""));
@@ -219,7 +234,7 @@ async function serve(
     await Promise.all([running.ready, prepared]);
   } catch (error) {
     // A member that is stopped while it waits for the others has not failed to start.
-    if (stopping === undefined) throw error;
+    if (stopping === undefined && dueRepair === undefined) throw error;
     return;
   }
   const rootPassword = environment.env[rootPasswordVariable] ?? "";
@@ -256,7 +271,8 @@ async function serve(
   isReady = true;
   notify.ready(statusLine(status));
   savePeersFile = maintainPeersFile(settings, { member, clock, logger });
-  notify.startWatchdog(() => member.isAlive);
+  isAlive = () => member.isAlive;
+  notify.startWatchdog(isAlive);
   tuneV8();
 }
 
@@ -324,7 +340,8 @@ async function openMember(
     readonly probes: PeerComparison;
     readonly moved: MovedMembers | undefined;
     readonly found: FoundCluster | undefined;
-    readonly notify: Parameters<typeof reportMigration>[0]["notify"];
+    readonly notify: SystemdNotify;
+    readonly fault: DataFault | undefined;
     fatal(error: unknown): never;
   },
 ): Promise<RunningMember> {
@@ -334,19 +351,10 @@ async function openMember(
   const credentials = await openCredentials(settings, { clock: deps.clock, logger });
   const syncedDisk = hostDisk({ hasCachedReads: true });
   const disk = settings.unsafeNoFsync ? withoutFsync(syncedDisk) : syncedDisk;
-  const opened = await openStore({
-    path: store,
-    disk,
-    clock: deps.clock,
-    logger,
-    moved: deps.moved,
-    onMigration: reportMigration({ ...deps, logger }),
-    sources: {
-      ownPeerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href),
-      routes: deps.tls.peerRoutes,
-      tls: tlsAsClient(settings),
-    },
-  });
+  const wal = walDir === "" ? join(dataDir, "member", "wal") : walDir;
+  const dirs = { wal, snap: join(dataDir, "member", "snap"), store };
+  const repair = await openRepair(settings, { ...deps, dirs, disk, logger });
+  const backend = await repair.openBackend();
   logger.debug("opened backend db", { path: store });
   const request = new RequestedRecovery(dataDir, { clock: deps.clock, logger, disk });
   const recovery = { request, peerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href) };
@@ -357,12 +365,13 @@ async function openMember(
       random: new RealRandom(),
       disk,
       logger,
-      ...opened,
+      backend,
+      repair,
       connect: connectPeers(settings, deps),
       sha1: (bytes) => createHash("sha1").update(bytes).digest(),
       credentials,
     },
-    { wal: walDir === "" ? join(dataDir, "member", "wal") : walDir, snap: join(dataDir, "member", "snap"), store },
+    dirs,
   );
 }
 

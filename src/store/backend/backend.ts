@@ -1,3 +1,4 @@
+import type { ReadOnlyDisk } from "../../platform/base/index.ts";
 import type { HistoryLog } from "./segments/segment-log.ts";
 import type { SharedFiles } from "./shared-files.ts";
 
@@ -79,6 +80,10 @@ export interface Backend {
   successor(fill?: (files: FilesSink) => Promise<void>): Promise<BackendSuccessor>;
   /** The successor that was complete when the process exited, if it has not replaced this backend yet. */
   completeSuccessor(): Promise<BackendSuccessor | undefined>;
+  /** The first damage that a read of the history, or `scrub`, has found. */
+  readonly damage: Error | undefined;
+  /** Reads all segments and tables through `disk`, until one is damaged. */
+  scrub(disk: ReadOnlyDisk): Promise<void>;
   /** Bytes of the files on disk. */
   diskBytes(): Promise<number>;
   /** Returns the space of removed records to the file system in the background, if there is enough of it. */

@@ -2,7 +2,7 @@ export * from "./backend.ts";
 export { BackendError } from "./backend-error.ts";
 export { isDamage } from "./damage.ts";
 export type { MigrationProgress } from "./migrate.ts";
-export { findAside, moveAside, removeTree } from "./move-aside.ts";
+export { moveAside, removeAside } from "./move-aside.ts";
 export { openLevelBackend } from "./open-level.ts";
 export { findByRevision } from "./segments/directory.ts";
 export { headEnd, headIsTombstone, headPayloadStart } from "./segments/heads.ts";

@@ -1,4 +1,4 @@
-import { assert, type Clock, SerialQueue } from "../../platform/base/index.ts";
+import { assert, type Clock, type ReadOnlyDisk, SerialQueue } from "../../platform/base/index.ts";
 import type {
   Backend,
   BackendCheckpoint,
@@ -14,6 +14,7 @@ import { BackendError } from "./backend-error.ts";
 import { Batch, bucketBounds, LateChange, overlay, type PendingChange, storedKey } from "./batch.ts";
 import { BatchWriter, type FullListeners } from "./batch-writer.ts";
 import type { Checksums } from "./checksums.ts";
+import { isDamage } from "./damage.ts";
 import { isSegment } from "./database-files.ts";
 import type { Databases, OpenDatabase } from "./databases.ts";
 import type { LevelIterator, LevelPort } from "./level-port.ts";
@@ -79,6 +80,7 @@ export class LevelBackend implements Backend {
   #isUnsynced = false;
   /** Records were committed since the database was opened. */
   #hasAppended = false;
+  #scrubDamage: Error | undefined;
   /** Removes the predecessor. */
   #removing: Promise<void> | undefined;
 
@@ -328,6 +330,22 @@ export class LevelBackend implements Backend {
       await this.#writes.run(() => this.#writeOpenBatch({ sync: false, isNeverEmpty: true }));
       await this.#level.compact({ gte: Buffer.from([0]), lt: Buffer.from([0xff]) });
     });
+  }
+
+  get damage(): Error | undefined {
+    return this.history.damage ?? this.#scrubDamage;
+  }
+
+  async scrub(disk: ReadOnlyDisk): Promise<void> {
+    try {
+      await this.#databases.options.engine.verify?.(disk, this.#path);
+      await this.history.scrub(disk);
+    } catch (error) {
+      // The files of a backend that has been replaced are removed.
+      if (this.#state.kind !== "open") return;
+      if (!isDamage(error)) throw error;
+      this.#scrubDamage ??= error as Error;
+    }
   }
 
   diskBytes(): Promise<number> {

@@ -1,3 +1,5 @@
+import type { ReadOnlyDisk } from "../../platform/base/index.ts";
+
 /** One operation of an atomic write. */
 export type LevelOperation =
   | { readonly type: "put"; readonly key: Buffer; readonly value: Buffer }
@@ -62,6 +64,8 @@ export interface LevelPort {
 export interface LevelEngine {
   /** Rejects if the database is damaged or already open, or if it does not exist and must not be created. */
   open(path: string, options: { readonly create: boolean }): Promise<LevelPort>;
+  /** Verifies the tables of a database, which may be open. @throws {BackendError} "corrupt" */
+  verify?(disk: ReadOnlyDisk, path: string): Promise<void>;
   /** Removes the files of a closed database, and no others. */
   remove(path: string): Promise<void>;
 }

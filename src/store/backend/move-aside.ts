@@ -14,13 +14,12 @@ export async function moveAside(disk: Disk, path: string): Promise<string> {
   return aside;
 }
 
-/** Path of a damaged store that was moved aside; undefined if there is none. */
-export async function findAside(disk: Disk, path: string): Promise<string | undefined> {
-  const aside = path + suffix;
-  return (await disk.exists(aside)) ? aside : undefined;
+/** Removes the store that was moved aside, if there is one. */
+export async function removeAside(disk: Disk, path: string): Promise<void> {
+  if (await disk.exists(path + suffix)) await removeTree(disk, path + suffix);
 }
 
-export async function removeTree(disk: Disk, path: string): Promise<void> {
+async function removeTree(disk: Disk, path: string): Promise<void> {
   for (const { name, isDirectory } of await disk.readDirectory(path)) {
     if (isDirectory) await removeTree(disk, `${path}/${name}`);
     else await disk.remove(`${path}/${name}`);

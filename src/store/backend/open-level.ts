@@ -60,6 +60,7 @@ function levelEngine(options: LevelOptions): LevelEngine {
       await database.open({ ...tuning, createIfMissing: create });
       return new LevelDatabase(database, { path, tuning, clock: options.clock });
     },
+    verify: verifyTables,
     remove: (path) => removeDatabaseFiles(options.disk, path),
   };
 }

@@ -31,6 +31,7 @@ export type CorruptionCode =
   | "index-gap"
   | "term-regression"
   | "commit-beyond-log"
+  | "synced-tail-lost"
   | "segment-missing"
   | "segment-name-bad"
   | "snapshot-mark-missing"

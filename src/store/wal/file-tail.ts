@@ -1,5 +1,5 @@
 // Examines what follows the last usable record of a segment: nothing, a torn write, or signs of damage in the middle.
-import type { Clock, DiskFile } from "../../platform/base/index.ts";
+import type { Clock, ReadOnlyFile } from "../../platform/base/index.ts";
 import { frameHeaderBytes, readFrameHeader } from "./frame.ts";
 import { readSliceBytes, sectorBytes } from "./limits.ts";
 
@@ -12,7 +12,7 @@ interface Region {
 
 /** Reads the file from `from` in slices that overlap by `overlap` bytes until `inspect` returns something. */
 async function findInSlices<Found>(
-  file: DiskFile,
+  file: ReadOnlyFile,
   region: Region & { readonly overlap: number },
   inspect: (slice: Buffer, offset: number) => Found | undefined,
 ): Promise<Found | undefined> {
@@ -28,7 +28,7 @@ async function findInSlices<Found>(
 }
 
 /** Offset of the first non-zero byte from `from` on; undefined if there is none. */
-export function findNonZero(file: DiskFile, region: Region): Promise<number | undefined> {
+export function findNonZero(file: ReadOnlyFile, region: Region): Promise<number | undefined> {
   return findInSlices(file, { ...region, overlap: 0 }, (slice, offset) => {
     if (zeros.compare(slice, 0, slice.length, 0, slice.length) === 0) return undefined;
     return offset + slice.findIndex((byte) => byte !== 0);
@@ -36,7 +36,7 @@ export function findNonZero(file: DiskFile, region: Region): Promise<number | un
 }
 
 /** Offset of the last non-zero byte from `from` on; undefined if there is none. */
-export async function lastNonZero(file: DiskFile, region: Region): Promise<number | undefined> {
+export async function lastNonZero(file: ReadOnlyFile, region: Region): Promise<number | undefined> {
   let last: number | undefined;
   await findInSlices(file, { ...region, overlap: 0 }, (slice, offset) => {
     if (zeros.compare(slice, 0, slice.length, 0, slice.length) === 0) return undefined;
@@ -76,7 +76,7 @@ function looksLikeFrame(bytes: Buffer, at: number, bytesLeftInFile: number): boo
  * checksum cannot be verified, since it covers records that are lost; a chance match of both lengths, the tags and the
  * padding has a probability of about 2^-40.
  */
-export async function findFrame(file: DiskFile, region: Region): Promise<number | undefined> {
+export async function findFrame(file: ReadOnlyFile, region: Region): Promise<number | undefined> {
   const fileBytes = await file.size();
   const overlap = frameSignatureBytes;
   return findInSlices(file, { ...region, overlap }, (slice, offset) => {
@@ -92,7 +92,7 @@ export async function findFrame(file: DiskFile, region: Region): Promise<number 
 }
 
 /** Whether the lengths of the frame at `offset` agree, so that its end can be trusted. */
-export async function isFrameConsistent(file: DiskFile, offset: number): Promise<boolean> {
+export async function isFrameConsistent(file: ReadOnlyFile, offset: number): Promise<boolean> {
   const sign = Buffer.alloc(frameSignatureBytes + frameHeaderBytes);
   await file.read(sign, offset);
   return looksLikeFrame(sign, 0, (await file.size()) - offset);
@@ -102,7 +102,10 @@ export async function isFrameConsistent(file: DiskFile, offset: number): Promise
  * Whether a disk sector of the record at `from` was never written: zero from the start of the record or the sector to
  * the end of the sector. Data before `from` was written earlier.
  */
-export async function hasUnwrittenSector(file: DiskFile, record: Region & { readonly to: number }): Promise<boolean> {
+export async function hasUnwrittenSector(
+  file: ReadOnlyFile,
+  record: Region & { readonly to: number },
+): Promise<boolean> {
   const fileBytes = await file.size();
   const end = Math.min(fileBytes, Math.ceil(record.to / sectorBytes) * sectorBytes);
   for (let offset = record.from; offset < end; ) {

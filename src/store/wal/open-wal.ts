@@ -7,11 +7,18 @@ import { segmentBytesDefault } from "./limits.ts";
 import { checkContents, type ReadWalOptions, readLog, type WalScan } from "./read-wal.ts";
 import { RecordEncoder } from "./record-encoder.ts";
 import { spareNames } from "./segment-name.ts";
+import { corruption } from "./segments.ts";
 import { checkTail, type TailRepair, truncateTail } from "./tail-repair.ts";
 import { Wal, type WalOptions } from "./wal.ts";
 import { encodeSegmentHead, type LogPosition } from "./write-batch.ts";
 
-export interface OpenWalOptions extends WalOptions, ReadWalOptions {}
+export interface OpenWalOptions extends WalOptions, ReadWalOptions {
+  /**
+   * The entries up to this index are known to have been synced. With it, a tail is cut off only if a crash explains
+   * its state, as anything else may have been acknowledged.
+   */
+  readonly syncedIndex?: number | undefined;
+}
 
 export interface OpenedWal {
   readonly wal: Wal;
@@ -42,6 +49,12 @@ export async function openWal(disk: Disk, options: OpenWalOptions): Promise<Open
   const hasHead = contents.segmentHasHead;
   const damage = await checkTail(disk, { path, end, hasHead, clock });
   const metadata = checkContents(reading);
+  const { syncedIndex } = options;
+  const lastIndex = contents.start.index + contents.entries.length;
+  if (syncedIndex !== undefined && (damage?.cause === "damaged" || lastIndex < syncedIndex)) {
+    const found = damage?.reason ?? `entries up to ${lastIndex} of ${syncedIndex}`;
+    throw corruption(path, end.offset, { code: "synced-tail-lost", expected: "all synced records", found });
+  }
   const repaired = damage === undefined ? undefined : await truncateTail(disk, damage, clock);
   await removeSpares(disk, dir);
   // A killed process may have left names that are not durable yet: the last segment's, and the log's own.

@@ -1,6 +1,6 @@
 // Reads one segment from its first byte and passes each record with a valid checksum to a visitor, in slices, so that a
 // long WAL does not block the event loop. Does not classify damage: reports where the readable part ends and why.
-import { type Clock, crc32c, type DiskFile } from "../../platform/base/index.ts";
+import { type Clock, crc32c, type ReadOnlyFile } from "../../platform/base/index.ts";
 import { ProtobufError } from "../../wire/protobuf/index.ts";
 import type { CorruptionCode } from "./errors.ts";
 import { frameHeaderBytes, paddingBytes, type RecordView, readFrameHeader, readRecord, recordTypes } from "./frame.ts";
@@ -46,7 +46,7 @@ interface SegmentScanOptions {
 const hex = (value: number): string => value.toString(16).padStart(8, "0");
 
 export class SegmentScan {
-  readonly #file: DiskFile;
+  readonly #file: ReadOnlyFile;
   readonly #options: SegmentScanOptions;
   readonly #view: RecordView = { type: 0, crc: 0, bytes: Buffer.alloc(0), dataStart: 0, dataEnd: 0 };
   #crc: number;
@@ -57,7 +57,7 @@ export class SegmentScan {
   /** Position in `#slice` of the next frame. */
   #at = 0;
 
-  constructor(file: DiskFile, options: SegmentScanOptions) {
+  constructor(file: ReadOnlyFile, options: SegmentScanOptions) {
     this.#file = file;
     this.#options = options;
     this.#crc = options.crc ?? 0;

@@ -1,5 +1,5 @@
 // The segments of a WAL directory, in order, and iteration over their records.
-import type { Clock, Disk } from "../../platform/base/index.ts";
+import type { Clock, Disk, ReadOnlyDisk } from "../../platform/base/index.ts";
 import { WalCorruptionError, WalMissingError } from "./errors.ts";
 import { findNonZero } from "./file-tail.ts";
 import type { RecordView } from "./frame.ts";
@@ -81,7 +81,7 @@ export function corruption(path: string, offset: number, fault: RecordFault): Wa
  * Visits the records of all segments in order and returns how the last one ends.
  * @throws {WalCorruptionError} If an earlier segment is incomplete: only the last can have a torn end.
  */
-export async function walkSegments(disk: Disk, walk: SegmentWalk): Promise<SegmentEnd> {
+export async function walkSegments(disk: ReadOnlyDisk, walk: SegmentWalk): Promise<SegmentEnd> {
   const { clock, visit } = walk;
   let end: SegmentEnd | undefined;
   for (const segment of walk.segments) {

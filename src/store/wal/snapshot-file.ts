@@ -5,7 +5,15 @@
 // A file is written under a temporary name, synced and renamed, so that a file with its final name is intact except for
 // bit rot. A file that fails its check is renamed `.broken`, and the next older one is used.
 import { isDeepStrictEqual } from "node:util";
-import { assert, type Clock, crc32c, type Disk, type Logger, writeFile } from "../../platform/base/index.ts";
+import {
+  assert,
+  type Clock,
+  crc32c,
+  type Disk,
+  type Logger,
+  type ReadOnlyDisk,
+  writeFile,
+} from "../../platform/base/index.ts";
 import type { ConfState, Snapshot } from "../../raft/index.ts";
 import { ProtobufError, snappb } from "../../wire/protobuf/index.ts";
 import { WalCorruptionError } from "./errors.ts";
@@ -120,6 +128,12 @@ export class SnapshotFiles {
     return this.#load(formatSnapshotName(at));
   }
 
+  /** @throws {WalCorruptionError} If the newest file is damaged. */
+  async verifyNewest(disk: ReadOnlyDisk): Promise<void> {
+    const [newest] = await this.#list();
+    if (newest !== undefined) await this.#load(newest.name, disk);
+  }
+
   /** Removes one file. */
   async remove(at: { readonly term: number; readonly index: number }): Promise<void> {
     const { dir } = this.#options;
@@ -146,9 +160,9 @@ export class SnapshotFiles {
     return found.sort((a, b) => b.term - a.term || b.index - a.index);
   }
 
-  async #load(name: string): Promise<Snapshot> {
+  async #load(name: string, disk: ReadOnlyDisk = this.#disk): Promise<Snapshot> {
     const path = `${this.#options.dir}/${name}`;
-    const bytes = await this.#disk.readFile(path);
+    const bytes = await disk.readFile(path);
     const reject = (expected: string, found: string): never => {
       throw new WalCorruptionError({ code: "snapshot-file-bad", file: path, offset: 0, expected, found });
     };

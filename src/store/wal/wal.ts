@@ -3,7 +3,14 @@
 //
 // What is written without a sync (a new commit index) stays in memory until a durable write repeats it: a durable write
 // covers only its own bytes, and a hole before them would make them unreachable after a crash.
-import { assert, type Clock, type Disk, type DiskFile, type Logger } from "../../platform/base/index.ts";
+import {
+  assert,
+  type Clock,
+  type Disk,
+  type DiskFile,
+  type Logger,
+  type ReadOnlyDisk,
+} from "../../platform/base/index.ts";
 import type { HardState } from "../../raft/index.ts";
 import { isDiskFull, WalError } from "./errors.ts";
 import { recordTypes } from "./frame.ts";
@@ -12,8 +19,9 @@ import { LogWriter, type WalWrite } from "./log-writer.ts";
 import { encodeSnapshotMark } from "./messages.ts";
 import { RecordEncoder } from "./record-encoder.ts";
 import { type AppendBatch, appendInRuns, isLong } from "./runs.ts";
-import { segmentAt, type WalSegment } from "./segments.ts";
+import { segmentAt, segmentsFrom, type WalSegment } from "./segments.ts";
 import type { SnapshotMark } from "./snapshot-mark.ts";
+import { verifyWal } from "./verify-wal.ts";
 import { encodeSegmentHead, type LogPosition, WriteBatch } from "./write-batch.ts";
 
 export interface WalOptions {
@@ -52,6 +60,7 @@ export class Wal {
   readonly #parts: WalParts;
   readonly #segmentBytes: number;
   readonly #runBytes: number;
+  readonly #clock: Clock;
   readonly #writer: LogWriter;
   readonly #segments: WalSegment[];
   #state: WalState = { kind: "open" };
@@ -62,6 +71,7 @@ export class Wal {
   #idleEncoder: RecordEncoder | undefined;
   #writing: Promise<void> | undefined;
   #recovering: Promise<void> | undefined;
+  #isCutDue = false;
 
   constructor(parts: WalParts, options: WalOptions) {
     const { disk, dir, file, position } = parts;
@@ -70,6 +80,7 @@ export class Wal {
     this.#parts = parts;
     this.#segmentBytes = segmentBytes;
     this.#runBytes = runBytes;
+    this.#clock = clock;
     this.#segments = [...parts.segments];
     this.#writer = new LogWriter(file, position, { disk, dir, segmentBytes, clock, logger, onWrite });
     this.#filling = new WriteBatch(new RecordEncoder(0), position);
@@ -161,6 +172,18 @@ export class Wal {
     await this.#submit({ lastIndex, hardState }, true);
   }
 
+  /** The next record begins a new segment. */
+  cut(): void {
+    this.#isCutDue = true;
+  }
+
+  /** Reads the durable records that a start from the snapshot at `index` would. @throws {WalCorruptionError} */
+  verify(disk: ReadOnlyDisk, index: number): Promise<void> {
+    const { segment, offset } = this.#writer.durable;
+    const segments = segmentsFrom([...this.#segments.filter(({ seq }) => seq < segment.seq), segment], index);
+    return verifyWal(disk, { segments, durableOffset: offset, clock: this.#clock });
+  }
+
   /**
    * Removes the oldest segments that hold nothing after `index`, the index of the oldest snapshot still needed. Keeps
    * the newest `keepMin` segments whatever they hold (etcd's max-wals; 0 keeps all). Returns the paths removed.
@@ -235,12 +258,13 @@ export class Wal {
     }
   }
 
-  /** Starts a new segment if the last one is full. */
+  /** Starts a new segment if the last one is full, or after `cut`. */
   #makeRoom(): void {
     const { end } = this.#filling;
     assert(this.#filling.encoder.length <= pendingBytesMax, "the caller waits for the disk");
-    if (end.offset > this.#segmentBytes / 2) this.#writer.prepareSegment();
-    if (end.offset < this.#segmentBytes) return;
+    if (this.#isCutDue || end.offset > this.#segmentBytes / 2) this.#writer.prepareSegment();
+    if (!this.#isCutDue && end.offset < this.#segmentBytes) return;
+    this.#isCutDue = false;
     if (!this.#filling.isEmpty) {
       this.#filling.mustBeDurable = true;
       this.#closed.push(this.#filling);

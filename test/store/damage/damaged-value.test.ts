@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Cluster } from "../../support/cluster/cluster.ts";
+import { eventually } from "../../support/cluster/eventually.ts";
 import type { ClusterMember } from "../../support/cluster/member.ts";
 import { agreement } from "../../support/cluster/observe.ts";
 import { compact, defragment, fill, get, put } from "../../support/cluster/requests.ts";
@@ -18,7 +19,7 @@ function flipBitInValue({ dataDir }: ClusterMember): void {
   writeFileSync(paths[0]!, bytes);
 }
 
-test("a member returns an error for a damaged value, and is rebuilt from a peer at its next start", async () => {
+test("a member returns an error for a damaged value, and then fetches the backend of another one", async () => {
   const members = [1, 2, 3].map(() => ({ kind: "appliance" }) as const);
   await Cluster.with({ members, args: ["--snapshot-count", "20"] }, async (cluster) => {
     const [damaged, , leader] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
@@ -32,19 +33,14 @@ test("a member returns an error for a damaged value, and is rebuilt from a peer 
     await damaged.stop();
     flipBitInValue(damaged);
 
-    let from = damaged.logEnd;
+    const from = damaged.logEnd;
     damaged.start();
     await damaged.ready();
     await assert.rejects(get(damaged, "damaged"), /Range: code/);
-    await damaged.logShows(/the backend is damaged; the next start will verify all of it/, from);
-    await damaged.stop();
     await put(leader, ["while it was away", "written"]);
-
-    from = damaged.logEnd;
-    damaged.start();
     await damaged.logShows(/rebuilt the backend from another member/, from);
     await damaged.ready();
-    assert.equal(await get(damaged, "damaged"), value);
+    assert.equal(await eventually("it serves", () => get(damaged, "damaged")), value);
     assert.equal(await get(damaged, "while it was away"), "written");
     await agreement(cluster.members);
   });

@@ -43,7 +43,8 @@ for (const [what, damage] of Object.entries(damages)) {
     const { found } = await restartTwice(dataDir);
     assert.deepEqual(found, withWholeLog.written);
     const names = await readdir(join(dataDir, "member"));
-    assert.deepEqual(names.sort(), ["snap", "store", "wal"], "the damaged one is removed at the end");
+    const evidence = damage === withoutManifest ? ["REPAIRS", "store.damaged"] : [];
+    assert.deepEqual(names.sort(), ["snap", "store", "wal", ...evidence].sort());
   });
 }
 

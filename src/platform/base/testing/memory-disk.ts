@@ -123,7 +123,7 @@ export class MemoryDisk implements Disk {
     await this.#begin("open", path);
     const known = this.#names.get(path);
     if (known === "directory") throw systemError("EISDIR", path);
-    if (mode === "existing") {
+    if (mode === "existing" || mode === "uncached") {
       if (known === undefined) throw systemError("ENOENT", path);
       return this.#handle(path, known);
     }
@@ -141,6 +141,13 @@ export class MemoryDisk implements Disk {
     const bytes = Buffer.alloc(file.size);
     file.read(bytes, 0);
     return bytes;
+  }
+
+  /** All files below a directory, without an operation that could fail or take time. */
+  *walk(dir: string): Generator<readonly [path: string, file: MemoryFile]> {
+    const node = this.#names.get(dir);
+    if (node === "directory") for (const name of this.#names.names(dir)) yield* this.walk(`${dir}/${name}`);
+    else if (node !== undefined) yield [dir, node];
   }
 
   async readDirectory(path: string): Promise<DiskEntry[]> {

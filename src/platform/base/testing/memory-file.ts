@@ -77,6 +77,26 @@ export class MemoryFile {
     return this.#seen.size;
   }
 
+  /** Bytes on the medium, without the zeros at their end. */
+  get syncedBytes(): number {
+    for (const number of [...this.#medium.numbers].sort((a, b) => b - a)) {
+      const page = this.#medium.page(number);
+      const last = page.findLastIndex((byte) => byte !== 0);
+      if (last >= 0) return Math.min(this.size, number * page.length + last + 1);
+    }
+    return 0;
+  }
+
+  /** The medium has changed by itself. */
+  damage(bytes: Buffer, position: number): void {
+    for (const pages of [this.#seen, this.#medium]) pages.put(position, bytes);
+  }
+
+  /** The file system has lost the end of the file. */
+  loseFrom(size: number): void {
+    for (const pages of [this.#seen, this.#medium]) pages.truncate(size);
+  }
+
   get allocatedBytes(): number {
     return this.#seen.allocated * pageBytes;
   }

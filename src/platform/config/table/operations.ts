@@ -141,6 +141,20 @@ const tracingSettings = {
 };
 
 const corruptionSettings = {
+  dataCheckIntervalMs: setting({
+    flag: "data-check-interval",
+    kind: durationMs,
+    default: "5m0s",
+    group: "corruption",
+    help: "Interval at which a member verifies its files and compares its keys with the others, longer for a large database; 0 disables both",
+  }),
+  autoRepair: setting({
+    flag: "auto-repair",
+    kind: bool,
+    default: "true",
+    group: "corruption",
+    help: "Lets a member with damaged or diverged data fetch a copy from the other members",
+  }),
   initialCorruptCheck: setting({
     flag: "experimental-initial-corrupt-check",
     kind: bool,

@@ -39,9 +39,11 @@ test("every flag of etcd 3.4, 3.5 and 3.6 is in the table", () => {
 const ownFlags = [
   "audit-log",
   "auto-renew-certs",
+  "auto-repair",
   "check-config",
   "client-memory-bytes",
   "console",
+  "data-check-interval",
   "import-official-data",
   "import-upstream-data",
   "io-threads",

@@ -1,5 +1,6 @@
 import { SharedRuns } from "../../base/index.ts";
 import { StageTimes } from "../stage-times.ts";
+import { dataMetrics } from "./data-metrics.ts";
 import { GrpcMetrics, grpcExtensiveMetrics, grpcMetrics } from "./grpc-metrics.ts";
 import { memoryMetrics } from "./memory-metrics.ts";
 import { networkMetrics } from "./network-metrics.ts";
@@ -16,6 +17,7 @@ const etcdMetrics = {
   ...serverMetrics,
   ...networkMetrics,
   ...memoryMetrics,
+  ...dataMetrics,
   ...storageMetrics,
   ...v2Metrics,
   ...proxyMetrics,

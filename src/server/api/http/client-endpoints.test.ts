@@ -15,6 +15,7 @@ function source(health: Partial<HealthSource> = {}): EndpointSource {
     storageVersion: () => "3.5.0",
     metrics: async () => "# HELP\n",
     clusterReport: () => Promise.reject(new Error("not requested")),
+    dataCondition: () => ({ state: "intact", detail: "", remedy: "", repairs: [] }),
     debugVars: async () => ({ cmdline: ["etcd"], file_descriptor_limit: 7 }),
     conditions: () => assert.fail("not requested"),
     gateway: undefined,

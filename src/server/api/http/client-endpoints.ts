@@ -4,6 +4,7 @@ import {
   applianceVersion,
   type ConditionReport,
   conditionsPath,
+  type DataCondition,
 } from "../../../platform/base/index.ts";
 import {
   type AccessRules,
@@ -34,6 +35,7 @@ export interface EndpointSource {
   metrics(): Promise<string>;
   debugVars(): Promise<Record<string, unknown>>;
   conditions(): ConditionReport;
+  dataCondition(): DataCondition;
   clusterReport(): Promise<ClusterReport>;
   /** Handles paths below `/v3/`; undefined if the gateway is disabled. */
   readonly gateway: HttpHandler | undefined;
@@ -47,7 +49,8 @@ export interface EndpointSource {
   readonly console: HttpHandler | undefined;
 }
 
-const metricsContentType = "text/plain; version=0.0.4; charset=utf-8";
+export const integrityPath = "/appliance/integrity";
+export const metricsContentType = "text/plain; version=0.0.4; charset=utf-8";
 const reportHeaders = { "Content-Type": "application/json", "Cache-Control": "no-store" };
 
 /**
@@ -65,6 +68,8 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
         : methodNotAllowed("GET"),
     [conditionsPath]: ({ method }) =>
       method === "GET" ? jsonResponse(200, source.conditions()) : methodNotAllowed("GET"),
+    [integrityPath]: ({ method }) =>
+      method === "GET" ? jsonResponse(200, source.dataCondition()) : methodNotAllowed("GET"),
     "/debug/vars": async (request) =>
       request.method === "GET" ? variables(await source.debugVars()) : methodNotAllowed("GET"),
     "/version": (request) =>

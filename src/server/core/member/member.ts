@@ -1,4 +1,11 @@
-import { type Clock, etcdError, type Logger, type MonotonicMs, type Random } from "../../../platform/base/index.ts";
+import {
+  type Clock,
+  type DataCondition,
+  etcdError,
+  type Logger,
+  type MonotonicMs,
+  type Random,
+} from "../../../platform/base/index.ts";
 import type { Histogram, Metrics } from "../../../platform/host/index.ts";
 import type { RaftStatus } from "../../../raft/index.ts";
 import {
@@ -50,6 +57,7 @@ import type { OldestVersion } from "../membership/member-versions.ts";
 import type { Credentials } from "../options/credentials.ts";
 import { emptyStoreBytes, emptyStoreInUseBytes } from "../options/limits.ts";
 import type { AppendStats } from "../peers/append-stats.ts";
+import { intact, type Repair } from "../repair/repair.ts";
 import { ClientSnapshots } from "../snapshots/client-snapshots.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
 import type { ChangesListener, LiveState } from "../state-machine/live-state.ts";
@@ -100,6 +108,7 @@ export interface MemberComponents {
   readonly oldestVersion: OldestVersion;
   readonly hub: WatchHub;
   readonly log: CommittedLog;
+  readonly repair?: Pick<Repair, "condition">;
   raftStatus(): RaftStatus;
   /** Asks the raft node to transfer leadership to another member. */
   transfer(target: bigint): void;
@@ -357,6 +366,10 @@ export class Member {
   }
 
   // Operation
+
+  get dataCondition(): DataCondition {
+    return this.#deps.repair?.condition ?? { ...intact, repairs: [] };
+  }
 
   get diskTrouble(): string | undefined {
     return this.#deps.diskTrouble();

@@ -1,13 +1,19 @@
-import { etcdError, formatHexId } from "../../../platform/base/index.ts";
+import { EtcdError, etcdError, formatHexId } from "../../../platform/base/index.ts";
 import { encodeMembers } from "../../../store/membership/index.ts";
 import { V2Error } from "../../../store/v2store/index.ts";
-import type { PeerCaller } from "../../peer/index.ts";
+import type { DataQuery, DataReport, PeerCaller } from "../../peer/index.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { PeerServices } from "../peers/peers.ts";
 import type { Member } from "./member.ts";
 
-/** `member` is called with the first request that needs it. */
-export function peerServices({ member, cluster }: { member(): Member; readonly cluster: Cluster }): PeerServices {
+interface PeerServicesDeps {
+  /** Called with the first request that needs it. */
+  member(): Member;
+  readonly cluster: Cluster;
+  reportData(query: DataQuery): Promise<Omit<DataReport, "sendsStore">>;
+}
+
+export function peerServices({ member, cluster, reportData }: PeerServicesDeps): PeerServices {
   return {
     isRemoved: (id) => cluster.isRemoved(id),
     membersJson: () => encodeMembers(cluster.members()),
@@ -31,13 +37,28 @@ export function peerServices({ member, cluster }: { member(): Member; readonly c
       const { revision } = member().header();
       return { member: formatHexId(id), leader: formatHexId(leader), lastTerm, lastIndex, revision };
     },
+    reportData: async (query, caller) => ({ ...(await reportData(query)), sendsStore: mayCopyStore(member(), caller) }),
     copyStore: (caller) => {
-      requireAdministrator(member(), caller);
-      // The store also has the keys and password hashes of the v2 API.
-      if (!caller.isMember && isV2AuthEnabled(member())) throw etcdError("PermissionDenied");
+      requireStoreAccess(member(), caller);
       return member().snapshots.open({ withV2: true });
     },
   };
+}
+
+function requireStoreAccess(member: Member, caller: PeerCaller): void {
+  requireAdministrator(member, caller);
+  // The store also has the keys and password hashes of the v2 API.
+  if (!caller.isMember && isV2AuthEnabled(member)) throw etcdError("PermissionDenied");
+}
+
+function mayCopyStore(member: Member, caller: PeerCaller): boolean {
+  try {
+    requireStoreAccess(member, caller);
+    return true;
+  } catch (error) {
+    if (error instanceof EtcdError) return false;
+    throw error;
+  }
 }
 
 /**

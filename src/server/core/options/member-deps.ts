@@ -20,22 +20,12 @@ export interface MemberDeps {
   readonly metrics: Metrics;
   /** The member's open store, at the path `dirs.store`. */
   readonly backend: Backend;
-  /** @default startup fails if the store is unusable */
-  readonly renewal?: StoreRecovery;
   readonly sha1: Sha1;
   readonly credentials: Credentials;
   /** Opens the connection to the other members, and theirs to `handler`. Called once, before anything is sent. */
   connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
-  /** The member cannot continue: the process must exit. */
+  /** The member cannot continue: the process must exit, or start again for a `RepairNeededError`. */
   fatal(error: unknown): void;
-}
-
-/** Ways to replace an unusable store. */
-export interface StoreRecovery {
-  /** Moves the damaged, closed store away, and opens an empty one in its place. */
-  putAside(): Promise<Backend>;
-  /** The complete store of another member, as a bbolt file. Rejects if it is incomplete. */
-  fetch(own: MemberIdentity, from: MemberPlace): AsyncIterable<Buffer>;
 }
 
 export interface MemberPlace {

@@ -22,6 +22,7 @@ export type PeerServices = Pick<
   | "promote"
   | "hashKv"
   | "state"
+  | "reportData"
   | "copyStore"
 >;
 

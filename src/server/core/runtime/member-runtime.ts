@@ -3,6 +3,7 @@ import { stallCheckMsMax } from "../../../platform/host/index.ts";
 import { noMember, type RaftNode } from "../../../raft/index.ts";
 import { mayPropose } from "../../../store/apply/index.ts";
 import { createWatchHub, type WatchHub } from "../../../store/watch/index.ts";
+import type { DataQuery } from "../../peer/index.ts";
 import { Proposals } from "../consensus/proposals.ts";
 import { Proposer } from "../consensus/proposer.ts";
 import { RaftLoop } from "../consensus/raft-loop.ts";
@@ -23,6 +24,9 @@ import { Removal } from "../membership/removal.ts";
 import { requestTimeoutBaseMs } from "../options/limits.ts";
 import type { MemberOptions } from "../options/member-options.ts";
 import { Peers } from "../peers/peers.ts";
+import type { DataFault } from "../repair/data-fault.ts";
+import { DataGuard } from "../repair/data-guard.ts";
+import { reportData } from "../repair/data-report.ts";
 import { SnapshotManager } from "../snapshots/snapshot-manager.ts";
 import { AppliedWait } from "../state-machine/applied-wait.ts";
 import { ApplyError } from "../state-machine/apply-error.ts";
@@ -42,6 +46,8 @@ export interface RunningMember {
   readonly ready: Promise<void>;
   /** Resolves if the member must stop because it was removed from the cluster. */
   readonly removed: Promise<void>;
+  /** Resolves if the member must stop, and start again with this fault. */
+  readonly repairDue: Promise<DataFault> | undefined;
   /** Acknowledges nothing from now on; everything acknowledged before is on disk when it resolves. */
   stop(): Promise<void>;
 }
@@ -71,6 +77,7 @@ export class MemberRuntime {
   readonly #ticker: Ticker;
   readonly #removal: Removal;
   readonly #v2Expiry: V2Expiry;
+  readonly #guard: DataGuard | undefined;
   #stopping: Promise<void> | undefined;
   #stopped = false;
 
@@ -141,6 +148,7 @@ export class MemberRuntime {
       proposer: this.#proposer,
       oldestVersion: this.#oldestVersion,
     });
+    this.#guard = this.#createGuard();
     const intervalMs = options.heartbeatIntervalMs;
     const tick = (lateMs: number): void => {
       if (intervalMs <= stallCheckMsMax) metrics.stages.took("queue", lateMs, clock.monotonicMs());
@@ -195,6 +203,7 @@ export class MemberRuntime {
   #tick(): void {
     this.#raft.tick();
     this.#leadership.tick();
+    this.#guard?.tick();
     // After a failed transfer the leader accepts proposals again without an election.
     if (this.#raft.canPropose) this.#dispatcher.retryProposals();
     this.#loop.poke();
@@ -221,13 +230,31 @@ export class MemberRuntime {
       loop: this.#loop,
       clock,
       cluster,
-      services: peerServices({ member: () => this.#member, cluster }),
+      services: peerServices({ member: () => this.#member, cluster, reportData: (query) => this.#reportData(query) }),
       connect,
       receiveSnapshot: (message, body) => this.#snapshots.receive(message, body),
       gone: (id) => this.#dispatcher.memberGone(id),
       removed: () => this.#removal.begin(),
       failed: this.#fail,
     });
+  }
+
+  #reportData(query: DataQuery): ReturnType<typeof reportData> {
+    return reportData(query, {
+      ...this.#deps,
+      identity: this.#deps.log.identity,
+      raft: this.#raft,
+      barrier: this.#barrier,
+      applier: this.#applier,
+      appliedWait: this.#appliedWait,
+      timeoutMs: this.#timeoutMs,
+    });
+  }
+
+  #createGuard(): DataGuard | undefined {
+    const { repair } = this.#deps;
+    const parts = { proposer: this.#proposer, barrier: this.#barrier, snapshots: this.#snapshots };
+    return repair && new DataGuard({ ...this.#deps, ...parts, repair });
   }
 
   #createLeadership(): Leadership {
@@ -343,8 +370,9 @@ export class MemberRuntime {
     const deps = { cluster, identity, proposer: this.#proposer, catchUp, clock, logger };
     const publisher = new Publisher(deps, { name, clientUrls });
     const ready = this.#dispatcher.replayed.then(() => publisher.publish());
+    void this.#dispatcher.replayed.then(() => this.#guard?.start());
     const { due: removed } = this.#removal;
-    return { member: this.#member, ready, removed, stop: () => this.#stop() };
+    return { member: this.#member, ready, removed, repairDue: this.#guard?.repairDue, stop: () => this.#stop() };
   }
 
   #stop(): Promise<void> {
@@ -353,6 +381,7 @@ export class MemberRuntime {
   }
 
   async #stopOnce(): Promise<void> {
+    this.#guard?.stop();
     await this.#leadership.stepDown();
     this.#stopped = true;
     this.#ticker.stop();
@@ -407,6 +436,6 @@ export class MemberRuntime {
     // Stopping interrupts background work, which then fails. An entry that fails is a real error at any time.
     if (this.#stopped && !(error instanceof ApplyError)) return;
     this.#disk.failed(error);
-    this.#deps.fatal(error);
+    this.#deps.fatal(this.#guard?.explain(error) ?? error);
   };
 }

@@ -7,6 +7,7 @@ import type { OpenedLog } from "../consensus/opened-log.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { Credentials } from "../options/credentials.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
+import type { Repair } from "../repair/repair.ts";
 import type { StoreFiles } from "../snapshots/store-files.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 import type { LoadedState, LoadOptions } from "../state-machine/load-state.ts";
@@ -25,6 +26,8 @@ export interface RuntimeDeps {
   /** Loads the state from a backend. */
   load(backend: Backend, options: LoadOptions): Promise<LoadedState>;
   readonly storeFiles: StoreFiles;
+  /** Absent: the data is neither checked nor repaired. */
+  readonly repair?: Repair;
   connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
   fatal(error: unknown): void;
 }

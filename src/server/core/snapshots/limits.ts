@@ -25,7 +25,3 @@ export const manifestBytesMax = 32 << 20;
  * (etcd: releaseDelayAfterSnapshot).
  */
 export const logHeldAfterSnapshotMs = 30_000;
-
-/** A member that has lost its store requests one from all other members this many times, with a pause in between. */
-export const storeRoundsMax = 60;
-export const storeRetryMs = 1_000;

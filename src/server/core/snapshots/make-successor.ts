@@ -95,6 +95,9 @@ export async function successorOfFiles(
   };
 }
 
+/** Names the file of a fetched store. No snapshot has this index, so a start after a crash does not take it for one. */
+export const fetchedStoreIndex = 0;
+
 /**
  * Creates a successor from another member's store, received as a bbolt file without a snapshot. The file contains its
  * log position.
@@ -107,7 +110,7 @@ export async function successorOfOtherMember(
 ): Promise<BackendSuccessor> {
   const { begin, storeFiles, clock, logger } = parts;
   const successor = await backend.successor();
-  const { file, close } = await storeFiles.open(begin);
+  const { file, close } = await storeFiles.open(fetchedStoreIndex);
   try {
     const metadata = await readStorePosition(file);
     if (metadata.index < begin) {

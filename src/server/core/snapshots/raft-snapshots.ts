@@ -68,6 +68,7 @@ export class RaftSnapshots {
   #lastIndex: number;
   #running: Promise<void> | undefined;
   #isCutDue = false;
+  #isRequested = false;
   /** Size of the entries in memory at the last snapshot, minus those dropped since then. */
   #bytesAtSnapshot = 0;
   /** Size of the entries in memory after those that all members have were last dropped, or less. */
@@ -88,6 +89,7 @@ export class RaftSnapshots {
     // A snapshot that is due only by size keeps the entries in memory, as a follower may lag by more than that.
     const keepsLog = !isCut && position.index - this.#lastIndex <= this.#options.snapshotEntries;
     this.#isCutDue = false;
+    this.#isRequested = false;
     const before = this.#lastIndex;
     this.#lastIndex = position.index;
     this.#bytesAtSnapshot = this.#deps.raft.logBytes;
@@ -115,6 +117,16 @@ export class RaftSnapshots {
     this.#isCutDue = true;
   }
 
+  /** Takes a snapshot now. `writeEntry` must resolve once a new entry is applied, which is when snapshots begin. */
+  async take(writeEntry: () => Promise<unknown>): Promise<void> {
+    this.#isRequested = true;
+    while (this.#isRequested) {
+      await this.#running;
+      await writeEntry();
+    }
+    await this.#running;
+  }
+
   /** The state is now a leader's snapshot, and the log begins after it. */
   replaced(index: number): void {
     this.#lastIndex = index;
@@ -130,7 +142,7 @@ export class RaftSnapshots {
   #isDue({ index }: AppliedPosition): boolean {
     const { snapshotEntries, logBytesMax } = this.#options;
     const isLarge = this.#deps.raft.logBytes - this.#bytesAtSnapshot > Math.min(logBytesMax, snapshotBytes);
-    return this.#isCutDue || index - this.#lastIndex > (isLarge ? 0 : snapshotEntries);
+    return this.#isCutDue || this.#isRequested || index - this.#lastIndex > (isLarge ? 0 : snapshotEntries);
   }
 
   /** Keeps the entries in memory within their limits. A member that joins later receives the state as a snapshot. */

@@ -111,7 +111,7 @@ test("a store that ends before the log begins is rejected", async () => {
   await assert.rejects(reconcile({ ...log, persisted }, storeAt({ index: 8, term: 2 })), {
     name: "StartError",
     message:
-      "Cannot start: the backend at /store is at index 8, but the WAL starts after index 9; put the backend back, or restore a snapshot into an empty directory",
+      "Cannot start: the backend at /store is at index 8, but the WAL starts after index 9; put the backend back, or restore a backup: etcdctl restore --latest",
   });
 });
 

@@ -10,12 +10,15 @@ import {
   confStateOf,
   EntryType,
   emptyConfState,
+  type HardState,
   membershipFrom,
   type PersistedState,
+  type Snapshot,
 } from "../../../raft/index.ts";
 import type { ConsistentIndex } from "../../../store/backend/index.ts";
 import { raftpb } from "../../../wire/protobuf/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
+import { restoreRemedy } from "../repair/data-fault.ts";
 import { StartError } from "./start-error.ts";
 
 interface StoreSide {
@@ -34,7 +37,7 @@ type StoreMembers = readonly { readonly id: bigint; readonly isLearner: boolean 
 /**
  * Makes sure that the WAL can bring the backend up to date, and that the WAL can be appended to.
  *
- * If a damaged WAL tail was truncated, the backend may already contain some of its entries. The WAL then continues
+ * A backend from another member, or one whose WAL was truncated, may be ahead of the WAL. The WAL then continues
  * after the backend: a snapshot record says that everything up to the consistent index is in the backend. Otherwise new
  * entries would get indexes that count as applied. The lost entries may include changes of members, so the store
  * determines the voters.
@@ -47,7 +50,7 @@ export async function reconcile(log: OpenedLog, store: StoreSide): Promise<Opene
   const begin = persisted.snapshot?.metadata.index ?? 0;
   if (index < begin) {
     throw new StartError(
-      `Cannot start: the backend at ${store.storePath} is at index ${index}, but the WAL starts after index ${begin}; put the backend back, or restore a snapshot into an empty directory`,
+      `Cannot start: the backend at ${store.storePath} is at index ${index}, but the WAL starts after index ${begin}; put the backend back, or ${restoreRemedy}`,
     );
   }
   const end = begin + persisted.entries.length;
@@ -67,7 +70,7 @@ function withCommitOf(log: OpenedLog, { index, term }: ConsistentIndex): OpenedL
 }
 
 async function continueAfterStore(log: OpenedLog, store: StoreSide): Promise<OpenedLog> {
-  const { wal, files, persisted } = log;
+  const { wal, persisted } = log;
   const { index, term } = store.consistentIndex;
   store.logger.warn("the WAL ends before the backend's consistent index; continuing the WAL from that index", {
     "log-index": wal.lastIndex,
@@ -79,6 +82,16 @@ async function continueAfterStore(log: OpenedLog, store: StoreSide): Promise<Ope
   // This member's vote in a term that is not in the log is unknown; but that election is over, as the term has entries.
   const vote = term > before.term ? 0n : before.vote;
   const hardState = { term: Math.max(term, before.term), vote, commit: index };
+  return continueAfter(log, { snapshot, hardState });
+}
+
+/** Replaces all entries of the WAL by a snapshot, durably. */
+export async function continueAfter(
+  log: OpenedLog,
+  { snapshot, hardState }: { readonly snapshot: Snapshot; readonly hardState: HardState },
+): Promise<OpenedLog> {
+  const { wal, files } = log;
+  const { index, term, confState } = snapshot.metadata;
   await files.save(snapshot);
   await wal.saveSnapshot({ index, term, confState });
   await wal.append({ entries: [], hardState });

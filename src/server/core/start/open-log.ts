@@ -40,6 +40,8 @@ interface LogPlace {
   readonly logger: Logger;
   readonly walDir: string;
   readonly snapDir: string;
+  /** See `OpenWalOptions`. */
+  readonly syncedIndex?: number;
   onWrite(write: WalWrite): void;
   readonly onSave?: (save: SnapshotSave) => void;
 }
@@ -50,7 +52,7 @@ interface LogPlace {
  */
 export async function openMemberLog(
   options: MemberOptions,
-  deps: Pick<MemberDeps, "disk" | "clock" | "logger" | "metrics" | "backend" | "sha1">,
+  deps: Pick<MemberDeps, "disk" | "clock" | "logger" | "metrics" | "backend" | "sha1"> & Pick<LogPlace, "syncedIndex">,
   dirs: MemberDirs,
 ): Promise<OpenedLog> {
   const { disk, metrics, backend } = deps;
@@ -158,7 +160,7 @@ function isBlank({ hardState, snapshot }: PersistedState): boolean {
   return snapshot === undefined && hardState.term === 0 && hardState.commit === 0;
 }
 
-async function createLog(place: LogPlace, identity: MemberIdentity): Promise<OpenedLog> {
+export async function createLog(place: LogPlace, identity: MemberIdentity): Promise<OpenedLog> {
   const { disk, walDir: dir, clock, logger, onWrite } = place;
   const metadata = Metadata.encode(Metadata.create({ nodeId: identity.memberId, clusterId: identity.clusterId }));
   const wal = await createWal(disk, { dir, metadata, clock, logger, onWrite });
@@ -195,7 +197,7 @@ async function reopenLog(place: LogPlace): Promise<OpenedLog> {
   await disk.syncDirectory(place.snapDir);
   const snapshot = await newestSnapshot(disk, files, { dir, clock });
   const start = snapshot?.metadata ?? { index: 0, term: 0 };
-  const opened = await openWal(disk, { dir, clock, logger, onWrite, start });
+  const opened = await openWal(disk, { dir, clock, logger, onWrite, start, syncedIndex: place.syncedIndex });
   if (opened.repaired !== undefined) {
     logger.warn("repaired the WAL tail after a crash", { ...opened.repaired });
   }

@@ -1,4 +1,12 @@
+import { formatHexId } from "../../../platform/base/index.ts";
+
 /** The data directory cannot be used for a start. One line for the operator; nothing was changed. */
 export class StartError extends Error {
   override readonly name = "StartError";
+}
+
+export function removedError(id: bigint): StartError {
+  return new StartError(
+    `Cannot start: member ${formatHexId(id)} has been permanently removed from its cluster; remove its data directory, and add it as a new member`,
+  );
 }

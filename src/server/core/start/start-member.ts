@@ -1,4 +1,3 @@
-import { formatHexId } from "../../../platform/base/index.ts";
 import type { PersistedState } from "../../../raft/index.ts";
 import { SimpleTokens } from "../../../store/auth/index.ts";
 import { rebuildV2 } from "../../../store/snapshot/index.ts";
@@ -14,18 +13,23 @@ import { forceNewCluster } from "./force-new-cluster.ts";
 import { reconcile } from "./log-and-store.ts";
 import { expectedMembers, openMemberLog } from "./open-log.ts";
 import { openState } from "./open-state.ts";
-import { StartError } from "./start-error.ts";
+import { openOrRebuildLog } from "./rebuild-log.ts";
+import { removedError } from "./start-error.ts";
 
 /**
  * Starts a member from its data directory, or creates a new one: opens the log, loads the state, and applies the
  * entries that the state does not include yet.
- * @throws {WalCorruptionError | WalError | StartError | BackendError | CorruptPageError} naming what is damaged, with
- * nothing changed
+ * @throws {WalCorruptionError | WalError | StartError | BackendError | CorruptPageError} naming what is damaged and
+ * cannot be repaired
  */
-export async function startMember(options: MemberOptions, deps: MemberDeps, dirs: MemberDirs): Promise<RunningMember> {
-  const { clock, logger, disk } = deps;
+export async function startMember(
+  options: MemberOptions,
+  deps: MemberDeps & Pick<RuntimeDeps, "repair">,
+  dirs: MemberDirs,
+): Promise<RunningMember> {
+  const { clock, logger, disk, repair } = deps;
   const metrics = deps.metrics.etcd;
-  const found = await openMemberLog(options, deps, dirs);
+  const found = await (repair ? openOrRebuildLog(options, deps, repair) : openMemberLog(options, deps, dirs));
   const storeFiles = new StoreFiles(disk, {
     dir: dirs.snap,
     clock,
@@ -34,7 +38,7 @@ export async function startMember(options: MemberOptions, deps: MemberDeps, dirs
   const load: RuntimeDeps["load"] = (from, how) => loadState(from, { ...options, ...how, clock });
   const loaded = await openState(found, {
     backend: deps.backend,
-    renewal: deps.renewal,
+    repair,
     storeFiles,
     clock,
     logger,
@@ -53,7 +57,7 @@ export async function startMember(options: MemberOptions, deps: MemberDeps, dirs
   cluster.checkOwnVersion();
   const recovery = await claimRecovery(options, found.persisted);
   const forced = recovery ?? options.forceNewCluster;
-  if (forced === undefined) rejectRemoved(cluster, identity.memberId);
+  if (forced === undefined && cluster.isRemoved(identity.memberId)) throw removedError(identity.memberId);
   const { consistentIndex } = backend;
   const reconciled = await reconcile(found, {
     consistentIndex,
@@ -62,6 +66,7 @@ export async function startMember(options: MemberOptions, deps: MemberDeps, dirs
     v2State: () => cluster.v2State(),
     members: () => loaded.membership.members(),
   });
+  await repair?.finish();
   const log =
     forced === undefined
       ? reconciled
@@ -102,11 +107,4 @@ async function claimRecovery(
 ): Promise<MemberOptions["recovery"]> {
   const { term: lastTerm = 0, index: lastIndex = 0 } = entries.at(-1) ?? snapshot?.metadata ?? {};
   return (await recovery?.request.claim({ lastTerm, lastIndex })) ? recovery : undefined;
-}
-
-function rejectRemoved(cluster: Cluster, id: bigint): void {
-  if (!cluster.isRemoved(id)) return;
-  throw new StartError(
-    `Cannot start: member ${formatHexId(id)} has been permanently removed from its cluster; remove its data directory, and add it as a new member`,
-  );
 }

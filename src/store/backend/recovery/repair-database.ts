@@ -32,16 +32,15 @@ export async function repairDatabase(disk: Disk, path: string): Promise<RepairRe
   const names = (await disk.readDirectory(path)).map(({ name }) => name).filter(isContent);
   const manifest = await chooseManifest(disk, path, names);
   if (manifest !== undefined) return cutLogs(disk, path, liveLogs(names, manifest));
-  if (names.includes("CURRENT") && !(await namesManifest(disk, path))) return { droppedBytes: 0 };
-  // LevelDB would create a new database, and remove the tables.
-  if (names.some(isTable)) {
+  // LevelDB would create a new database and remove the tables, or report a missing file instead of damage.
+  if (names.some(isTable) || (names.includes("CURRENT") && !(await namesManifest(disk, path)))) {
     throw new BackendError("corrupt", `Cannot use the database at ${path}: no manifest is intact`);
   }
   if (names.length > 0) await removeIncomplete(disk, path, names);
   return { droppedBytes: 0 };
 }
 
-/** LevelDB rejects a CURRENT with any other content. */
+/** No crash leaves a CURRENT with any other content. */
 async function namesManifest(disk: Disk, path: string): Promise<boolean> {
   return /^MANIFEST-\d+\n$/.test((await disk.readFile(`${path}/CURRENT`)).toString("latin1"));
 }

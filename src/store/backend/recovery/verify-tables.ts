@@ -9,7 +9,7 @@
 //   index   entries; the u32 offsets of some of them; the u32 number of these offsets
 //   entry   as varints, the bytes that its key shares with the previous one, the other bytes of the key, and the bytes
 //           of the value; the rest of the key; the value
-import type { Disk } from "../../../platform/base/index.ts";
+import { isUnreadable, type ReadOnlyDisk } from "../../../platform/base/index.ts";
 import { BackendError } from "../backend-error.ts";
 import { isTable } from "../database-files.ts";
 import { maskedCrc } from "./log-records.ts";
@@ -31,7 +31,7 @@ interface Handle {
  * report a missing file or an invalid manifest.
  * @throws {BackendError} "corrupt"
  */
-export async function verifyTables(disk: Disk, path: string): Promise<void> {
+export async function verifyTables(disk: ReadOnlyDisk, path: string): Promise<void> {
   const names = (await disk.readDirectory(path)).map(({ name }) => name);
   const tables = new Map(names.filter(isTable).map((name) => [Number.parseInt(name, 10), name]));
   if (!names.includes("CURRENT")) return;
@@ -40,7 +40,11 @@ export async function verifyTables(disk: Disk, path: string): Promise<void> {
   const manifest = readManifest(await disk.readFile(`${path}/${current}`), (table) => tables.has(table));
   for (const [number, name] of tables) {
     if (!manifest?.tables.has(number)) continue;
-    const offset = findDamage(await disk.readFile(`${path}/${name}`));
+    const offset = await disk.readFile(`${path}/${name}`).then(findDamage, (error: NodeJS.ErrnoException) => {
+      if (!isUnreadable(error)) throw error;
+      // An open database removes the tables that it has merged.
+      return error.code === "ENOENT" ? undefined : 0;
+    });
     if (offset !== undefined) throw new BackendError("corrupt", `${path}/${name} is damaged at offset ${offset}`);
   }
 }

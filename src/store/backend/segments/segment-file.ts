@@ -1,4 +1,4 @@
-import { type Disk, type DiskFile, freeBuffer } from "../../../platform/base/index.ts";
+import { type Disk, type DiskFile, freeBuffer, isUnreadable, type ReadOnlyFile } from "../../../platform/base/index.ts";
 import { BackendError } from "../backend-error.ts";
 
 /** Appended pieces are joined into writes of this size. */
@@ -100,8 +100,12 @@ export class SegmentFile {
     this.#durableBytes = byteLength;
   }
 
-  /** Fills `into` with the bytes from `position` on, unverified. @throws {BackendError} */
-  async read(into: Buffer, position: number): Promise<void> {
+  /**
+   * Fills `into` with the bytes from `position` on, unverified.
+   * @param source - Another descriptor of the file.
+   * @throws {BackendError}
+   */
+  async read(into: Buffer, position: number, source: ReadOnlyFile | undefined = this.#file): Promise<void> {
     this.#host.assertReadable();
     const end = position + into.length;
     const storedBytes = Math.min(end, this.#durableBytes) - position;
@@ -112,10 +116,11 @@ export class SegmentFile {
     if (storedBytes <= 0) return;
     let found: number;
     try {
-      found = await this.#file!.read(storedBytes === into.length ? into : into.subarray(0, storedBytes), position);
+      found = await source!.read(storedBytes === into.length ? into : into.subarray(0, storedBytes), position);
     } catch (cause) {
       this.#host.assertReadable();
       const reason = (cause as Error).message;
+      if (isUnreadable(cause)) throw this.damaged(`it cannot be read at offset ${position}: ${reason}`);
       throw new BackendError("read", `Cannot read ${this.#path} at offset ${position}: ${reason}`, { cause });
     }
     if (found < storedBytes)

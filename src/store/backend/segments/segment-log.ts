@@ -1,4 +1,4 @@
-import { assert, type Disk, type Logger } from "../../../platform/base/index.ts";
+import { assert, type Disk, isUnreadable, type Logger, type ReadOnlyDisk } from "../../../platform/base/index.ts";
 import type { BackendError } from "../backend-error.ts";
 import { findByRevision } from "./directory.ts";
 import { HistoryView } from "./history-view.ts";
@@ -78,6 +78,7 @@ export class SegmentLog implements HistoryLog {
   #lastNumber = 0;
   #appendedBytes = 0;
   #closedBy: (() => BackendError) | undefined;
+  #damage: BackendError | undefined;
   #markingSuspect: Promise<void> | undefined;
 
   constructor(options: SegmentLogOptions) {
@@ -89,6 +90,7 @@ export class SegmentLog implements HistoryLog {
         if (this.#closedBy !== undefined) throw this.#closedBy();
       },
       onDamage: (error) => {
+        this.#damage ??= error;
         this.#markingSuspect ??= this.#markSuspect(error);
       },
     };
@@ -249,6 +251,24 @@ export class SegmentLog implements HistoryLog {
     for (const segment of successors) this.#changed.add(segment);
     this.#removed.push(...segments);
     await this.#observer?.replaced(segments, successor);
+  }
+
+  /** The first damage that a read has found. */
+  get damage(): BackendError | undefined {
+    return this.#damage;
+  }
+
+  /** Verifies the segments. They are opened by name, as the next start will open them. @throws {BackendError} */
+  async scrub(disk: ReadOnlyDisk): Promise<void> {
+    for (const segment of this.segments.filter(({ file }) => file.pendingBytes < file.byteLength)) {
+      const source = await disk.open(`${this.#options.dir}/${segment.file.name}`, "existing").catch((error: Error) => {
+        this.#host.assertReadable();
+        // Garbage collection may have removed it meanwhile.
+        if (!this.segments.includes(segment)) return undefined;
+        throw isUnreadable(error) ? segment.file.damaged(error.message) : error;
+      });
+      if (source !== undefined) await segment.verify(source).finally(() => source.close());
+    }
   }
 
   async #markSuspect(error: BackendError): Promise<void> {

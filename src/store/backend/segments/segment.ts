@@ -11,7 +11,7 @@
 //   24  CRC-32 of the directory, or of all records if the segment is not sealed
 //   28  a bitmap of the records that compaction has removed
 import { crc32 } from "node:zlib";
-import { assert, freeBuffer } from "../../../platform/base/index.ts";
+import { assert, freeBuffer, type ReadOnlyFile } from "../../../platform/base/index.ts";
 import { Bitmap } from "./bitmap.ts";
 import { directoryBytes, SegmentDirectory } from "./directory.ts";
 import { HeadWriter } from "./heads.ts";
@@ -26,6 +26,13 @@ export const scanBytes = 256 << 10;
 type State =
   | { readonly kind: "unsealed"; readonly heads: HeadWriter; dataCrc: number }
   | { readonly kind: "sealed"; readonly headsBytes: number; readonly headsCrc: number; readonly directoryCrc: number };
+
+interface CheckedRange {
+  readonly start: number;
+  readonly end: number;
+  readonly crc: number;
+  readonly source?: ReadOnlyFile | undefined;
+}
 
 export class Segment {
   readonly number: number;
@@ -128,13 +135,13 @@ export class Segment {
    * The verified bytes of the blocks from `first` on and before `end`, in memory of their own.
    * @throws {BackendError}
    */
-  async readBlocks(first: number, end: number): Promise<Buffer> {
+  async readBlocks(first: number, end: number, source?: ReadOnlyFile): Promise<Buffer> {
     const { directory } = this;
     const start = directory.blockStart(first);
     const bytes = Buffer.allocUnsafeSlow(directory.blockStart(end) - start);
     // The last block may grow during the read.
     const lastCrc = directory.blockCrc(end - 1);
-    await this.file.read(bytes, start);
+    await this.file.read(bytes, start, source);
     for (let block = first; block < end; block++) {
       const isLast = block === end - 1;
       const from = directory.blockStart(block) - start;
@@ -146,36 +153,33 @@ export class Segment {
   }
 
   /** The heads of all records, including removed ones, in memory of their own. @throws {BackendError} */
-  async readHeads(): Promise<Buffer> {
+  async readHeads(source?: ReadOnlyFile): Promise<Buffer> {
     const state = this.#state;
     if (state.kind === "unsealed") return Buffer.concat(state.heads.chunks);
     const start = this.directory.dataBytes;
-    return this.#readChecked("its keys", { start, end: start + state.headsBytes, crc: state.headsCrc });
+    return this.#readChecked("its keys", { start, end: start + state.headsBytes, crc: state.headsCrc, source });
   }
 
-  /** Reads and checks the whole file. @throws {BackendError} */
-  async verify(): Promise<void> {
+  /** Reads and checks the whole file, through `source` if that is given. @throws {BackendError} */
+  async verify(source?: ReadOnlyFile): Promise<void> {
     const { blocks } = this.directory;
     for (let first = 0, end = 1; first < blocks; first = end++) {
       while (end < blocks && this.directory.blockStart(end) - this.directory.blockStart(first) < scanBytes) end++;
-      freeBuffer(await this.readBlocks(first, end));
+      freeBuffer(await this.readBlocks(first, end, source));
     }
     const state = this.#state;
     if (state.kind === "unsealed") return;
-    freeBuffer(await this.readHeads());
-    await this.#readDirectory(this.directory.dataBytes + state.headsBytes, state.directoryCrc);
+    freeBuffer(await this.readHeads(source));
+    await this.#readDirectory(this.directory.dataBytes + state.headsBytes, state.directoryCrc, source);
   }
 
-  #readDirectory(start: number, crc: number): Promise<Buffer> {
-    return this.#readChecked("its directory", { start, end: this.file.byteLength, crc });
+  #readDirectory(start: number, crc: number, source?: ReadOnlyFile): Promise<Buffer> {
+    return this.#readChecked("its directory", { start, end: this.file.byteLength, crc, source });
   }
 
-  async #readChecked(
-    what: string,
-    { start, end, crc }: Readonly<Record<"start" | "end" | "crc", number>>,
-  ): Promise<Buffer> {
+  async #readChecked(what: string, { start, end, crc, source }: CheckedRange): Promise<Buffer> {
     const bytes = Buffer.allocUnsafeSlow(end - start);
-    await this.file.read(bytes, start);
+    await this.file.read(bytes, start, source);
     if (crc32(bytes) !== crc) throw this.file.damaged(`checksum mismatch in ${what}`);
     return bytes;
   }

@@ -1,0 +1,19 @@
+import type { DataCondition } from "../../../platform/base/index.ts";
+import { type AccessRules, type HttpEndpoints, jsonResponse, withAccessRules } from "../../../wire/http/index.ts";
+import { integrityPath, metricsContentType } from "./client-endpoints.ts";
+
+interface RepairingSource {
+  condition(): DataCondition;
+  metrics(): Promise<string>;
+}
+
+/** What a member serves while a repair delays its start. It is alive, so that no probe interrupts the repair. */
+export function repairingEndpoints(source: RepairingSource, rules: AccessRules | undefined): HttpEndpoints {
+  const handle: HttpEndpoints["handle"] = async ({ path }) => {
+    if (path === integrityPath) return jsonResponse(200, source.condition());
+    if (path === "/livez") return { status: 200, headers: {}, body: "ok\n" };
+    if (path !== "/metrics") return jsonResponse(503, { health: "false", reason: "REPAIR" });
+    return { status: 200, headers: { "Content-Type": metricsContentType }, body: await source.metrics() };
+  };
+  return { handle: rules === undefined ? handle : withAccessRules(rules, handle), acceptsWebsocket: () => false };
+}

@@ -1,0 +1,64 @@
+import { RaftError } from "../../../raft/index.ts";
+import { isDamage } from "../../../store/backend/index.ts";
+import { CorruptPageError } from "../../../store/mvcc/index.ts";
+
+/** Why a member must replace some of its data. It is plain JSON, as one process passes it to the next. */
+export interface DataFault {
+  /**
+   * - damaged: the backend fails its checksums.
+   * - diverged: the backend differs from that of a majority.
+   * - behind: the backend lacks entries that the WAL no longer has.
+   * - log: the WAL may have lost a vote or an acknowledged entry.
+   */
+  readonly kind: "damaged" | "diverged" | "behind" | "log";
+  readonly cause: string;
+  /** The other members. Empty if this one has not loaded them. */
+  readonly peers: readonly PeerAddresses[];
+}
+
+interface PeerAddresses {
+  readonly peerUrls: readonly string[];
+  readonly clientUrls?: readonly string[];
+}
+
+/** Leaves out the IDs, which JSON cannot hold. */
+export function listAddresses(members: readonly PeerAddresses[]): PeerAddresses[] {
+  return members.map(({ peerUrls, clientUrls = [] }) => ({ peerUrls, clientUrls }));
+}
+
+/** A fatal error that the next start can repair. */
+export class RepairNeededError extends Error {
+  override readonly name = "RepairNeededError";
+  readonly fault: DataFault;
+
+  constructor(fault: DataFault) {
+    super(fault.cause);
+    this.fault = fault;
+  }
+}
+
+export const restoreRemedy = "restore a backup: etcdctl restore --latest";
+
+export function formatReplaceRemedy(name: string, peers: DataFault["peers"]): string {
+  const endpoints = peers.flatMap(({ clientUrls = [] }) => clientUrls).join() || "<client URL of another member>";
+  return `replace the member: systemctl stop etcd && etcdctl init --replace ${name} --endpoints ${endpoints}`;
+}
+
+export function isStoreDamage(error: unknown): boolean {
+  return isDamage(error) || listCauses(error).some((cause) => cause instanceof CorruptPageError);
+}
+
+/** The kind of fault that a fatal error proves, if any. */
+export function classifyFailure(error: unknown): DataFault["kind"] | undefined {
+  if (error instanceof RaftError && error.code === "commitBeyondLog") return "log";
+  return isStoreDamage(error) ? "damaged" : undefined;
+}
+
+/** The innermost message. It is served without authentication, so it does not name a key. */
+export function describeDamage(error: unknown): string {
+  return (listCauses(error).at(-1)?.message ?? String(error)).replace(/ at key \w+/, "");
+}
+
+function listCauses(error: unknown): Error[] {
+  return error instanceof Error ? [error, ...listCauses(error.cause)] : [];
+}

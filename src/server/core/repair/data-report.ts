@@ -1,0 +1,64 @@
+// A member's response to another one that checks or repairs its data.
+import { etcdError, formatHexId } from "../../../platform/base/index.ts";
+import { noMember, type RaftNode } from "../../../raft/index.ts";
+import { encodeMembers } from "../../../store/membership/index.ts";
+import type { Store } from "../../../store/mvcc/index.ts";
+import { encodeSnapshot } from "../../../store/wal/index.ts";
+import type { DataQuery, DataReport } from "../../peer/index.ts";
+import type { ReadBarrier } from "../consensus/read-barrier.ts";
+import type { Cluster } from "../membership/cluster.ts";
+import type { MemberIdentity } from "../options/member-deps.ts";
+import type { AppliedWait } from "../state-machine/applied-wait.ts";
+import type { EntryApplier } from "../state-machine/entry-applier.ts";
+import type { LiveState } from "../state-machine/live-state.ts";
+
+interface DataReportDeps {
+  readonly identity: MemberIdentity;
+  readonly raft: RaftNode;
+  readonly barrier: ReadBarrier;
+  readonly applier: EntryApplier;
+  readonly appliedWait: AppliedWait;
+  readonly cluster: Cluster;
+  readonly state: LiveState;
+  readonly timeoutMs: number;
+}
+
+/**
+ * The report is linearizable: it includes everything that was committed before the query.
+ * @throws {EtcdError} without a quorum
+ */
+export async function reportData(query: DataQuery, deps: DataReportDeps): Promise<Omit<DataReport, "sendsStore">> {
+  const { identity, raft, barrier, cluster, state } = deps;
+  if (raft.leader === noMember) throw etcdError("NoLeader");
+  await barrier.wait();
+  const snapshot = query.withSnapshot && raft.role === "leader" ? await snapshotWholeLog(deps) : undefined;
+  return {
+    memberId: formatHexId(identity.memberId),
+    clusterId: formatHexId(identity.clusterId),
+    term: raft.term,
+    revision: state.store.currentRevision,
+    compactRevision: state.store.compactRevision,
+    members: encodeMembers(cluster.members()),
+    isDamaged: state.backend.damage !== undefined,
+    snapshot,
+    hash: query.hashRevision === undefined ? undefined : await hashAt(state.store, query.hashRevision),
+  };
+}
+
+/** A raft snapshot that includes every entry which this leader has sent to anybody so far. */
+async function snapshotWholeLog({ raft, appliedWait, applier, cluster, timeoutMs }: DataReportDeps): Promise<string> {
+  const { term, lastIndex } = raft;
+  if (!(await appliedWait.reach(lastIndex, timeoutMs))) throw etcdError("Timeout");
+  if (raft.term !== term) throw etcdError("LeaderChanged");
+  const metadata = { index: applier.applied, term, confState: raft.confState() };
+  return encodeSnapshot({ data: cluster.v2State(), metadata }).toString("base64");
+}
+
+/** Undefined if the revision is compacted or cannot be read. Damage that this finds is recorded in the backend. */
+export async function hashAt(store: Store, revision: number): Promise<DataReport["hash"]> {
+  // As in upstream, the hash of a store without keys includes the records that a compaction has yet to remove.
+  if (store.keyCount === 0 && store.isCompactionPending) return undefined;
+  // For its compact revision, a store would return a hash that it remembers only until its next start.
+  const found = await store.hashKv(revision === store.currentRevision ? 0 : revision).catch(() => undefined);
+  return found && { value: found.hash, compactRevision: found.compactRevision };
+}

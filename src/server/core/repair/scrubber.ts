@@ -1,0 +1,97 @@
+import { isUnreadable, type ReadOnlyDisk } from "../../../platform/base/index.ts";
+import { WalCorruptionError } from "../../../store/wal/index.ts";
+import type { OpenedLog } from "../consensus/opened-log.ts";
+import type { SnapshotManager } from "../snapshots/snapshot-manager.ts";
+import type { LiveState } from "../state-machine/live-state.ts";
+import { describeDamage } from "./data-fault.ts";
+import { firstCheckMsMax, scrubBytesPerInterval } from "./limits.ts";
+import type { Repair } from "./repair.ts";
+import { scrubDisk } from "./scrub-disk.ts";
+
+export interface ScrubberDeps {
+  readonly repair: Repair;
+  readonly log: Pick<OpenedLog, "wal" | "files">;
+  readonly state: LiveState;
+  readonly snapshots: Pick<SnapshotManager, "takeOwn">;
+  /** Commits and applies an entry without effect. */
+  writeEntry(): Promise<unknown>;
+}
+
+/** Reads the files that the next start would need, again and again, and verifies their checksums. */
+export class Scrubber {
+  readonly #deps: ScrubberDeps;
+  readonly #disk: ReadOnlyDisk;
+  #logDamage: string | undefined;
+  /** Infinite during a pass. */
+  #dueMs: number;
+  #isStopped = false;
+
+  constructor(deps: ScrubberDeps) {
+    const { disk, clock, checkIntervalMs } = deps.repair.deps;
+    this.#deps = deps;
+    const bytesPerMs = scrubBytesPerInterval / checkIntervalMs;
+    this.#disk = scrubDisk(disk, { clock, bytesPerMs, isStopped: () => this.#isStopped });
+    this.#dueMs = checkIntervalMs > 0 ? clock.monotonicMs() + Math.min(checkIntervalMs, firstCheckMsMax) : Infinity;
+  }
+
+  /** What is wrong with the WAL or its snapshot. The backend records its own damage. */
+  get logDamage(): string | undefined {
+    return this.#logDamage;
+  }
+
+  tick(): void {
+    if (this.#deps.repair.deps.clock.monotonicMs() >= this.#dueMs) void this.#scrub();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /**
+   * Makes the damaged files unnecessary with a new segment, which begins with the term and the vote, and a snapshot
+   * within it. All of that comes from memory, so nothing is forgotten, and nothing is overwritten.
+   * @throws {Error} if the next start would still need a damaged file
+   */
+  async renewLog(): Promise<void> {
+    const { repair, log, snapshots, writeEntry } = this.#deps;
+    // Without a quorum this fails, so that retries do not each leave a segment.
+    await writeEntry();
+    log.wal.cut();
+    await writeEntry();
+    await snapshots.takeOwn(writeEntry);
+    const remaining = await this.#findLogDamage();
+    if (remaining !== undefined) throw new Error(remaining);
+    const cause = this.#logDamage!;
+    this.#logDamage = undefined;
+    await repair.count(cause);
+  }
+
+  async #scrub(): Promise<void> {
+    const { repair, state } = this.#deps;
+    const { clock, logger, checkIntervalMs } = repair.deps;
+    this.#dueMs = Infinity;
+    try {
+      this.#logDamage ??= await this.#findLogDamage();
+      await state.backend.scrub(this.#disk);
+      state.metrics.etcd_server_data_checks_total.labels("scrub").inc();
+    } catch (error) {
+      if (!this.#isStopped) logger.warn("could not verify all files", { error: String(error) });
+    }
+    this.#dueMs = clock.monotonicMs() + checkIntervalMs;
+  }
+
+  async #findLogDamage(): Promise<string | undefined> {
+    const { wal, files } = this.#deps.log;
+    const index = await files.newestIndex();
+    try {
+      await files.verifyNewest(this.#disk);
+      await wal.verify(this.#disk, index ?? 0);
+      return undefined;
+    } catch (error) {
+      if (error instanceof WalCorruptionError) return error.message;
+      if (!isUnreadable(error)) throw error;
+      // A newer snapshot may have purged the file.
+      return index === (await files.newestIndex()) ? describeDamage(error) : undefined;
+    }
+  }
+}

@@ -1,0 +1,79 @@
+// `POST /appliance/data`: a `DataQuery` as JSON. The response is a `DataReport` as JSON, or `"repairing"`.
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { type Clock, EtcdError, type Logger } from "../../../platform/base/index.ts";
+import { identifyCaller } from "../http/caller.ts";
+import { type QueryDeps, queryAny } from "../http/client.ts";
+import {
+  HttpServer,
+  notFound,
+  PeerLogLimiter,
+  RequestError,
+  type RequestListener,
+  readBody,
+  requireMethod,
+  respondJson,
+} from "../http/server.ts";
+import { dataHashTimeoutMs, queryRequestBytesMax, queryTimeoutMs } from "../limits.ts";
+import type { RaftEndpointOptions } from "../messages/endpoints.ts";
+import type { DataQuery, DataResponse } from "../port.ts";
+
+export const dataReportPath = "/appliance/data";
+
+export async function serveDataReport(
+  { handler, clock, bodies }: RaftEndpointOptions,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  if (handler.reportData === undefined) throw notFound();
+  requireMethod(request, response, "POST");
+  const query = parseQuery(await readBody(request, { clock, bodies, bytesMax: queryRequestBytesMax }));
+  try {
+    respondJson(response, JSON.stringify(await handler.reportData(query, identifyCaller(request))));
+  } catch (cause) {
+    throw cause instanceof EtcdError ? new RequestError(503, cause.message, { cause }) : cause;
+  }
+}
+
+function parseQuery(body: Buffer): DataQuery {
+  try {
+    const { hashRevision, withSnapshot } = JSON.parse(body.toString()) as DataQuery;
+    if (hashRevision === undefined) return { withSnapshot: withSnapshot === true };
+    if (Number.isSafeInteger(hashRevision) && hashRevision > 0) return { hashRevision };
+  } catch {
+    // The error below covers malformed JSON too.
+  }
+  throw new RequestError(400, "error unmarshalling request");
+}
+
+/** The peer port of a member under repair. To any other request it behaves like a member that is down. */
+export function createRepairingServer(deps: { readonly clock: Clock; readonly logger: Logger }): HttpServer {
+  const listener: RequestListener = (request, response) => {
+    if (request.url === dataReportPath) respondJson(response, JSON.stringify("repairing" satisfies DataResponse));
+    else request.socket.destroy();
+  };
+  return new HttpServer(listener, { clock: deps.clock, logLimiter: new PeerLogLimiter(deps) });
+}
+
+/** Never rejects. */
+export async function fetchDataReport(
+  urls: readonly string[],
+  query: DataQuery,
+  deps: QueryDeps,
+): Promise<DataResponse> {
+  try {
+    const { status, body } = await queryAny(deps, urls, {
+      path: dataReportPath,
+      name: urls.join(),
+      method: "POST",
+      body: Buffer.from(JSON.stringify(query)),
+      pool: "none",
+      timeoutMs: query.hashRevision === undefined ? queryTimeoutMs : dataHashTimeoutMs,
+    });
+    if (status === 404) return "unsupported";
+    const response = JSON.parse(body.toString()) as DataResponse;
+    const isReport = typeof response === "object" && typeof response.members === "string";
+    return status === 200 && (isReport || response === "repairing") ? response : "silent";
+  } catch {
+    return "silent";
+  }
+}

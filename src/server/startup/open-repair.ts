@@ -1,0 +1,79 @@
+import type { Clock, DataCondition, Disk, Logger } from "../../platform/base/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
+import type { Metrics, SystemdNotify } from "../../platform/host/index.ts";
+import { openLevelBackend } from "../../store/backend/index.ts";
+import { type DataFault, type MemberDirs, Repair, type RepairSources } from "../core/index.ts";
+import { fetchDataReport, peerDialer } from "../peer/index.ts";
+import { type MemberTls, tlsAsClient } from "../service/index.ts";
+import type { Listeners } from "./listeners.ts";
+import type { MovedMembers } from "./moved-members.ts";
+import { reportMigration } from "./report-migration.ts";
+
+interface OpenRepairDeps {
+  readonly dirs: MemberDirs;
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  readonly listeners: Listeners;
+  readonly tls: MemberTls;
+  readonly moved: MovedMembers | undefined;
+  readonly notify: Pick<SystemdNotify, "progress">;
+  readonly fault: DataFault | undefined;
+}
+
+const states: readonly DataCondition["state"][] = [
+  "intact",
+  "damaged",
+  "diverged",
+  "disputed",
+  "repairing",
+  "failing-disk",
+];
+
+/** Time that systemd grants for copying a backend. */
+const extendMs = 30 * 60_000;
+
+/** Connects the repair of a member's data to its machine, to the other members and to monitoring. */
+export async function openRepair(settings: Settings, deps: OpenRepairDeps): Promise<Repair> {
+  const { dirs, metrics, listeners, notify } = deps;
+  const onMigration = reportMigration(deps);
+  // `Repair.open` does not return for a member that must not be repaired.
+  let repair: Repair | undefined;
+  let delayed: DataCondition | undefined;
+  const condition = (): DataCondition => repair?.condition ?? delayed!;
+  for (const state of states) {
+    metrics.etcd.etcd_server_data_state.labels(state).readFrom(() => Number(condition().state === state));
+  }
+  metrics.etcd.etcd_server_data_repairs.readFrom(() => condition().repairs.length);
+  repair = await Repair.open({
+    ...deps,
+    name: settings.name,
+    isAutomatic: settings.autoRepair,
+    checkIntervalMs: settings.dataCheckIntervalMs,
+    sources: connectSources(settings, deps),
+    openBackend: () => openLevelBackend({ ...deps, path: dirs.store, onMigration }),
+    onDelay(current) {
+      if (delayed === undefined) listeners.serveRepairing(settings, { ...deps, condition });
+      delayed = current;
+      notify.progress(`NOT SERVING: ${[current.detail, current.remedy].filter(Boolean).join("; ")}`, extendMs);
+    },
+  });
+  return repair;
+}
+
+function connectSources(settings: Settings, { clock, logger, tls, moved }: OpenRepairDeps): RepairSources {
+  const routes = tls.peerRoutes;
+  // Its requests use no pool, so there is nothing to close.
+  const { dial } = peerDialer(routes);
+  const ownPeerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href);
+  return {
+    inspect: (peerUrls, query) => fetchDataReport(peerUrls, query, { clock, dial }),
+    // Uses the library for streaming calls, which few members need.
+    async *fetch(own, from) {
+      const { fetchStore } = await import("./fetch-store.ts");
+      const sources = { clock, logger, ownPeerUrls, routes, tls: tlsAsClient(settings) };
+      yield* fetchStore(own, moved?.placeOf(from) ?? from, sources);
+    },
+  };
+}

@@ -1,0 +1,111 @@
+// Goal: members find faults in their data and repair them, while the others accept writes.
+import assert from "node:assert/strict";
+import { cpSync, existsSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { eventually } from "../../support/cluster/eventually.ts";
+import { agreement } from "../../support/cluster/observe.ts";
+import { get, put, putRejection } from "../../support/cluster/requests.ts";
+import { damageBackend, divergeBackend, flipBit, listFiles, overwrite } from "../../support/data-faults.ts";
+import { appliance, awaitCondition, awaitRepairs, withData } from "./repairs.ts";
+
+const lastSegment = ({ dataDir }: { dataDir: string }): string => listFiles(dataDir, ".wal").at(-1)!;
+
+test("each kind of fault is repaired without an operator", async (t) => {
+  await withData([appliance, appliance, appliance], async (cluster, [m1, m2, m3]) => {
+    await t.test("a damaged backend on the leader, in the same process, while writes continue", async () => {
+      await cluster.moveLeader(m1);
+      damageBackend(m1.dataDir);
+      let isRepaired = false;
+      const repaired = awaitRepairs(m1, 1).finally(() => (isRepaired = true));
+      let writes = 0;
+      while (!isRepaired) await put(m2, ["during", `${++writes}`]);
+      assert.match(await repaired, /\.seg is damaged/);
+      assert.equal(await get(m1, "during"), `${writes}`);
+      assert.match(m1.log, /leadership transfer finished/);
+      assert.notDeepEqual(listFiles(join(m1.dataDir, "member/store.damaged"), ".seg"), []);
+    });
+
+    await t.test("a backend that differs from the majority's", async () => {
+      await m1.stop();
+      await divergeBackend(m1.dataDir);
+      m1.start();
+      assert.match(await awaitRepairs(m1, 2), /its keys differ from those of m2, m3/);
+    });
+
+    await t.test("a damaged WAL of a running member, which the next start then does not need", async () => {
+      flipBit(lastSegment(m2), readFileSync(lastSegment(m2)).indexOf("right"));
+      assert.match(await awaitRepairs(m2, 1), /crc-mismatch/);
+      await m2.kill();
+      m2.start();
+      await awaitRepairs(m2, 1);
+      assert.doesNotMatch(m2.log, /restarting to repair|rebuilt the WAL/);
+    });
+
+    await t.test("a zeroed sector in the WAL, but only once the member with the other copy is back", async () => {
+      await m1.stop();
+      await put(m2, ["on two members", "acknowledged".repeat(200)]);
+      await get(m3, "on two members");
+      await m3.stop();
+      await m2.stop();
+      overwrite(lastSegment(m3), readFileSync(lastSegment(m3)).indexOf("acknowledged"), Buffer.alloc(1024));
+      m1.start();
+      m3.start();
+      await awaitCondition(m3, ({ detail, remedy }) => /waits for a leader/.test(detail) && remedy !== "");
+      assert.equal((await m3.get("/health"))?.status, 503);
+      assert.deepEqual(listFiles(m3.dataDir, ".damaged"), []);
+      m2.start();
+      assert.match(await awaitRepairs(m3, 1), /synced-tail-lost/);
+      assert.equal(await get(m3, "on two members"), "acknowledged".repeat(200));
+      assert.equal(listFiles(m3.dataDir, ".wal.damaged").length, 1);
+    });
+
+    await t.test("a data directory that was rolled back", async () => {
+      const [member, copy] = [join(m3.dataDir, "member"), join(m3.dataDir, "copy")];
+      await cluster.moveLeader(m2);
+      await m3.stop();
+      cpSync(member, copy, { recursive: true });
+      m3.start();
+      await m3.ready();
+      await put(m3, ["after the copy", "1"]);
+      await m3.stop();
+      rmSync(member, { recursive: true });
+      renameSync(copy, member);
+      m3.start();
+      assert.match(await awaitRepairs(m3, 2), /lost entries it had acknowledged/);
+    });
+
+    await t.test(
+      "the fourth fault in a week is reported as a failing disk, until the operator allows more",
+      async () => {
+        await m1.ready();
+        rmSync(listFiles(join(m1.dataDir, "member/store"), ".seg")[0]!);
+        await awaitRepairs(m1, 3);
+        damageBackend(m1.dataDir);
+        const { remedy } = await awaitCondition(m1, ({ state }) => state === "failing-disk");
+        assert.match((await m1.get("/metrics"))!.body, /^etcd_server_data_state\{state="failing-disk"\} 1$/m);
+        await put(m2, ["without m1", "1"]);
+        await m1.stop();
+        rmSync(/rm (\S+)/.exec(remedy)![1]!);
+        m1.start();
+        await awaitRepairs(m1, 1);
+      },
+    );
+    await agreement(cluster.members);
+  });
+});
+
+test("a single member with a damaged backend changes nothing, raises the alarm and names the restore", async () => {
+  await withData([appliance], async (_, [m1]) => {
+    damageBackend(m1.dataDir);
+    await awaitCondition(m1, ({ state, remedy }) => state === "damaged" && remedy.endsWith("etcdctl restore --latest"));
+    await eventually("the alarm is raised", async () => (await m1.get("/health"))?.body.includes("CORRUPT"));
+    assert.match((await putRejection(m1, "more")).details, /corrupt cluster/);
+    assert.ok(!existsSync(join(m1.dataDir, "member/store.damaged")));
+    await m1.stop();
+    const from = m1.logEnd;
+    m1.start();
+    assert.equal((await m1.exited).code, 1);
+    assert.match(m1.log.slice(from), /etcdctl restore --latest/);
+  });
+});
