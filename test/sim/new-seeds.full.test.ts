@@ -6,3 +6,7 @@ import { passingRuns } from "./passing-runs.ts";
 test("clusters with new seeds pass all checks", async (t) => {
   t.diagnostic(summary(await passingRuns(testSeeds(10))));
 });
+
+test("clusters with new seeds repair the damaged files of a minority", async (t) => {
+  t.diagnostic(summary(await passingRuns(testSeeds(10), { damagesData: true })));
+});

@@ -9,16 +9,16 @@ import { type RunReport, SimulatedCluster } from "./cluster/simulated-cluster.ts
 const minutes = 0.5;
 
 /** Simulates a cluster with each seed. @throws {AssertionError} At the first that fails a check. */
-export async function passingRuns(seeds: readonly number[]): Promise<RunReport[]> {
-  const worker = new Worker(import.meta.filename, { workerData: seeds });
+export async function passingRuns(seeds: readonly number[], { damagesData = false } = {}): Promise<RunReport[]> {
+  const worker = new Worker(import.meta.filename, { workerData: { seeds, damagesData } });
   const [reports] = await once(worker, "message");
   return reports;
 }
 
 if (parentPort !== null) {
   const reports: RunReport[] = [];
-  for (const seed of workerData as number[]) {
-    const report = await new SimulatedCluster({ seed, minutes }).run();
+  for (const seed of workerData.seeds as number[]) {
+    const report = await new SimulatedCluster({ seed, minutes, damagesData: workerData.damagesData }).run();
     assert.equal(report.failure, undefined, describeFailure(report));
     reports.push(report);
   }

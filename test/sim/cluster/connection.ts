@@ -55,6 +55,7 @@ export class Connection {
           finish(() => resolve({ kind: "answered", result }));
         } catch (error) {
           if (error instanceof EtcdError) finish(() => resolve({ kind: "error", error }));
+          else if (machine.explains(error)) finish(() => resolve({ kind: "lost" }));
           else if (!life.isOver) finish(() => reject(error));
         }
       };

@@ -3,7 +3,8 @@ import type { Machine } from "../world/machine.ts";
 import type { StateChecker } from "./state-checker.ts";
 
 /** Compares a member's hash with the others'. Returns the compacted revision; undefined if it cannot respond. */
-export async function hashOf({ name, running }: Machine, state: StateChecker): Promise<number | undefined> {
+export async function hashOf(machine: Machine, state: StateChecker): Promise<number | undefined> {
+  const { name, running } = machine;
   if (running === undefined) return undefined;
   const { member, life } = running;
   try {
@@ -12,7 +13,7 @@ export async function hashOf({ name, running }: Machine, state: StateChecker): P
     state.hashed(name, response);
     return response.compactRevision;
   } catch (error) {
-    if (life.isOver || error instanceof EtcdError) return undefined;
+    if (life.isOver || error instanceof EtcdError || machine.explains(error)) return undefined;
     throw error;
   }
 }

@@ -15,6 +15,8 @@ export interface MembershipChangerDeps {
   readonly machines: Machine[];
   /** Minimum number of members, besides learners. */
   readonly votersMin: number;
+  /** A new voter is down at first, and together with the damaged members that may be half of the cluster. */
+  readonly addsOnlyLearners: boolean;
   createMachine(number: number, join: JoinedCluster): Machine;
   count(fault: string): void;
 }
@@ -66,7 +68,7 @@ export class MembershipChanger {
       await this.#ask("remove a member", (member) => member.members.remove(id));
     } else if (machines.length < votersMin + surplusMax) {
       const peerUrls = [peerUrlOf(this.#nextNumber++)];
-      const isLearner = chance(random, 600);
+      const isLearner = chance(random, 600) || this.#deps.addsOnlyLearners;
       const what = isLearner ? "add a learner" : "add a voter";
       await this.#ask(what, (member) => member.members.add({ peerUrls, isLearner }));
     }

@@ -8,6 +8,7 @@ import { VirtualLoop } from "../world/virtual-loop.ts";
 import { AccountClient } from "./account-client.ts";
 import { accountsOf } from "./accounts-of.ts";
 import { Client } from "./client.ts";
+import { DataDamager } from "./data-damager.ts";
 import { SimulationFailure } from "./failure.ts";
 import { FinalChecks } from "./final-checks.ts";
 import { hashOf } from "./hash-of.ts";
@@ -17,7 +18,7 @@ import { holdLeases, revokeLeases, useLeases } from "./lease-client.ts";
 import { LogChecker } from "./log-checker.ts";
 import { MembershipChanger } from "./membership-changer.ts";
 import { Nemesis } from "./nemesis.ts";
-import { drawClockFaults, makePlan, optionsOf, type Plan } from "./plan.ts";
+import { drawClockFaults, makePlan, numberOf, optionsOf, type Plan } from "./plan.ts";
 import { StateChecker } from "./state-checker.ts";
 import { WatchClient } from "./watch-client.ts";
 
@@ -25,6 +26,8 @@ export interface RunOptions {
   readonly seed: number;
   /** Simulated time with faults; recovery comes in addition. */
   readonly minutes: number;
+  /** Synced files of a minority are damaged, and members check and repair their data. */
+  readonly damagesData?: boolean;
   /** Called with every line of the trace. */
   readonly print?: (line: string) => void;
 }
@@ -104,6 +107,7 @@ export class SimulatedCluster {
       count,
       random: this.#branch(),
       machines: this.#machines,
+      addsOnlyLearners: options.damagesData === true,
       votersMin: this.#plan.memberCount,
       createMachine: (number, join) => this.#createMachine(number, join),
     });
@@ -164,6 +168,7 @@ export class SimulatedCluster {
     this.#pollMembers();
     const nemesis = this.#pausesLeader ? this.#nemesis.runAfterLeaderPause(isOver) : this.#nemesis.run(isOver);
     const changer = this.#plan.changesMembers ? this.#changer.run(isOver) : undefined;
+    const damager = this.#options.damagesData ? this.#startDamager(isOver) : undefined;
     await this.#loop.sleep(this.#options.minutes * 60_000);
     this.#isEnding = true;
     this.#trace.add("all faults end");
@@ -171,11 +176,19 @@ export class SimulatedCluster {
     await changer;
     const checks = this.#finalChecks();
     await checks.comesBack();
+    await damager?.allAreRepaired();
     await Promise.all(clients);
     await accounts.check();
     await this.#drained(checks);
     checks.historyIsPossible();
     this.#isDone = true;
+  }
+
+  #startDamager(isOver: () => boolean): DataDamager {
+    const deps = { loop: this.#loop, random: this.#branch(), trace: this.#trace, machines: this.#machines };
+    const damager = new DataDamager({ ...deps, count: (fault) => this.#count(fault) });
+    this.#background(damager.run(isOver));
+    return damager;
   }
 
   /** Waits until watchers have all events. A lease that expires meanwhile adds more, for which they need time again. */
@@ -244,6 +257,8 @@ export class SimulatedCluster {
       random: this.#branch(),
       network: this.#network,
       trace: this.#trace,
+      repairsData: this.#options.damagesData === true,
+      findMachine: (url: string) => this.#machines.find(({ name }) => name === `m${numberOf(url)}`),
       snapshotCutPerMille: () => (this.#isEnding ? 0 : 300),
       snapshotStalls: () => this.#nemesis.stallsSnapshot(),
       count: (fault: string) => this.#count(fault),

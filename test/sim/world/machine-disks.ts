@@ -75,15 +75,14 @@ export class MachineDisks {
   }
 
   /** Gives the disks to a new process. */
-  async mount(life: Life, clock: Clock, storeDir: string) {
+  mount(life: Life, clock: Clock, storeDir: string) {
     this.#life = life;
     this.#configure();
     const disk = this.#files;
     const { writeBufferBytes, backgroundDelayMsMax } = this.#profile;
     const backgroundTurn = () => life.sleep(between(this.#random, [0, backgroundDelayMsMax]));
     const options = { disk, dir: storeDir, clock, writeBufferBytes, backgroundTurn };
-    const backend = await openSimulatedBackend(options);
-    return { disk, backend };
+    return { disk, openBackend: () => openSimulatedBackend(options) };
   }
 
   /** The process has exited; some of its operations in progress were executed. */

@@ -2,12 +2,22 @@ import { createHash } from "node:crypto";
 import type { LogFields, Logger, LogLevel, Random } from "../../../src/platform/base/index.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
 import { Metrics } from "../../../src/platform/host/index.ts";
-import { type Member, type MemberOptions, type RunningMember, startMember } from "../../../src/server/core/index.ts";
+import {
+  type DataFault,
+  isStoreDamage,
+  type Member,
+  type MemberOptions,
+  Repair,
+  RepairNeededError,
+  type RunningMember,
+  startMember,
+} from "../../../src/server/core/index.ts";
 import { plainCredentials } from "../../../src/server/core/testing/plain-credentials.ts";
 import { Life } from "./life.ts";
 import { type ClockFaults, MachineClock } from "./machine-clock.ts";
 import { MachineDisks, type StoreProfile } from "./machine-disks.ts";
 import type { Network } from "./network.ts";
+import { simulatedSources } from "./repair-sources.ts";
 import { SimulatedTransport } from "./simulated-transport.ts";
 import type { Trace } from "./trace.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
@@ -17,6 +27,9 @@ export interface MachineDeps {
   readonly random: Random;
   readonly network: Network;
   readonly trace: Trace;
+  /** Members check and repair their data. */
+  readonly repairsData: boolean;
+  findMachine(peerUrl: string): Machine | undefined;
   /** Per mille of snapshot chunks that break its connection. */
   snapshotCutPerMille(): number;
   snapshotStalls(): boolean;
@@ -50,12 +63,16 @@ type State =
   /** Its member was removed from the cluster. */
   | { readonly kind: "retired" };
 
-const dirs = { wal: "/data/member/wal", snap: "/data/member/snap", store: "/data/store" };
+export const dirs = { wal: "/data/member/wal", snap: "/data/member/snap", store: "/data/store" };
 
 /** A machine that runs one member: it is switched on, crashes, and is switched on again with the state of its disks. */
 export class Machine {
   readonly name: string;
   readonly disks: MachineDisks;
+  /** When the current process has finished a pass over its files while they counted as intact. */
+  cleanScrubsAtMs: number[] = [];
+  /** Some of its files were damaged at some time. */
+  isDamaged = false;
   readonly #deps: MachineDeps;
   readonly #clockFaults: ClockFaults;
   readonly #takesFiles: boolean;
@@ -64,6 +81,8 @@ export class Machine {
   #state: State = { kind: "off" };
   #id: bigint | undefined;
   #hasRun = false;
+  /** The last process whose start was delayed by a repair. */
+  #repairing: Life | undefined;
   /** A disk failure was injected, so the member may exit. */
   #mayFail = false;
 
@@ -107,14 +126,23 @@ export class Machine {
     return this.#state.kind === "retired";
   }
 
-  switchOn(): void {
+  /** Whether a read may fail with this error. */
+  explains(error: unknown): boolean {
+    return this.isDamaged && isStoreDamage(error);
+  }
+
+  get isRepairing(): boolean {
+    return this.#state.kind === "starting" && this.#state.life === this.#repairing;
+  }
+
+  switchOn(fault?: DataFault): void {
     if (this.#state.kind !== "off") return;
     const { loop, trace } = this.#deps;
     const life = new Life(loop);
     this.#state = { kind: "starting", life };
     trace.add(`${this.name} starts`);
     if (!this.#hasRun) this.#deps.firstStart(this);
-    this.#start(life).catch((error: unknown) => this.#ended(life, error));
+    this.#start(life, fault).catch((error: unknown) => this.#ended(life, error));
   }
 
   /** The process dies, or the whole machine, which loses what was not synced. */
@@ -178,15 +206,26 @@ export class Machine {
   }
 
   failDisk(): void {
+    // A failed write may leave a damaged record, and damage is limited to a minority.
+    if (this.#deps.repairsData && !this.isDamaged) return;
     this.#mayFail = true;
     this.disks.failNext();
   }
 
-  async #start(life: Life): Promise<void> {
+  async #start(life: Life, fault: DataFault | undefined): Promise<void> {
     const { loop, trace, network, snapshotCutPerMille, snapshotStalls, count } = this.#deps;
     const random = new SeededRandom(this.#random.below(1 << 30));
     const clock = new MachineClock({ loop, life, random }, this.#clockFaults);
-    const { disk, backend } = await this.disks.mount(life, clock, dirs.store);
+    const { disk, openBackend } = this.disks.mount(life, clock, dirs.store);
+    const repair = this.#deps.repairsData
+      ? await this.#openRepair(life, { clock, disk, openBackend, fault })
+      : undefined;
+    const backend = await (repair?.openBackend() ?? openBackend());
+    const metrics = new Metrics();
+    this.cleanScrubsAtMs = [];
+    metrics.etcd.etcd_server_data_checks_total.labels("scrub").inc = () => {
+      if (repair?.condition.state === "intact") this.cleanScrubsAtMs.push(loop.nowMs);
+    };
     const running: RunningMember = await startMember(
       this.#options,
       {
@@ -195,7 +234,8 @@ export class Machine {
         disk,
         backend,
         logger: this.#logger(),
-        metrics: new Metrics(),
+        metrics,
+        ...(repair && { repair }),
         sha1: (bytes) => createHash("sha1").update(bytes).digest(),
         credentials: plainCredentials,
         connect: ({ memberId: id }, handler) => {
@@ -242,13 +282,43 @@ export class Machine {
       () => life.after(0, () => this.retire()),
       () => undefined,
     );
+    void running.repairDue?.then((due) => {
+      const restart = (): void => this.#ended(life, new RepairNeededError(due));
+      running.stop().then(restart, restart);
+      life.after(10_000, restart);
+    });
     this.#deps.started(this, state);
+  }
+
+  #openRepair(life: Life, deps: Pick<Repair["deps"], "clock" | "disk" | "openBackend" | "fault">): Promise<Repair> {
+    return Repair.open({
+      ...deps,
+      name: this.name,
+      dirs,
+      isAutomatic: true,
+      checkIntervalMs: 2_000,
+      repairsMax: Number.POSITIVE_INFINITY,
+      logger: this.#logger(),
+      sources: simulatedSources({ ...this.#deps, own: this, life }),
+      onDelay: () => {
+        this.#repairing = life;
+        if (!this.isDamaged) this.#deps.failed(this, new Error("it repairs data that nothing has damaged"));
+      },
+    });
   }
 
   #ended(life: Life, error: unknown): void {
     if (life.isOver) return;
     const { trace, count, failed } = this.#deps;
     trace.add(`${this.name} ended: ${String(error)}`);
+    if (error instanceof RepairNeededError) {
+      count(`restart for a repair: ${error.fault.kind}`);
+      // No fault here changes data without failing a checksum, or loses an entry unnoticed.
+      if (error.fault.kind !== "damaged" || !this.isDamaged) failed(this, error);
+      this.crash("process");
+      this.#deps.loop.after(300, () => this.switchOn(error.fault));
+      return;
+    }
     // If the cluster has not removed it, final checks will notice.
     if (String(error).includes("permanently removed")) {
       this.retire();
@@ -266,9 +336,11 @@ export class Machine {
   }
 
   #logger(): Logger {
-    const { trace } = this.#deps;
-    const log = (level: LogLevel) => (msg: string, fields?: LogFields) =>
+    const { trace, count } = this.#deps;
+    const log = (level: LogLevel) => (msg: string, fields?: LogFields) => {
+      if (/^(rebuilt the|repaired the member)/.test(msg)) count(msg);
       trace.add(`${this.name} ${level}: ${msg}${fields === undefined ? "" : ` ${inLine(fields)}`}`);
+    };
     const nothing = (): void => undefined;
     return { debug: nothing, info: log("info"), warn: log("warn"), error: log("error") };
   }

@@ -219,7 +219,7 @@ export class SimulatedTransport implements PeerTransport {
 }
 
 /** The result of a request to another process, or an error some time after it has died. */
-function unlessDead<Response>(
+export function unlessDead<Response>(
   work: Promise<Response>,
   { worker, waiter }: { readonly worker: Life; readonly waiter: Life },
 ): Promise<Response> {
