@@ -99,6 +99,11 @@ export class Caller<C extends Connection> implements UnaryCaller {
     this.#dialer.avoid(connection);
   }
 
+  /** Like `avoid`, for a server that is known to be unhealthy. */
+  leave(endpoint: string): void {
+    this.#dialer.leave(endpoint);
+  }
+
   close(): void {
     this.#isClosed = true;
     const error = closedError();

@@ -48,6 +48,10 @@ export class Dialer<C extends Connection> {
     this.#preferred = (this.#preferred + 1) % this.#connections.length;
   }
 
+  leave(endpoint: string): void {
+    for (const connection of this.#connections) if (connection.endpoint === endpoint) this.avoid(connection);
+  }
+
   close(): void {
     for (const connection of this.#connections) connection.close();
   }

@@ -25,6 +25,10 @@ export const proxyLimits = {
   revisionShare: 1 / 3,
   /** A member that has not responded to a call after this time gets no further ones if others can be reached. */
   slowMemberMs: 1_500,
+  /** For the reports in which members show their health. */
+  reportIntervalMs: 2_000,
+  reportTimeoutMs: 2_000,
+  reportBytesMax: 1 * mib,
   /** Ping interval for a member with pending requests, and the ping timeout. */
   pingMs: 10_000,
   pongMs: 3_000,

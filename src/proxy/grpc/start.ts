@@ -27,6 +27,7 @@ import { streamWindowFor } from "../../wire/http2/index.ts";
 import { createClientDeps } from "./cluster/client-deps.ts";
 import { Cluster } from "./cluster/cluster.ts";
 import { followFiles, followMembers, rejectNamedCertificate, reloadFiles } from "./cluster/follow.ts";
+import { followHealth } from "./cluster/follow-health.ts";
 import { loadCredentials, OwnCalls } from "./cluster/own-calls.ts";
 import { httpEndpoints } from "./http-endpoints.ts";
 import { proxyLimits } from "./limits.ts";
@@ -82,6 +83,7 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
   const namespace = new Namespace(flags.text("namespace"));
   const own = new OwnCalls(cluster, credentials);
   followMembers(cluster, flags.durationMs("endpoints-auto-sync-interval"), { ...deps, own });
+  followHealth(cluster, clock);
   const memberDeps = { own, namespace, clock, logger };
   const leasingPrefix = flags.text("experimental-leasing-prefix");
   const owned = new OwnedKeys({

@@ -116,6 +116,12 @@ export class Cluster {
     closeUnused(old);
   }
 
+  /** Moves further calls, and the open watches, from this endpoint to the next. */
+  leave(endpoint: string): void {
+    const { lanes, streams } = this.#current;
+    for (const client of [...Object.values(lanes), streams]) client.leave(endpoint);
+  }
+
   /**
    * Sends an encoded request and returns the encoded response. It is retried on other members if that is safe.
    * @throws {StatusError}
