@@ -82,7 +82,7 @@ export const memberConditionCatalog = {
   "data-damaged": describeData("its data is damaged"),
   "data-diverged": describeData("its data has diverged"),
   "data-disputed": describeData("no majority confirms its data"),
-  "data-repairing": describeData("it is repairing its data"),
+  "data-repairing": describeData("it is out of service"),
   "data-failing-disk": describeData("its disk is failing"),
   "data-repaired": (p: { repairs: number; reason: string }) => ({
     severity: "warning",

@@ -109,6 +109,17 @@ test("a full disk makes the leader transfer leadership", async () => {
   assert.equal(detector.trouble, "no space left on device");
 });
 
+test("a disk that fills up does not wait for the pause after an earlier transfer", async () => {
+  const { clock, deps, live, handedTo } = patient();
+  deps.writingSinceMs = clock.monotonicMs();
+  await live(1_000);
+  assert.deepEqual(handedTo, [2n]);
+  deps.isLeader = true;
+  deps.diskTrouble = "no space left on device";
+  await live(1_000);
+  assert.deepEqual(handedTo, [2n, 2n]);
+});
+
 test("when the symptom has been gone for long enough the member may lead again", async () => {
   const { clock, deps, care: detector, live, told } = patient();
   await live(1_000);

@@ -46,6 +46,7 @@ export class StallDetector {
   readonly #stallMs: number;
   #state: State = { kind: "well" };
   #dueMs: MonotonicMs | undefined;
+  #wasDiskFull = false;
   #pauseMs = pauseMinMs;
   #isOverloaded = (): boolean => false;
   #transferredMs: MonotonicMs | undefined;
@@ -73,6 +74,10 @@ export class StallDetector {
     const nowMs = this.#deps.clock.monotonicMs();
     const lateMs = this.#dueMs === undefined ? 0 : nowMs - this.#dueMs;
     this.#dueMs = nowMs + nextInMs;
+    const isDiskFull = this.#deps.diskTrouble !== undefined;
+    // A leader with a full disk stops all writes, so an earlier transfer must not delay this one.
+    if (isDiskFull && !this.#wasDiskFull) this.#transferredMs = undefined;
+    this.#wasDiskFull = isDiskFull;
     const found = this.#detect(nowMs, lateMs);
     if (found !== undefined) this.#markStalled({ ...found, lastSeenMs: nowMs });
     else this.#recover(nowMs);

@@ -3,7 +3,6 @@ import {
   type Clock,
   type ConditionReport,
   createCondition,
-  type DataCondition,
   examineCertificateExpiry,
   type Finding,
   formatHexId,
@@ -32,9 +31,10 @@ const pendingMsMax = 2_000;
 
 interface ConditionSources {
   readonly name: string;
-  readonly member: Pick<Member, "id" | "alarms" | "diskTrouble" | "header" | "peers" | "raft" | "writingSinceMs"> & {
-    readonly dataCondition?: DataCondition;
-  };
+  readonly member: Pick<
+    Member,
+    "id" | "alarms" | "dataCondition" | "diskTrouble" | "header" | "peers" | "raft" | "writingSinceMs"
+  >;
   readonly clock: Clock;
   readonly metrics: EtcdMetrics;
   readonly probes: Pick<PeerComparison, "list">;
@@ -62,7 +62,7 @@ export class MemberConditions {
     const { installed } = this.#machine;
     const running = applianceVersion;
     return sortBySeverity([
-      ...(member.dataCondition ? listDataConditions(name, member.dataCondition) : []),
+      ...listDataConditions(name, member.dataCondition),
       ...this.#examineDisk(),
       ...this.#examineAlarms(),
       ...this.#examineNetwork(),
