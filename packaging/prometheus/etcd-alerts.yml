@@ -201,6 +201,27 @@ groups:
         annotations:
           summary: "etcd: the last backup into {{ $labels.directory }} on {{ $labels.instance }} failed"
           description: "The reason is in journalctl -u etcd-backup. Older backups are unchanged."
+      - alert: EtcdBackupNotCopied
+        expr: etcd_backup_last_copy_success == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: the backups in {{ $labels.directory }} on {{ $labels.instance }} are not all copied elsewhere"
+          description: "Check the bucket or command in ETCD_BACKUP_COPY_TO. The reason is in journalctl -u etcd-backup."
+      - alert: EtcdBackupUnverified
+        expr: etcd_backup_last_verified == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: no majority has confirmed the newest backup in {{ $labels.directory }} on {{ $labels.instance }}"
+          description: "When that machine reaches a majority of the members, run systemctl start etcd-backup."
+      - alert: EtcdBackupInFuture
+        expr: etcd_backup_last_success_timestamp_seconds - time() > 3600
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "etcd: the newest backup in {{ $labels.directory }} on {{ $labels.instance }} is dated in the future"
+          description: "Its age is unknown. Correct the clock there, and run systemctl start etcd-backup."
       - alert: EtcdBackupChangesLag
         expr: time() - etcd_backup_changes_current_timestamp_seconds > 300
         for: 5m
