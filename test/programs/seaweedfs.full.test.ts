@@ -13,6 +13,7 @@ import { findPoint } from "../../src/admin/restore/find-point.ts";
 import { reservePort } from "../../src/platform/base/testing/reserve-port.ts";
 import { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
 import { testSeed } from "../../src/platform/base/testing/test-run.ts";
+import { checkIncrementalCopies, createBucketSite } from "../admin/backup/bucket-site.ts";
 import { BackupPlace } from "../admin/backup/etcdctl-backup.ts";
 import { startOn } from "../bin/etcdutl/etcdutl.ts";
 import { eventually } from "../support/cluster/eventually.ts";
@@ -97,6 +98,10 @@ test("SeaweedFS stores, lists and returns the copies", async (t) => {
     );
   });
 
+  await t.test("changes are copied in pieces, and joined again", async (t) => {
+    await checkIncrementalCopies(await createBucketSite(t, { to: `${bucket}/pieces`, credentials, isEncrypted: true }));
+  });
+
   await t.test("an encrypted backup is copied once, and fetched again", async (t) => {
     await open("etcd");
     const [place, identity, identityFile] = [
@@ -115,7 +120,7 @@ test("SeaweedFS stores, lists and returns the copies", async (t) => {
     await client.fill(new SeededRandom(testSeed), { keys: 100, leases: [] });
     const { path, copied } = JSON.parse((await place.run(server.endpoint, ["-w", "json"], env)).stdout);
     assert.deepEqual(
-      copied.map((name: string) => join(place.path, name)),
+      copied.map((name: string) => join(place.path, name.replace(/\.v000001-\w+/, ""))),
       [path.replace(/db$/, "cluster.age"), `${path}.age`],
     );
     const bytes = await readFile(path);

@@ -21,7 +21,7 @@ export function backupPage(dated: PageDate): string {
     `${bold("systemctl enable --now etcd-backup.timer")}\n.br\n${bold("systemctl start etcd-backup")}\n`,
     section("Description"),
     paragraph(
-      "etcd-backup.service takes a snapshot of the cluster, restores it into a scratch directory, reads the result, and compares it with the snapshot. Only then does the snapshot get its final name, and old backups are removed. If anything fails, no backup is removed, the service fails, and the journal has the reason; etcd-backup-retry.timer then starts it again after 15 minutes. etcd-backup.timer starts it every day. The timer is not enabled by default.",
+      "etcd-backup.service takes a snapshot of the cluster, restores it into a scratch directory, reads the result, and compares it with the snapshot. It also compares the snapshot's hash with the members': if a majority differs, another member is tried, and if none confirms it, the backup is marked as unverified. Only then does the snapshot get its final name, and old backups are removed. If anything fails, no backup is removed, the service fails, and the journal has the reason; etcd-backup-retry.timer then starts it again after 15 minutes. etcd-backup.timer starts it every day. The timer is not enabled by default.",
     ),
     paragraph(
       "For etcd@NAME there are etcd-backup@NAME.service and etcd-backup@NAME.timer, with optional settings in /etc/etcd/NAME-backup.conf, and backups in /var/lib/etcd-backup/NAME.",
@@ -41,14 +41,14 @@ export function backupPage(dated: PageDate): string {
     ),
     section("Copies"),
     paragraph(
-      "With ETCD_BACKUP_COPY_TO, backups and recorded changes are copied to an S3 bucket, or by a custom command. The command is called as COMMAND put PATH NAME to store a file, COMMAND list to print the names, and COMMAND get NAME PATH to write a copy to a path. Remote copies are never deleted. If a copy fails, the service fails, and the next run copies what is missing.",
+      "With ETCD_BACKUP_COPY_TO, backups and recorded changes are copied to an S3 bucket, or by a custom command. The command is called as COMMAND put PATH NAME to store a file, COMMAND list to print the names, and COMMAND get NAME PATH to write a copy to a path. Remote copies are never replaced or deleted. If a copy fails, the service fails, and the next run copies what is missing.",
     ),
     paragraph(
       "With ETCD_BACKUP_ENCRYPT_TO, the copies are encrypted to public keys of age(1), and include the CA and the member list. Local backups are not encrypted. etcdctl restore --prepare --identity KEY starts the rebuilding of a cluster on new machines.",
     ),
     section("Retention"),
     paragraph(
-      "After a successful backup, the newest ETCD_BACKUP_KEEP backups are kept and older ones removed. Backups older than ETCD_BACKUP_KEEP_FOR are removed as well, except the newest ETCD_BACKUP_KEEP_AT_LEAST. If an old backup has a higher revision than the new one, the cluster was reset or is another one: nothing is removed until the new backups alone fill the retention, the last one that is ahead is kept, and a warning says so. Files with other names are never removed: rename a backup to keep it forever.",
+      "After a successful backup, the newest ETCD_BACKUP_KEEP backups are kept and older ones removed. Backups older than ETCD_BACKUP_KEEP_FOR are removed as well, except the newest ETCD_BACKUP_KEEP_AT_LEAST. If an old backup has a higher revision than the new one, the cluster was reset or is another one: nothing is removed until the new backups alone fill the retention, the last one that is ahead is kept, and a warning says so. An unverified backup never displaces the last verified one. Files with other names are never removed: rename a backup to keep it forever.",
     ),
     section("Files"),
     item(

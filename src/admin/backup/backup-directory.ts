@@ -33,7 +33,7 @@ import { backupStem, parseChangeFileName } from "./change-file.ts";
 const directoryMode = 0o700;
 const lockName = ".etcd-backup-lock";
 const clearRetriesMax = 5;
-const scratchName = ".etcd-backup-in-progress";
+export const scratchName = ".etcd-backup-in-progress";
 
 /** The names of the files that backups and change recording create. */
 const backupNames = /^\.?etcd-/;
@@ -216,7 +216,7 @@ const markers = ["unverified", "stale"] as const;
  */
 type Marker = (typeof markers)[number];
 
-function markerName(backupName: string, marker: Marker): string {
+export function markerName(backupName: string, marker: Marker): string {
   return `${backupStem(backupName)}.${marker}`;
 }
 
@@ -245,6 +245,9 @@ export function isSnapshotName(name: string): boolean {
 
 const form = /^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d)Z-r(\d{1,16})\.db$/;
 
+/** The resolution of the time in a name. */
+export const nameStepMs = 1_000;
+
 export function createBackupEntry(takenAt: Date, revision: number): Backup {
   const time = takenAt.toISOString().slice(0, 19).replaceAll(":", "");
   const name = `etcd-${time}Z-r${revision}.db`;
@@ -261,6 +264,11 @@ export function parseBackupName(name: string): Backup | undefined {
   if (Number.isNaN(takenAtMs)) return undefined;
   // A name that differs from the one written for these values belongs to another program.
   return createBackupEntry(new Date(takenAtMs), revision).name === name ? { name, takenAtMs, revision } : undefined;
+}
+
+/** The backup that a file or copy of any kind belongs to; undefined for unrelated names. */
+export function parseStem(name: string): Backup | undefined {
+  return parseBackupName(`${name.split(".")[0]}.db`);
 }
 
 // Decides which backups to remove after a new one was saved. Pure functions.

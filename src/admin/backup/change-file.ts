@@ -64,7 +64,14 @@ function numbers(...values: readonly bigint[]): Buffer {
   return bytes;
 }
 
-function decodeFrame(kind: (typeof kinds)[number], body: Buffer): ChangeFrame {
+export interface RawFrame {
+  readonly kind: (typeof kinds)[number];
+  readonly body: Buffer;
+  /** Offset of the next frame. */
+  readonly end: number;
+}
+
+export function decodeFrame({ kind, body }: RawFrame): ChangeFrame {
   const number = (n: number): bigint => body.readBigUInt64BE(8 * n);
   switch (kind) {
     case "begin":
@@ -99,6 +106,11 @@ export async function* readFrames(path: string): AsyncGenerator<FoundFrame> {
 
 /** Like `readFrames`; the file stays open. */
 export async function* readOpenFrames(file: FileHandle): AsyncGenerator<FoundFrame> {
+  for await (const raw of readRawFrames(file)) yield { frame: decodeFrame(raw), end: raw.end };
+}
+
+/** Like `readOpenFrames`, without decoding. */
+export async function* readRawFrames(file: FileHandle): AsyncGenerator<RawFrame> {
   let bytes: Buffer = Buffer.alloc(0);
   for (let at = 0; ; ) {
     const wanted = bytes.length < headBytes ? headBytes : headBytes + bytes.readUInt32BE(0);
@@ -113,7 +125,7 @@ export async function* readOpenFrames(file: FileHandle): AsyncGenerator<FoundFra
     const kind = kinds[content[0] ?? kinds.length];
     if (crc32c(0, content) !== bytes.readUInt32BE(4) || kind === undefined) return;
     at += wanted;
-    yield { frame: decodeFrame(kind, content.subarray(1)), end: at };
+    yield { kind, body: content.subarray(1), end: at };
     bytes = bytes.subarray(wanted);
   }
 }

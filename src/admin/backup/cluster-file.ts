@@ -1,9 +1,13 @@
 // What new machines need besides the data. It contains the CA's key, so it exists only as an encrypted copy, named
 // after the newest backup:
 //
-//   etcd-<time>-r<revision>.cluster.age    JSON: { members: [{ name, peerUrls, clientUrls, isLearner }], caState }
+//   etcd-<time>-r<revision>.v<number>-<digest>.cluster.age
+//
+// It is JSON: { members: [{ name, peerUrls, clientUrls, isLearner }], caState }. Release 1.0 wrote no version, and its
+// names sort before those with one.
+import { createHash } from "node:crypto";
 import { readTrusted } from "../../platform/host/index.ts";
-import { type Backup, parseBackupName } from "./backup-directory.ts";
+import { type Backup, parseStem } from "./backup-directory.ts";
 import { backupStem } from "./change-file.ts";
 import { encryptedSuffix } from "./encryption.ts";
 import type { ClusterView, RememberedMember } from "./state-files.ts";
@@ -16,13 +20,22 @@ export interface ClusterFile {
 
 const suffix = `.cluster${encryptedSuffix}`;
 
-export function clusterFileName(backup: Backup): string {
-  return backupStem(backup.name) + suffix;
+/** The cluster files among these copies, the newest last. */
+export function selectClusterFiles(copies: Iterable<string>): string[] {
+  return [...copies].filter((name) => name.endsWith(suffix) && parseStem(name) !== undefined).sort();
 }
 
-/** The backup that the file belongs to; undefined for other files. */
-export function parseClusterFileName(name: string): Backup | undefined {
-  return name.endsWith(suffix) ? parseBackupName(`${name.slice(0, -suffix.length)}.db`) : undefined;
+/** The name of the backup's last cluster file if that has this text, and otherwise the next name. */
+export function nameClusterFile(
+  text: string,
+  { backup, copies }: { backup: Backup; copies: Iterable<string> },
+): string {
+  const prefix = `${backupStem(backup.name)}.v`;
+  const ending = `-${createHash("sha256").update(text).digest("hex").slice(0, 12)}${suffix}`;
+  const last = selectClusterFiles(copies).findLast((name) => name.startsWith(prefix));
+  if (last?.endsWith(ending)) return last;
+  const number = (Number.parseInt(last?.slice(prefix.length) ?? "", 10) || 0) + 1;
+  return prefix + String(number).padStart(6, "0") + ending;
 }
 
 export async function formatClusterFile(view: ClusterView | undefined, sharedCaFile?: string): Promise<string> {

@@ -1,15 +1,18 @@
-// Copies backups and recorded changes elsewhere, encrypted if there are recipients.
-import { readdir, rm, stat } from "node:fs/promises";
+// Copies backups and recorded changes elsewhere, encrypted if there are recipients. No copy is ever replaced.
+import { createReadStream } from "node:fs";
+import { readdir, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type Account, actAs, pathExists } from "../../platform/host/index.ts";
-import { newestBackup, parseBackupName } from "./backup-directory.ts";
+import { type Backup, markerName, parseBackups, parseStem, scratchName } from "./backup-directory.ts";
 import { parseChangeFileName } from "./change-file.ts";
-import { clusterFileName, formatClusterFile, parseClusterFileName } from "./cluster-file.ts";
+import { findNextPiece, groupPieces, type Piece, parseOffset, reachesSize } from "./change-pieces.ts";
+import { formatClusterFile, nameClusterFile, selectClusterFiles } from "./cluster-file.ts";
 import { type CopySettings, openCopyStore } from "./copies.ts";
-import type { Copy, CopyStore } from "./copy-store.ts";
-import { type Encryption, encryptedSuffix, openEncryption } from "./encryption.ts";
+import type { CopyStore } from "./copy-store.ts";
+import { type Encryption, encryptedSuffix, openEncryption, withoutEncryptedSuffix } from "./encryption.ts";
 import type { BackupTarget } from "./find-sources.ts";
-import { recallCluster } from "./state-files.ts";
+import { quietBytesMax, roundsPerListingMax } from "./limits.ts";
+import { readClusterState, recallCluster } from "./state-files.ts";
 
 interface CopierOptions {
   readonly copies: CopySettings;
@@ -18,90 +21,176 @@ interface CopierOptions {
   readonly owner: Account | undefined;
   /** A temporary file, which no other process uses. */
   readonly staged: string;
+  /** The recorder leaves snapshots to a backup that is running. */
+  readonly isRecorder?: boolean;
 }
 
-interface Destination {
+/** One pass over the directory. */
+interface Round {
   readonly store: CopyStore;
   readonly encryption: Encryption | undefined;
-  readonly there: ReadonlyMap<string, Copy>;
+  /** Of the names of the copies. */
+  readonly suffix: string;
+  readonly copied: string[];
+  readonly failures: string[];
 }
 
 export class Copier {
   readonly #options: CopierOptions;
-  /** The sizes of the local files when they were last copied, for stores that list no sizes. */
-  #copiedBytes = new Map<string, number>();
-  #copiedClusterText: string | undefined;
+  /** The copies, with their sizes if known. A listing takes many requests, so it serves for several rounds. */
+  #there = new Map<string, number | undefined>();
+  #roundsUntilListing = 0;
+  /** The last copy that failed, of which a command may have left a part. */
+  #failedName: string | undefined;
 
   constructor(options: CopierOptions) {
     this.#options = options;
   }
 
-  /** Copies what is missing or has grown. @returns the names of the copies @throws {Error} */
+  /** Copies what is missing, the newest first. @returns the names of the copies @throws {Error} after trying all */
   async copy({ sharedCaFile }: Pick<BackupTarget, "sharedCaFile">): Promise<string[]> {
-    const { copies, directory, owner, staged } = this.#options;
-    const destination = await openDestination(copies, owner);
-    const names = (await readdir(directory)).sort();
-    this.#copiedBytes = new Map([...this.#copiedBytes].filter(([name]) => names.includes(name)));
-    try {
-      const copied = await this.#copyClusterFile(destination, sharedCaFile);
-      for (const name of names) {
-        try {
-          copied.push(...(await this.#copyFile(destination, name)));
-        } catch (error) {
-          // A backup may have removed it meanwhile.
-          if (await pathExists(join(directory, name))) throw error;
-        }
-      }
-      return copied;
-    } finally {
-      await actAs(owner, () => rm(staged, { force: true }));
+    const { directory, isRecorder } = this.#options;
+    const entries = await readdir(directory, { withFileTypes: true });
+    const names = entries.filter((entry) => entry.isFile()).map(({ name }) => name);
+    const backups = isRecorder && entries.some(({ name }) => name === scratchName) ? [] : parseBackups(names);
+    const round = await this.#begin(backups);
+    const attempt = (name: string, work: Promise<void>): Promise<void> =>
+      work.catch(async (error: Error) => {
+        // A backup may have removed it meanwhile.
+        if (await pathExists(join(directory, name))) round.failures.push(`${name}: ${error.message}`);
+      });
+    for (const backup of backups) {
+      if (backup === backups[0]) await attempt(backup.name, this.#copyClusterFile(round, { backup, sharedCaFile }));
+      await attempt(backup.name, this.#copyBackup(round, backup));
     }
+    const hasNewBackup = round.copied.length > 0;
+    const pieces = groupPieces([...this.#there.keys()].filter((name) => name.endsWith(`.changes${round.suffix}`)));
+    for (const [n, file] of (await this.#selectChangeFiles(names)).entries()) {
+      await attempt(file, this.#copyChanges(round, { file, copied: pieces.get(file) ?? [], isGrowing: n === 0 }));
+    }
+    const [failure, ...others] = round.failures;
+    if (failure !== undefined) {
+      this.#roundsUntilListing = 0;
+      throw new Error(failure + (others.length === 0 ? "" : ` (and ${others.length} more)`));
+    }
+    if (hasNewBackup) await this.#confirm(round);
+    return round.copied;
   }
 
-  async #copyFile({ store, encryption, there }: Destination, name: string): Promise<string[]> {
-    const { directory, owner, staged } = this.#options;
-    const isChanges = parseChangeFileName(name) !== undefined;
-    if (!isChanges && parseBackupName(name) === undefined) return [];
-    const path = join(directory, name);
-    const { size } = await stat(path);
-    const copyName = encryption === undefined ? name : name + encryptedSuffix;
-    const copy = there.get(copyName);
-    const isSame =
-      copy?.sizeBytes === undefined
-        ? !isChanges || this.#copiedBytes.get(name) === size
-        : copy.sizeBytes === (encryption?.encryptedSize(size) ?? size);
-    if (copy !== undefined && isSame) return [];
-    if (encryption !== undefined) await actAs(owner, () => encryption.encryptFile({ from: path, to: staged }));
-    await store.put(encryption === undefined ? path : staged, copyName);
-    this.#copiedBytes.set(name, size);
-    return [copyName];
+  async #begin(backups: readonly Backup[]): Promise<Round> {
+    const { copies, owner } = this.#options;
+    const encryption = copies.recipients?.length ? await openEncryption(copies.recipients) : undefined;
+    const suffix = encryption === undefined ? "" : encryptedSuffix;
+    const store = await openCopyStore(copies, owner);
+    // The process that made a backup has probably copied it.
+    if (this.#roundsUntilListing-- <= 0 || backups.some(({ name }) => !this.#there.has(name + suffix))) {
+      await this.#list(store);
+    }
+    // A rebuilt machine may lack the setting, and would upload what it has just decrypted.
+    if (encryption === undefined && selectClusterFiles(this.#there.keys()).length > 0) {
+      throw new Error(
+        `${store.place} has encrypted backups; set ETCD_BACKUP_ENCRYPT_TO, or use another place for unencrypted ones`,
+      );
+    }
+    return { store, encryption, suffix, copied: [], failures: [] };
   }
 
-  /** Again whenever the members or the CA have changed. */
-  async #copyClusterFile({ store, encryption, there }: Destination, sharedCaFile?: string): Promise<string[]> {
-    const { directory, owner, staged } = this.#options;
-    const backup = await newestBackup(directory);
-    if (encryption === undefined || backup === undefined) return [];
-    const name = clusterFileName(backup);
-    const text = await formatClusterFile((await recallCluster(directory))?.view, sharedCaFile);
-    if (there.has(name) && text === this.#copiedClusterText) return [];
-    await actAs(owner, () => encryption.encryptText(text, staged));
-    await store.put(staged, name);
-    this.#copiedClusterText = text;
-    return [name];
+  async #list(store: CopyStore): Promise<void> {
+    this.#roundsUntilListing = 0;
+    const copies = (await store.list()).filter(
+      ({ name, sizeBytes }) => name !== this.#failedName || sizeBytes !== undefined,
+    );
+    this.#there = new Map(copies.map(({ name, sizeBytes }) => [name, sizeBytes]));
+    this.#roundsUntilListing = roundsPerListingMax;
+  }
+
+  /** A restore finds only what is listed. */
+  async #confirm({ store, copied }: Round): Promise<void> {
+    await this.#list(store);
+    const missing = copied.find((name) => !this.#there.has(name));
+    if (missing === undefined) return;
+    throw new Error(`${store.place} accepted ${missing}, but does not list it; check ETCD_BACKUP_COPY_TO`);
+  }
+
+  /** The newest first. Without a snapshot of their own lineage, changes would seem to continue the previous one. */
+  async #selectChangeFiles(names: readonly string[]): Promise<string[]> {
+    const sinceMs = (await readClusterState(this.#options.directory))?.historySinceMs ?? 0;
+    const copied = parseBackups([...this.#there.keys()].map(withoutEncryptedSuffix));
+    const firstMs = copied.findLast(({ takenAtMs }) => takenAtMs >= sinceMs)?.takenAtMs ?? Number.POSITIVE_INFINITY;
+    const hasSnapshot = (atMs = 0): boolean => atMs < sinceMs || atMs >= firstMs;
+    return names
+      .filter((name) => parseChangeFileName(name) !== undefined && hasSnapshot(parseStem(name)?.takenAtMs))
+      .sort()
+      .reverse();
+  }
+
+  async #copyBackup(round: Round, { name, marker }: Backup): Promise<void> {
+    const { encryption, suffix } = round;
+    const from = join(this.#options.directory, name);
+    // The marker comes first, as the snapshot would count as verified without it. Its copy is empty.
+    if (marker !== undefined)
+      await this.#put(round, { name: markerName(name, marker), source: (to) => writeNew(to, "") });
+    await this.#put(round, {
+      name: name + suffix,
+      source: encryption ? (to) => encryption.encryptFile({ from, to }) : from,
+    });
+  }
+
+  async #copyChanges(
+    round: Round,
+    { file, copied, isGrowing }: { file: string; copied: readonly Piece[]; isGrowing: boolean },
+  ): Promise<void> {
+    const { encryption, suffix } = round;
+    const from = join(this.#options.directory, file);
+    const { size } = await stat(from);
+    // Release 1.0 copied whole files.
+    if (reachesSize(copied, size) || this.#there.get(file + suffix) === (encryption?.encryptedSize(size) ?? size))
+      return;
+    const piece = await actAs(this.#options.owner, () => findNextPiece(from, { file, copied }));
+    if (piece === undefined) return;
+    const range = { start: parseOffset(piece.from), end: parseOffset(piece.to) - 1 };
+    if (isGrowing && !piece.hasChanges && range.end - range.start < quietBytesMax) return;
+    const source = (to: string): Promise<void> =>
+      encryption?.encryptFile({ from, to }, range) ?? writeNew(to, createReadStream(from, range));
+    await this.#put(round, { name: piece.name + suffix, source });
+  }
+
+  /** Under a new name whenever the members or the CA have changed. */
+  async #copyClusterFile(
+    round: Round,
+    { backup, sharedCaFile }: { backup: Backup; sharedCaFile: string | undefined },
+  ): Promise<void> {
+    const { encryption } = round;
+    if (encryption === undefined) return;
+    const text = await formatClusterFile((await recallCluster(this.#options.directory))?.view, sharedCaFile);
+    const name = nameClusterFile(text, { backup, copies: this.#there.keys() });
+    await this.#put(round, { name, source: (to) => encryption.encryptText(text, to) });
+  }
+
+  /** Does nothing if the copy exists. The source is a path, or a function that writes a temporary file. */
+  async #put(
+    { store, copied }: Round,
+    { name, source }: { readonly name: string; readonly source: string | ((to: string) => Promise<void>) },
+  ): Promise<void> {
+    if (this.#there.has(name)) return;
+    const { owner, staged } = this.#options;
+    const discard = (): Promise<void> => actAs(owner, () => rm(staged, { force: true }));
+    try {
+      await discard();
+      if (typeof source !== "string") await actAs(owner, () => source(staged));
+      await store.put(typeof source === "string" ? source : staged, name);
+    } catch (error) {
+      this.#failedName = name;
+      throw error;
+    } finally {
+      await discard();
+    }
+    if (this.#failedName === name) this.#failedName = undefined;
+    this.#there.set(name, undefined);
+    copied.push(name);
   }
 }
 
-async function openDestination(copies: CopySettings, owner: Account | undefined): Promise<Destination> {
-  const { recipients = [] } = copies;
-  const encryption = recipients.length === 0 ? undefined : await openEncryption(recipients);
-  const store = await openCopyStore(copies, owner);
-  const there = new Map((await store.list()).map((copy) => [copy.name, copy]));
-  // A rebuilt machine may lack the setting, and would upload what it has just decrypted.
-  if (encryption === undefined && [...there.keys()].some((name) => parseClusterFileName(name) !== undefined)) {
-    throw new Error(
-      `${store.place} has encrypted backups; set ETCD_BACKUP_ENCRYPT_TO, or use another place for unencrypted ones`,
-    );
-  }
-  return { store, encryption, there };
+function writeNew(path: string, content: string | AsyncIterable<Buffer>): Promise<void> {
+  return writeFile(path, content, { flag: "wx", mode: 0o600 });
 }

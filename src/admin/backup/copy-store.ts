@@ -1,14 +1,16 @@
 import { execFile } from "node:child_process";
 import { setTimeout as pause } from "node:timers/promises";
 import { type Account, childOptions } from "../../platform/host/index.ts";
-import { attemptsMax, commandMsMax, copyRetryMs, responseBytesMax } from "./limits.ts";
+import { attemptsMax, commandMsMax, copyRetryMs, listingBytesMax } from "./limits.ts";
 
-/** Remote storage for backups: an S3 bucket, or a command. Copies have the names of the local files. */
+/** Remote storage for backups: an S3 bucket, or a command. */
 export interface CopyStore {
   /** For messages. */
   readonly place: string;
+  /** Whether several downloads may run at once. */
+  readonly isConcurrent?: boolean;
   list(): Promise<readonly Copy[]>;
-  /** Replaces a copy of the same name. */
+  /** A name always stands for the same content. */
   put(path: string, name: string): Promise<void>;
   /** Writes a new file, which is complete when it resolves. */
   get(name: string, path: string): Promise<void>;
@@ -63,7 +65,7 @@ export class CommandStore implements CopyStore {
   }
 
   #runOnce(args: readonly string[]): Promise<string> {
-    const options = { maxBuffer: responseBytesMax, timeout: commandMsMax, ...childOptions(this.#owner) };
+    const options = { maxBuffer: listingBytesMax, timeout: commandMsMax, ...childOptions(this.#owner) };
     return new Promise((resolve, reject) => {
       execFile(this.place, args, options, (error, stdout, stderr) => {
         if (error === null) return resolve(stdout);

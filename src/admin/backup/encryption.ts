@@ -7,6 +7,16 @@ import { pipeline } from "node:stream/promises";
 /** Appended to the name of an encrypted copy. */
 export const encryptedSuffix = ".age";
 
+export function withoutEncryptedSuffix(name: string): string {
+  return name.endsWith(encryptedSuffix) ? name.slice(0, -encryptedSuffix.length) : name;
+}
+
+/** Offsets of the first and the last byte. */
+interface ByteRange {
+  readonly start: number;
+  readonly end: number;
+}
+
 interface Paths {
   readonly from: string;
   /** Replaced, and durable afterwards. */
@@ -16,7 +26,7 @@ interface Paths {
 export interface Encryption {
   /** The size of the encrypted file for one of this size. */
   encryptedSize(sizeBytes: number): number;
-  encryptFile(paths: Paths): Promise<void>;
+  encryptFile(paths: Paths, range?: ByteRange): Promise<void>;
   encryptText(text: string, to: string): Promise<void>;
 }
 
@@ -40,7 +50,7 @@ export async function openEncryption(recipients: readonly string[]): Promise<Enc
   const sample = await encrypter.encrypt(new Blob([]).stream());
   return {
     encryptedSize: (sizeBytes) => sample.size(sizeBytes),
-    encryptFile: async ({ from, to }) => writeStream(await encrypter.encrypt(readStream(from)), to),
+    encryptFile: async ({ from, to }, range) => writeStream(await encrypter.encrypt(readStream(from, range)), to),
     encryptText: async (text, to) => writeStream(await encrypter.encrypt(new Blob([text]).stream()), to),
   };
 }
@@ -71,9 +81,9 @@ export async function openDecryption(identityFile: string): Promise<Decryption> 
 }
 
 /** Reads a chunk when one is requested, so that memory does not grow with the file. */
-function readStream(path: string): ReadableStream<Uint8Array> {
+function readStream(path: string, range?: ByteRange): ReadableStream<Uint8Array> {
   async function* chunks(): AsyncGenerator<Uint8Array> {
-    yield* createReadStream(path);
+    yield* createReadStream(path, range);
   }
   return ReadableStream.from(chunks());
 }

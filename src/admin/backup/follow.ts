@@ -189,7 +189,13 @@ class Recorder {
   #copyRegularly(): NodeJS.Timeout | undefined {
     const { copies, directory } = this.#options.settings;
     if (copies === undefined) return undefined;
-    this.#copier = new Copier({ copies, directory, owner: undefined, staged: join(directory, stagedName) });
+    this.#copier = new Copier({
+      copies,
+      directory,
+      owner: undefined,
+      staged: join(directory, stagedName),
+      isRecorder: true,
+    });
     void this.#copy();
     return setInterval(() => void this.#copy(), copyChangesEveryMs);
   }

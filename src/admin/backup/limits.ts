@@ -39,7 +39,17 @@ export const copyRetryMs = { first: 500, most: 10_000 } as const;
 export const idleMsMax = 60_000;
 /** Maximum size of a response, except for file downloads. */
 export const responseBytesMax = 16 << 20;
-/** How often a growing file of changes is copied again. */
+/** Maximum size of the listing of all copies, which is enough for the pieces of about a year. */
+export const listingBytesMax = 256 << 20;
+/** How long a backup waits for the listing before it chooses its name. */
+export const namingWaitMsMax = 15_000;
+/** The recorder lists the copies again after this many rounds. */
+export const roundsPerListingMax = 60;
+/** Frames without changes are copied once they have this size, after about an hour. */
+export const quietBytesMax = 10 << 10;
+/** Maximum number of concurrent downloads from a bucket. */
+export const downloadsMax = 8;
+/** How often new changes are copied. */
 export const copyChangesEveryMs = 60_000;
 /** Timeout of the copy command, per file. */
 export const commandMsMax = 6 * 60 * 60 * 1_000;

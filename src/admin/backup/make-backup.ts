@@ -15,14 +15,16 @@ import {
   describeBackup,
   isInOrder,
   isVerified,
+  nameStepMs,
   newestFirst,
   openBackupDirectory,
   type Pruning,
+  parseStem,
   planPruning,
 } from "./backup-directory.ts";
 import { downloadSnapshot } from "./download-snapshot.ts";
 import { type BackupTarget, describeBreak } from "./find-sources.ts";
-import { clockErrorMsMax, retryMs } from "./limits.ts";
+import { clockErrorMsMax, namingWaitMsMax, retryMs } from "./limits.ts";
 import { formatBackupMetrics, recorderMetricsPath, writeMetricsFile } from "./metrics.ts";
 import { isOperationalError, type OperationClock, type StoreLog, unlessAborted } from "./operation.ts";
 import type { BackupSettings } from "./settings.ts";
@@ -174,7 +176,7 @@ export interface BackupResult {
 async function makeBackup(directory: BackupDirectory, options: Attempt): Promise<BackupResult> {
   const { settings, clock, reporter, target } = options;
   const earlier = await directory.list();
-  const [last] = newestFirst(earlier);
+  const [last] = newestFirst([...earlier, ...(await listCopiedBackups(directory, options))]);
   const takenAt = clock.date();
   const { source, sizeBytes, restored, comparison } = await downloadSnapshot(directory, options);
   const { revision } = restored.store;
@@ -215,7 +217,22 @@ interface Attempt extends BackupOptions {
   readonly target: BackupTarget;
 }
 
-const secondMs = 1_000;
+/**
+ * The backups among the copies, which another machine with another clock may have made. A bucket that is down prevents
+ * no backup, and is reported by the attempt to copy.
+ */
+async function listCopiedBackups(
+  { owner }: BackupDirectory,
+  { settings: { copies }, signal }: Attempt,
+): Promise<Backup[]> {
+  if (copies === undefined) return [];
+  const { openCopyStore } = await import("./copies.ts");
+  const listing = openCopyStore(copies, owner)
+    .then((store) => store.list())
+    .catch(() => []);
+  const found = await unlessAborted(Promise.race([listing, pause(namingWaitMsMax, [], { ref: false })]), signal);
+  return [...new Set(found.map(({ name }) => name.split(".")[0]!))].flatMap((stem) => parseStem(stem) ?? []);
+}
 
 /** The time in the name is a logical clock: it is after that of every known backup. */
 function chooseTime(takenAt: Date, { last, reporter }: { last: Backup | undefined; reporter: Reporter }): Date {
@@ -223,7 +240,7 @@ function chooseTime(takenAt: Date, { last, reporter }: { last: Backup | undefine
   if (last.takenAtMs - takenAt.getTime() > clockErrorMsMax) {
     reporter.warn(`warning: ${last.name} is ahead of this machine's clock, so the new backup is named just after it`);
   }
-  return new Date(Math.max(takenAt.getTime(), last.takenAtMs + secondMs));
+  return new Date(Math.max(takenAt.getTime(), last.takenAtMs + nameStepMs));
 }
 
 async function removeOldBackup(directory: BackupDirectory, old: Backup, made: Backup): Promise<void> {

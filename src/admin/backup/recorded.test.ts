@@ -117,9 +117,10 @@ test("what an incomplete or damaged file lacks comes from that of the next backu
   const bytes = await readFile(path);
   bytes[bytes.length - 1]! ^= 1;
   await writeFile(path, bytes);
+  assert.deepEqual(await revisionOf(directory, { kind: "time", atMs: seconds(5) }), [12, 13]);
   await assert.rejects(
     revisionOf(directory, { kind: "revision", revision: 11 }).then(() =>
-      revisionOf(directory, { kind: "time", atMs: seconds(5) }),
+      revisionOf(directory, { kind: "time", atMs: seconds(3) }),
     ),
     /revision 12 was not recorded/,
   );
@@ -154,4 +155,65 @@ test("a writer continues after the last complete frame", async (t) => {
   await writer.append([changes(seconds(3), [12])]);
   await writer.close();
   assert.deepEqual(await revisionOf(directory, { kind: "latest" }), [10, 12]);
+});
+
+const year = 366 * 86_400;
+
+test("a time is found after the clock was ahead, and refused while it was", async (t) => {
+  const directory = await directoryWith(
+    t,
+    { atSeconds: 0, after: 1, frames: [changes(seconds(1), [2]), changes(seconds(year + 5), [3])] },
+    { atSeconds: year + 6, after: 3, frames: [changes(seconds(year + 7), [4]), changes(seconds(10), [5])] },
+    { atSeconds: year + 7, after: 5, frames: [changes(seconds(12), [6]), changes(seconds(14), [7])] },
+  );
+  const at = (time: number) => revisionOf(directory, { kind: "time", atMs: seconds(time) });
+  assert.equal((await at(11))[1], 5);
+  assert.deepEqual(await at(13), [5, 6]);
+  for (const time of [6, 15]) await assert.rejects(at(time), /clock was wrong, and may have jumped/);
+});
+
+test("a time is found after the clock was behind, and refused if the clock showed it twice", async (t) => {
+  const frames = [1, 3, -year, 10, 20, 12, 22, 24].map((time, n) => changes(seconds(time), [n + 2]));
+  const directory = await directoryWith(t, { atSeconds: 0, after: 1, frames });
+  const at = (time: number) => revisionOf(directory, { kind: "time", atMs: seconds(time) });
+  assert.deepEqual(
+    [await at(2), await at(23)],
+    [
+      [1, 2],
+      [1, 8],
+    ],
+  );
+  await assert.rejects(at(5), /clock was wrong/);
+  await assert.rejects(at(15), /showed that time at revisions 5 and 7/);
+});
+
+test("a time before a recovery leads to the earlier lineage, although the later one has that revision", async (t) => {
+  const directory = await directoryWith(
+    t,
+    { atSeconds: 0, after: 10, frames: [changes(seconds(2), [11, 12]), changes(seconds(4), [13])] },
+    { atSeconds: 10, after: 11, frames: [changes(seconds(11), [12]), changes(seconds(13), [13])] },
+  );
+  const at = (time: number) => revisionOf(directory, { kind: "time", atMs: seconds(time) });
+  assert.deepEqual(
+    [await at(3), await at(12)],
+    [
+      [10, 12],
+      [11, 12],
+    ],
+  );
+  await assert.rejects(at(6), /restored or recovered between/);
+});
+
+test("the backup of a member without a quorum is the latest only if its revision is the highest", async (t) => {
+  const directory = await directoryWith(t, { atSeconds: 0, after: 10, frames: [changes(seconds(2), [11, 12])] });
+  const addStale = async (atSeconds: number, revision: number): Promise<[number, number]> => {
+    const stem = backupStem(createBackupEntry(new Date(seconds(atSeconds)), revision).name);
+    for (const ending of ["db", "stale"]) await writeFile(join(directory, `${stem}.${ending}`), "");
+    return revisionOf(directory, { kind: "latest" });
+  };
+  assert.deepEqual(await addStale(5, 11), [10, 12]);
+  assert.deepEqual(await addStale(6, 15), [15, 15]);
+  assert.deepEqual(await addStale(7, 8), [15, 15]);
+  assert.deepEqual(await revisionOf(directory, { kind: "revision", revision: 11 }), [10, 11]);
+  assert.deepEqual(await revisionOf(directory, { kind: "revision", revision: 15 }), [15, 15]);
 });

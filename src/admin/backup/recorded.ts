@@ -1,10 +1,10 @@
-// Reads what was recorded after a backup, and finds the revision that the cluster had at a time.
+// Reads what was recorded after a backup, and chooses the point that a restore reaches.
 import { type FileHandle, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { openTrusted } from "../../platform/host/index.ts";
 import type { Point, RecordedRevision } from "../../store/datadir/index.ts";
 import type { mvccpb } from "../../wire/protobuf/index.ts";
-import { type Backup, newestFirst, parseBackupName } from "./backup-directory.ts";
+import { type Backup, isInOrder, parseBackupName, parseBackups } from "./backup-directory.ts";
 import {
   backupStem,
   type ChangeFileName,
@@ -13,6 +13,7 @@ import {
   readFrames,
   readOpenFrames,
 } from "./change-file.ts";
+import { findRevisionAt, formatGap, formatTime, selectTimeWindow } from "./revision-at-time.ts";
 import { readClusterState } from "./state-files.ts";
 
 /** In order of backup and revision. */
@@ -87,13 +88,12 @@ async function* progressAfter(
       }
       isReached ||= frame.kind === "changes" && (frame.events.at(-1)?.kv?.modRevision ?? 0) >= backup.revision;
       if (!isReached) continue;
-      // The clock may have been set back.
-      const atMs = Math.max(frame.atMs, lastMs ?? 0);
+      const { atMs } = frame;
       const isLate = frame.kind === "changes" && frame.isLate;
       const all = frame.kind === "changes" ? groupByRevision(frame.events) : [];
       const revisions = all.filter(({ revision }) => revision > last);
       // The file of an earlier backup has covered that time.
-      if (revisions.length === 0 && frame.atMs < atMs) continue;
+      if (revisions.length === 0 && atMs < (lastMs ?? 0)) continue;
       const next = revisions[0]?.revision ?? last + 1;
       if (next !== last + 1) throw new Error(formatGap({ from: last + 1, to: next - 1, lastMs, atMs }));
       last = revisions.at(-1)?.revision ?? last;
@@ -101,19 +101,6 @@ async function* progressAfter(
       yield { atMs, revisions, isLate };
     }
   }
-}
-
-interface Gap {
-  readonly from: number;
-  readonly to: number;
-  readonly lastMs: number | undefined;
-  readonly atMs: number;
-}
-
-function formatGap({ from, to, lastMs, atMs }: Gap): string {
-  const which = from === to ? `revision ${from} was` : `revisions ${from} to ${to} were`;
-  const since = lastMs === undefined ? "before" : `between ${formatTime(lastMs)} and`;
-  return `${which} not recorded, ${since} ${formatTime(atMs)}`;
 }
 
 function groupByRevision(events: readonly mvccpb.Event[]): RecordedRevision[] {
@@ -125,10 +112,6 @@ function groupByRevision(events: readonly mvccpb.Event[]): RecordedRevision[] {
     else revisions.push({ revision, events: [event] });
   }
   return revisions;
-}
-
-export function formatTime(ms: number): string {
-  return new Date(ms).toISOString().replace(/\.000Z$/, "Z");
 }
 
 export type RestoreTarget =
@@ -145,22 +128,43 @@ export interface ChosenPoint {
   readonly point: Point;
 }
 
-/** @throws {Error} that says which points are available instead */
-export async function choosePoint(directory: string, target: RestoreTarget): Promise<ChosenPoint> {
-  const names = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
+/** The backup whose changes lead to the target, of these backups with the newest first. */
+export function findBase(backups: readonly Backup[], target: RestoreTarget): Backup | undefined {
+  return backups.find(
+    (backup) => isInOrder(backup) && (target.kind !== "revision" || backup.revision <= target.revision),
+  );
+}
+
+/**
+ * @param options.elsewhere - the names of further files, whose snapshots the caller can fetch
+ * @throws {Error} that says which points are available instead
+ */
+export async function choosePoint(
+  directory: string,
+  target: RestoreTarget,
+  { elsewhere = [] }: { readonly elsewhere?: readonly string[] } = {},
+): Promise<ChosenPoint> {
+  const local = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return [];
     throw new Error(`cannot read the backups: ${error.message}`, { cause: error });
   });
-  const backups = newestFirst(names.flatMap((name) => parseBackupName(name) ?? []));
+  const names = [...local, ...elsewhere];
+  const backups = parseBackups(names);
   if (backups.length === 0) throw new Error(`${directory} has no backup`);
-  switch (target.kind) {
-    case "latest":
-      return chosen(directory, backups[0]!, await findLastRecorded(directory, backups[0]!));
-    case "revision":
-      return atRevision(directory, backups, target.revision);
-    case "time":
-      return atTime(directory, backups, target.atMs);
+  if (target.kind === "time") return atTime(directory, names, target.atMs);
+  const base = findBase(backups, target);
+  // A stale backup is used only for a revision that nothing else of its lineage reaches.
+  const stale = backups
+    .slice(0, base && backups.indexOf(base))
+    .filter((backup) => !isInOrder(backup) && (target.kind === "latest" || backup.revision === target.revision))
+    .sort((a, b) => b.revision - a.revision)[0];
+  const fallback = stale && chosen(directory, stale, { revision: stale.revision, atMs: undefined });
+  if (target.kind === "revision") {
+    return atRevision(directory, backups, target.revision).catch((error: unknown) => fallback ?? Promise.reject(error));
   }
+  if (base === undefined) return fallback!;
+  const reached = await findLastRecorded(directory, base);
+  return fallback !== undefined && fallback.revision > reached.revision ? fallback : chosen(directory, base, reached);
 }
 
 interface Reached {
@@ -177,7 +181,7 @@ async function findLastRecorded(directory: string, backup: Backup): Promise<Reac
 }
 
 async function atRevision(directory: string, backups: readonly Backup[], revision: number): Promise<ChosenPoint> {
-  const backup = backups.find((candidate) => candidate.revision <= revision);
+  const backup = findBase(backups, { kind: "revision", revision });
   if (backup === undefined) {
     const oldest = backups.at(-1)!;
     throw new Error(
@@ -196,50 +200,22 @@ async function atRevision(directory: string, backups: readonly Backup[], revisio
   );
 }
 
-async function atTime(directory: string, backups: readonly Backup[], atMs: number): Promise<ChosenPoint> {
-  const before = backups.filter(({ takenAtMs }) => takenAtMs <= atMs);
-  if (before.length === 0) {
-    const oldest = formatTime(backups.at(-1)!.takenAtMs);
-    throw new Error(`${formatTime(atMs)} is before the oldest backup, of ${oldest}`);
+async function atTime(directory: string, names: readonly string[], atMs: number): Promise<ChosenPoint> {
+  const [backups, stems] = [parseBackups(names), selectTimeWindow(names, atMs)];
+  const files = (await listChangeFiles(directory)).filter(({ backup }) => stems.has(backup));
+  const found = await findRevisionAt(atMs, { directory, files });
+  const oldestMs = backups.at(-1)!.takenAtMs;
+  if (found.kind === "early" && atMs < oldestMs) {
+    throw new Error(`${formatTime(atMs)} is before the oldest backup, of ${formatTime(oldestMs)}`);
   }
-  let known: string | undefined;
-  for (const backup of before) {
-    const found = await lastUntil(directory, backup, atMs);
-    if (found.kind === "found") return chosen(directory, backup, found);
-    // A backup may contain writes from just after its timestamp. In that case the previous backup is needed.
-    known ??= found.reason;
-  }
-  throw new Error(`cannot determine the revision at ${formatTime(atMs)}: ${known}`);
-}
-
-type Search =
-  | { readonly kind: "found"; readonly revision: number; readonly atMs: number }
-  | { readonly kind: "unknown"; readonly reason: string };
-
-async function lastUntil(directory: string, backup: Backup, atMs: number): Promise<Search> {
-  let reached: { readonly revision: number; readonly atMs: number } | undefined;
-  let revision = backup.revision;
-  for await (const step of progressAfter(directory, backup)) {
-    const next = step.revisions.at(-1)?.revision ?? revision;
-    if (step.atMs > atMs) {
-      if (reached === undefined) {
-        const reason = `changes are recorded from ${formatTime(step.atMs)} on, when the cluster was at revision ${next}`;
-        return { kind: "unknown", reason };
-      }
-      if (!step.isLate || next === revision) return { kind: "found", ...reached };
-      const which = `revisions ${revision + 1} to ${next}`;
-      const reason = `${which} were written at an unknown time between ${formatTime(reached.atMs)} and ${formatTime(step.atMs)}; choose one of them with --revision`;
-      return { kind: "unknown", reason };
-    }
-    revision = next;
-    reached = { revision, atMs: step.atMs };
-  }
-  const from = `the backup of ${formatTime(backup.takenAtMs)} at revision ${backup.revision}`;
-  const reason =
-    reached === undefined
-      ? `nothing was recorded after ${from}`
-      : `changes are recorded until ${formatTime(reached.atMs)}, revision ${reached.revision}`;
-  return { kind: "unknown", reason };
+  if (found.kind !== "found") throw new Error(`cannot determine the revision at ${formatTime(atMs)}: ${found.reason}`);
+  const { file, revision } = found.step;
+  // A later backup may belong to another lineage, unless it continues in that file.
+  const newest = backups.find(isInOrder)!;
+  const isContinued =
+    newest.takenAtMs <= atMs && (await listFilesAfter(directory, newest)).includes(join(directory, file.name));
+  const candidates = backups.filter(({ name }) => isContinued || backupStem(name) <= file.backup);
+  return { ...(await atRevision(directory, candidates, revision)), atMs: found.step.atMs };
 }
 
 function chosen(directory: string, backup: Backup, { revision, atMs }: Reached): ChosenPoint {

@@ -10,7 +10,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { createServiceAgent, type Environment, findHttpProxy } from "../../platform/dial/index.ts";
 import { CertificateError, type TrustStore } from "../../platform/x509/index.ts";
 import type { Copy, CopyStore } from "./copy-store.ts";
-import { attemptsMax, copyRetryMs, idleMsMax, partBytes } from "./limits.ts";
+import { attemptsMax, copyRetryMs, idleMsMax, listingBytesMax, partBytes } from "./limits.ts";
 import { findElement, hostInRegion, readBody, rejectFailure, S3Error } from "./s3-response.ts";
 import { encodePath, encodeQuery, type S3Credentials, signedHeaders } from "./s3-signature.ts";
 
@@ -70,19 +70,34 @@ export class S3Store implements CopyStore {
     this.place = target.url.href;
   }
 
-  async list(): Promise<Copy[]> {
+  list(): Promise<Copy[]> {
+    return this.#list(this.#prefix);
+  }
+
+  async #list(prefix: string): Promise<Copy[]> {
     const copies: Copy[] = [];
+    let bytes = 0;
     for (let token: string | undefined; ; ) {
       const query = {
         "list-type": "2",
-        prefix: this.#prefix,
+        prefix,
         delimiter: "/",
         ...(token === undefined ? {} : { "continuation-token": token }),
       };
       const { text } = await this.#request({ method: "GET", query });
+      if (!/<ListBucketResult[\s>].*<\/ListBucketResult>/s.test(text)) {
+        throw new Error(
+          `${this.place}: the response is not the listing of a bucket; expected a URL of the form https://HOST/BUCKET/PREFIX, without the bucket in HOST`,
+        );
+      }
+      bytes += text.length;
+      if (bytes > listingBytesMax)
+        throw new Error(`${this.place}: the listing exceeds ${listingBytesMax} bytes; remove old copies`);
       for (const [, content = ""] of text.matchAll(/<Contents>(.*?)<\/Contents>/gs)) {
-        const name = findElement(content, "Key").slice(this.#prefix.length);
-        if (!name.includes("/")) copies.push({ name, sizeBytes: Number(findElement(content, "Size")) });
+        const key = findElement(content, "Key");
+        const name = key.slice(this.#prefix.length);
+        if (key.startsWith(prefix) && !name.includes("/"))
+          copies.push({ name, sizeBytes: Number(findElement(content, "Size")) });
       }
       if (findElement(text, "IsTruncated") !== "true") return copies;
       const next = findElement(text, "NextContinuationToken");
@@ -112,6 +127,11 @@ export class S3Store implements CopyStore {
     try {
       if (size <= partBytes) await this.#request({ method: "PUT", key, body: await read(0) });
       else await this.#putParts(key, { size, read });
+    } catch (error) {
+      // A write-once bucket rejects a retry whose first attempt has arrived, and the slower of two processes.
+      const { cause } = error as Error;
+      const stored = cause instanceof S3Error && !cause.isTransient ? await this.#list(key).catch(() => []) : [];
+      if (!stored.some((copy) => copy.name === name && copy.sizeBytes === size)) throw error;
     } finally {
       await file.close();
     }
@@ -123,6 +143,7 @@ export class S3Store implements CopyStore {
   ): Promise<void> {
     const begun = await this.#request({ method: "POST", key, query: { uploads: "" } });
     const uploadId = findElement(begun.text, "UploadId");
+    if (uploadId === "") throw new Error(`${this.place}: the response to a multipart upload has no UploadId`);
     try {
       const parts: string[] = [];
       for (let from = 0; from < size; from += partBytes) {

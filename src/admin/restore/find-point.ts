@@ -8,9 +8,10 @@ import {
   scanAssignments,
   serviceFiles,
 } from "../../platform/config/index.ts";
-import { prepareBackupDirectory } from "../backup/backup-directory.ts";
-import { type CopySettings, fetchForRestore, openCopyStore } from "../backup/copies.ts";
+import { describeBackup, isVerified, prepareBackupDirectory } from "../backup/backup-directory.ts";
+import { type CopySettings, openCopyStore } from "../backup/copies.ts";
 import { openDecryption } from "../backup/encryption.ts";
+import { fetchForRestore } from "../backup/fetch-copies.ts";
 import { type ChosenPoint, choosePoint, type RestoreTarget } from "../backup/recorded.ts";
 import {
   backupDirectoryDefault,
@@ -76,37 +77,50 @@ export async function findPoint(
   target: RestoreTarget,
 ): Promise<ChosenPoint & { readonly directory: string }> {
   const { copies, directory } = await locateBackups(lookup);
-  const obstacle = copies === undefined ? undefined : await fetchCopies(target, { lookup, copies, directory });
-  const point = await choosePoint(directory, target).catch((error: Error) => {
-    if (copies === undefined) throw error;
-    throw new Error(`${error.message}; ${obstacle ?? `no suitable copy was found in ${copies.to} either`}`);
-  });
-  if (obstacle !== undefined) lookup.onWarning(`only this machine's backups are used, which may be older: ${obstacle}`);
-  return { ...point, directory };
+  const fetched = copies === undefined ? undefined : await fetchCopies(target, { lookup, copies, directory });
+  const point =
+    typeof fetched === "object"
+      ? fetched
+      : await choosePoint(directory, target).catch((error: Error) => {
+          throw fetched === undefined ? error : new Error(`${error.message}; ${fetched}`);
+        });
+  if (typeof fetched === "string")
+    lookup.onWarning(`only this machine's backups are used, which may be older: ${fetched}`);
+  if (!isVerified(point.backup))
+    lookup.onWarning(`${point.backup.name} is not verified: no majority of the members confirmed its hash`);
+  return { ...point, backup: await describeBackup(directory, point.backup), directory };
 }
 
 /**
- * @returns why the copies cannot be used; undefined if they were
+ * @returns the point, or why the copies cannot be used
  * @throws {Error} if a download fails, as the point might otherwise silently be an earlier one
  */
 async function fetchCopies(
   target: RestoreTarget,
   { lookup, copies: settings, directory }: { lookup: BackupLookup; copies: CopySettings; directory: string },
-): Promise<string | undefined> {
+): Promise<ChosenPoint | string> {
   const decryption = lookup.identityFile === undefined ? undefined : await openDecryption(lookup.identityFile);
   const owner = await prepareBackupDirectory(directory);
   const listed = await openCopyStore(settings, owner)
     .then(async (store) => ({ store, copies: await store.list() }))
     .catch((error: Error) => `the copies cannot be listed: ${error.message}`);
   if (typeof listed === "string") return listed;
-  const { names, skipped } = await fetchForRestore(target, { ...listed, directory, decryption }).catch(
-    (error: Error) => {
-      throw new Error(`${error.message}; --local uses only this machine's backups`, { cause: error });
-    },
-  );
+  const { names, skipped, disconnected, chosen } = await fetchForRestore(target, {
+    ...listed,
+    directory,
+    decryption,
+  }).catch((error: Error) => {
+    throw new Error(`${error.message}; --local uses only this machine's backups`, { cause: error });
+  });
   for (const name of names) lookup.onFetched(name, listed.store.place);
-  if (skipped.length === 0) return undefined;
-  return `${skipped.at(-1)} in ${listed.store.place} is encrypted: pass the private key with --identity FILE`;
+  for (const name of disconnected) {
+    lookup.onWarning(`the changes from ${name} on cannot be used: the piece before it is missing in ${settings.to}`);
+  }
+  if (skipped.length > 0)
+    return `${skipped.at(-1)} in ${listed.store.place} is encrypted: pass the private key with --identity FILE`;
+  if (chosen instanceof Error)
+    throw new Error(`${chosen.message}; no suitable copy was found in ${settings.to} either`);
+  return chosen;
 }
 
 /** `/etc/etcd/backup.conf`, or `/etc/etcd/NAME-backup.conf` for etcd@NAME. */

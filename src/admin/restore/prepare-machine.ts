@@ -2,8 +2,8 @@
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { actAs, pathExists, readTrusted } from "../../platform/host/index.ts";
-import { newestFirst, prepareBackupDirectory } from "../backup/backup-directory.ts";
-import { type ClusterFile, clusterFileName, parseClusterFile, parseClusterFileName } from "../backup/cluster-file.ts";
+import { prepareBackupDirectory } from "../backup/backup-directory.ts";
+import { type ClusterFile, parseClusterFile, selectClusterFiles } from "../backup/cluster-file.ts";
 import { openCopyStore } from "../backup/copies.ts";
 import { openDecryption } from "../backup/encryption.ts";
 import { type CaPlace, caFileName } from "../certs/ca-file.ts";
@@ -29,11 +29,10 @@ async function fetchNewest(lookup: BackupLookup): Promise<FoundCluster> {
   const decryption = await openDecryption(lookup.identityFile);
   const owner = await prepareBackupDirectory(directory);
   const store = await openCopyStore(copies, owner);
-  const [newest] = newestFirst((await store.list()).flatMap(({ name }) => parseClusterFileName(name) ?? []));
-  if (newest === undefined) {
+  const name = selectClusterFiles((await store.list()).map((copy) => copy.name)).at(-1);
+  if (name === undefined) {
     throw new AdminError(`${store.place} has no encrypted backup; only those contain the CA and the member list`);
   }
-  const name = clusterFileName(newest);
   const path = join(directory, `.${name}.partial`);
   const discard = () => actAs(owner, () => rm(path, { force: true }));
   await discard();

@@ -1,4 +1,5 @@
-import { type ChosenPoint, formatTime } from "../../admin/backup/recorded.ts";
+import type { ChosenPoint } from "../../admin/backup/recorded.ts";
+import { formatTime } from "../../admin/backup/revision-at-time.ts";
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
 import { describeMembersSource, findKnownMembers } from "../../admin/known-members.ts";
 import { findModel, type Model, StoreDeniedError } from "../../admin/restore/like-member.ts";

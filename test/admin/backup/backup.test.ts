@@ -198,6 +198,10 @@ test("a member without a quorum is backed up, with a warning", async (t) => {
   assert.equal(exit, 0, stderr);
   assert.match(stdout, /^Backup saved at /);
   assert.match(stderr, /^warning: no quorum \(.*no leader\); saved this member's data/);
+  assert.match(stdout, /restored but not verified/);
+  const [verified] = await other.names();
+  const stale = basename(await other.made(alone.endpoint, ["--keep=1"]));
+  assert.deepEqual(await other.names(), [verified, stale, stale.replace(/db$/, "stale")]);
 });
 
 test("in the journal, lines have their priority", async (t) => {

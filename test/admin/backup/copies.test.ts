@@ -4,10 +4,12 @@ import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Copier } from "../../../src/admin/backup/copier.ts";
-import { type CopySettings, fetchForRestore, openCopyStore } from "../../../src/admin/backup/copies.ts";
+import { type CopySettings, openCopyStore } from "../../../src/admin/backup/copies.ts";
+import { fetchForRestore } from "../../../src/admin/backup/fetch-copies.ts";
 import { partBytes } from "../../../src/admin/backup/limits.ts";
 import { S3Store } from "../../../src/admin/backup/s3.ts";
 import { signedHeaders } from "../../../src/admin/backup/s3-signature.ts";
+import { examineBackups } from "../../../src/admin/doctor/examine-backups.ts";
 import { findPoint } from "../../../src/admin/restore/find-point.ts";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { SeededRandom } from "../../../src/platform/base/testing/seeded-random.ts";
@@ -183,6 +185,17 @@ test("a backup that cannot be copied is kept, and the command fails", async (t) 
   assert.equal(exit, 1);
   assert.match(stderr, /-r1.db is saved, but not copied: .*ENOENT/);
   assert.equal((await place.names()).length, 1);
+  const report = async () => [
+    (await examineBackups({ path: place.path }, new Date())).at(-1)!.code,
+    (await place.metrics()).last_copy_success,
+  ];
+  assert.deepEqual(await report(), ["backup-copy-failed", 0]);
+  assert.match((await place.run(server.endpoint, ["--copy-to", "/bin/true"])).stderr, /but does not list it/);
+  // A lost machine with a wrong clock has left a backup of an earlier lineage.
+  const { program, kept } = await createCopyCommand(t);
+  await writeFile(join(kept, "etcd-2999-01-01T000000Z-r500.db"), "");
+  assert.match(await place.made(server.endpoint, ["--copy-to", program]), /etcd-2999-01-01T000001Z-r1.db$/);
+  assert.deepEqual(await report(), ["backup-recent", 1]);
   const refused = await place.run(server.endpoint, ["--copy-to", "bucket"]);
   assert.match(refused.stderr, /--copy-to must be https:\/\/HOST\/BUCKET\/PREFIX or the absolute path/);
 });

@@ -51,10 +51,12 @@ test("nothing leaves the machine in the clear, age opens it all, and a restore n
   const copies = await readdir(kept);
   const clusterFile = copies.find((name) => name.endsWith(".cluster.age"))!;
   assert.equal(local.length, 3);
-  assert.deepEqual(copies.sort(), [...local.map((name) => `${name}.age`), clusterFile].sort());
+  const piece = copies.find((name) => name.endsWith(".r3.changes.age"))!;
+  const copyOf = (name: string): string => (name.endsWith(".changes") ? piece : `${name}.age`);
+  assert.deepEqual(copies.sort(), [...local.map(copyOf), clusterFile].sort());
   const open = (name: string, key: string) => execFileSync("age", ["--decrypt", "-i", key, join(kept, name)]);
   for (const name of copies) assert.ok(!(await readFile(join(kept, name))).includes("secret"), name);
-  for (const name of local) assert.deepEqual(open(`${name}.age`, second.path), await readFile(join(place.path, name)));
+  for (const name of local) assert.deepEqual(open(copyOf(name), second.path), await readFile(join(place.path, name)));
   const { caState, members } = JSON.parse(open(clusterFile, first.path).toString());
   assert.deepEqual([caState, members.length], ["the secret CA", 1]);
 
@@ -71,10 +73,10 @@ test("nothing leaves the machine in the clear, age opens it all, and a restore n
   await rm(place.path, { recursive: true });
   await assert.rejects(find(), /is encrypted: pass the private key with --identity FILE/);
   await assert.rejects(find(other.path), /cannot decrypt .*no identity matched/);
-  const [backup, changes] = [local.find((name) => name.endsWith("-r2.db"))!, local[0]!];
+  const backup = local.find((name) => name.endsWith("-r2.db"))!;
   await truncate(join(kept, `${backup}.age`), 200_000);
   await assert.rejects(find(first.path, 2), /cannot decrypt .*-r2.db.age/);
-  assert.deepEqual(await place.names(), [changes]);
+  assert.deepEqual(await place.names(), []);
   assert.equal((await find(first.path)).revision, 3);
 });
 

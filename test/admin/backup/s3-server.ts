@@ -24,6 +24,10 @@ export class S3Server {
   readonly requests: string[] = [];
   /** Answers with this status instead, while above 0. */
   failures = 0;
+  /** Uploads of these keys are denied. So are those of existing keys, as under a retention policy. */
+  denied: RegExp | undefined;
+  /** Including those of denied uploads. */
+  receivedBytes = 0;
   readonly #uploads = new Map<string, Map<number, Buffer>>();
   readonly #options: S3ServerOptions;
   #address = "";
@@ -76,6 +80,8 @@ export class S3Server {
       response.writeHead(200, { "content-length": object.length }).end(object);
       return;
     }
+    this.receivedBytes += body.length;
+    if (this.objects.has(key) || this.denied?.test(key)) return refuse(403, "AccessDenied");
     if (request.method === "POST" && query.has("uploads")) {
       const id = `upload&${this.#uploads.size}`;
       this.#uploads.set(id, new Map());
@@ -111,7 +117,9 @@ export class S3Server {
     });
     const isTruncated = from + pageSize < keys.length;
     const next = isTruncated ? `<NextContinuationToken>${from + pageSize}</NextContinuationToken>` : "";
-    response.end(`<R><IsTruncated>${isTruncated}</IsTruncated>${next}${page.join("")}</R>`);
+    response.end(
+      `<ListBucketResult><IsTruncated>${isTruncated}</IsTruncated>${next}${page.join("")}</ListBucketResult>`,
+    );
   }
 
   #isSigned({ headers, method, url = "" }: IncomingMessage, body: Buffer): boolean {

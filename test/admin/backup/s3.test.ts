@@ -22,7 +22,9 @@ async function storeWith(t: TestContext, ...replies: Reply[]) {
   const seen: IncomingMessage["headers"][] = [];
   const server = createServer((request, response) => {
     seen.push(request.headers);
-    request.resume().on("end", () => (replies.shift() ?? ((last) => last.end()))(response));
+    request
+      .resume()
+      .on("end", () => (replies.shift() ?? ((last) => last.end("<ListBucketResult></ListBucketResult>")))(response));
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   t.after(() => server.close().closeAllConnections());
@@ -66,7 +68,7 @@ test("transient errors are retried whatever their status, and others are not", a
   const replies = [failure(400, "RequestTimeout"), failure(200, "InternalError"), failure(403, "AccessDenied")];
   const { store, seen, path } = await storeWith(t, ...replies);
   await assert.rejects(store.put(path, "name"), /AccessDenied/);
-  assert.equal(seen.length, 3);
+  assert.equal(seen.filter((headers) => "content-md5" in headers).length, 3);
 });
 
 test("a download that breaks off is repeated, and may come without a length", async (t) => {
@@ -80,6 +82,15 @@ test("a download that breaks off is repeated, and may come without a length", as
 });
 
 test("a truncated list that cannot be continued is an error", async (t) => {
-  const { store } = await storeWith(t, (response) => response.end("<R><IsTruncated>true</IsTruncated></R>"));
+  const { store } = await storeWith(t, (response) =>
+    response.end("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"),
+  );
   await assert.rejects(store.list(), /truncated without a new continuation token/);
+});
+
+test("a response that is not a whole listing is not taken for an empty bucket", async (t) => {
+  for (const body of ["", "<html></html>", "<ListAllMyBucketsResult/>", "<ListBucketResult><Contents>"]) {
+    const { store } = await storeWith(t, (response) => response.end(body));
+    await assert.rejects(store.list(), /not the listing of a bucket/);
+  }
 });

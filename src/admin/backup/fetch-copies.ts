@@ -1,0 +1,182 @@
+// Downloads the copies that a restore needs and the backup directory lacks.
+import { createReadStream } from "node:fs";
+import { mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { type Account, actAs, hostDisk, makeNamesDurable, pathExists, replaceFile } from "../../platform/host/index.ts";
+import { type Backup, handOverBackups, markerName, parseBackups, prepareBackupDirectory } from "./backup-directory.ts";
+import { backupStem, type ChangeFileName, parseChangeFileName } from "./change-file.ts";
+import { findChain, groupPieces, type Piece, parseOffset } from "./change-pieces.ts";
+import type { Copy, CopyStore } from "./copy-store.ts";
+import { type Decryption, encryptedSuffix, withoutEncryptedSuffix } from "./encryption.ts";
+import { downloadsMax } from "./limits.ts";
+import { type ChosenPoint, choosePoint, findBase, type RestoreTarget } from "./recorded.ts";
+import { selectTimeWindow } from "./revision-at-time.ts";
+
+interface FetchOptions {
+  readonly directory: string;
+  readonly store: CopyStore;
+  /** The result of `store.list`. */
+  readonly copies: readonly Copy[];
+  /** Undefined: encrypted copies are skipped. */
+  readonly decryption?: Decryption | undefined;
+}
+
+interface Fetched {
+  /** The names of the local files that were written. */
+  readonly names: string[];
+  /** The names of encrypted copies that are needed, and missing locally. */
+  readonly skipped: string[];
+  /** The names of pieces that are needed, but follow one that is missing. */
+  readonly disconnected: string[];
+}
+
+interface Fetch extends FetchOptions {
+  readonly owner: Account | undefined;
+  readonly byName: ReadonlyMap<string, Copy>;
+  readonly fetched: Fetched;
+}
+
+/**
+ * Changes come first: they decide which snapshot is needed, and an interrupted download must not leave a backup that
+ * looks like the latest state.
+ * @returns also the point, or why there is none; valid only if nothing was skipped
+ * @throws {Error} if a download fails
+ */
+export async function fetchForRestore(
+  target: RestoreTarget,
+  options: FetchOptions,
+): Promise<Fetched & { readonly chosen: ChosenPoint | Error }> {
+  const { directory, copies } = options;
+  const owner = await prepareBackupDirectory(directory);
+  const byName = new Map(copies.map((copy) => [copy.name, copy]));
+  const fetch: Fetch = { ...options, owner, byName, fetched: { names: [], skipped: [], disconnected: [] } };
+  const pieces = groupPieces(byName.keys());
+  const elsewhere = [...new Set([...copies.map(({ name }) => withoutEncryptedSuffix(name)), ...pieces.keys()])];
+  const isNeeded = selectNeeded([...elsewhere, ...(await readdir(directory))], target);
+  const revisionMax = target.kind === "revision" ? target.revision : Number.POSITIVE_INFINITY;
+  for (const file of elsewhere.sort().flatMap((name) => parseChangeFileName(name) ?? [])) {
+    if (!isNeeded(file) || file.firstRevision > revisionMax) continue;
+    // Release 1.0 copied whole files.
+    await fetchWhole(file.name, fetch);
+    await fetchPieces(file.name, { ...fetch, pieces: pieces.get(file.name) ?? [], revisionMax });
+  }
+  const chosen = await choosePoint(directory, target, { elsewhere }).catch((error: Error) => error);
+  if (!(chosen instanceof Error)) await fetchBackup(chosen.backup, fetch);
+  if (owner === undefined) await handOverBackups(directory);
+  return { ...fetch.fetched, chosen };
+}
+
+function selectNeeded(names: readonly string[], target: RestoreTarget): (file: ChangeFileName) => boolean {
+  if (target.kind === "time") {
+    const stems = selectTimeWindow(names, target.atMs);
+    return ({ backup }) => stems.has(backup);
+  }
+  const base = findBase(parseBackups(names), target);
+  return ({ backup }) => base !== undefined && backup >= backupStem(base.name);
+}
+
+async function fetchBackup({ name, marker }: Backup, fetch: Fetch): Promise<void> {
+  const { directory, owner } = fetch;
+  if (await pathExists(join(directory, name))) return;
+  if (marker !== undefined)
+    await actAs(owner, () => replaceFile(join(directory, markerName(name, marker)), "", { mode: 0o600 }));
+  await fetchWhole(name, fetch);
+}
+
+async function fetchWhole(name: string, fetch: Fetch): Promise<void> {
+  for (const copy of [name, name + encryptedSuffix].flatMap((candidate) => fetch.byName.get(candidate) ?? [])) {
+    const ownBytes = await readSize(name, fetch);
+    // A snapshot never grows, and a change file may have grown since it was copied.
+    if (ownBytes >= (name.endsWith(".db") ? 0 : (copy.sizeBytes ?? Number.POSITIVE_INFINITY))) continue;
+    if (isReadable(copy, fetch))
+      await install(name, { ...fetch, write: (scratch) => download(copy.name, { ...fetch, scratch }) });
+    else if (ownBytes < 0) fetch.fetched.skipped.push(copy.name);
+  }
+}
+
+async function fetchPieces(
+  name: string,
+  fetch: Fetch & { pieces: readonly Piece[]; revisionMax: number },
+): Promise<void> {
+  const { pieces, revisionMax, fetched, owner } = fetch;
+  const chain = findChain(
+    pieces.filter((piece) => isReadable(piece, fetch)),
+    revisionMax,
+  );
+  const last = chain.at(-1);
+  const write = async (scratch: string): Promise<string> => {
+    const path = join(scratch, name);
+    await actAs(owner, () => writeFile(path, "", { mode: 0o600 }));
+    for await (const part of downloadChain(chain, { ...fetch, scratch })) {
+      await actAs(owner, () => writeFile(path, createReadStream(part), { flag: "a" }).then(() => rm(part)));
+    }
+    await actAs(owner, () => writeFile(path, "", { flag: "a", flush: true }));
+    return path;
+  };
+  if (last !== undefined && parseOffset(last.to) > (await readSize(name, fetch)))
+    await install(name, { ...fetch, write });
+  const [reached, ownBytes] = [last?.revision ?? 0, await readSize(name, fetch)];
+  const unused = pieces.find(({ revision, to }) => revision > reached && parseOffset(to) > ownBytes);
+  if (unused === undefined || reached >= revisionMax) return;
+  (isReadable(unused, fetch) ? fetched.disconnected : fetched.skipped).push(unused.name);
+}
+
+/** Yields the paths of the pieces in order. */
+async function* downloadChain(chain: readonly Piece[], fetch: Fetch & { scratch: string }): AsyncGenerator<string> {
+  const downloadPiece = async ({ name, from, to }: Piece): Promise<string> => {
+    const path = await download(name, fetch);
+    if ((await stat(path)).size === parseOffset(to) - parseOffset(from)) return path;
+    throw new Error(`${name} in ${fetch.store.place} is incomplete`);
+  };
+  const count = fetch.store.isConcurrent ? downloadsMax : 1;
+  for (let at = 0; at < chain.length; at += count) {
+    for (const [n, result] of (await Promise.allSettled(chain.slice(at, at + count).map(downloadPiece))).entries()) {
+      if (result.status === "rejected") {
+        const revision = chain[at + n - 1]?.revision ?? parseChangeFileName(chain[0]!.file)!.firstRevision - 1;
+        throw new Error(`${(result.reason as Error).message}; --revision ${revision} does not need this copy`, {
+          cause: result.reason,
+        });
+      }
+      yield result.value;
+    }
+  }
+}
+
+function isReadable({ name }: { readonly name: string }, { decryption }: Fetch): boolean {
+  return decryption !== undefined || !name.endsWith(encryptedSuffix);
+}
+
+/** -1 if the local file is missing. */
+async function readSize(name: string, { directory }: Fetch): Promise<number> {
+  const path = join(directory, name);
+  return (await pathExists(path)) ? (await stat(path)).size : -1;
+}
+
+/** @returns the path of the decrypted file */
+async function download(
+  name: string,
+  { store, decryption, owner, scratch }: Fetch & { scratch: string },
+): Promise<string> {
+  const [from, to] = [join(scratch, name), join(scratch, withoutEncryptedSuffix(name))];
+  await store.get(name, from);
+  if (from !== to) await actAs(owner, () => decryption!.decryptFile(name, { from, to }).then(() => rm(from)));
+  return to;
+}
+
+/** Replaces the local file with the one that `write` returns, if that is longer. */
+async function install(name: string, fetch: Fetch & { write(scratch: string): Promise<string> }): Promise<void> {
+  const { directory, owner, fetched } = fetch;
+  const scratch = join(directory, `.${name}.partial`);
+  const discard = (): Promise<void> => actAs(owner, () => rm(scratch, { recursive: true, force: true }));
+  await discard();
+  try {
+    await actAs(owner, () => mkdir(scratch, { mode: 0o700 }));
+    const path = await fetch.write(scratch);
+    if ((await stat(path)).size <= (await readSize(name, fetch))) return;
+    await actAs(owner, () => rename(path, join(directory, name)));
+  } finally {
+    await discard();
+  }
+  await makeNamesDurable(hostDisk(), join(directory, name));
+  if (!fetched.names.includes(name)) fetched.names.push(name);
+}
