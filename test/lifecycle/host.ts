@@ -94,9 +94,9 @@ export class Host {
   }
 
   /** Starts its member or proxy, unless it runs. */
-  start(env: Readonly<Record<string, string>> = {}): void {
+  start(env: Readonly<Record<string, string>> = {}, program = this.#installation.command("etcd")): void {
     if (this.isRunning) return;
-    const command = [...this.#installation.command("etcd"), "--config-file", this.at("etcd.conf")];
+    const command = [...program, "--config-file", this.at("etcd.conf")];
     this.#server = new EtcdProcess(command, {
       env: { ...process.env, ...this.#installation.env, ...env },
       log: this.log,
@@ -110,6 +110,10 @@ export class Host {
   async restart(): Promise<void> {
     await this.stop();
     this.start();
+  }
+
+  signal(name: NodeJS.Signals): void {
+    this.#server?.child.kill(name);
   }
 
   async kill(): Promise<void> {

@@ -33,11 +33,17 @@ export class Site implements Installation {
   #offsetMs = 0;
   #release = 0;
 
-  /** @param size - The number of members, at most four. */
-  static async create(t: Teardown, { size = 3, initFlags = [] as readonly string[] } = {}): Promise<Site> {
+  /**
+   * @param size - The number of members, at most four.
+   * @param startDays - How far the clock is ahead at first.
+   */
+  static async create(
+    t: Teardown,
+    { size = 3, startDays = 0, initFlags = [] as readonly string[] } = {},
+  ): Promise<Site> {
     const site = new Site();
     t.after(() => site.#dispose());
-    site.advanceClock(0);
+    site.advanceClock(startDays);
     const restart = (name: string) => site.members.find((host) => host.name === name)!.restart();
     site.restartFlags = ["--restart-command", await restartCommand(t, restart)];
     await site.#createCluster(size, initFlags);

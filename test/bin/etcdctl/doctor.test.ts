@@ -8,6 +8,7 @@ import { etcdVersion } from "../../../src/platform/base/index.ts";
 import { Cluster } from "../../support/cluster/cluster.ts";
 import { eventually } from "../../support/cluster/eventually.ts";
 import { applianceMinor, waitForClusterVersion } from "../../support/cluster/versions.ts";
+import { divergeBackend } from "../../support/data-faults.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { startTlsServer } from "../../support/tls-server.ts";
 import { requireUpstream, upstreamMinor, upstreamVersion } from "../../support/upstream.ts";
@@ -138,6 +139,24 @@ test("the doctor compares all members during a CORRUPT alarm, and the metric fol
     await etcdctlOf.appliance(["alarm", "disarm", `--endpoints=${first!.endpoint}`], {});
     assert.equal(await gauge(), "0");
   });
+});
+
+test("the doctor names a member whose data differs before the members have noticed", async () => {
+  await Cluster.with(
+    { members: [appliance, appliance, appliance], args: ["--data-check-interval=0"] },
+    async (cluster) => {
+      const odd = cluster.members[2]!;
+      await etcdctlOf.appliance(["put", "a", "b", `--endpoints=${odd.endpoint}`], {});
+      await odd.stop();
+      await divergeBackend(odd.dataDir);
+      odd.start();
+      await cluster.ready();
+      const problems = faults(await diagnose([odd.endpoint], ["--cluster"])).filter((one) => one.startsWith("problem"));
+      assert.deepEqual(problems, [
+        `problem ${odd.clientUrl}: its data differs from that of the majority (m1, m2) at revision 2`,
+      ]);
+    },
+  );
 });
 
 test("the doctor finds members of another version", async (t) => {
