@@ -209,7 +209,7 @@ export class Databases {
   }
 
   async #repair(path: string): Promise<void> {
-    const { droppedBytes } = await repairDatabase(this.#disk, path);
+    const { droppedBytes } = await repairDatabase(this.#disk, path, { wasComplete: path !== this.#dir });
     if (droppedBytes === 0) return;
     this.#logger?.warn("a power failure left gaps in the backend; later changes will be replayed from the WAL", {
       path,

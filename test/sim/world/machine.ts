@@ -283,6 +283,8 @@ export class Machine {
       () => undefined,
     );
     void running.repairDue?.then((due) => {
+      if (life.isOver) return;
+      this.#state = { kind: "stopping", life };
       const restart = (): void => this.#ended(life, new RepairNeededError(due));
       running.stop().then(restart, restart);
       life.after(10_000, restart);

@@ -26,14 +26,19 @@ interface NumberedFile {
 /**
  * Truncates a database's files so that LevelDB finds its changes up to some batch, and none after it. A database whose
  * creation was interrupted is removed.
+ * @param wasComplete - The database is known to have been durable, so no crash explains a missing manifest.
  * @throws {BackendError} "corrupt" if there are tables, and no valid manifest lists them
  */
-export async function repairDatabase(disk: Disk, path: string): Promise<RepairResult> {
+export async function repairDatabase(disk: Disk, path: string, { wasComplete = false } = {}): Promise<RepairResult> {
   const names = (await disk.readDirectory(path)).map(({ name }) => name).filter(isContent);
   const manifest = await chooseManifest(disk, path, names);
   if (manifest !== undefined) return cutLogs(disk, path, liveLogs(names, manifest));
   // LevelDB would create a new database and remove the tables, or report a missing file instead of damage.
-  if (names.some(isTable) || (names.includes("CURRENT") && !(await namesManifest(disk, path)))) {
+  if (
+    (wasComplete && names.length > 0) ||
+    names.some(isTable) ||
+    (names.includes("CURRENT") && !(await namesManifest(disk, path)))
+  ) {
     throw new BackendError("corrupt", `Cannot use the database at ${path}: no manifest is intact`);
   }
   if (names.length > 0) await removeIncomplete(disk, path, names);
