@@ -39,8 +39,8 @@ test("clusters with seeds that have failed before pass all checks", async () => 
 });
 
 test("clusters repair the damaged files of a minority", async () => {
-  // The last three have failed before. Add `--damage` to replay one.
-  const reports = await passingRuns([1, 2, 10, 29, 76, 95], { damagesData: true });
+  // The last four have failed before. Add `--damage` to replay one.
+  const reports = await passingRuns([1, 10, 29, 76, 95, 382], { damagesData: true });
   const seen = new Set(reports.flatMap(({ faults }) => [...faults.keys()]));
   for (const kind of ["rebuilt the WAL from the leader's", "rebuilt the backend from another member"]) {
     assert.ok(seen.has(kind), `no member has ${kind}`);

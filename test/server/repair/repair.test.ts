@@ -22,7 +22,7 @@ test("each kind of fault is repaired without an operator", async (t) => {
       while (!isRepaired) await put(m2, ["during", `${++writes}`]);
       assert.match(await repaired, /\.seg is damaged/);
       assert.equal(await get(m1, "during"), `${writes}`);
-      assert.match(m1.log, /leadership transfer finished/);
+      assert.match(m1.log, /transferring leadership/);
       assert.notDeepEqual(listFiles(join(m1.dataDir, "member/store.damaged"), ".seg"), []);
     });
 

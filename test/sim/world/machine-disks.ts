@@ -40,6 +40,8 @@ export interface StoreProfile {
  * The state of a machine that survives from one incarnation to the next: a file system, for the log and for the store.
  */
 export class MachineDisks {
+  /** See `MemoryDiskOptions`. */
+  blockBytes = 1;
   readonly #random: Random;
   readonly #profile: StoreProfile;
   readonly #beginsStoreLog: () => void;
@@ -109,7 +111,7 @@ export class MachineDisks {
 
   #configure(): void {
     const { capacityBytes } = this.#conditions;
-    this.#files.configure({ capacityBytes, onOperation: (one) => this.#perform(one) });
+    this.#files.configure({ capacityBytes, blockBytes: this.blockBytes, onOperation: (one) => this.#perform(one) });
   }
 
   #perform({ kind, path }: DiskOperation): Promise<InjectedDiskFault> {

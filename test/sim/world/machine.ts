@@ -111,6 +111,8 @@ export class Machine {
     this.disks = new MachineDisks(random, storeHabits, () => {
       if (this.running !== undefined) deps.beginsStoreLog(this);
     });
+    // A record that ends within a sector counts as damaged, and damage is limited to a minority.
+    if (deps.repairsData) this.disks.blockBytes = 512;
   }
 
   /** Id of its member; undefined until it has run. */

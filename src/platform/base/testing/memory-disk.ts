@@ -37,6 +37,8 @@ export interface DiskOperation {
 export type InjectedDiskFault = "power-cut" | string | undefined;
 
 export interface MemoryDiskOptions {
+  /** A write that fills the disk ends at a multiple of this. Linux writes whole blocks. @default 1 */
+  readonly blockBytes?: number;
   /** Total size of all files, in pages of 4 KiB; beyond it writes fail with ENOSPC. @default unlimited */
   readonly capacityBytes?: number;
   /** Called before every operation; a promise makes it slow. */
@@ -245,7 +247,8 @@ export class MemoryDisk implements Disk {
     }
     for (let length = Math.floor(bytes.length / 2); length > 0; length >>= 1) {
       if (this.usedBytes + file.allocationFor(position, length) > capacityBytes) continue;
-      file.write(bytes.subarray(0, length), position);
+      const written = length - ((position + length) % (this.#options.blockBytes ?? 1));
+      if (written > 0) file.write(bytes.subarray(0, written), position);
       break;
     }
     throw systemError("ENOSPC", path);

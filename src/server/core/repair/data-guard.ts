@@ -2,7 +2,9 @@ import { EtcdError } from "../../../platform/base/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
 import type { Proposer } from "../consensus/proposer.ts";
+import type { RaftView } from "../consensus/raft-view.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
+import type { Leadership } from "../leadership/leadership.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import { compareData } from "./compare-data.ts";
 import {
@@ -26,6 +28,8 @@ interface DataGuardDeps extends Omit<ScrubberDeps, "writeEntry"> {
   readonly cluster: Cluster;
   readonly proposer: Proposer;
   readonly barrier: ReadBarrier;
+  readonly raft: Pick<RaftView, "isLeader">;
+  readonly leadership: Pick<Leadership, "handOver">;
 }
 
 const restartRemedy = "rebuild its backend: systemctl restart etcd";
@@ -124,13 +128,15 @@ export class DataGuard {
 
   /** Checksums keep damaged data from clients, so the member stays in the quorum until the others can do without it. */
   async #handleDamage(cause: string): Promise<void> {
-    const { repair, cluster } = this.#deps;
+    const { repair, cluster, raft, leadership } = this.#deps;
     const report = (reason: string, remedy: string): void =>
       repair.report({ state: "damaged", detail: `${cause}; ${reason}`, remedy });
     if (repair.condition.state === "intact") report("it asks the other members", "");
     const survey = await surveyMembers(cluster.members(), this.#surveyor);
     if (survey === "mixed") return report("not all members support automatic repair", restartRemedy);
     const usable = survey.respondents.filter((one) => !one.report.isDamaged);
+    // A damaged leader cannot send a snapshot to a member that the majority may need.
+    if (raft.isLeader && usable.length > 0) leadership.handOver(usable[0]!.member.id);
     const canFetch = usable.some((one) => one.report.sendsStore);
     const rebuildRemedy = canFetch
       ? restartRemedy

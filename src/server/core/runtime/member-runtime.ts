@@ -254,7 +254,10 @@ export class MemberRuntime {
   #createGuard(): DataGuard | undefined {
     const { repair } = this.#deps;
     const parts = { proposer: this.#proposer, barrier: this.#barrier, snapshots: this.#snapshots };
-    return repair && new DataGuard({ ...this.#deps, ...parts, repair });
+    return (
+      repair &&
+      new DataGuard({ ...this.#deps, ...parts, raft: this.#member.raft, leadership: this.#leadership, repair })
+    );
   }
 
   #createLeadership(): Leadership {
