@@ -35,6 +35,8 @@ export const snapshotAttemptsMax = 3;
 export const partBytes = 16 << 20;
 export const attemptsMax = 5;
 export const copyRetryMs = { first: 500, most: 10_000 } as const;
+/** After this time, the retry of a failed copy also makes a new backup. A daily one may have failed. */
+export const copyRetryAgeMsMax = 23 * 60 * 60 * 1_000;
 /** Idle timeout of a connection. */
 export const idleMsMax = 60_000;
 /** Maximum size of a response, except for file downloads. */

@@ -16,6 +16,7 @@ import {
   isInOrder,
   isVerified,
   nameStepMs,
+  newestBackup,
   newestFirst,
   openBackupDirectory,
   type Pruning,
@@ -24,7 +25,7 @@ import {
 } from "./backup-directory.ts";
 import { downloadSnapshot } from "./download-snapshot.ts";
 import { type BackupTarget, describeBreak } from "./find-sources.ts";
-import { clockErrorMsMax, namingWaitMsMax, retryMs } from "./limits.ts";
+import { clockErrorMsMax, copyRetryAgeMsMax, namingWaitMsMax, retryMs } from "./limits.ts";
 import { formatBackupMetrics, recorderMetricsPath, writeMetricsFile } from "./metrics.ts";
 import { isOperationalError, type OperationClock, type StoreLog, unlessAborted } from "./operation.ts";
 import type { BackupSettings } from "./settings.ts";
@@ -89,25 +90,52 @@ export async function saveBackup(options: BackupOptions): Promise<BackupResult> 
     const made = await makeBackup(directory, { ...options, target });
     if (!settings.isContinuous) await forgetRecorder(directory, settings);
     if (options.skipsCopy) return made;
-    const remember = (failure?: string): Promise<void> =>
-      actAs(directory.owner, () => writeCopyFailure(directory.path, failure));
-    const copied = await copyBackups(directory, { ...options, target }).catch(async (error: Error) => {
-      await remember(error.message);
-      throw new Error(`${made.backup.name} is saved, but not copied: ${error.message}`, { cause: error });
-    });
-    await remember();
+    const copied = await copyBackups(directory, { ...options, target, saved: made.backup });
     return { ...made, copied };
   };
   return withMetrics(work, { ...options, directory, begunMs });
 }
 
+/**
+ * If only the copy of a recent backup has failed, this repeats it. A new backup at each retry would displace all older
+ * ones within hours, and they would never be copied.
+ * @returns whether that was the case
+ * @throws {AdminError}
+ */
+export async function retryCopy(options: BackupOptions): Promise<boolean> {
+  const { settings, clock } = options;
+  const begunMs = clock.nowMs();
+  try {
+    const saved = (await readCopyFailure(settings.directory)) && (await newestBackup(settings.directory));
+    if (!saved) return false;
+    const { takenAtMs } = await describeBackup(settings.directory, saved);
+    if (Math.abs(clock.date().getTime() - takenAtMs) > copyRetryAgeMsMax) return false;
+    const directory = await openBackupDirectory(settings.directory);
+    const work = async (): Promise<string[]> =>
+      copyBackups(directory, { ...options, target: await options.findTarget(), saved });
+    await withMetrics(work, { ...options, directory, begunMs });
+    return true;
+  } catch (error) {
+    return rethrowAsFailedBackup(error);
+  }
+}
+
+/** Records the result for doctor and the metrics. */
 async function copyBackups(
   { path, owner, staged }: BackupDirectory,
-  { settings: { copies }, target, signal }: Attempt,
+  { settings: { copies }, target, signal, saved }: Attempt & { readonly saved: Backup },
 ): Promise<string[]> {
-  if (copies === undefined) return [];
-  const { Copier } = await import("./copier.ts");
-  return unlessAborted(new Copier({ copies, directory: path, owner, staged }).copy(target), signal);
+  let failure: string | undefined;
+  try {
+    if (copies === undefined) return [];
+    const { Copier } = await import("./copier.ts");
+    return await unlessAborted(new Copier({ copies, directory: path, owner, staged }).copy(target), signal);
+  } catch (error) {
+    failure = (error as Error).message;
+    throw new Error(`${saved.name} is saved, but not copied: ${failure}`, { cause: error });
+  } finally {
+    await actAs(owner, () => writeCopyFailure(path, failure));
+  }
 }
 
 /** After continuous backup was turned off, its recorder must not be reported as lagging for ever. */
@@ -126,7 +154,7 @@ interface Run extends BackupOptions {
 }
 
 /** Writes the metrics and cleans up the directory, whether or not the backup succeeds. */
-async function withMetrics(work: () => Promise<BackupResult>, backup: Run): Promise<BackupResult> {
+async function withMetrics<T>(work: () => Promise<T>, backup: Run): Promise<T> {
   try {
     const made = await work().catch(async (error: unknown) => {
       // A failure to write the metrics must not hide the backup's error.

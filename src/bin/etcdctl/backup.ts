@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { isAbsolute } from "node:path";
 import type { FollowReporter } from "../../admin/backup/follow.ts";
-import { type BackupResult, createBackup } from "../../admin/backup/make-backup.ts";
+import { type BackupResult, createBackup, retryCopy } from "../../admin/backup/make-backup.ts";
 import {
   type BackupSettings,
   backupVariable,
@@ -53,7 +53,12 @@ async function runBackup(invocation: CliInvocation): Promise<void> {
   const { format, text } = output;
   if (format !== "simple" && format !== "json") throw unsupported(format);
   const begunMs = io.nowMs();
-  const made = await createBackup({ ...options, signal: interruption(io) });
+  const run = { ...options, signal: interruption(io) };
+  // Since version 252, systemd names the timer that has started the service.
+  if (io.env.TRIGGER_UNIT?.startsWith("etcd-backup-retry") && (await retryCopy(run))) {
+    return options.reporter.info("The last backup is recent, so only its copy was retried");
+  }
+  const made = await createBackup(run);
   warnIfHeld(made, settings.directory, io);
   const tookMs = io.nowMs() - begunMs;
   text.line(format === "json" ? formatJson(made, settings, tookMs) : formatText(made, settings, tookMs));

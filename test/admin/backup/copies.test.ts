@@ -190,7 +190,11 @@ test("a backup that cannot be copied is kept, and the command fails", async (t) 
     (await place.metrics()).last_copy_success,
   ];
   assert.deepEqual(await report(), ["backup-copy-failed", 0]);
-  assert.match((await place.run(server.endpoint, ["--copy-to", "/bin/true"])).stderr, /but does not list it/);
+  const retry = (to: string) =>
+    place.run(server.endpoint, ["--copy-to", to], { TRIGGER_UNIT: "etcd-backup-retry.timer" });
+  assert.match((await retry("/bin/true")).stderr, /but does not list it/);
+  assert.equal((await retry((await createCopyCommand(t)).program)).exit, 0);
+  assert.deepEqual([(await place.names()).length, await report()], [1, ["backup-recent", 1]]);
   // A lost machine with a wrong clock has left a backup of an earlier lineage.
   const { program, kept } = await createCopyCommand(t);
   await writeFile(join(kept, "etcd-2999-01-01T000000Z-r500.db"), "");
