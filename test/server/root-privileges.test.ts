@@ -62,7 +62,11 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     tree.link("backups/.etcd-backup-lock", join(etc, "lock"));
     tree.link("backups/.etcd-backup-in-progress", etc);
     const copy = join(tree.path, "copy");
-    writeFileSync(copy, `#!/bin/sh\necho "$(id -ru) $(id -u)" >${backups}/copied-as\n`, { mode: 0o755 });
+    writeFileSync(
+      copy,
+      `#!/bin/sh\necho "$(id -ru) $(id -u)" >${backups}/copied-as\ncase $1 in put) echo "$3" >${backups}/stored ;; list) cat ${backups}/stored || true ;; esac\n`,
+      { mode: 0o755 },
+    );
     const flags = ["--copy-to", copy, "--metrics-file", join(etc, "backup.prom")];
     await succeeds("etcdctl", ...endpoints, "backup", "--directory", backups, ...flags);
     assert.deepEqual(readdirSync(etc), ["backup.prom"]);

@@ -19,15 +19,14 @@ import {
   newestBackup,
   newestFirst,
   openBackupDirectory,
-  type Pruning,
   parseStem,
-  planPruning,
 } from "./backup-directory.ts";
 import { downloadSnapshot } from "./download-snapshot.ts";
 import { type BackupTarget, describeBreak } from "./find-sources.ts";
 import { clockErrorMsMax, copyRetryAgeMsMax, namingWaitMsMax, retryMs } from "./limits.ts";
 import { formatBackupMetrics, recorderMetricsPath, writeMetricsFile } from "./metrics.ts";
 import { isOperationalError, type OperationClock, type StoreLog, unlessAborted } from "./operation.ts";
+import { type Pruning, planPruning } from "./retention.ts";
 import type { BackupSettings } from "./settings.ts";
 import {
   readCopyFailure,

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
-import { type Backup, createBackupEntry, newestFirst, parseBackupName, planPruning } from "./backup-directory.ts";
+import { type Backup, createBackupEntry, newestFirst, parseBackupName } from "./backup-directory.ts";
+import { planPruning } from "./retention.ts";
 
 const secondMs = 1_000;
 const dayMs = 86_400 * secondMs;

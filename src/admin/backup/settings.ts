@@ -1,7 +1,7 @@
 import { isAbsolute, join } from "node:path";
 import { invalidArgument } from "../error.ts";
-import type { Retention } from "./backup-directory.ts";
 import type { CopySettings } from "./copies.ts";
+import type { Retention } from "./retention.ts";
 
 /** The directory of etcd-backup.service. */
 export const backupDirectoryDefault = "/var/lib/etcd-backup/default";
