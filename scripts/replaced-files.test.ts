@@ -136,7 +136,7 @@ test("a member without its program files serves everything, and stops cleanly", 
 
 /** Files with lazily loaded modules, and why each is loaded before a member serves. */
 const lazy: Readonly<Record<string, string>> = {
-  "src/server/startup/open-store.ts": "a damaged store is rebuilt, at the start",
+  "src/server/startup/open-repair.ts": "a damaged store is rebuilt, at the start",
   "src/bin/etcd/run-etcd.ts": "chosen by the command line",
   "src/bin/etcd/run-proxy.ts": "the renewal of certificates, at the start",
   "src/server/check-config/examine-data-dir.ts": "no server runs",
