@@ -1,21 +1,24 @@
 // Goal: for each fault, doctor, the status lines, the console and the alerts name the same cause, clients of proxies
 // are served, and doctor's remedy ends it. FAULTS=REGEXP selects rows by their names.
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import type { TestContext } from "node:test";
 import { missingBrowser } from "../console/page/browser.ts";
 import { install, missingMicromamba } from "../programs/support/install.ts";
 import { mayMount } from "../store/durability/small-disk.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { skipOutsideCi } from "../support/skip.ts";
-import { checkFault, type Role } from "./check-fault.ts";
+import { checkFault, type Fault, type Role } from "./check-fault.ts";
 import { FaultSite } from "./fault-site.ts";
-import { listDataFaults, listDifferences, listDiskFaults, listOutages } from "./member-faults.ts";
-import { listBackupFaults, listClusterFaults } from "./site-faults.ts";
 
 const selected = new RegExp(process.env.FAULTS ?? "");
-const groups = [listOutages, listDiskFaults, listDifferences, listClusterFaults, listBackupFaults, listDataFaults];
 
-test("every fault has one diagnosis", async (t) => {
+interface MatrixPart {
+  readonly groups: readonly ((site: FaultSite) => Fault[])[];
+  readonly endsWithRecovery?: boolean;
+}
+
+/** Runs some rows on one cluster. All of them together would come close to the time limit of a test file. */
+export async function checkMatrix(t: TestContext, { groups, endsWithRecovery }: MatrixPart): Promise<void> {
   if (!mayMount()) return t.skip("a small disk needs root");
   if (missingBrowser !== undefined) return skipOutsideCi(t, missingBrowser);
   const bin = await install({ name: "prometheus", conda: ["prometheus=2.34.0"] });
@@ -37,8 +40,8 @@ test("every fault has one diagnosis", async (t) => {
     }
   }
   const name = "the advised recovery works after a permanent loss";
-  if (selected.test(name)) await t.test(name, { skip: hasFailed }, () => checkRecovery(site));
-});
+  if (endsWithRecovery && selected.test(name)) await t.test(name, { skip: hasFailed }, () => checkRecovery(site));
+}
 
 /** This leaves one member, so it comes last. */
 async function checkRecovery(site: FaultSite): Promise<void> {
