@@ -9,7 +9,9 @@ const format = formatterFor("zh");
 /** A value for every parameter of every code. */
 const params = {
   ...Object.fromEntries(
-    "reason path setting memberId version endpoint date file".split(" ").map((name) => [name, `<${name}>`]),
+    "reason path setting memberId version endpoint date file unit takenAt"
+      .split(" ")
+      .map((name) => [name, `<${name}>`]),
   ),
   ...Object.fromEntries(
     "sizeBytes quotaBytes freeBytes p99Ms limitMs open limit ageHours voters tolerated quorum skipped members daysLeft"
