@@ -102,10 +102,10 @@ export class SegmentFile {
 
   /**
    * Fills `into` with the bytes from `position` on, unverified.
-   * @param source - Another descriptor of the file.
+   * @param source - The scrubber's descriptor of the file.
    * @throws {BackendError}
    */
-  async read(into: Buffer, position: number, source: ReadOnlyFile | undefined = this.#file): Promise<void> {
+  async read(into: Buffer, position: number, source?: ReadOnlyFile): Promise<void> {
     this.#host.assertReadable();
     const end = position + into.length;
     const storedBytes = Math.min(end, this.#durableBytes) - position;
@@ -116,11 +116,15 @@ export class SegmentFile {
     if (storedBytes <= 0) return;
     let found: number;
     try {
-      found = await source!.read(storedBytes === into.length ? into : into.subarray(0, storedBytes), position);
+      found = await (source ?? this.#file!).read(
+        storedBytes === into.length ? into : into.subarray(0, storedBytes),
+        position,
+      );
     } catch (cause) {
       this.#host.assertReadable();
       const reason = (cause as Error).message;
-      if (isUnreadable(cause)) throw this.damaged(`it cannot be read at offset ${position}: ${reason}`);
+      // An error may be transient, so a request only fails. The scrubber finds a sector that stays unreadable.
+      if (source && isUnreadable(cause)) throw this.damaged(`it cannot be read at offset ${position}: ${reason}`);
       throw new BackendError("read", `Cannot read ${this.#path} at offset ${position}: ${reason}`, { cause });
     }
     if (found < storedBytes)
