@@ -57,7 +57,8 @@ export class DataDamager {
     const { random, trace, count } = this.#deps;
     const [kind, pattern] = pick(random, Object.entries(kinds));
     const files = [...disks.files.walk("/data")].filter(([path, file]) => pattern.test(path) && file.syncedBytes > 0);
-    if (files.length === 0) return;
+    // Only here is the store outside the member's directory, which a repair needs for its record.
+    if (files.length === 0 || disks.files.walk(dirs.wal).next().done) return;
     const [path, file] = pick(random, files);
     const { syncedBytes } = file;
     // The last records of a WAL hold the latest vote and the entries that few members have.
