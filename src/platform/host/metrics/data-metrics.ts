@@ -6,7 +6,7 @@ export const dataMetrics = {
   etcd_server_data_repairs: { type: "gauge", help: "Repairs of this member's data in the last 7 days." },
   etcd_server_data_checks_total: {
     type: "counter",
-    help: "Completed passes over this member's files, and comparisons with the other members.",
+    help: "Completed scrubs of this member's files, and comparisons with the other members.",
     labels: ["kind"],
   },
 } as const satisfies MetricTable;
