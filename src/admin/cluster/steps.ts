@@ -23,7 +23,10 @@ export interface Task {
   readonly title: string;
   /** What the operator should know before confirming. */
   readonly notes: readonly string[];
+  /** Empty if the state is already right. The title then describes that state. */
   readonly steps: readonly Step[];
+  /** Further fields for the JSON output. */
+  readonly details?: object;
   /** Runs after all steps have succeeded, to remove the state that an interrupted run resumes from. */
   cleanUp?(): Promise<void>;
 }

@@ -2,30 +2,37 @@
 
 import type { TaskOptions } from "../../admin/cluster/options.ts";
 import { runTask, type Task } from "../../admin/cluster/steps.ts";
+import type { Reporter } from "../../admin/reporter.ts";
 import { badArguments, type CliInvocation, type CliIo, exitCodes, QuietExit } from "../../platform/cli/index.ts";
-import { createReporter } from "./admin-adapter.ts";
+import { openOutcome } from "./outcome.ts";
 import { oneOf, promptLine } from "./prompt.ts";
 
 export function readTaskOptions({ flags, io }: CliInvocation): TaskOptions {
   return { waitMs: flags.durationMs("wait"), env: io.env, now: () => io.date() };
 }
 
-export async function confirmAndRun({ flags, io }: CliInvocation, task: Task): Promise<void> {
-  const reporter = createReporter(io);
-  reporter.info(`${task.title}:`);
-  for (const [at, { text }] of task.steps.entries()) reporter.info(`  ${at + 1}. ${text}`);
-  for (const note of task.notes) reporter.info(`Note: ${note}`);
-  if (flags.bool("dry-run")) return;
-  if (!flags.bool("yes")) await confirm(io);
-  await runTask(task, reporter);
+export async function confirmAndRun(invocation: CliInvocation, task: Task): Promise<void> {
+  const { flags, io } = invocation;
+  const { reporter, isDryRun, finish } = openOutcome(invocation);
+  const { title, notes } = task;
+  const steps = task.steps.map(({ text }) => text);
+  const changed = steps.length > 0;
+  reporter.info(changed ? `${title}:` : `Nothing to do: ${title}`);
+  for (const [at, text] of steps.entries()) reporter.info(`  ${at + 1}. ${text}`);
+  for (const note of notes) reporter.info(`Note: ${note}`);
+  if (!isDryRun) {
+    if (changed && !flags.bool("yes")) await confirm(io, reporter);
+    await runTask(task, reporter);
+  }
+  finish(changed, { summary: title, steps, notes, ...task.details });
 }
 
-async function confirm(io: CliIo): Promise<void> {
+async function confirm(io: CliIo, reporter: Reporter): Promise<void> {
   if (!io.stdin.isTerminal) {
     throw badArguments("without a terminal --yes is needed to continue, or --dry-run to show the plan only");
   }
   const response = await promptLine(io, { text: "Continue? yes or no", check: oneOf("yes", "no") });
   if (response === "yes") return;
-  io.stdout.write("Nothing was changed\n");
+  reporter.info("Nothing was changed");
   throw new QuietExit(exitCodes.error);
 }
