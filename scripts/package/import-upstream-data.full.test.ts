@@ -15,10 +15,7 @@ import { root } from "./identity.ts";
 interface Machine {
   readonly dataDir: string;
   readonly walDir: string;
-  /** @param failingMove number of the rename that fails, counted from 1 */
-  run(failingMove?: number): { readonly status: number | null; readonly said: string };
-  /** The commands that changed names, and `sync`, in order. */
-  steps(): readonly string[];
+  run(): { readonly status: number | null; readonly said: string };
 }
 
 interface Upstream {
@@ -54,30 +51,16 @@ function machineOf({ directory }: Upstream, place: string, conf: (at: Paths) => 
   writeFileSync(defaults!, conf(at));
   mkdirSync(bin!);
   put(join(bin!, "etcdutl"), `#!/bin/sh\nexec "${ownCommand("etcdutl").join('" "')}" "$@"\n`);
-  const counter = join(place, "moves");
-  put(
-    join(bin!, "mv"),
-    `#!/bin/sh\necho >>"${counter}"\n[ "$(wc -l <"${counter}")" != "$FAILING_MOVE" ] && exec "${place}/steps/mv" "$@"\nexit 1\n`,
-  );
-  const steps = join(place, "steps");
-  mkdirSync(steps);
-  for (const name of ["mv", "mkdir", "rm", "rmdir", "sync"]) {
-    put(
-      join(name === "mv" ? steps : bin!, name),
-      `#!/bin/sh\necho ${name} >>"${steps}/taken"\nexec /bin/${name} "$@"\n`,
-    );
-  }
   const script = join(place, "import-upstream-data");
   const text = readFileSync(join(root, "packaging/import-upstream-data"), "utf8");
   put(script, text.replaceAll("/etc/etcd/etcd.conf", etcdConf!).replaceAll("/etc/default/etcd", defaults!));
   return {
     ...at,
-    run(failingMove = 0) {
-      const env = { ...process.env, PATH: `${bin}:${process.env.PATH}`, FAILING_MOVE: `${failingMove}` };
+    run() {
+      const env = { ...process.env, PATH: `${bin}:${process.env.PATH}` };
       const { status, stdout, stderr } = spawnSync(script, { encoding: "utf8", env });
       return { status, said: stdout + stderr };
     },
-    steps: () => readFileSync(join(steps, "taken"), "utf8").trimEnd().split("\n"),
   };
 }
 
@@ -104,7 +87,7 @@ test("data and WAL directories are found through flags and variables, and both o
     const machine = machineOf(theirs, join(place, `${n}`), conf);
     const { status, said } = machine.run();
     assert.equal(status, 0, said);
-    assert.match(said, /imported; the original is kept at \S+ and \S+, and can be deleted/);
+    assert.match(said, /the original is kept at \S+ and \S+\n/);
     const member = readdirSync(machine.dataDir).filter(isKept);
     const log = readdirSync(machine.walDir).filter(isKept);
     assert.deepEqual([member[0], member.length], [`member.${log[0]}`, 1]);
@@ -112,47 +95,6 @@ test("data and WAL directories are found through flags and variables, and both o
     assert.match(machine.run().said, /contains no upstream etcd data: nothing to do/);
     await assertImported(t, machine, theirs.hash);
     assert.ok(readdirSync(machine.walDir).includes("lost+found"));
-  }
-});
-
-test("an import interrupted at any rename is completed by the next start", async (t) => {
-  const theirs = await upstream(t);
-  if (theirs === undefined) return;
-  const place = await temporaryDirectory(t);
-  for (let failing = 1; ; failing++) {
-    const machine = machineOf(
-      theirs,
-      join(place, `${failing}`),
-      ({ dataDir, walDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${walDir}\n`,
-    );
-    const { status, said } = machine.run(failing);
-    if (status === 0) {
-      assert.ok(failing > 4, "the renames of the member, of both WALs and of the new member");
-      break;
-    }
-    if (readdirSync(machine.dataDir).includes("member")) {
-      assert.equal(failing, 1, said);
-      assert.equal(machine.run().status, 0);
-    } else assert.match(machine.run().said, /interrupted before its last step; etcd completes it/);
-    await assertImported(t, machine, theirs.hash);
-  }
-});
-
-test("each step is durable before the next one", async (t) => {
-  const theirs = await upstream(t);
-  if (theirs === undefined) return;
-  const machine = machineOf(
-    theirs,
-    await temporaryDirectory(t),
-    ({ dataDir, walDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${walDir}\n`,
-  );
-  const { status, said } = machine.run();
-  assert.equal(status, 0, said);
-  const steps = machine.steps();
-  const taken = steps.slice(steps.indexOf("mv"));
-  assert.equal(taken.filter((step) => step === "mv").length, 5);
-  for (const [n, step] of taken.entries()) {
-    assert.ok(n % 2 === 0 || step === "sync", taken.join(" "));
   }
 });
 
@@ -164,10 +106,6 @@ test("data are not changed if the settings are unclear", async (t) => {
     [() => `DAEMON_ARGS="--config-file /etc/etcd.yml"\n`, /etcd uses a configuration file/],
     [() => `DAEMON_ARGS="--data-dir data"\n`, /data is not an absolute path/],
     [
-      ({ dataDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${dataDir}/member/log\n`,
-      /is inside \S+\/member, which the import renames/,
-    ],
-    [
       ({ dataDir }) => `ETCD_DATA_DIR=${dataDir}\nETCD_WAL_DIR=${dataDir}/nowhere\n`,
       /cannot import .*, which is unchanged/,
     ],
@@ -175,6 +113,9 @@ test("data are not changed if the settings are unclear", async (t) => {
   for (const [n, [conf, reason]] of cases.entries()) {
     const machine = machineOf(theirs, join(place, `${n}`), conf);
     assert.match(machine.run().said, reason);
-    assert.deepEqual(readdirSync(machine.dataDir), ["member"]);
+    assert.deepEqual(
+      readdirSync(machine.dataDir).filter((name) => name !== ".lock"),
+      ["member"],
+    );
   }
 });

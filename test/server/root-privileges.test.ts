@@ -123,7 +123,7 @@ describe("root in the directories of another user", { skip: needsRoot }, () => {
     assert.match(await restore(), /so its data is kept/);
     assert.match(await restore("--token=second"), /The previous data is kept/);
     assert.deepEqual([ownersIn(data), ownersIn(wal)], [[otherUid], [otherUid]]);
-    assert.equal(readdirSync(join(wal, "..")).length, 2, "the new WAL and the previous one");
+    assert.equal(readdirSync(wal).filter((name) => name.startsWith("before-")).length, 1, "the previous WAL");
     assert.deepEqual(readdirSync(etc), []);
 
     const latest = tree.link("data/latest.db", snapshot);

@@ -109,7 +109,7 @@ async function joinWhenAdded(
   });
   const own = members.find(({ peerUrls }) => peerUrls.includes(peerUrl))!;
   let moved = "";
-  if (own.name === "" && (await hasData(plan.dataDir))) {
+  if (own.name === "" && (await hasData(plan.dataDir, options.settingsFile))) {
     if (!file.replacesData) {
       const advice = "move it away, or choose another directory with --data-dir";
       throw new AdminError(`${plan.dataDir} has data of another member: ${advice}`);

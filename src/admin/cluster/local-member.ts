@@ -1,9 +1,9 @@
 // The member of this machine while a cluster command sets it up: its settings, its data directory and its service.
 
-import { access, readFile, rename } from "node:fs/promises";
-import { join } from "node:path";
+import { readFile } from "node:fs/promises";
+import { resolve } from "node:path";
 import { decodeFileText } from "../../platform/config/index.ts";
-import { actAs, asOwnerOfName, dataDirLockName, tryLock } from "../../platform/host/index.ts";
+import { type MemberLocation, pathExists } from "../../platform/host/index.ts";
 import { type HostSettings, readHostSettings, readMemberSettings } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
@@ -65,30 +65,30 @@ export async function rejectOtherMember(
   throw new AdminError(`${file} has the settings of ${whose}: --force replaces it and keeps a copy`);
 }
 
-export async function hasData(dataDir: string): Promise<boolean> {
-  return access(join(dataDir, "member")).then(
-    () => true,
-    (error: NodeJS.ErrnoException) => error.code !== "ENOENT",
-  );
+/** @param settingsFile - If given, a separate WAL that it names counts too. */
+export async function hasData(dataDir: string, settingsFile?: string): Promise<boolean> {
+  const { hasMemberData } = await import("../../store/datadir/index.ts");
+  return hasMemberData(await locateData(dataDir, settingsFile)).catch(() => true);
+}
+
+async function locateData(dataDir: string, settingsFile: string | undefined): Promise<MemberLocation> {
+  const settings =
+    settingsFile === undefined ? undefined : await readMemberSettings(settingsFile).catch(() => undefined);
+  const isSame = settings !== undefined && resolve(settings.dataDir) === resolve(dataDir);
+  return { dataDir, walDir: isSame && (await pathExists(settings.walDir)) ? settings.walDir : "" };
 }
 
 /** Stops the service, and moves its data aside. @throws {AdminError} if another process uses them */
 export async function clearData({ env, now, settingsFile }: LocalOptions, dataDir: string): Promise<string> {
   const unit = findUnitName(settingsFile);
   if (unit !== undefined) await systemctl(env, "stop", unit);
-  const { findDataOwner } = await import("../../store/datadir/index.ts");
-  const lock = await actAs(await findDataOwner(dataDir), async () => tryLock(join(dataDir, dataDirLockName)));
-  if (lock === undefined) {
-    throw new AdminError(`a running member uses ${dataDir}: stop it first`);
-  }
-  lock.release();
-  const time = now()
-    .toISOString()
-    .replace(/[-:]|\.\d+/g, "");
-  const aside = `${dataDir}.before-${time}`;
-  await asOwnerOfName(dataDir, () => rename(dataDir, aside));
+  const { clearMember, DataInUseError } = await import("../../store/datadir/index.ts");
+  const kept = await clearMember(await locateData(dataDir, settingsFile), now()).catch((error: Error) => {
+    const isInUse = error instanceof DataInUseError;
+    throw new AdminError(isInUse ? `a running member uses ${dataDir}: stop it first` : error.message);
+  });
   recordChange(`${dataDir} is moved aside`);
-  return `; the old data is kept in ${aside}`;
+  return kept.length === 0 ? "" : `; the old data is kept in ${kept.join(" and ")}`;
 }
 
 /** The settings that depend on member addresses. */

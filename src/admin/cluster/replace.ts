@@ -125,7 +125,7 @@ function settingsStep({ access, options, peerUrl, plan }: Context): Step {
     text: `write ${options.settingsFile}`,
     async run(reporter) {
       const members = await access.members();
-      const kept = (await hasData(plan.dataDir)) ? await clearData(options, plan.dataDir) : "";
+      const kept = (await hasData(plan.dataDir, options.settingsFile)) ? await clearData(options, plan.dataDir) : "";
       const { initialCluster } = buildInitialCluster(plan, {
         members: members.map((member) => ({ ...member, name: member.clientUrls.length === 0 ? "" : member.name })),
         peerUrl,

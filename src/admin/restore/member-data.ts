@@ -1,40 +1,41 @@
-// The data of a stopped member, and its replacement. Both are in the data directory, which may be a mount point:
+// The data of a stopped member, and its replacement by platform/host/replace-member.ts. The new data is built on the
+// disk of the store:
 //
-//   member                      in use
-//   member.before-<time>        what a restore replaced
 //   restored/member             what is being restored
 //   restored.db                 the store of another member, from which that is restored
 //
-// A separate WAL directory is replaced in the same way, using sibling directories.
-//
 // Root does all of this as the owner of the directories, if there is one: see platform/host/privileges.ts.
-import { mkdir, rename, rm, rmdir, stat } from "node:fs/promises";
-import { dirname, join, relative, resolve } from "node:path";
+import { mkdir, rm, stat } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
 import {
   actAs,
   asOwnerOf,
-  asOwnerOfName,
   checkRemains,
   dataNames,
   findAccountById,
   findOwner,
+  findStoreDisk,
   handOver,
-  hostDisk,
+  isReplacementUnfinished,
   isRoot,
+  MemberLayout,
+  type MemberLocation,
   type MemberPaths,
   makeDurableDirectory,
-  makeNamesDurable,
   memberPaths,
   openTrusted,
   pathExists,
   removeAsOwner,
   replaceFile,
+  replaceMember,
   resolveAccount,
   restoreNotePath,
 } from "../../platform/host/index.ts";
 import { recordChange } from "../durable-changes.ts";
 
 const unfinishedName = "restored";
+/** What a restore creates in `member`, `member/snap` and `member/store`. */
+const restoredNames = /^(wal|snap|store|RESTORED|CURRENT|LOCK|LOG(\.old)?|MANIFEST-\d+|[\da-f-]+\.(snap|seg|ldb|log))$/;
 
 /** Stored with the restored data, and records its source. */
 export interface RestoreNote {
@@ -56,46 +57,41 @@ export interface RestoreNote {
 
 export class MemberData {
   readonly dataDir: string;
-  /** Undefined: in the data directory, below `member`. */
-  readonly #walDir: string | undefined;
+  readonly #location: MemberLocation;
   readonly #paths: MemberPaths;
+  /** Found by `prepare`. */
+  #storeDisk: string;
 
   constructor(dataDir: string, walDir: string) {
     this.dataDir = resolve(dataDir);
+    this.#location = { dataDir: this.dataDir, walDir };
     this.#paths = memberPaths(dataDir, walDir);
-    const inside = relative(join(this.dataDir, "member"), resolve(walDir || this.dataDir));
-    const isApart = walDir !== "" && (inside === ".." || inside.startsWith("../"));
-    this.#walDir = isApart ? resolve(walDir) : undefined;
+    this.#storeDisk = this.dataDir;
   }
 
   /** Where to restore to: the data directory of a member that is not in use yet. */
-  get unfinished(): { readonly dataDir: string; readonly walDir: string } {
-    return {
-      dataDir: join(this.dataDir, unfinishedName),
-      walDir: this.#walDir === undefined ? "" : `${this.#walDir}.${unfinishedName}`,
-    };
+  get unfinished(): MemberLocation {
+    return { dataDir: join(this.#storeDisk, unfinishedName), walDir: "" };
   }
 
   get downloadPath(): string {
-    return join(this.dataDir, `${unfinishedName}.db`);
+    return join(this.#storeDisk, `${unfinishedName}.db`);
   }
 
   async removeUnfinished(): Promise<void> {
-    const { dataDir, walDir } = this.unfinished;
+    const { dataDir } = this.unfinished;
     const dataDirs = [dataDir, `${dataDir}.partial`];
-    const walDirs = walDir === "" ? [] : [walDir, `${walDir}.partial`];
-    for (const path of [...dataDirs, ...walDirs]) await checkRemains(path);
-    await asOwnerOf(this.dataDir, async () => {
+    for (const path of dataDirs) await checkRemains(path);
+    await asOwnerOf(this.#storeDisk, async () => {
       for (const path of dataDirs) await removeAsOwner(path);
       for (const path of [this.downloadPath, `${this.downloadPath}.part`]) await rm(path, { force: true });
     });
-    for (const path of walDirs) await removeAsOwner(path);
   }
 
   /** Removes what an interrupted restore has left. The directory to restore to decides which account fills it. */
   async begin(): Promise<void> {
     await this.removeUnfinished();
-    const owner = await findOwner(this.dataDir);
+    const owner = await findOwner(this.#storeDisk);
     if (owner === undefined) return;
     await actAs(owner, () => mkdir(this.unfinished.dataDir, { mode: 0o700 }));
   }
@@ -106,10 +102,12 @@ export class MemberData {
     const owner = await findOwner(this.dataDir);
     if (isNew) await actAs(owner, () => makeDurableDirectory(this.dataDir, { mode: 0o700 }));
     if (isNew || owner !== undefined) await this.#handOver();
+    this.#storeDisk = await findStoreDisk(this.dataDir);
   }
 
   /** Undefined if the current data does not come from a restore. */
   async note(): Promise<RestoreNote | undefined> {
+    if (await isReplacementUnfinished(this.dataDir).catch(() => false)) return undefined;
     const file = await openTrusted(restoreNotePath(this.dataDir)).catch(() => undefined);
     if (file === undefined) return undefined;
     const text = await file.readFile("utf8").finally(() => file.close());
@@ -147,58 +145,26 @@ export class MemberData {
    * @throws {Error} without changing anything, if a member is using the data
    */
   async replace(time: string): Promise<Replacement> {
-    const { memberTools, acquireDataDir } = await import("../../store/datadir/index.ts");
-    const inDataDir = <T>(work: () => Promise<T>): Promise<T> => asOwnerOf(this.dataDir, work);
-    const lock = await inDataDir(() => acquireDataDir(this.dataDir, memberTools({ stderr: quiet })));
-    const { dataDir, walDir } = this.unfinished;
-    const inUse = join(this.dataDir, "member");
-    const renameAsOwner = (from: string, to: string): Promise<void> =>
-      [from, to].includes(this.#walDir ?? "")
-        ? asOwnerOfName(from, () => rename(from, to))
-        : inDataDir(() => rename(from, to));
-    const undo: [from: string, to: string][] = [];
-    const move = async (from: string, to: string): Promise<void> => {
-      if (!(await pathExists(from))) return;
-      await renameAsOwner(from, to);
-      undo.unshift([to, from]);
-      recordChange(`${from} is renamed`);
-    };
-    const putBack = async (): Promise<void> => {
-      await inDataDir(() => mkdir(dataDir, { recursive: true, mode: 0o700 }));
-      for (const [from, to] of undo.splice(0)) await renameAsOwner(from, to);
-      await makeNamesDurable(hostDisk(), inUse);
-    };
-    try {
-      const suffix = await this.#freeSuffix(time);
-      if (this.#walDir !== undefined) {
-        await move(this.#walDir, `${this.#walDir}${suffix}`);
-        await move(walDir, this.#walDir);
-      }
-      await move(inUse, `${inUse}${suffix}`);
-      await move(join(dataDir, "member"), inUse);
-      await inDataDir(() => rmdir(dataDir));
-      await makeNamesDurable(hostDisk(), inUse);
-      if (this.#walDir !== undefined) await makeNamesDurable(hostDisk(), this.#walDir);
-      await this.#handOver(/^(member|\.lock)$/);
-      return { keptAt: `${inUse}${suffix}`, putBack };
-    } catch (error) {
-      await putBack();
+    const { memberTools, withStoppedMember } = await import("../../store/datadir/index.ts");
+    const locked = <T>(work: () => Promise<T>): Promise<T> =>
+      withStoppedMember({ ...this.#location, tools: memberTools({ stderr: quiet }) }, work);
+    const { keptAt, putBack } = await locked(() =>
+      replaceMember(this.#location, {
+        built: this.unfinished.dataDir,
+        label: `before-${time}`,
+        onMovedOut: () => recordChange("the previous data is moved aside"),
+      }),
+    );
+    recordChange("the restored data is in place");
+    await this.#handOver(/^(member|\.lock)$/).catch(async (error: unknown) => {
+      await locked(putBack);
       throw error;
-    } finally {
-      lock.release();
-    }
-  }
-
-  /** Two restores may fall into the same second. */
-  async #freeSuffix(time: string): Promise<string> {
-    for (let count = 1; ; count++) {
-      const suffix = `.before-${time}${count === 1 ? "" : `-${count}`}`;
-      if (!(await pathExists(join(this.dataDir, `member${suffix}`)))) return suffix;
-    }
+    });
+    return { keptAt: keptAt.join(" and "), putBack: () => locked(putBack) };
   }
 
   /**
-   * If root runs this, gives these entries and a separate WAL to the directory's owner, or else to the service's
+   * If root runs this, gives these entries and other disks to the directory's owner, or else to the service's
    * account.
    */
   async #handOver(names: RegExp = dataNames): Promise<void> {
@@ -208,13 +174,17 @@ export class MemberData {
     const account =
       owner ?? (uid === 0 ? await resolveAccount({ isService: true }) : await findAccountById({ uid, gid }));
     await handOver(this.dataDir, { account, names, isDedicated: owner !== undefined });
-    if (this.#walDir === undefined || !(await pathExists(this.#walDir))) return;
-    await handOver(this.#walDir, { account, names: dataNames });
+    for (const path of (await MemberLayout.find(this.#location)).directories) {
+      if (!(await pathExists(path))) continue;
+      // Root itself fills only those directories whose links no other account can change.
+      const isFilledByRoot = owner === undefined && path !== resolve(this.#paths.wal);
+      await handOver(path, { account, names: isFilledByRoot ? restoredNames : dataNames });
+    }
   }
 }
 
 export interface Replacement {
-  /** Where the old data is kept. */
+  /** Where the old data is kept; empty if there was none. */
   readonly keptAt: string;
   putBack(): Promise<void>;
 }

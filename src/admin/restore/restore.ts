@@ -1,6 +1,6 @@
 // Carries out a `RestorePlan`: builds the restored data beside those in use, and then swaps them.
 import { rm } from "node:fs/promises";
-import { basename } from "node:path";
+import { basename, dirname } from "node:path";
 import { actAs, findOwner } from "../../platform/host/index.ts";
 import type { RestoredPoint } from "../../store/datadir/index.ts";
 import type { OperationClock, StoreLog } from "../backup/operation.ts";
@@ -100,7 +100,7 @@ class Restore {
   async #clone({ data, settings }: RestorePlan, model: Model): Promise<RestoredPoint> {
     const { signal, storeLog } = this.#options;
     const { cloneMember, memberTools } = await import("../../store/datadir/index.ts");
-    const [path, owner] = [data.downloadPath, await findOwner(data.dataDir)];
+    const [path, owner] = [data.downloadPath, await findOwner(dirname(data.downloadPath))];
     await downloadStore(model, { settings, path, owner, signal });
     const ids = { clusterId: BigInt(`0x${model.clusterId}`), memberId: model.own.id };
     const keys = await cloneMember({ path, ...ids, ...data.unfinished }, memberTools({ stderr: storeLog }));
@@ -159,7 +159,7 @@ class Restore {
     }
     if (replaced === undefined) return false;
     this.#putBack = replaced.putBack;
-    this.#options.reporter.info(`The previous data is kept as ${replaced.keptAt}`);
+    if (replaced.keptAt !== "") this.#options.reporter.info(`The previous data is kept as ${replaced.keptAt}`);
     return true;
   }
 

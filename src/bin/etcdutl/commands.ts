@@ -200,9 +200,12 @@ const importFrom: Command = {
   short: "Converts the data directory of an upstream member for this etcd",
   long: `Reads the data directory of a stopped member of upstream etcd 3.4 to 3.7, and creates one for this etcd with the
 same content: WAL, snapshots and backend, including IDs, members, leases and users. The hashes of both backends are compared
-before the new directory is renamed into place. The source directory is not modified.
+before the new directory is renamed into place. The source directory is not modified, except with --in-place.
 `,
-  flags: moveFlags,
+  flags: [
+    ...moveFlags.map((flag) => ({ ...flag, required: false })),
+    { name: "in-place", kind: "bool", help: "Convert the directory itself, on its disks, and keep the original in it" },
+  ],
   load: async () => (await import("./move.ts")).runImport,
 };
 

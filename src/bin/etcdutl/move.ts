@@ -1,9 +1,11 @@
 import { formatHexId } from "../../platform/base/index.ts";
 import { badArguments, CliError, type CliInvocation, type CliIo, exitCodes } from "../../platform/cli/index.ts";
-import { fillAsOwner, findOwner } from "../../platform/host/index.ts";
+import { actAs, fillAsOwner, findOwner, listPinned, type MemberLocation } from "../../platform/host/index.ts";
 import {
+  acquireDataDir,
   exportMember,
   findDataOwner,
+  importInPlace,
   importMember,
   isVacant,
   type MemberImport,
@@ -15,7 +17,27 @@ import {
 import { asCliError } from "./output.ts";
 
 export async function runImport(invocation: CliInvocation): Promise<void> {
-  await runMove(invocation, "import", importMember);
+  const { args, flags, io } = invocation;
+  const hasTarget = flags.text("data-dir") !== "";
+  if (!flags.bool("in-place")) {
+    if (!hasTarget) throw new CliError(exitCodes.error, 'required flag(s) "data-dir" not set');
+    return runMove(invocation, "import", importMember);
+  }
+  if (args.length !== 1 || hasTarget) throw badArguments("--in-place requires exactly one argument, and no --data-dir");
+  await convert({ dataDir: args[0]!, walDir: flags.text("wal-dir") }, io).catch(asCliError);
+}
+
+async function convert(location: MemberLocation, io: CliIo): Promise<void> {
+  const { dataDir, walDir } = location;
+  const tools = memberTools(io);
+  const owner = await findDataOwner(dataDir);
+  if (owner === undefined) await rejectLinksIn(walDir);
+  const { moved, keptAt } = await actAs(owner, async () => {
+    const lock = await acquireDataDir(dataDir, tools);
+    return importInPlace({ ...location, onlyStartable: true }, tools).finally(() => lock.release());
+  });
+  describe(io, `imported ${dataDir}`, moved);
+  io.stdout.write(`the original is kept at ${keptAt.join(" and ")}\n`);
 }
 
 export async function runExport(invocation: CliInvocation): Promise<void> {
@@ -55,7 +77,7 @@ async function runMove(invocation: CliInvocation, word: string, move: Move): Pro
 /** Root switches to the data's owner if that user also owns the target. Otherwise only root can access both. */
 async function asCommonOwner<T>({ from, walDir, to }: MemberImport, work: () => Promise<T>): Promise<T> {
   const [source, target] = [await findDataOwner(from), await findOwner(to)];
-  if (source !== undefined && source.uid === target?.uid) return fillAsOwner([to], work);
+  if (source !== undefined && source.uid === target?.uid) return fillAsOwner([to, ...(await listPinned(to))], work);
   await rejectLinksIn(from, walDir, to);
   return work();
 }

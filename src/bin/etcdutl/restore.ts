@@ -3,7 +3,7 @@ import { basename, join, resolve } from "node:path";
 import { type ClientOptions, LightClient, tlsOfFlags } from "../../client/light/index.ts";
 import { formatHexId, humanBytes, shellQuote } from "../../platform/base/index.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, readCredentials } from "../../platform/cli/index.ts";
-import { makeDurableDirectory, writeNewFile } from "../../platform/host/index.ts";
+import { isOccupied, makeDurableDirectory, writeNewFile } from "../../platform/host/index.ts";
 import {
   checkHash,
   exists,
@@ -50,7 +50,7 @@ async function restore(path: string, invocation: CliInvocation): Promise<void> {
   if (!(await isVacant(dataDir))) {
     throw new Error(`data-dir ${JSON.stringify(dataDir)} not empty or could not be read`);
   }
-  if (walDir !== "" && (await exists(walDir))) {
+  if (walDir !== "" && (await isOccupied(walDir))) {
     // A killed restore may leave its WAL behind, which cannot be distinguished from a member's WAL.
     const isUnfinished = await exists(await unfinishedPath(dataDir));
     const hint = isUnfinished ? "; if it was left by an interrupted restore, remove it" : "";

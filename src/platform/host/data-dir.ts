@@ -1,15 +1,17 @@
 import { chmod, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { isOccupied, listPinned } from "./member-disks.ts";
 import { makeDurableDirectory, pathExists } from "./names.ts";
 import { dataNames } from "./owned-directory.ts";
+import { isReplacementUnfinished } from "./replace-member.ts";
 import { rejectUntrustedLinks } from "./trusted-path.ts";
 
 /** Only the owner may access a data directory. */
 export const dataDirMode = 0o700;
-/** Known top-level names: etcd's own two, and the lock. */
-const knownNames: ReadonlySet<string> = new Set(["member", "proxy", "fixtures"]);
+/** Known top-level names: etcd's own, and that of a file system. */
+const knownNames: ReadonlySet<string> = new Set(["member", "proxy", "fixtures", "lost+found"]);
 /** Files created by importing the data of upstream etcd or by a restore, including the kept originals. */
-const importName = /^(imported(\.partial)?|member\.(official|before)-.*)$/;
+const importName = /^(imported(\.partial)?|REPLACING|(member|proxy)\.(official|before|removed)-.*)$/;
 /** Maximum number of foreign names listed; the rest is counted. */
 const foreignNamesMax = 32;
 
@@ -31,8 +33,11 @@ export interface DataDirReport {
 }
 
 async function detectContent(dataDir: string, applianceStore: string): Promise<DataDirReport["holds"]> {
-  if (await pathExists(join(dataDir, "member"))) {
-    if (await pathExists(join(dataDir, applianceStore))) return "member";
+  if (await isReplacementUnfinished(dataDir)) return "member";
+  // This rejects a link to a missing disk, which must not be taken for a new member.
+  await listPinned(dataDir);
+  if (await isOccupied(join(dataDir, "member"))) {
+    if (await isOccupied(join(dataDir, applianceStore))) return "member";
     return (await pathExists(join(dataDir, "member", "snap", "db"))) ? "upstream" : "member";
   }
   return (await pathExists(join(dataDir, "proxy"))) ? "proxy" : "empty";
@@ -107,6 +112,8 @@ function formatNotice(
   }
   const aside = names.filter((name) => name.startsWith("member.before-")).sort();
   if (holds !== "empty" || aside.length === 0) return undefined;
+  // The data was put aside on purpose, or a new disk has been mounted.
+  if (names.some((name) => name === "member" || name.startsWith("member.removed-"))) return undefined;
   return `${dataDir} has no member, but ${aside.at(-1)}: a restore was interrupted. Run etcdctl restore again, or rename that directory to member`;
 }
 

@@ -1,5 +1,4 @@
-// An upstream member's WAL in another directory (`--wal-dir`) is replaced inside that directory, which may be a mount
-// point:
+// How release 1.0 replaced an upstream member's WAL inside `--wal-dir`:
 //
 //   <wal-dir>/imported           the complete new WAL; the upstream WAL is in <wal-dir> until it is moved aside
 //   <wal-dir>/placing            the same later, without the files already moved to <wal-dir>
@@ -11,14 +10,9 @@ import { pathExists, syncDirectory } from "./names.ts";
 /** Segments, spare segments, and copies of damaged ones. */
 const logFile = /\.(wal|tmp|broken)$/;
 
-/** Where the new WAL is created. */
-export function importedLogDir(walDir: string): string {
-  return join(walDir, "imported");
-}
-
 /** Continues the replacement after a crash at any step. `aside`: the new name of the upstream WAL. */
 export async function putLogInPlace(walDir: string, aside: string): Promise<void> {
-  const [imported, placing] = [importedLogDir(walDir), join(walDir, "placing")];
+  const [imported, placing] = [join(walDir, "imported"), join(walDir, "placing")];
   if (await pathExists(imported)) {
     await mkdir(join(walDir, aside), { recursive: true, mode: 0o700 });
     await syncDirectory(walDir);

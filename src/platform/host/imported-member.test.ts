@@ -1,12 +1,9 @@
 import assert from "node:assert/strict";
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { finishImport, importedDir, isImportUnfinished, putImportedInPlace } from "./imported-member.ts";
-import { type Left, PowerCut, writeLeft } from "./testing/power-cut.ts";
-
-const now = new Date("2026-11-21T16:40:05.123Z");
+import { finishImport, isImportUnfinished } from "./imported-member.ts";
 
 async function dirWith(t: TestContext, ...members: readonly string[]): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), "imported-"));
@@ -17,16 +14,6 @@ async function dirWith(t: TestContext, ...members: readonly string[]): Promise<s
   }
   return dir;
 }
-
-test("the new member replaces the old one, which is kept with the time in its name", async (t) => {
-  const dir = await dirWith(t, "member", "imported/member");
-  assert.equal(importedDir(dir), join(dir, "imported"));
-  const kept = await putImportedInPlace(dir, "", now);
-  assert.equal(kept.member, join(dir, "member.official-2026-11-21T164005Z"));
-  assert.equal(kept.log, undefined);
-  assert.deepEqual((await readdir(dir)).sort(), ["member", "member.official-2026-11-21T164005Z"]);
-  assert.equal(await readFile(join(dir, "member", "which"), "utf8"), "imported/member");
-});
 
 test("only a replacement interrupted by a crash is continued", async (t) => {
   const stopped = await dirWith(t, "member.official-1", "imported/member");
@@ -64,13 +51,6 @@ async function assertInPlace({ dir, wal }: { readonly dir: string; readonly wal:
   assert.equal(await readFile(join(wal, aside, "0.tmp"), "utf8"), "spare");
 }
 
-test("a WAL in another directory is replaced there", async (t) => {
-  const dirs = await withLogElsewhere(t);
-  const { log } = await putImportedInPlace(dirs.dir, dirs.wal, now);
-  assert.equal(log, join(dirs.wal, "official-2026-11-21T164005Z"));
-  await assertInPlace(dirs);
-});
-
 /** The possible states after a crash, in order of the steps. */
 const stops: Readonly<Record<string, (wal: string, aside: string) => Promise<void>>> = {
   "before the log": async () => undefined,
@@ -106,55 +86,4 @@ for (const [when, stop] of Object.entries(stops)) {
     await assertInPlace(dirs);
     assert.equal(await isImportUnfinished(dir), false);
   });
-}
-
-for (const elsewhere of [false, true]) {
-  const where = elsewhere ? "a log elsewhere" : "its log";
-  test(`whenever power fails, the upstream member and ${where} are kept, and the new one is there or will be`, async (t) => {
-    const directory = await dirWith(t);
-    const [dir, wal] = [join(directory, "data"), join(directory, "wal")];
-    const files = {
-      "data/member/which": "upstream",
-      "data/imported/member/which": "new",
-      [`wal/${segment}`]: "upstream log",
-      ...(elsewhere ? { [`wal/imported/${segment}`]: "new log" } : {}),
-    };
-    writeLeft(files, directory);
-    const power = await PowerCut.watch(t, directory);
-    const moments: Left[] = [];
-    power.atEveryStep((left) => moments.push(left));
-    await putImportedInPlace(dir, elsewhere ? wal : "", now);
-    power.atEveryStep(() => undefined);
-    moments.push(power.left());
-    const aside = "official-2026-11-21T164005Z";
-    const done: Left = {
-      "data/member/which": "new",
-      [`data/member.${aside}/which`]: "upstream",
-      [`wal/${segment}`]: elsewhere ? "new log" : "upstream log",
-      ...(elsewhere ? { [`wal/${aside}/${segment}`]: "upstream log" } : {}),
-    };
-    assert.deepEqual(moments.at(-1), done);
-    for (const [n, moment] of moments.entries()) {
-      const after = join(directory, `${n}`);
-      writeLeft(moment, after);
-      if (moment["data/member/which"] === "upstream") {
-        assert.equal(moment[`wal/${segment}`], "upstream log", "nothing has begun");
-        continue;
-      }
-      // The directory has another name here.
-      const mark = join(after, "data", "imported", "wal-dir");
-      const isMarked = (await readFile(mark, "utf8").catch(() => "")) !== "";
-      if (isMarked) await writeFile(mark, join(after, "wal"));
-      await finishImport(join(after, "data"), elsewhere ? join(after, "wal") : "");
-      assert.deepEqual(await textsIn(after), done, `moment ${n}: ${JSON.stringify(moment)}`);
-    }
-  });
-}
-
-/** Of all files. */
-async function textsIn(directory: string): Promise<Left> {
-  const entries = await readdir(directory, { recursive: true, withFileTypes: true });
-  const paths = entries.filter((entry) => entry.isFile()).map((e) => join(e.parentPath, e.name));
-  const texts = paths.map(async (path) => [relative(directory, path), await readFile(path, "utf8")]);
-  return Object.fromEntries(await Promise.all(texts));
 }

@@ -1,5 +1,4 @@
-// A member created from upstream etcd's data replaces the original inside the data directory, which may be a mount
-// point and so cannot itself be renamed:
+// Completes an import that release 1.0 has begun. That release had no journal like that of replace-member.ts:
 //
 //   imported/member              the new member, complete
 //   member                       the upstream member, until it becomes member.official-<time>
@@ -10,7 +9,6 @@ import { readdir, readFile, rename, rm, rmdir } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { putLogInPlace } from "./imported-log.ts";
 import { pathExists, syncDirectory } from "./names.ts";
-import { replaceFile } from "./staged-file.ts";
 
 const asidePrefix = "member.";
 const walDirMarkName = "wal-dir";
@@ -18,27 +16,6 @@ const walDirMarkName = "wal-dir";
 /** Where the new member is created, as a data directory of its own. */
 export function importedDir(dataDir: string): string {
   return join(dataDir, "imported");
-}
-
-/** Paths of the kept original. */
-export interface KeptOriginal {
-  readonly member: string;
-  /** undefined: inside `member`. */
-  readonly log: string | undefined;
-}
-
-/** @param walDir directory of the WAL, old and new; empty if it is in the data directory */
-export async function putImportedInPlace(dataDir: string, walDir: string, now: Date): Promise<KeptOriginal> {
-  const time = now.toISOString().replaceAll(":", "").slice(0, 17);
-  const aside = `official-${time}Z`;
-  if (walDir !== "") {
-    await replaceFile(walDirMark(dataDir), resolve(walDir), { mode: 0o600 });
-  }
-  const member = join(dataDir, asidePrefix + aside);
-  await rename(join(dataDir, "member"), member);
-  await syncDirectory(dataDir);
-  await finishImport(dataDir, walDir);
-  return { member, log: walDir === "" ? undefined : join(walDir, aside) };
 }
 
 /** Whether a crash has left work: the new member must still be moved, or its temporary directory removed. */

@@ -1,8 +1,8 @@
 // Directory entries: whether they exist, and how they become durable. By POSIX a new file or directory may be
 // lost in a power cut until its parent directory is synced, even if its own content was.
 import { constants } from "node:fs";
-import { mkdir, open, stat } from "node:fs/promises";
-import { dirname } from "node:path";
+import { mkdir, open, readdir, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import type { Disk } from "../base/index.ts";
 
 /** @throws the system error if existence cannot be determined */
@@ -68,4 +68,23 @@ function isUnsyncable(error: unknown): boolean {
 
 function codeOf(error: unknown): unknown {
   return error instanceof Error && "code" in error ? error.code : undefined;
+}
+
+/** Makes a directory durable with everything in it. */
+export async function syncTree(dir: string): Promise<void> {
+  for (const entry of await readdir(dir, { withFileTypes: true })) {
+    const path = join(dir, entry.name);
+    if (entry.isDirectory()) await syncTree(path);
+    else await syncPath(path);
+  }
+  await syncPath(dir);
+}
+
+async function syncPath(path: string): Promise<void> {
+  const handle = await open(path, "r");
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
 }

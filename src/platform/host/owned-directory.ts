@@ -8,7 +8,7 @@ import { descriptorPath, isRoot, openEntry, openTrusted } from "./trusted-path.t
 
 /** Names in a data or WAL directory that only etcd and Bitnami's scripts create. */
 export const dataNames =
-  /^(member.*|proxy|fixtures|imported.*|restored.*|new_member_envs|\.lock|\.partial|[\da-f]+-[\da-f]+\.wal.*|\d+\.tmp)$/;
+  /^(member.*|proxy|fixtures|imported.*|restored.*|REPLACING.*|etcd-incoming|new_member_envs|\.lock|\.partial|[\da-f]+-[\da-f]+\.wal.*|\d+\.tmp)$/;
 
 interface HandOver {
   readonly account: Account;

@@ -8,8 +8,10 @@ import {
   type DataDirReport,
   dataDirLockName,
   findAccessError,
+  findStoreDisk,
   inspectDataDir,
   isImportUnfinished,
+  listPinned,
   memberPaths,
   type Right,
 } from "../../platform/host/index.ts";
@@ -47,6 +49,7 @@ export async function examineDataDir(settings: Settings, account: Account): Prom
       findings: [finding("data-dir-unreadable", about, { reason })],
     };
   }
+  for (const path of await listPinned(dataDir)) findings.push(...(await examineRights(path, { about, account })));
   const isRunning = await isLocked(join(dataDir, dataDirLockName));
   const importOn = settings.importUpstreamData || (report.holds === "upstream" && (await isRestored(settings)));
   findings.push(...examineContent(dataDir, report, { isRunning, importOn, wantsProxy }));
@@ -145,7 +148,7 @@ function lockedInode(line: string): number | undefined {
 }
 
 async function examineSpace({ dataDir, quotaBackendBytes }: Settings): Promise<Finding> {
-  const { existing } = await nearestExisting(dataDir);
+  const { existing } = await nearestExisting(await findStoreDisk(dataDir));
   const { bavail, bsize } = await statfs(existing);
   const usedBytes = await storeBytes(join(dataDir, storeDir));
   return examineFreeSpace({ freeBytes: bavail * bsize, usedBytes, quotaBytes: quotaBackendBytes });

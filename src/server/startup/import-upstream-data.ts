@@ -1,6 +1,6 @@
 import { type Clock, formatHexId, type Logger } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import { hostDisk, lockDataDir, memberPaths } from "../../platform/host/index.ts";
+import { hostDisk, lockDataDir, memberPaths, separateWalDir } from "../../platform/host/index.ts";
 
 /**
  * Converts the upstream member in the data directory, if the settings allow it. A directory that upstream's `snapshot
@@ -22,7 +22,7 @@ export async function importUpstreamData(
   const lock = await lockDataDir(dataDir, { clock, log: logger });
   try {
     const { moved, keptAt } = await importInPlace(
-      { dataDir, logDir: walDir, onlyJustRestored: !isRequested },
+      { dataDir, walDir, onlyJustRestored: !isRequested },
       { disk: hostDisk(), clock, logger },
     );
     logger.info("imported the data of upstream etcd", {
@@ -30,8 +30,9 @@ export async function importUpstreamData(
       "cluster-id": formatHexId(moved.clusterId),
       revision: moved.revision,
       hash: moved.hash,
-      "original-kept-at": keptAt.member,
-      ...(keptAt.log === undefined ? {} : { "original-log-kept-at": keptAt.log }),
+      "original-kept-at": keptAt[0],
+      ...(separateWalDir({ dataDir, walDir }) !== "" && { "original-log-kept-at": keptAt.at(-1) }),
+      ...(keptAt.length > 1 && { "original-directories": keptAt }),
     });
   } catch (error) {
     if (error instanceof MemberHasRunError) throw new Error(rejection);

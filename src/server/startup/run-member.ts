@@ -16,8 +16,10 @@ import {
   finishImport,
   hostDisk,
   isImportUnfinished,
+  isReplacementUnfinished,
   type Log,
   limitGarbage,
+  listPinned,
   lockDataDir,
   Metrics,
   onReloadSignal,
@@ -26,6 +28,7 @@ import {
   RealRandom,
   RequestedRecovery,
   rejectUntrustedLinks,
+  resumeReplacement,
   SystemdNotify,
   stallCheckMsMax,
   tuneV8,
@@ -142,6 +145,7 @@ async function serve(
     process.exit(1);
   };
   const isNew = await checkDataDir(settings, { clock, logger });
+  const disks = [settings.dataDir, ...(await listPinned(settings.dataDir)), settings.walDir].filter(Boolean);
   const other = isNew ? await findOtherMember(resolution, unitFiles) : undefined;
   if (other !== undefined) throw new Error(`Cannot start: ${other.text}: ${other.remedy}`);
   notify.status(isNew ? "looking for the cluster" : "loading");
@@ -215,7 +219,7 @@ async function serve(
   });
   const { member } = running;
   let isReady = false;
-  const readMachine = () => readMachineFacts([settings.dataDir, settings.walDir].filter((path) => path !== ""));
+  const readMachine = () => readMachineFacts(disks);
   const conditions = new MemberConditions({
     name: settings.name,
     member,
@@ -297,10 +301,11 @@ async function checkDataDir(
 ): Promise<boolean> {
   const { dataDir, walDir } = settings;
   if (walDir !== "") await rejectUntrustedLinks(walDir);
-  if (await isImportUnfinished(dataDir)) {
+  if ((await isReplacementUnfinished(dataDir)) || (await isImportUnfinished(dataDir))) {
     await rejectUntrustedLinks(dataDir, dataNames);
     const lock = await lockDataDir(dataDir, { clock, log: logger });
     try {
+      if (await resumeReplacement(settings)) logger.info("finished replacing the data", { "data-dir": dataDir });
       if (await finishImport(dataDir, walDir)) {
         logger.info("finished importing the data of upstream etcd", { "data-dir": dataDir });
       }

@@ -26,11 +26,13 @@ export function isLog(name: string): boolean {
   return name.endsWith(".log") && isContent(name);
 }
 
+export function isDatabaseFile(name: string): boolean {
+  return isContent(name) || isSegment(name) || transientName.test(name) || name === suspectName;
+}
+
 /** Removes a closed database's files, but no others in the directory. */
 export async function removeDatabaseFiles(disk: Disk, path: string): Promise<void> {
   for (const { name, isDirectory } of await disk.readDirectory(path)) {
-    if (isDirectory || !(isContent(name) || isSegment(name) || transientName.test(name) || name === suspectName))
-      continue;
-    await disk.remove(`${path}/${name}`);
+    if (!isDirectory && isDatabaseFile(name)) await disk.remove(`${path}/${name}`);
   }
 }

@@ -13,7 +13,7 @@ import { dirname } from "node:path";
 import { type Disk, type DiskFile, type Logger, writeFile } from "../../platform/base/index.ts";
 import type { FilesSink } from "./backend.ts";
 import { BackendError } from "./backend-error.ts";
-import { isContent, isLog, removeDatabaseFiles } from "./database-files.ts";
+import { isContent, isDatabaseFile, isLog, removeDatabaseFiles } from "./database-files.ts";
 import type { LevelEngine, LevelPort } from "./level-port.ts";
 import { filesAtOnceMax } from "./limits.ts";
 import type { MigrationProgress } from "./migrate.ts";
@@ -28,6 +28,12 @@ const numberPattern = /^[1-9]\d{0,14}$/;
 const sentPrefix = "sent-";
 /** Release 1.0 saved the key index in this file. */
 const savedIndexName = "key-index";
+
+/** Whether an entry of the store's directory is part of the store. A disk of its own has other entries too. */
+export function isStoreEntry(name: string): boolean {
+  const isDatabase = numberPattern.test(name.replace(sentPrefix, ""));
+  return isDatabase || isDatabaseFile(name) || [inUseName, preparedName, savedIndexName].includes(name);
+}
 
 export interface DatabasesOptions {
   /** Created if it does not exist. */

@@ -8,10 +8,18 @@ import {
   actAs,
   type DataDirLock,
   dataDirLockName,
+  dataDirMode,
+  fillAsOwner,
   findOwner,
+  findStoreDisk,
   hostDisk,
+  isOccupied,
+  isReplacementUnfinished,
   keepAliveDuring,
   lockDataDir,
+  MemberLayout,
+  type MemberLocation,
+  makeDurableDirectory,
   memberPaths,
   RealClock,
   rejectUntrustedLinks,
@@ -79,6 +87,27 @@ export async function rejectLinksIn(...paths: readonly string[]): Promise<void> 
 
 /** Locks a data directory of the appliance. @throws {DataInUseError} if a member uses it */
 export async function acquireDataDir(dataDir: string, tools: MemberTools, waitMs = lockWaitMs): Promise<DataDirLock> {
+  return rejectUnfinished(dataDir, await lockWithin(dataDir, tools, waitMs));
+}
+
+/**
+ * Runs `work`, which replaces the member's data, with the lock and as the owner of its directories.
+ * @throws {DataInUseError} if a member uses it
+ */
+export async function withStoppedMember<T>(
+  { tools, ...location }: MemberLocation & { readonly tools: MemberTools },
+  work: () => Promise<T>,
+): Promise<T> {
+  const { dataDir } = location;
+  if ((await findOwner(dataDir)) === undefined) await rejectLinksIn(dataDir, location.walDir);
+  return fillAsOwner([dataDir, ...(await MemberLayout.find(location)).directories], async () => {
+    await makeDurableDirectory(dataDir, { mode: dataDirMode });
+    const lock = await lockWithin(dataDir, tools, lockWaitMs);
+    return work().finally(() => lock.release());
+  });
+}
+
+async function lockWithin(dataDir: string, tools: MemberTools, waitMs: number): Promise<DataDirLock> {
   // A timer of the clock would not keep the process alive.
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(new Error("waited long enough")), waitMs);
@@ -109,14 +138,21 @@ export async function waitForDataDir(
   { timeoutMs, note }: DataDirWait,
 ): Promise<DataDirLock> {
   const isLimited = timeoutMs > 0 && timeoutMs <= timerMsMax;
-  const locked = isLimited ? acquireDataDir(dataDir, tools, timeoutMs) : lockQuietly(dataDir, tools);
+  const locked = isLimited ? lockWithin(dataDir, tools, timeoutMs) : lockQuietly(dataDir, tools);
   const first = setTimeout(note, lockNoteMs);
-  return keepAliveDuring(locked).finally(() => clearTimeout(first));
+  return rejectUnfinished(dataDir, await keepAliveDuring(locked).finally(() => clearTimeout(first)));
 }
 
 function lockQuietly(dataDir: string, { clock, logger }: MemberTools, signal?: AbortSignal): Promise<DataDirLock> {
   const log = { ...logger, warn: () => undefined };
   return lockDataDir(dataDir, { clock, log, ...(signal === undefined ? {} : { signal }) });
+}
+
+/** Data that is half replaced must not be read. */
+async function rejectUnfinished(dataDir: string, lock: DataDirLock): Promise<DataDirLock> {
+  if (!(await isReplacementUnfinished(dataDir))) return lock;
+  lock.release();
+  throw new Error(`the replacement of the data in ${dataDir} was interrupted: start etcd, which completes it`);
 }
 
 /**
@@ -139,7 +175,7 @@ function hasInode(line: string, inode: bigint): boolean {
 /** Reads a copy that shares most files with the original. @throws {Error} if the data is in use or missing */
 export async function stoppedMembers(dataDir: string): Promise<readonly ClusterMember[]> {
   const { upstreamStore, store } = memberPaths(dataDir);
-  if (!(await exists(store))) {
+  if (!(await isOccupied(store))) {
     const isUpstream = await exists(upstreamStore);
     throw new Error(isUpstream ? `${dataDir} has a member of upstream etcd` : `${dataDir} has no member`);
   }
@@ -150,7 +186,7 @@ async function readMembers(dataDir: string): Promise<readonly ClusterMember[]> {
   const { store } = memberPaths(dataDir);
   const tools = memberTools({ stderr: { isTerminal: false, write: () => undefined } });
   const lock = await acquireDataDir(dataDir, tools);
-  const scratch = await mkdtemp(join(dataDir, ".etcd-members-"));
+  const scratch = await mkdtemp(join(await findStoreDisk(dataDir), ".etcd-members-"));
   try {
     const copy = join(scratch, "store");
     await copyDatabases(store, copy);

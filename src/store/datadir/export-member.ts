@@ -16,7 +16,7 @@ import { hasV2Keys } from "../v2store/index.ts";
 import { adaptLog, confStateOf, copyLog, lowerVersion, startLogAtStoreIndex } from "./copied-log.ts";
 import { acquireDataDir, type MemberTools } from "./data-dir.ts";
 import { type MemberImport, type MovedMember, memberNamesOf } from "./import-member.ts";
-import { copyDatabases, exists, makeDirectory } from "./new-directory.ts";
+import { copyDatabases, exists, makeDataDir } from "./new-directory.ts";
 import { checkSameStore, openStoreFile } from "./store-file.ts";
 
 interface MemberExport extends MemberImport {
@@ -39,7 +39,7 @@ export async function exportMember(
   }
   const lock = await acquireDataDir(from, tools);
   try {
-    return await makeDirectory(to, async (building) => {
+    return await makeDataDir(to, async (building) => {
       const target = memberPaths(building);
       const log = await copyLog(paths, target, tools);
       const copy = join(building, "store");

@@ -1,14 +1,16 @@
-import { readdir } from "node:fs/promises";
+import { readdir, realpath } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { EtcdError, etcdVersion, formatHexId } from "../../platform/base/index.ts";
 import {
+  findStoreDisk,
   importedDir,
-  importedLogDir,
-  type KeptOriginal,
+  isOccupied,
+  type MemberLocation,
   type MemberPaths,
   memberPaths,
-  putImportedInPlace,
   removeRemains,
+  replaceMember,
+  separateWalDir,
 } from "../../platform/host/index.ts";
 import { type Entry, EntryType } from "../../raft/index.ts";
 import { raftpb } from "../../wire/protobuf/index.ts";
@@ -26,7 +28,7 @@ import {
   startLogAtStoreIndex,
 } from "./copied-log.ts";
 import { isFileLocked, type MemberTools } from "./data-dir.ts";
-import { exists, makeDirectory } from "./new-directory.ts";
+import { exists, makeDataDir } from "./new-directory.ts";
 import { fillStore, firstTerm } from "./restore-member.ts";
 import { checkSameStore, openStoreFile, type StoreFile, type VerifiedStore } from "./store-file.ts";
 import { checkV2BackupOrigin, isV2BackupStore } from "./v2-backup.ts";
@@ -38,10 +40,10 @@ export interface MemberImport {
   readonly walDir: string;
   /** Must not exist, or be empty. */
   readonly to: string;
-  /** Directory for the new WAL: must not exist, or be empty. @default in `to` */
-  readonly toWal?: string;
   /** Rejects the data of a member that has run. */
   readonly onlyJustRestored?: boolean;
+  /** Rejects the data of a member that was removed from its cluster. */
+  readonly onlyStartable?: boolean;
 }
 
 /** The data belong to a member that has run, but only those of a fresh restore are accepted. */
@@ -65,11 +67,11 @@ export interface MovedMember extends VerifiedStore {
  * @throws {Error} with a single-line message, after removing the new directory
  */
 export async function importMember(
-  { from, walDir, to, toWal, onlyJustRestored = false }: MemberImport,
+  { from, walDir, to, onlyJustRestored = false, onlyStartable = false }: MemberImport,
   tools: MemberTools,
 ): Promise<MovedMember> {
   const paths = memberPaths(from, walDir);
-  if (await exists(paths.store)) throw new Error(`${from} already holds a member of this etcd`);
+  if (await isOccupied(paths.store)) throw new Error(`${from} already holds a member of this etcd`);
   if (!(await exists(paths.upstreamStore))) {
     throw new Error(`${from} holds no member of upstream etcd: ${paths.upstreamStore} does not exist`);
   }
@@ -97,6 +99,9 @@ export async function importMember(
           same = await checkSameStore(file.bolt, backend, { ...tools, leftOut: missing });
           const reconcile = isV2Backup ? forgetOldMembers : reconcileMembers;
           memberNames = await reconcile(backend, { ...target, log, place }, tools);
+          if (onlyStartable && (await loadMembership({ backend })).isRemoved(log.memberId)) {
+            throw new Error(`${from} holds a member that was removed from its cluster`);
+          }
           await importV2Keys(backend, { log, place }, tools);
         },
       });
@@ -112,11 +117,7 @@ export async function importMember(
       await file.close();
     }
   };
-  return makeDirectory(to, (building) =>
-    toWal === undefined
-      ? fill(memberPaths(building))
-      : makeDirectory(toWal, (buildingLog) => fill(memberPaths(building, buildingLog))),
-  );
+  return makeDataDir(to, (building) => fill(memberPaths(building)));
 }
 
 /**
@@ -127,6 +128,7 @@ async function rejectSecondLog(from: string, walDir: string): Promise<void> {
   if (walDir === "" || resolve(walDir) === resolve(beside)) return;
   const names = await readdir(beside).catch((): string[] => []);
   if (!names.some((name) => name.endsWith(".wal"))) return;
+  if ((await realpath(beside)) === (await realpath(walDir).catch(() => ""))) return;
   throw new Error(
     `Cannot import ${from}: found a WAL in both ${walDir} (--wal-dir) and ${beside}; after a restore the latter is the current one: replace the files in ${walDir} with its files`,
   );
@@ -367,13 +369,7 @@ export async function describeUpstreamData(dataDir: string): Promise<string> {
   return `${what} (cluster version ${version}, revision ${revision}, members ${members.join(", ")})`;
 }
 
-interface InPlaceImport {
-  readonly dataDir: string;
-  /** `--wal-dir` of the upstream member, and of the new one; empty if the WAL is in the data directory. */
-  readonly logDir: string;
-  /** Rejects the data of a member that has run. */
-  readonly onlyJustRestored?: boolean;
-}
+type InPlaceImport = MemberLocation & Pick<MemberImport, "onlyJustRestored" | "onlyStartable">;
 
 /**
  * Imports an upstream member's data in place: an appliance member replaces it, and the original is kept beside it under
@@ -382,33 +378,22 @@ interface InPlaceImport {
  * @throws {Error} with a single-line message, with the directories unchanged
  */
 export async function importInPlace(
-  { dataDir, logDir, onlyJustRestored = false }: InPlaceImport,
+  options: InPlaceImport,
   tools: MemberTools,
-): Promise<{ readonly moved: MovedMember; readonly keptAt: KeptOriginal }> {
-  const walDir = resolve(logDir) === resolve(memberPaths(dataDir).wal) ? "" : logDir;
-  const member = resolve(dataDir, "member");
-  if (walDir !== "" && `${resolve(walDir)}/`.startsWith(`${member}/`)) {
-    throw new Error(
-      `Cannot import ${dataDir} in place: its WAL directory ${walDir} is inside ${member}, which the import renames; run "etcdutl import ${dataDir} --wal-dir ${walDir} --data-dir <new directory>"`,
-    );
-  }
-  const to = importedDir(dataDir);
-  const toWal = walDir === "" ? undefined : importedLogDir(walDir);
-  const clear = async (): Promise<void> => {
-    for (const left of [to, toWal]) {
-      if (left !== undefined) await removeRemains(left);
-    }
-  };
+): Promise<{ readonly moved: MovedMember; readonly keptAt: readonly string[] }> {
+  const { dataDir } = options;
+  const to = importedDir(await findStoreDisk(dataDir));
   // Left by an interrupted import: the upstream member may have run since.
-  await clear();
-  const elsewhere = { onlyJustRestored, ...(toWal !== undefined && { toWal }) };
-  const importing = importMember({ from: dataDir, walDir, to, ...elsewhere }, tools);
-  const moved = await importing.catch(async (error: unknown) => {
-    await clear().catch(() => undefined);
+  await removeRemains(to);
+  try {
+    const moved = await importMember({ ...options, from: dataDir, walDir: separateWalDir(options), to }, tools);
+    const time = new Date(tools.clock.wallMs()).toISOString().replaceAll(":", "").slice(0, 17);
+    const { keptAt } = await replaceMember(options, { built: to, label: `official-${time}Z` });
+    return { moved, keptAt };
+  } catch (error) {
+    await removeRemains(to).catch(() => undefined);
     throw error;
-  });
-  const keptAt = await putImportedInPlace(dataDir, walDir, new Date(tools.clock.wallMs()));
-  return { moved, keptAt };
+  }
 }
 
 async function factsOf(path: string): Promise<UpstreamInfo> {

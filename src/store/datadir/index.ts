@@ -1,3 +1,4 @@
+export { clearMember, hasMemberData } from "./clear-member.ts";
 export { cloneMember } from "./clone-member.ts";
 export { type CopiedLog, copyLog, isUsersV2Request } from "./copied-log.ts";
 export {
@@ -10,6 +11,7 @@ export {
   rejectLinksIn,
   stoppedMembers,
   waitForDataDir,
+  withStoppedMember,
 } from "./data-dir.ts";
 export { exportMember, writeStoreFile } from "./export-member.ts";
 export {

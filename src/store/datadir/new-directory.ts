@@ -1,8 +1,18 @@
 // Creates a directory atomically: under another name, synced, and then renamed. For an existing empty directory the
 // same applies to its content.
-import { constants, copyFile, link, lstat, mkdir, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
+import { constants, copyFile, link, lstat, mkdir, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { hostDisk, makeNamesDurable, removeRemains } from "../../platform/host/index.ts";
+import {
+  findStoreDisk,
+  hostDisk,
+  isOccupied,
+  isReservedName,
+  type MemberLocation,
+  makeNamesDurable,
+  removeRemains,
+  replaceMember,
+  syncTree,
+} from "../../platform/host/index.ts";
 
 const unfinishedName = ".partial";
 /** This entry distinguishes a data directory from an empty one, so it is renamed last. */
@@ -52,34 +62,45 @@ async function namesInOrder(dir: string): Promise<string[]> {
   return names.sort((a, b) => Number(a === lastName) - Number(b === lastName));
 }
 
-/** Whether the path is free, or an empty directory; the remains of a killed process in it do not count. */
+/** Whether the path is free, or a directory with nothing but empty disks and the remains of a killed process. */
 export async function isVacant(path: string): Promise<boolean> {
   const found = await stat(path).catch(() => undefined);
-  if (found === undefined) return true;
+  if (found === undefined) return !(await exists(path));
   if (!found.isDirectory()) return false;
-  return (await readdir(path)).every((name) => name === unfinishedName);
+  for (const name of await listContent(path)) if (await isOccupied(join(path, name))) return false;
+  return true;
+}
+
+/** Whether a vacant data directory has mount points or links for parts of its member. */
+export async function hasDisks(dataDir: string): Promise<boolean> {
+  return (await exists(dataDir)) && (await listContent(dataDir)).length > 0;
+}
+
+async function listContent(path: string): Promise<string[]> {
+  return (await readdir(path)).filter((name) => name !== unfinishedName && name !== "lost+found");
+}
+
+/** Like `makeDirectory`, for a data directory that `hasDisks`. `fill` creates an ordinary one, with its WAL inside. */
+export async function fillDisks<T>(location: MemberLocation, fill: (building: string) => Promise<T>): Promise<T> {
+  const built = join(await findStoreDisk(location.dataDir), unfinishedName);
+  await removeRemains(built);
+  await mkdir(built, { mode: 0o700 });
+  try {
+    const result = await fill(built);
+    await replaceMember(location, { built, label: "before-0" });
+    return result;
+  } finally {
+    await rm(built, { recursive: true, force: true });
+  }
+}
+
+/** Fills a vacant data directory, whatever its disks. */
+export async function makeDataDir<T>(dataDir: string, fill: (building: string) => Promise<T>): Promise<T> {
+  return (await hasDisks(dataDir)) ? fillDisks({ dataDir, walDir: "" }, fill) : makeDirectory(dataDir, fill);
 }
 
 export async function exists(path: string): Promise<boolean> {
   return (await lstat(path).catch(() => undefined)) !== undefined;
-}
-
-async function syncTree(dir: string): Promise<void> {
-  for (const entry of await readdir(dir, { withFileTypes: true })) {
-    const path = join(dir, entry.name);
-    if (entry.isDirectory()) await syncTree(path);
-    else await syncPath(path);
-  }
-  await syncPath(dir);
-}
-
-async function syncPath(path: string): Promise<void> {
-  const handle = await open(path, "r");
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
 }
 
 /** Copies the matching files of a directory; shares their data if the file system supports it. */
@@ -99,6 +120,7 @@ const unchanging = /\.(seg|ldb)$/;
 export async function copyDatabases(from: string, to: string): Promise<void> {
   await mkdir(to, { recursive: true, mode: 0o700 });
   for (const entry of await readdir(from, { withFileTypes: true })) {
+    if (isReservedName(entry.name) || entry.name.startsWith("damaged")) continue;
     const [source, target] = [join(from, entry.name), join(to, entry.name)];
     if (entry.isDirectory()) await copyDatabases(source, target);
     else if (unchanging.test(entry.name)) await link(source, target).catch(() => copy(source, target));

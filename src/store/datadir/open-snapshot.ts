@@ -2,7 +2,7 @@
 import { mkdtemp, readdir, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
-import { actAs, memberPaths } from "../../platform/host/index.ts";
+import { actAs, isPinned, memberPaths } from "../../platform/host/index.ts";
 import { openLevelBackend } from "../backend/index.ts";
 import { loadMembership } from "../membership/index.ts";
 import { acquireDataDir, findDataOwner, type MemberTools, memberTools } from "./data-dir.ts";
@@ -129,7 +129,7 @@ async function holdsDatabase(path: string): Promise<boolean> {
 
 /** Beside the store, where there is room and tables can be shared; elsewhere if that directory is read-only. */
 async function chooseScratchParent(store: string): Promise<string> {
-  const beside = dirname(store);
+  const beside = (await isPinned(store)) ? store : dirname(store);
   try {
     await rm(await mkdtemp(join(beside, ".etcd-store-")), { recursive: true });
     return beside;

@@ -2,7 +2,7 @@ import { mkdir, readdir, rm, rmdir } from "node:fs/promises";
 import { dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { parseHexId } from "../../platform/base/index.ts";
 import { parseEtcdUrl, parseInitialCluster } from "../../platform/config/index.ts";
-import { fillAsOwner, isOwnFile, memberPaths } from "../../platform/host/index.ts";
+import { fillAsOwner, isOwnFile, isPinned, listPinned, memberPaths } from "../../platform/host/index.ts";
 import { EntryType } from "../../raft/index.ts";
 import { etcdserverpb, raftpb } from "../../wire/protobuf/index.ts";
 import type { BoltFile } from "../backend/bolt/index.ts";
@@ -26,7 +26,7 @@ import { importStore, readMeta, type StoreImport } from "../snapshot/index.ts";
 import { createWal, SnapshotFiles } from "../wal/index.ts";
 import { confStateOf } from "./copied-log.ts";
 import { type MemberTools, sha1 } from "./data-dir.ts";
-import { makeDirectory } from "./new-directory.ts";
+import { fillDisks, hasDisks, makeDirectory } from "./new-directory.ts";
 import { checkSameStore } from "./store-file.ts";
 
 interface MemberRestore {
@@ -65,6 +65,9 @@ export async function buildMember(
   fill: (store: string) => Promise<LogStart>,
   tools: MemberTools,
 ): Promise<void> {
+  if (await hasDisks(dataDir)) {
+    return fillDisks({ dataDir, walDir }, (building) => buildMember({ dataDir: building, walDir: "" }, fill, tools));
+  }
   const inside = walDir === "" ? undefined : relativePathInside(dataDir, walDir);
   const isLogApart = walDir !== "" && inside === undefined;
   let isLogMade = false;
@@ -95,9 +98,10 @@ export function restoreAsOwner(restore: MemberRestore, tools: MemberTools): Prom
   return fillAsMemberOwner(restore, () => restoreMember(restore, tools));
 }
 
-export function fillAsMemberOwner({ dataDir, walDir }: Directories, fill: () => Promise<void>): Promise<void> {
+export async function fillAsMemberOwner({ dataDir, walDir }: Directories, fill: () => Promise<void>): Promise<void> {
   const isWalApart = walDir !== "" && relativePathInside(dataDir, walDir) === undefined;
-  return fillAsOwner([dataDir, ...(isWalApart ? [walDir] : [])], fill);
+  const walDirs = isWalApart || (walDir !== "" && (await isPinned(walDir))) ? [walDir] : [];
+  return fillAsOwner([dataDir, ...(await listPinned(dataDir)), ...walDirs], fill);
 }
 
 /** The path from one directory to another inside it; undefined if it is not inside. */

@@ -119,7 +119,9 @@ export class PowerCut {
     const { id, isDirectory } = entryAt(path);
     const content = isDirectory
       ? new Map(readdirSync(path).map((name) => [name, entryAt(join(path, name))]))
-      : readFileSync(path, "latin1");
+      : lstatSync(path).isSymbolicLink()
+        ? ""
+        : readFileSync(path, "latin1");
     this.#durable.set(id, content);
   }
 
@@ -152,8 +154,8 @@ function pathExists(path: string): boolean {
 /** Everything in the directory with its current path. */
 function placesIn(directory: string): ReadonlyMap<string, string> {
   const places = new Map([[entryAt(directory).id, directory]]);
-  for (const name of readdirSync(directory, { recursive: true, encoding: "utf8" })) {
-    const path = join(directory, name);
+  for (const { parentPath, name } of readdirSync(directory, { recursive: true, withFileTypes: true })) {
+    const path = join(parentPath, name);
     if (pathExists(path)) places.set(entryAt(path).id, path);
   }
   return places;

@@ -1,0 +1,145 @@
+// Replaces all data of a member, on all of its disks, as one step. The new data is first made durable beside the old.
+// Then `<data-dir>/REPLACING` records the decision, and whoever finds that file completes the renames. The caller holds
+// the lock of the data directory.
+import { readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { MemberLayout, type MemberLocation, type MemberPart, separateWalDir } from "./member-layout.ts";
+import { pathExists, syncDirectory } from "./names.ts";
+import { removeRemains } from "./remains.ts";
+import { replaceFile } from "./staged-file.ts";
+
+const incoming = "etcd-incoming";
+const labelPattern = /^[\w-]+$/;
+
+/** Root may read a journal that the service's account has written, so no path is taken from it. */
+interface Journal {
+  readonly parts: readonly MemberPart[];
+  readonly walDir: string;
+  /** The label that the data in use gets; absent once all of it has been moved. */
+  readonly keep?: string;
+  /** The label of the data to use; absent once all of it is in use. */
+  readonly use?: string;
+}
+
+interface ReplaceOptions {
+  /** A complete data directory in `findStoreDisk`, with its WAL inside. It is consumed. Undefined: no new data. */
+  readonly built: string | undefined;
+  /** The old data is kept under this label, with a number appended if it is taken. */
+  readonly label: `${"before" | "official" | "removed"}-${string}`;
+  /** Called when the old data is out of use, and the new data not yet in use. */
+  readonly onMovedOut?: () => void;
+}
+
+export interface ReplacedMember {
+  /** The directories with the old data. */
+  readonly keptAt: readonly string[];
+  /** Deletes the new data, and uses the old data again. */
+  putBack(): Promise<void>;
+}
+
+/** @throws the system's error, with the old data in use unless `isReplacementUnfinished` */
+export async function replaceMember(location: MemberLocation, options: ReplaceOptions): Promise<ReplacedMember> {
+  const { built, label } = options;
+  await resumeReplacement(location);
+  const layout = await MemberLayout.find(location);
+  const journal = { parts: layout.parts, walDir: separateWalDir(location) };
+  await cleanUp(layout);
+  let kept: string = label;
+  for (let count = 2; (await layout.list(kept)).length > 0; count++) kept = `${label}-${count}`;
+  const begin = async (keep: string, use: string): Promise<void> => {
+    for (const one of [keep, use]) await layout.create(one);
+    await writeJournal(location, { ...journal, keep, use });
+  };
+  try {
+    if (built !== undefined) {
+      await layout.create(incoming);
+      await layout.fill(incoming, join(built, "member"));
+      await removeRemains(built);
+    }
+    await begin(kept, incoming);
+    await layout.moveOut(kept);
+  } catch (error) {
+    if (await isReplacementUnfinished(location.dataDir)) await writeJournal(location, { ...journal, use: kept });
+    await resumeReplacement(location);
+    await cleanUp(layout);
+    throw error;
+  }
+  options.onMovedOut?.();
+  await resumeReplacement(location);
+  return {
+    keptAt: await layout.list(kept),
+    async putBack() {
+      await begin(incoming, kept);
+      await resumeReplacement(location);
+    },
+  };
+}
+
+export function isReplacementUnfinished(dataDir: string): Promise<boolean> {
+  return pathExists(journalPath(dataDir));
+}
+
+/**
+ * Completes an interrupted replacement. @returns whether there was one
+ * @throws {Error} if one of its directories is missing
+ */
+export async function resumeReplacement(location: MemberLocation): Promise<boolean> {
+  if (!(await isReplacementUnfinished(location.dataDir))) return false;
+  const { keep, use, ...journal } = await readJournal(location);
+  const layout = new MemberLayout(location, journal.parts);
+  // A killed process may have renamed the journal into place without a sync.
+  await syncDirectory(location.dataDir);
+  if (use !== undefined) {
+    for (const path of layout.directories.map((directory) => join(directory, use))) {
+      if (!(await pathExists(path))) throw cannotFinish(location, `${path} does not exist; mount its disk`);
+    }
+    if (keep !== undefined) {
+      await layout.moveOut(keep);
+      await writeJournal(location, { ...journal, use });
+    }
+    await layout.moveIn(use);
+    await writeJournal(location, journal);
+  }
+  await cleanUp(layout);
+  await rm(journalPath(location.dataDir));
+  await syncDirectory(location.dataDir);
+  return true;
+}
+
+async function cleanUp(layout: MemberLayout): Promise<void> {
+  for (const path of await layout.list(incoming)) await rm(path, { recursive: true, force: true });
+  await layout.prune();
+}
+
+function journalPath(dataDir: string): string {
+  return join(dataDir, "REPLACING");
+}
+
+function writeJournal({ dataDir }: MemberLocation, journal: Journal): Promise<void> {
+  return replaceFile(journalPath(dataDir), `${JSON.stringify(journal)}\n`, { mode: 0o600 });
+}
+
+async function readJournal(location: MemberLocation): Promise<Journal> {
+  const path = journalPath(location.dataDir);
+  const journal = parseJournal(await readFile(path, "utf8"));
+  if (journal === undefined) throw cannotFinish(location, `${path} is damaged`);
+  const { walDir } = journal;
+  if (walDir === separateWalDir(location)) return journal;
+  const remedy = walDir === "" ? "start without --wal-dir" : `start with --wal-dir ${walDir}`;
+  throw cannotFinish(location, `its WAL is in ${walDir || "the data directory"}; ${remedy}`);
+}
+
+function parseJournal(text: string): Journal | undefined {
+  try {
+    const journal = JSON.parse(text) as Journal;
+    const { parts, walDir, use, keep } = journal;
+    const hasLabels = [keep, use].every((label) => label === undefined || labelPattern.test(label));
+    return hasLabels && parts.includes("wal-dir") === (walDir !== "") ? journal : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function cannotFinish({ dataDir }: MemberLocation, reason: string): Error {
+  return new Error(`Cannot finish replacing the data in ${dataDir}: ${reason}`);
+}

@@ -1,0 +1,25 @@
+// Puts the data of a member aside, so that its next start is that of a new member.
+import { readdir, rename } from "node:fs/promises";
+import { join } from "node:path";
+import { isOccupied, isReplacementUnfinished, type MemberLocation, replaceMember } from "../../platform/host/index.ts";
+import { memberTools, withStoppedMember } from "./data-dir.ts";
+import { exists } from "./new-directory.ts";
+
+/** A separate WAL counts too, because it survives the loss of the data disk. */
+export async function hasMemberData({ dataDir, walDir }: MemberLocation): Promise<boolean> {
+  if ((await isReplacementUnfinished(dataDir)) || (await isOccupied(join(dataDir, "member")))) return true;
+  return walDir !== "" && (await exists(walDir)) && (await readdir(walDir)).some((name) => name.endsWith(".wal"));
+}
+
+/** @returns the directories in which the data is kept @throws {DataInUseError} */
+export function clearMember(location: MemberLocation, now: Date): Promise<readonly string[]> {
+  const label = `removed-${now.toISOString().replace(/[-:]|\.\d+/g, "")}` as const;
+  const tools = memberTools({ stderr: { isTerminal: false, write: () => undefined } });
+  return withStoppedMember({ ...location, tools }, async () => {
+    // Without a member, this directory would make the host a proxy.
+    const proxy = join(location.dataDir, "proxy");
+    const kept = (await exists(proxy)) ? [`${proxy}.${label}`] : [];
+    for (const path of kept) await rename(proxy, path);
+    return [...(await replaceMember(location, { built: undefined, label })).keptAt, ...kept];
+  });
+}
