@@ -33,7 +33,7 @@ test("profile names are literal", () => {
 });
 
 test("values are literal, up to a comment after whitespace", () => {
-  for (const secret of ["a;b#c", "#a", "a\\\\b\\;", '"a"', "'a'", "a+/b==", "true", "null", "007"]) {
+  for (const secret of ["a;b#c", "#a", "a\\\\b\\;", '"a', "a'b'", "a+/b==", "true", "null", "007"]) {
     assert.equal(parse(keys("a", secret)).secretKey, secret);
     assert.equal(parse(keys("a", `${secret} ; comment`)).secretKey, secret);
   }
@@ -85,4 +85,9 @@ test("a file may be in UTF-16, and have the lines of a shell", async (t) => {
   const text = "\ufeffexport AWS_ACCESS_KEY_ID=a\r\nexport AWS_SECRET_ACCESS_KEY=b\r\n";
   await writeFile(path, text, { encoding: "utf16le", mode: 0o600 });
   assert.deepEqual(await readS3Credentials(path), { accessKey: "a", secretKey: "b", sessionToken: undefined });
+});
+
+test("quotes around a value are not part of it", () => {
+  const text = `${keys('"a"', "'b#c' # comment")}aws_session_token = ""\n`;
+  assert.deepEqual(parse(text), { accessKey: "a", secretKey: "b#c", sessionToken: undefined });
 });

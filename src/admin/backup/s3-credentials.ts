@@ -72,7 +72,7 @@ function selectProfile(text: string, { path, profile }: Source): { readonly name
 
 /**
  * Rewrites a line so that `ini` reads it as AWS's tools do. Left alone, `ini` nests sections at dots, cuts values at
- * any `;` or `#`, interprets quotes and backslashes, and misses a header that is indented or followed by a comment.
+ * any `;` or `#`, interprets backslashes, and misses a header that is indented or followed by a comment.
  */
 function escapeLine(raw: string): string {
   // This also removes a byte order mark.
@@ -82,6 +82,8 @@ function escapeLine(raw: string): string {
   if (section !== undefined) return `[${JSON.stringify(`:${section.replaceAll(".", "\\.")}`)}]`;
   // A comment after a value must follow whitespace.
   const [, key, value] = /^(?:export\s+)?(\w+)\s*=\s*(.*?)(?:\s+[;#].*)?$/.exec(line) ?? [];
+  // Files for a shell have quotes, which AWS's SDK for Go removes too.
+  const bare = value?.replace(/^(["'])(.*)\1$/, "$2");
   // With "[]" a repeated key keeps all its values, so that the first one applies.
-  return key === undefined ? "" : `${key.toLowerCase()}[]=${JSON.stringify(value)}`;
+  return key === undefined ? "" : `${key.toLowerCase()}[]=${JSON.stringify(bare)}`;
 }
