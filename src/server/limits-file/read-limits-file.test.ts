@@ -63,3 +63,10 @@ test("the example in the docs is valid", () => {
   const [, example = ""] = /```yaml\n(.*?)```/s.exec(page)!;
   assert.ok(read(example).users.size > 0);
 });
+
+test("an alias is rejected with its line, wherever it is", () => {
+  for (const line of ["b: *all", "b: { watches: *five }", "b: { <<: *all }", "*five : {}"]) {
+    const text = `users:\n  a: &all { watches: &five 5 }\n  ${line}\n`;
+    assert.throws(() => read(text), /limits.yml:3: YAML aliases are not supported/);
+  }
+});

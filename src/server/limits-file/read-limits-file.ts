@@ -11,7 +11,7 @@
 //         app/: { keys: 10000, bytes: 100MiB }
 //
 // A user without a limit of its own has the default. `none` means no limit.
-import { isMap, isScalar, LineCounter, type Pair, parseDocument, type Scalar, type YAMLMap } from "yaml";
+import { isAlias, isMap, isScalar, LineCounter, type Pair, parseDocument, type Scalar, type YAMLMap } from "yaml";
 import { replacementCharacter } from "../../platform/config/index.ts";
 import type { Limits, LimitsTable, PrefixLimits } from "../api/index.ts";
 
@@ -118,6 +118,9 @@ class Reader {
       const name = this.name(pair);
       // The limits would silently apply to no user or key.
       if (name.includes(replacementCharacter)) throw this.errorFor(pair, "the name is not UTF-8", "a file in UTF-8");
+      if (isAlias(pair.key) || isAlias(pair.value)) {
+        throw this.errorFor(pair, "YAML aliases are not supported", "the value itself, or shared limits under default");
+      }
       if (names.has(name)) throw this.errorFor(pair, "Map keys must be unique", "YAML");
       names.add(name);
     }
