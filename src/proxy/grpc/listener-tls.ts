@@ -77,8 +77,9 @@ async function resolveTlsFiles(
     return { cert: { setting: "--cert-file", path: cert }, key: { setting: "--key-file", path: key }, ...others };
   }
   if (!isAuto) {
-    if (Object.keys(others).length === 0) return undefined;
-    throw new Error("TLS for clients requires a certificate: set --cert-file and --key-file");
+    if (caBundleFile !== "") throw new Error("TLS for clients requires a certificate: set --cert-file and --key-file");
+    if (revokedFile !== "") making.logger.warn("--client-crl-file has no effect: clients connect without TLS");
+    return undefined;
   }
   const options = {
     directory: join(settings.dataDir, "fixtures", "proxy"),

@@ -291,3 +291,9 @@ test("an invalid command line makes the proxy exit with an error that names the 
     assert.equal(result.exit, 1);
   }
 });
+
+test("a CRL without TLS only causes a warning", async (t) => {
+  const { client, process } = await setUp(t, ["--client-crl-file", join(await temporaryDirectory(t), "missing")]);
+  await client.ask(Put, put("a"));
+  assert.match(process.log.text, /--client-crl-file has no effect/);
+});
