@@ -16,7 +16,8 @@ import { badArguments, CliError, type CliInvocation, exitCodes, interruption } f
 import type { Settings } from "../../platform/config/index.ts";
 import { createReporter } from "./admin-adapter.ts";
 import { clientOptions, prepare } from "./connection.ts";
-import { confirm, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
+import { openOutcome } from "./outcome.ts";
+import { confirm, describeTime, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
 
 const oneSourceText = "exactly one of --latest, --revision, --at, --like or a file is required";
 
@@ -83,13 +84,14 @@ function applyLike({ args, flags }: CliInvocation, { restored }: Model): void {
 }
 
 function readPoint(invocation: CliInvocation): Promise<ChosenPoint> {
-  const { args, flags, io } = invocation;
+  const { args, flags } = invocation;
   const [path, ...others] = args;
   if (others.length > 0) throw badArguments("restore command accepts one file");
-  const target = readRestoreTarget(flags, io.date());
+  const target = readRestoreTarget(invocation);
   if ([path !== undefined, flags.bool("latest"), target !== undefined].filter(Boolean).length !== 1) {
     throw badArguments(oneSourceText);
   }
+  if (target?.kind === "time") openOutcome(invocation).reporter.info(`time      ${describeTime(target)}`);
   if (path !== undefined) return resolveRestoreSource({ kind: "file", path });
   return resolveRestoreSource({
     kind: "backups",

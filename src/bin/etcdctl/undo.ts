@@ -2,7 +2,7 @@ import { applyUndo, type Difference, describeReverted, planUndo } from "../../ad
 import { shellQuote } from "../../platform/base/index.ts";
 import { badArguments, type CliInvocation, goQuote, unsupported } from "../../platform/cli/index.ts";
 import { loadCommandConfig, withClientFor } from "./connection.ts";
-import { confirm, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
+import { confirm, describeTime, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
 
 /** Lines of the difference that are shown. */
 const shownKeysMax = 100;
@@ -27,10 +27,12 @@ export async function undo(invocation: CliInvocation): Promise<void> {
       text.line(line);
       text.flush();
     };
+    const target = readRestoreTarget(invocation);
+    if (target?.kind === "time") print(`Time: ${describeTime(target)}`);
     const { revision, currentRevision, backupPath, differences } = await planUndo(connection, {
       key,
       isPrefix,
-      target: readRestoreTarget(flags, io.date()),
+      target,
       lookup: readBackupLookup(invocation),
       storeLog: io.stderr,
     });

@@ -28,6 +28,7 @@ test("a member is restored to its state just before a delete", async (t) => {
   const at = new Date(atMs).toISOString();
   const byTime = await m1.restore("--directory", place.path, "--at", at, "--dry-run");
   assert.match(byTime.stdout, /restores {2}revision 4 of /, byTime.stderr);
+  assert.match(byTime.stdout, /^time {6}\S+\+00:00 \(\S+Z\)\n/);
   assert.match(dry.stdout, /drops {5}what was written later, up to revision 5/);
   assert.equal((await m1.content()).revision, last);
   const { exit, stdout, stderr } = await m1.restore(...from);
