@@ -15,11 +15,12 @@ export const topLevelDirectories: readonly string[] = [
 ];
 
 /**
- * Every module and those it may import, besides itself and `platform/base`. "*" stands for all that the order above
- * allows.
+ * Every module and those it may import, besides itself and `platform/base`. Those that are not pure may also import
+ * `platform/address`. "*" stands for all that the order above allows.
  */
 export const allowedImports: Readonly<Record<string, readonly string[]>> = {
   "platform/base": [],
+  "platform/address": [],
   "platform/host": [],
   "platform/config": [],
   "platform/pem": [],

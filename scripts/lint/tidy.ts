@@ -50,7 +50,8 @@ const rankOf = (module: string): number => topLevelDirectories.indexOf(module.sp
 /** Tests may import any module. */
 function checkDependencies(file: SourceFile, module: string): string[] {
   if (isTest(file.path)) return [];
-  const allowed = [baseModule, ...(allowedImports[module] ?? [])];
+  const shared = pureModules.has(module) || module === baseModule ? [] : ["platform/address"];
+  const allowed = [baseModule, ...shared, ...(allowedImports[module] ?? [])];
   return findRelativeImports(file).flatMap((target) => {
     const other = moduleOf(target);
     if (other === undefined || other === module) return [];

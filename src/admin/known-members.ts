@@ -1,5 +1,7 @@
 // The members of this machine's cluster. ETCD_INITIAL_CLUSTER is outdated by the first membership change, so it is the
 // last resort. Needs neither a quorum nor a user.
+
+import { includesUrl } from "../platform/address/index.ts";
 import { formatHexId } from "../platform/base/index.ts";
 import type { Settings } from "../platform/config/index.ts";
 import { readMovedPeers, readRecordedMembers } from "../platform/host/index.ts";
@@ -106,7 +108,7 @@ function listConfigured({ initialCluster }: Settings): KnownMember[] {
 }
 
 function hasOwnPeerUrl({ initialAdvertisePeerUrls }: Settings, { peerUrls }: KnownMember): boolean {
-  return initialAdvertisePeerUrls.some(({ href }) => peerUrls.includes(href));
+  return initialAdvertisePeerUrls.some(({ href }) => includesUrl(peerUrls, href));
 }
 
 /** A member that has not started has no name, and one that is moving has other URLs. */

@@ -1,5 +1,7 @@
 // Queries members at their peer addresses, which respond even without a quorum. No user is needed: with TLS, the
 // certificate of this machine's member is enough.
+
+import { formatHostPort, isWildcard } from "../platform/address/index.ts";
 import type { Settings } from "../platform/config/index.ts";
 import { fetchPage, type Page } from "./fetch-page.ts";
 
@@ -28,12 +30,10 @@ export function queryPeer(tls: PeerTls | undefined, peerUrl: string, path: strin
  * @param address - An additional address of this machine.
  */
 export function localPeerUrls({ listenPeerUrls }: Settings, address?: string): readonly string[] {
-  const places = listenPeerUrls.flatMap(({ href }) => {
-    const { hostname, port, protocol } = new URL(href);
-    const isEverywhere = hostname === "0.0.0.0" || hostname === "[::]";
-    const other = address?.includes(":") ? `[${address}]` : address;
-    const hosts = [isEverywhere ? "127.0.0.1" : hostname, ...(other === undefined ? [] : [other])];
-    return hosts.map((host) => `${protocol}//${host}:${port}`);
+  const places = listenPeerUrls.flatMap((url) => {
+    if (url.kind === "unix") return [url.href];
+    const hosts = [isWildcard(url.host) ? "127.0.0.1" : url.host, ...(address === undefined ? [] : [address])];
+    return hosts.map((host) => `${url.scheme}://${formatHostPort(host, url.port)}`);
   });
   return [...new Set(places)];
 }

@@ -5,6 +5,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { LightClient } from "../client/light/index.ts";
+import { isLoopback } from "../platform/address/index.ts";
 import { ConfigError, type RunResolution, resolveSettings, type Settings } from "../platform/config/index.ts";
 import { dataDirLockName, inspectDataDir, keepAliveDuring, Log, RealClock } from "../platform/host/index.ts";
 import {
@@ -102,8 +103,7 @@ async function withBitnamiDataDir(env: Environment, resolution: RunResolution | 
 
 /** Warns if all client listeners are on loopback, where a published port does not reach them. */
 function warnUnreachable({ listenClientUrls }: Settings): void {
-  const isLocal = ({ href }: { readonly href: string }): boolean => /^https?:\/\/(localhost|127\.|\[::1\])/.test(href);
-  if (!listenClientUrls.every(isLocal)) return;
+  if (!listenClientUrls.every((url) => url.kind === "tcp" && isLoopback(url.host))) return;
   logger.warn("clients outside of this container cannot reach the server", {
     "listen-client-urls": listenClientUrls.map(({ href }) => href),
     remedy: "ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 and ETCD_ADVERTISE_CLIENT_URLS",

@@ -1,6 +1,7 @@
 // All transcripts of upstream etcd in the repository.
 import { join, relative } from "node:path";
 import { etcdctlRecordingFile, recordEtcdctl } from "../bin/etcdctl/transcripts.ts";
+import { addressRecordingFile, recordAddressVerdicts } from "../conformance/address/verdicts.ts";
 import { grpcRecordingFile, grpcTranscript } from "../conformance/grpc-transcript.ts";
 import { inventoryFile, inventoryVersions } from "../conformance/inventory/lines.ts";
 import { recordInventory } from "../conformance/inventory/record-inventory.ts";
@@ -26,9 +27,10 @@ export const recordings: readonly Recording[] = [
   })),
   { version: "3.7.4", path: inRepository(grpcRecordingFile), record: () => grpcTranscript("upstream") },
   { version: "3.7.4", path: inRepository(gatewayRecordingFile), record: recordGateway },
-  // These two do not run etcd, but the Go that builds this version.
+  // These three do not run etcd, but the Go that builds this version.
   { version: "3.7.4", path: inRepository(x509RecordingFile), record: recordGoVerdicts },
   { version: "3.7.4", path: inRepository(pemRecordingFile), record: recordGoLoaders },
+  { version: "3.7.4", path: inRepository(addressRecordingFile), record: recordAddressVerdicts },
   ...inventoryVersions.map((version) => ({
     version,
     path: inRepository(inventoryFile(version)),

@@ -6,6 +6,7 @@ import {
   formatUpstreamError,
   type UnaryCaller,
 } from "../../client/light/index.ts";
+import { includesUrl } from "../../platform/address/index.ts";
 import { formatHexId } from "../../platform/base/index.ts";
 import { readRecordedMembers } from "../../platform/host/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
@@ -135,7 +136,7 @@ function isRelated(view: ClusterView | undefined, { remembered, recorded }: Know
   if (view.members.some(({ id }) => recorded.some((member) => member.id === id))) return true;
   const known = [...recorded, ...(remembered?.members ?? [])];
   const isKnown = ({ name, peerUrls }: RememberedMember): boolean =>
-    known.some((member) => member.name === name && member.peerUrls.some((url) => peerUrls.includes(url)));
+    known.some((member) => member.name === name && member.peerUrls.some((url) => includesUrl(peerUrls, url)));
   return view.members.length > 1 && view.members.every(isKnown);
 }
 

@@ -7,6 +7,7 @@ import { type Agent, request as httpRequest, type IncomingMessage } from "node:h
 import type { LookupFunction } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { setTimeout as pause } from "node:timers/promises";
+import { unbracketHost } from "../../platform/address/index.ts";
 import { createServiceAgent, type Environment, findHttpProxy } from "../../platform/dial/index.ts";
 import { CertificateError, type TrustStore } from "../../platform/x509/index.ts";
 import type { Copy, CopyStore } from "./copy-store.ts";
@@ -234,7 +235,7 @@ export class S3Store implements CopyStore {
       headers,
       timeout: idleMsMax,
       ...(this.#lookup === undefined ? {} : { lookup: this.#lookup }),
-      host: isVirtualHost ? `${this.#bucket}.${url.hostname}` : url.hostname.replace(/^\[|\]$/g, ""),
+      host: isVirtualHost ? `${this.#bucket}.${url.hostname}` : unbracketHost(url.hostname),
       port: url.port || (url.protocol === "https:" ? 443 : 80),
       path: search === "" ? path : `${path}?${search}`,
     };

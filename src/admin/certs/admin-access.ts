@@ -1,5 +1,6 @@
 // How the admin identity of this machine reaches its cluster.
 
+import { canonicalHost, urlHost } from "../../platform/address/index.ts";
 import { readTrusted } from "../../platform/host/index.ts";
 import { type HostSettings, readHostSettings, readMemberSettings } from "./host-settings.ts";
 import { identityFile } from "./identity-files.ts";
@@ -44,11 +45,10 @@ export async function listMemberEndpoints(settingsFile: string): Promise<string[
 
 async function areMembers(host: HostSettings, endpoints: readonly string[]): Promise<boolean> {
   if (!endpoints.every((endpoint) => endpoint.startsWith("https://") && URL.canParse(endpoint))) return false;
-  const hostOf = (url: string) => new URL(url).hostname.replace(/^\[|\]$/g, "");
-  const configured = new Set(host.members.flatMap(({ hosts }) => hosts));
-  const others = endpoints.map(hostOf).filter((name) => !configured.has(name));
+  const configured = new Set(host.members.flatMap(({ hosts }) => hosts.map(canonicalHost)));
+  const others = endpoints.map(urlHost).filter((name) => !configured.has(name));
   if (others.length === 0) return true;
   const { members } = await (await import("../known-members.ts")).findKnownMembers(host.settings);
-  const known = members.flatMap(({ clientUrls }) => clientUrls.map(hostOf));
+  const known = members.flatMap(({ clientUrls }) => clientUrls.map(urlHost));
   return others.every((name) => known.includes(name));
 }

@@ -1,7 +1,7 @@
 // Host names and addresses as the SANs of a certificate (RFC 5280, 4.2.1.6).
 
-import { isIP, SocketAddress } from "node:net";
 import { domainToASCII } from "node:url";
+import { formatIp, parseIp, unbracketHost } from "../../platform/address/index.ts";
 import { invalidArgument } from "../error.ts";
 import { memberSan } from "./signing.ts";
 
@@ -12,12 +12,8 @@ const dnsNameLengthMax = 253;
 
 /** Converts brackets, IPv6 with a dotted end and international names. @throws {AdminError} for what is no host */
 export function normalizeHost(given: string): string {
-  const bare = given.replace(/^\[(.*)\]$/, "$1");
-  if (isIP(bare) === 4) return bare;
-  if (isIP(bare) === 6 && !bare.includes("%")) {
-    const { address } = new SocketAddress({ address: bare, family: "ipv6" });
-    return /^::ffff:([\d.]+)$/.exec(address)?.[1] ?? new URL(`http://[${bare}]`).hostname.slice(1, -1);
-  }
+  const address = parseIp(unbracketHost(given));
+  if (address !== undefined) return formatIp(address);
   const name = (/^[ -~]*$/.test(given) ? given : domainToASCII(given)).replace(/\.$/, "");
   if (name.toLowerCase() === memberSan) throw invalidArgument(`the host name ${memberSan} is reserved`);
   if (dnsName.test(name) && name.length <= dnsNameLengthMax && !/^[\d.]+$/.test(name)) return name;

@@ -2,6 +2,7 @@
 
 import { readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
+import { isWildcard } from "../../platform/address/index.ts";
 import {
   checkSettings,
   type EtcdUrl,
@@ -109,11 +110,9 @@ async function resolveSettings(file: string): Promise<SettingsCheck> {
   return checkSettings({ argv, env: {}, readFile }, environment);
 }
 
-const everywhere: ReadonlySet<string> = new Set(["", "0.0.0.0", "::"]);
-
 function hostsOf(urls: readonly EtcdUrl[]): string[] {
   const hosts = urls.flatMap((url) => (url.kind === "tcp" ? [url.host] : []));
-  return [...new Set(hosts)].filter((host) => !everywhere.has(host));
+  return [...new Set(hosts)].filter((host) => !isWildcard(host));
 }
 
 /** Paths of systemd credentials are copies, which systemd makes from other files. */

@@ -1,6 +1,7 @@
 // Adds a member as a learner, and promotes it once it has caught up. Each step is idempotent.
 
 import { ClientError, formatUpstreamError } from "../../client/light/index.ts";
+import { includesUrl } from "../../platform/address/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
@@ -31,7 +32,7 @@ export async function addLearner(access: ClusterAccess, peerUrl: string): Promis
 }
 
 export async function findByPeerUrl(access: ClusterAccess, peerUrl: string): Promise<MemberReport | undefined> {
-  return (await access.members()).find(({ peerUrls }) => peerUrls.includes(peerUrl));
+  return (await access.members()).find(({ peerUrls }) => includesUrl(peerUrls, peerUrl));
 }
 
 /** Updates the member's peer URLs in the cluster. @throws {AdminError} */

@@ -1,8 +1,8 @@
 // etcdctl cluster add-proxy: a join file for each host that runs a proxy. The cluster itself does not change.
 
+import { isLoopback, urlHost } from "../../platform/address/index.ts";
 import { type CertPaths, hasCaIn, locateCa } from "../certs/paths.ts";
 import { AdminError, invalidArgument } from "../error.ts";
-import { isLoopback } from "../init/join-cluster.ts";
 import type { Host } from "../init/plan.ts";
 import { checkPort } from "../init/validate.ts";
 import type { ClusterAccess } from "./cluster-access.ts";
@@ -31,10 +31,7 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
   const advertised = members.flatMap(({ clientUrls, isLearner }) => (isLearner ? [] : clientUrls));
   const isSecure = advertised.some((url) => url.startsWith("https:"));
   const endpoints = advertised.filter((url) => url.startsWith(isSecure ? "https:" : "http:"));
-  if (
-    endpoints.every((url) => isLoopback(new URL(url).hostname)) &&
-    !hosts.every(({ address }) => isLoopback(address))
-  ) {
+  if (endpoints.every((url) => isLoopback(urlHost(url))) && !hosts.every(({ address }) => isLoopback(address))) {
     const text = `the members serve clients only at ${advertised.join(", ")}, which other machines cannot reach`;
     throw new AdminError(`${text}: set ETCD_LISTEN_CLIENT_URLS and ETCD_ADVERTISE_CLIENT_URLS, and restart them`);
   }

@@ -1,6 +1,7 @@
 // The cluster as seen from this machine: its members, their reachable endpoints and their status.
 
 import { ClientError, formatUpstreamError, type UnaryCaller } from "../../client/light/index.ts";
+import { urlHost } from "../../platform/address/index.ts";
 import { etcdserverpb, type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
 import { recordChange } from "../durable-changes.ts";
@@ -309,12 +310,7 @@ export function describeMember({
   name: given,
   peerUrls,
 }: Pick<MemberReport, "clientUrls" | "id" | "name" | "peerUrls">): Pick<MemberReport, "host" | "name" | "shown"> {
-  const host = hostOf(clientUrls[0] ?? peerUrls[0]!);
+  const host = urlHost(clientUrls[0] ?? peerUrls[0]!);
   const name = given || id.toString(16);
   return { host, name, shown: `${name} (${host})` };
-}
-
-/** Without the brackets of IPv6. */
-function hostOf(url: string): string {
-  return new URL(url.replace(/^[a-z]+:/, "http:")).hostname.replace(/^\[|\]$/g, "");
 }

@@ -1,6 +1,7 @@
 // etcdctl init --from: sets up this machine with the join file that `etcdctl cluster` wrote for it, and starts its
 // member.
 
+import { includesUrl } from "../../platform/address/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
@@ -103,11 +104,11 @@ async function joinWhenAdded(
     timeoutMs: options.waitMs,
     poll: async () => {
       const listed = await membersAtAny(file.peerUrls, plan);
-      if (listed.some(({ peerUrls }) => peerUrls.includes(peerUrl))) return listed;
+      if (listed.some(({ peerUrls }) => includesUrl(peerUrls, peerUrl))) return listed;
       throw new Error("etcdctl cluster grow must keep running on the other machine until it finishes");
     },
   });
-  const own = members.find(({ peerUrls }) => peerUrls.includes(peerUrl))!;
+  const own = members.find(({ peerUrls }) => includesUrl(peerUrls, peerUrl))!;
   let moved = "";
   if (own.name === "" && (await hasData(plan.dataDir, options.settingsFile))) {
     if (!file.replacesData) {

@@ -2,6 +2,7 @@
 
 import { createSocket } from "node:dgram";
 import { isIP } from "node:net";
+import { includesUrl, lookupOneAddress, urlHost } from "../../platform/address/index.ts";
 import { certificateDirectory } from "../certs/host-settings.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host, Ports } from "../init/plan.ts";
@@ -84,9 +85,7 @@ async function plannedCluster(
 ): Promise<Grown> {
   const isSecure = members.every(({ peerUrls }) => peerUrls[0]!.startsWith("https:"));
   checkPorts(ports);
-  const hidden = members.find(
-    ({ peerUrls }) => loopbackHosts.has(new URL(peerUrls[0]!).hostname) && !areAllLocal(hosts),
-  );
+  const hidden = members.find(({ peerUrls }) => loopbackHosts.has(urlHost(peerUrls[0]!)) && !areAllLocal(hosts));
   if (hidden !== undefined && (members.length > 1 || own === undefined)) {
     const text = `${hidden.name} has the peer address ${hidden.peerUrls[0]}, which other machines cannot reach`;
     throw new AdminError(`${text}: run this command on its machine`);
@@ -125,26 +124,29 @@ function areAllLocal(hosts: readonly Host[]): boolean {
 /** Rejects a name that is in use. A member with the same peer URL was added by an earlier run, and is accepted. */
 function checkNameIsFree({ name }: JoinFile, members: readonly MemberReport[], peerUrl: string): void {
   const taken = members.find((member) => member.name === name);
-  if (taken === undefined || taken.peerUrls.includes(peerUrl)) return;
+  if (taken === undefined || includesUrl(taken.peerUrls, peerUrl)) return;
   const text = `${name} is already a member, at ${taken.peerUrls.join(", ")}`;
   throw new AdminError(`${text}: to replace it, run etcdctl init --replace ${name} on the machine`);
 }
 
 /** The local address that this machine uses to reach `host`. No packet is sent. */
-function sourceAddress(host: string): Promise<string> {
+async function sourceAddress(host: string): Promise<string> {
+  // A name may have only IPv6 addresses. If it has none at all, `connect` reports that.
+  const target = await lookupOneAddress(host).catch(() => host);
   return new Promise((resolve, reject) => {
-    const socket = createSocket(isIP(host) === 6 ? "udp6" : "udp4");
+    const socket = createSocket(isIP(target) === 6 ? "udp6" : "udp4");
     const fail = ({ message }: Error) => {
       socket.close();
       const text = `cannot find the address of this machine for ${host}: ${message}`;
       reject(invalidArgument(`${text}; specify it with --address`));
     };
     socket.once("error", fail);
-    socket.connect(1, host, () => {
+    socket.once("connect", () => {
       const { address } = socket.address();
       socket.close();
       resolve(address);
     });
+    socket.connect(1, target);
   });
 }
 

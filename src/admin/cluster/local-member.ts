@@ -2,6 +2,7 @@
 
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
+import { includesUrl } from "../../platform/address/index.ts";
 import { decodeFileText } from "../../platform/config/index.ts";
 import { type MemberLocation, pathExists } from "../../platform/host/index.ts";
 import { type HostSettings, readHostSettings, readMemberSettings } from "../certs/host-settings.ts";
@@ -157,7 +158,7 @@ export async function findLocalMember(
   const settings = await readHostSettings(settingsFile);
   const member = members.find(({ name }) => name === settings?.name);
   if (settings === undefined || member === undefined) return undefined;
-  const isListed = member.clientUrls.some((one) => settings.clientUrls.includes(one));
+  const isListed = member.clientUrls.some((one) => includesUrl(settings.clientUrls, one));
   // After an interrupted move, its settings are ahead of the member.
   const knowsOthers = members.some(
     ({ host, name }) =>

@@ -5,6 +5,7 @@
 import { stat } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
+import { isThisMachine } from "../../platform/address/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { actAs, isRoot, type MovedPeers, movedPeersPath, replaceFile } from "../../platform/host/index.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
@@ -26,7 +27,6 @@ import { issueForMachines } from "./machine-certificates.ts";
 import { filesStep, joinInstructions } from "./machine-files.ts";
 import { buildMoves, findCycleBreakers } from "./move-order.ts";
 import type { JoinFileOptions, LocalOptions } from "./options.ts";
-import { isThisMachine } from "./restarter.ts";
 import type { Step, Task } from "./steps.ts";
 
 /** How long to wait for a process that holds the data directory to respond at its peer address. */

@@ -1,5 +1,6 @@
 // etcdctl cluster move: changes member addresses one at a time while the cluster runs.
 
+import { includesUrl } from "../../platform/address/index.ts";
 import { invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import { recordPeerUrls } from "./add-member.ts";
@@ -60,7 +61,7 @@ function moveStep(context: Context, { clientUrl, file, member, to }: Move<Member
     text: `move ${member.shown} to ${file.address}${isOwn ? `: write ${settingsFile} and restart` : ""}`,
     async run(reporter) {
       await access.waitUntilHealthy(timeoutMs);
-      const isThere = member.clientUrls.includes(clientUrl);
+      const isThere = includesUrl(member.clientUrls, clientUrl);
       if (isOwn && !isThere) {
         const settings = addressSettings(toJoinPlan(file, settingsFile), file.movedCluster!);
         before = await changeSettings(settingsFile, settings);

@@ -1,6 +1,7 @@
 // etcdctl init --replace: this machine takes the place of a member that is dead.
 
 import { readFile, rm } from "node:fs/promises";
+import { includesUrl } from "../../platform/address/index.ts";
 import { replaceFile } from "../../platform/host/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { recordChange } from "../durable-changes.ts";
@@ -45,7 +46,7 @@ export async function planReplacement(access: ClusterAccess, options: ReplaceOpt
   const note = await readFile(statePath, "utf8").catch(() => undefined);
   // The replacement has this peer URL, and either has not started or has a different ID than the removed member.
   const isSuccessor = (member: MemberReport) =>
-    member.peerUrls.includes(peerUrl) &&
+    includesUrl(member.peerUrls, peerUrl) &&
     (member.clientUrls.length === 0 || (note !== undefined && member.id.toString(16) !== note));
   const successor = members.find(isSuccessor);
   const dead = former === successor ? undefined : former;

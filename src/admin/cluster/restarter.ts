@@ -2,8 +2,8 @@
 // operator.
 
 import { readdir } from "node:fs/promises";
-import { networkInterfaces } from "node:os";
 import { dirname, join } from "node:path";
+import { isThisMachine } from "../../platform/address/index.ts";
 import { readHostSettings } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
@@ -79,10 +79,4 @@ async function findLocalUnits(): Promise<ReadonlyMap<string, string>> {
     if (name !== undefined) units.set(name, unit);
   }
   return units;
-}
-
-export function isThisMachine(host: string): boolean {
-  if (host === "localhost" || host.startsWith("127.")) return true;
-  const own = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses);
-  return own.some(({ address }) => address === host);
 }

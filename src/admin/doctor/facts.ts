@@ -1,4 +1,6 @@
 // What doctor has learned from the servers.
+
+import { canonicalHost, formatHostPort, parseDialAddress } from "../../platform/address/index.ts";
 import type { Finding } from "../../platform/base/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Metrics } from "../server-metrics.ts";
@@ -74,7 +76,10 @@ export function hasQuorum({ servers }: Pick<ClusterFacts, "servers">): boolean {
 /** A server that does not name itself is recognised by its address. */
 export function isMember({ memberId, endpoint, isProxy }: ServerFacts, member: etcdserverpb.Member): boolean {
   if (memberId !== undefined || isProxy) return memberId === member.id;
-  const toAddress = (url: string): string => url.replace(/^\w+:\/\/|\/$/g, "");
+  const toAddress = (url: string): string => {
+    const tcp = parseDialAddress(url);
+    return tcp === undefined ? url.replace(/^\w+:\/\//, "") : formatHostPort(canonicalHost(tcp.host), tcp.port);
+  };
   return member.clientUrls.some((url) => toAddress(url) === toAddress(endpoint));
 }
 

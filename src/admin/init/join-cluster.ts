@@ -1,5 +1,6 @@
 // Gets the members from the running cluster, and adds this one if requested.
 
+import { includesUrl, isLoopback, urlHost } from "../../platform/address/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withCaller } from "../connection.ts";
 import { AdminError } from "../error.ts";
@@ -22,7 +23,7 @@ export async function joinCluster(connect: ConnectOptions, plan: JoinPlan): Prom
     const request = etcdserverpb.MemberListRequest.create({ linearizable: true });
     const { members } = await caller.unary(MemberList, request, options);
     rejectUnreachable(plan, members);
-    const isListed = members.some(({ peerUrls }) => peerUrls.includes(peerUrl));
+    const isListed = members.some(({ peerUrls }) => includesUrl(peerUrls, peerUrl));
     if (isListed || !plan.add) return buildInitialCluster(plan, { members, peerUrl });
     const add = { peerUrls: [peerUrl], isLearner: plan.learner };
     const addRequest = etcdserverpb.MemberAddRequest.create(add);
@@ -38,17 +39,13 @@ export function rejectUnreachable(
 ): void {
   if (isLoopback(address)) return;
   const hidden = members.find(
-    ({ peerUrls }) => peerUrls.length > 0 && peerUrls.every((peer) => isLoopback(new URL(peer).hostname)),
+    ({ peerUrls }) => peerUrls.length > 0 && peerUrls.every((peer) => isLoopback(urlHost(peer))),
   );
   if (hidden === undefined) return;
   const { name, id, peerUrls } = hidden;
   throw new AdminError(
     `member ${name || id.toString(16)} can be reached only on its own machine, as its peer URL is ${peerUrls.join(", ")}. Give it a reachable one: on that machine, set ETCD_LISTEN_PEER_URLS, restart it, and run etcdctl member update ${id.toString(16)} --peer-urls http://<its address>:2380`,
   );
-}
-
-export function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "[::1]" || host === "::1" || host.startsWith("127.");
 }
 
 interface Listed {
@@ -58,7 +55,7 @@ interface Listed {
 
 /** Members that have never started have no name yet; any name will do. Pure function. */
 export function buildInitialCluster({ name }: JoinPlan, { members, peerUrl }: Listed): Joined {
-  const own = members.find(({ peerUrls }) => peerUrls.includes(peerUrl));
+  const own = members.find(({ peerUrls }) => includesUrl(peerUrls, peerUrl));
   const others = members
     .filter((member) => member !== own)
     .flatMap((member) => member.peerUrls.map((peer) => `${member.name || `member-${member.id.toString(16)}`}=${peer}`));

@@ -1,6 +1,7 @@
 // What to set up, and the resulting settings.
 
 import { isIP } from "node:net";
+import { formatHostPort } from "../../platform/address/index.ts";
 import { serviceFiles } from "../../platform/config/index.ts";
 import { filesIn, proxyFilesIn } from "../certs/holder-files.ts";
 import { tlsSettings } from "../certs/host-settings.ts";
@@ -197,5 +198,5 @@ export function url(
   { host, port }: { readonly host: string; readonly port: number },
 ): string {
   const scheme = certificates === undefined ? "http" : "https";
-  return `${scheme}://${host.includes(":") ? `[${host}]` : host}:${port}`;
+  return `${scheme}://${formatHostPort(host, port)}`;
 }

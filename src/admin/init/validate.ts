@@ -1,6 +1,7 @@
 // Validates member names, addresses and ports. `where` names the source of a value in error messages.
 
 import { isIP } from "node:net";
+import { isWildcard } from "../../platform/address/index.ts";
 import { invalidArgument } from "../error.ts";
 import type { Host, Ports } from "./plan.ts";
 
@@ -19,7 +20,7 @@ export function checkMemberName(where: string, name: string): string {
 export function checkAddress(where: string, address: string): void {
   if (isIP(address) !== 0) {
     if (address.includes("%")) throw invalidArgument(`${where} must have no zone: ${address}`);
-    if (address !== "0.0.0.0" && address !== "::") return;
+    if (!isWildcard(address)) return;
     throw invalidArgument(`${where} must be one machine's address, not a wildcard address: ${address}`);
   }
   if (hostPattern.test(address) && !/^[\d.]+$/.test(address)) return;

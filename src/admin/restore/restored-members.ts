@@ -1,5 +1,6 @@
 // The members of a restored cluster: which they are, and their entry in the settings.
 import { readFile } from "node:fs/promises";
+import { isSameUrlList } from "../../platform/address/index.ts";
 import { parseInitialCluster, type Settings } from "../../platform/config/index.ts";
 import { changeSettings } from "../cluster/local-member.ts";
 import { invalidArgument } from "../error.ts";
@@ -39,7 +40,7 @@ export function selectMembers(settings: Settings, { members, source }: KnownMemb
   const voters = members.filter(({ isLearner, name }) => !isLearner && name !== "");
   const peerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   const own = formatMembers([{ name: settings.name, peerUrls }]);
-  if (voters.some((member) => formatMembers([member]) === own)) return voters;
+  if (voters.some((member) => member.name === settings.name && isSameUrlList(member.peerUrls, peerUrls))) return voters;
   // A single member may have been given another address or name in its settings alone.
   if (members.length === 1 && formatMembers(toRestored(settings.initialCluster)) === own && isLocal(source)) {
     return [{ name: settings.name, peerUrls }];

@@ -1,7 +1,7 @@
 // How a proxy reaches the members: directly, or through the HTTP proxy that its environment names, as upstream etcd
 // does.
-import { connect } from "node:net";
 import type { Duplex } from "node:stream";
+import { connectTcp, formatHostPort, parseUrlAddress } from "../../platform/address/index.ts";
 import { type Environment, findTunnelProxy, openTunnel, PlainAgents } from "../../platform/dial/index.ts";
 import type { TlsDialer } from "../../platform/tls/index.ts";
 import type { ProxyDeps } from "../../proxy/reverse/index.ts";
@@ -41,19 +41,19 @@ async function dialMember(
   url: string,
   { tls, env }: { readonly tls: TlsDialer; readonly env: Environment },
 ): Promise<Duplex> {
-  const { protocol, hostname, port: givenPort, pathname, host } = new URL(url);
-  const port = Number(givenPort || (protocol === "https:" ? 443 : 80));
+  const parsed = new URL(url);
+  const { protocol, pathname, host } = parsed;
+  const address = parseUrlAddress(parsed);
   const isUnix = protocol.startsWith("unix");
-  const bareHost = hostname.replace(/^\[|\]$/g, "");
-  const place = isUnix ? { path: `${host}${pathname}` } : { host: bareHost, port };
+  const place = isUnix ? { path: `${host}${pathname}` } : address;
   const isSecure = protocol === "https:" || protocol === "unixs:";
-  const target = `${hostname}:${port}`;
+  const target = formatHostPort(address.host, address.port);
   const proxy = isUnix ? undefined : findTunnelProxy(target, env);
   const tunnel = proxy && (await openTunnel(proxy, target));
   if (tunnel !== undefined && !isSecure) return tunnel;
   return new Promise((resolve, reject) => {
     const through = tunnel === undefined ? {} : { socket: tunnel };
-    const socket = isSecure ? tls.connect({ ...place, ...through }) : connect(place);
+    const socket = isSecure ? tls.connect({ ...place, ...through }) : connectTcp(place);
     socket.once(isSecure ? "secureConnect" : "connect", () => {
       socket.setNoDelay(true).setKeepAlive(true, keepAliveMs);
       resolve(socket);

@@ -6,6 +6,7 @@ import { tlsSettings, withLoopbackHosts } from "../../admin/certs/host-settings.
 import { CertManager } from "../../admin/certs/manager.ts";
 import { describeCaPlace } from "../../admin/certs/paths.ts";
 import { type CertificateInfo, inspectCertificates } from "../../admin/certs/show.ts";
+import { formatHostPort } from "../../platform/address/index.ts";
 import { formatFinding } from "../../platform/base/index.ts";
 import {
   badArguments,
@@ -134,7 +135,7 @@ export async function issuePrometheus(invocation: CliInvocation): Promise<void> 
 function scrapeTargets({ host, ca }: CertManager): string[] {
   const port = new URL(host?.clientUrls[0] ?? "https://localhost:2379").port;
   const members = ca.holders.filter(({ kind }) => kind === "member");
-  return members.map(({ hosts }) => `"${hosts[0]!.includes(":") ? `[${hosts[0]}]` : hosts[0]}:${port}"`);
+  return members.map(({ hosts }) => `"${formatHostPort(hosts[0]!, port)}"`);
 }
 
 export async function renew(invocation: CliInvocation): Promise<void> {

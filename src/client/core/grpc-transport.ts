@@ -1,7 +1,8 @@
 // How the gRPC library reaches an endpoint. It opens the TCP connection; the tunnel through an HTTP proxy and TLS are
 // those of the light client, as the library has its own rules for proxies and cannot use the verifier.
 import { CallCredentials, ChannelCredentials, type ChannelOptions, type experimental } from "@grpc/grpc-js";
-import { formatHostPort, openTunnel, parseUrlAddress } from "../../platform/dial/index.ts";
+import { formatHostPort, parseUrlAddress } from "../../platform/address/index.ts";
+import { openTunnel } from "../../platform/dial/index.ts";
 import { type Endpoint, findEndpointProxy, formatAuthority, startTls, type TlsMaterial } from "../light/index.ts";
 
 interface Route {

@@ -1,4 +1,6 @@
 // Why a connection failed, in the words of Go's net package, which operators know from etcd's own tools.
+
+import { formatHostPort } from "../../platform/address/index.ts";
 import { HandshakeError } from "./dial-socket.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { formatSystemError } from "./system-errors.ts";
@@ -32,8 +34,7 @@ function formatCause(endpoint: Endpoint, error: unknown): string {
     return `dial unix ${endpoint.path}: connect: ${text ?? messageOf(error)}`;
   }
   if (system?.code === "ENOTFOUND") return `dial tcp: lookup ${endpoint.host}: no such host`;
-  const host = system?.address ?? endpoint.host;
-  const address = host.includes(":") ? `[${host}]:${endpoint.port}` : `${host}:${endpoint.port}`;
+  const address = formatHostPort(system?.address ?? endpoint.host, endpoint.port);
   return `dial tcp ${address}: ${text === undefined ? messageOf(error) : `connect: ${text}`}`;
 }
 

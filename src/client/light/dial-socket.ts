@@ -1,5 +1,6 @@
-import { connect, type Socket } from "node:net";
-import { findTunnelProxy, openTunnel, parseUrlAddress } from "../../platform/dial/index.ts";
+import type { Socket } from "node:net";
+import { connectTcp, parseUrlAddress } from "../../platform/address/index.ts";
+import { findTunnelProxy, openTunnel } from "../../platform/dial/index.ts";
 import { type Endpoint, formatAuthority } from "./endpoint.ts";
 import { connectEndpointTls } from "./tls-connect.ts";
 import { formatTlsError } from "./tls-errors.ts";
@@ -36,7 +37,7 @@ export function dialSocket(endpoint: Endpoint, tls: TlsMaterial | undefined): Di
   const dial = async (): Promise<Socket> => {
     const proxy = findEndpointProxy(endpoint);
     const address = endpoint.kind === "unix" ? { path: endpoint.path } : { host: endpoint.host, port: endpoint.port };
-    const socket = track(connect({ ...(proxy === undefined ? address : parseUrlAddress(proxy)), noDelay: true }));
+    const socket = track(connectTcp({ ...(proxy === undefined ? address : parseUrlAddress(proxy)), noDelay: true }));
     const plain = await (proxy === undefined
       ? opened(socket, "connect")
       : openTunnel(proxy, formatAuthority(endpoint), { socket }));

@@ -8,6 +8,9 @@ const cases: readonly [text: string, where: string, tls: string, serverName: str
   ["https://etcd.example.com:2379/", "etcd.example.com:2379", "always", "etcd.example.com"],
   ["http://[::1]:2379/", "[::1]:2379", "never", "::1"],
   ["[fe80::1%eth0]:2379", "[fe80::1%eth0]:2379", "optional", "fe80::1%eth0"],
+  [":2379", "127.0.0.1:2379", "optional", "127.0.0.1"],
+  ["HTTPS://a:2379/v3?b", "a:2379", "always", "a"],
+  ["http://[fe80::1%25br-0]:2379", "[fe80::1%br-0]:2379", "never", "fe80::1%br-0"],
   ["unix:///run/etcd.sock", "/run/etcd.sock", "optional", "etcd.sock"],
   ["unixs:///run/etcd.sock", "/run/etcd.sock", "always", "etcd.sock"],
   ["unix://localhost:2379", "localhost:2379", "optional", "localhost:2379"],
@@ -25,6 +28,6 @@ for (const [text, where, tls, serverName] of cases) {
 }
 
 test("invalid endpoints are rejected", () => {
-  const wrong = ["", "host", "ftp://a:1", "http://a:1/path", "http://", "a:port", "a:65536", "::1:1"];
+  const wrong = ["", "host", "ftp://a:1", "http://", "a:port", "a:65536", "::1:1"];
   for (const text of wrong) assert.throws(() => parseEndpoint(text), TypeError, text);
 });

@@ -1,6 +1,7 @@
-// The address of a server as users write it: "host:port", "http://host:port", "https://host:port",
+// The address of a server as users write it: "host:port", ":port", "http://host:port", "https://host:port",
 // "unix:///run/etcd.sock", "unixs:///run/etcd.sock". After "unix:" or "unix://", a path without a leading slash is
 // relative to the current directory, as in etcd: "unix://localhost:2379" is the file "localhost:2379".
+import { formatHostPort, parseDialAddress } from "../../platform/address/index.ts";
 
 /** "optional": with TLS if the client has any TLS options. */
 type TlsUse = "never" | "optional" | "always";
@@ -35,23 +36,20 @@ export function parseEndpoint(text: string): Endpoint {
     const serverName = path.slice(path.lastIndexOf("/") + 1);
     return { text, kind: "unix", path, serverName, tls: tlsOfScheme[scheme]! };
   }
-  const tcp = /^(?:(https?):\/\/)?(\[[0-9a-zA-Z:.%]+\]|[^/?#:[\]\s]+):(\d{1,5})\/?$/.exec(trimmed);
-  if (tcp === null || Number(tcp[3]) > 65_535) {
+  const tcp = parseDialAddress(trimmed);
+  if (tcp === undefined || ![undefined, "http", "https"].includes(tcp.scheme)) {
     throw new TypeError(
       `Cannot use endpoint "${text}"; expected host:port, http://host:port, https://host:port, unix:///path or unixs:///path`,
     );
   }
-  const [, scheme, bracketed = "", port] = tcp;
-  const host = bracketed.replace(/^\[|\]$/g, "");
+  const { scheme, host, port } = tcp;
   const tls = scheme === undefined ? "optional" : tlsOfScheme[scheme]!;
   // Names in certificates lack the dot that makes a name absolute (RFC 6066 section 3).
   const serverName = host.replace(/\.$/, "");
-  return { text, kind: "tcp", host, port: Number(port), serverName, tls };
+  return { text, kind: "tcp", host, port, serverName, tls };
 }
 
 /** The `:authority` of requests, which cannot be a path (grpc-go: "localhost"). */
 export function formatAuthority(endpoint: Endpoint): string {
-  if (endpoint.kind === "unix") return "localhost";
-  const host = endpoint.host.includes(":") ? `[${endpoint.host}]` : endpoint.host;
-  return `${host}:${endpoint.port}`;
+  return endpoint.kind === "unix" ? "localhost" : formatHostPort(endpoint.host, endpoint.port);
 }

@@ -1,4 +1,5 @@
 import { getServers, resolveSrv } from "node:dns/promises";
+import { formatHostPort, parseHostPort } from "../../platform/address/index.ts";
 import { lookupSrv } from "../../platform/dial/index.ts";
 
 /** A server from a domain's client SRV records. */
@@ -58,5 +59,5 @@ function formatLookupError({ reason }: PromiseRejectedResult): string {
   const text = reasons[code];
   if (text === undefined || hostname === undefined) return message;
   const [server = ""] = getServers();
-  return `lookup ${hostname} on ${/:\d+$/.test(server) ? server : `${server}:53`}: ${text}`;
+  return `lookup ${hostname} on ${parseHostPort(server) === undefined ? formatHostPort(server, 53) : server}: ${text}`;
 }

@@ -1,4 +1,4 @@
-import { connect as connectPlain } from "node:net";
+import { connectTcp } from "../../platform/address/index.ts";
 import { connectTls } from "../../platform/dial/index.ts";
 import { createTlsContext } from "../../platform/pem/index.ts";
 import type { TrustStore } from "../../platform/x509/index.ts";
@@ -47,7 +47,7 @@ function tryConnect(
   return new Promise((resolve) => {
     const socket =
       tls === undefined
-        ? connectPlain({ host, port })
+        ? connectTcp({ host, port })
         : connectTls({ host, port }, { ...tls, secureContext: createTlsContext() });
     const end = (reason?: string): void => {
       clearTimeout(timer);

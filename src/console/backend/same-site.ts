@@ -1,5 +1,6 @@
 // Distinguishes the console's own requests from cross-site requests.
 import { isIP } from "node:net";
+import { stripPort } from "../../platform/address/index.ts";
 import type { HttpRequest } from "../../wire/http/index.ts";
 import { consoleHeader } from "../contract.ts";
 
@@ -42,9 +43,6 @@ function hostOf(origin: string): string | undefined {
  * machine and make their pages same-origin (DNS rebinding).
  */
 export function isKnownHost(host: string, names: readonly string[]): boolean {
-  const name = host
-    .replace(/:\d+$/, "")
-    .replace(/^\[|\]$/g, "")
-    .toLowerCase();
+  const name = stripPort(host).toLowerCase();
   return isIP(name) > 0 || name === "localhost" || names.includes(name);
 }

@@ -1,12 +1,13 @@
 // Settings that follow from others: defaults that depend on them, and limits that etcd applies silently.
 
+import { type EtcdUrl, formatHostPort } from "../address/index.ts";
 import { ConfigError } from "./config-error.ts";
 import type { Merged } from "./merge.ts";
 import type { ConfigWarning } from "./readers/parsed-source.ts";
 import type { Provenance, Settings } from "./settings.ts";
 import type { SettingName, SettingValues } from "./table/settings-table.ts";
 import { type AutoCompactionRetention, parseRetention, retentionAllowed } from "./values/auto-compaction.ts";
-import { type EtcdUrl, parseEtcdUrl } from "./values/etcd-url.ts";
+import { parseEtcdUrl } from "./values/etcd-url.ts";
 import { ValueError } from "./values/kind.ts";
 
 const raftTimeoutMsMin = 5000;
@@ -62,7 +63,7 @@ function advertisedByDefault(
   if (listen?.kind !== "tcp" || listen.host !== "0.0.0.0") return fallback;
   const host = options.defaultHost?.();
   if (host === undefined) return fallback;
-  return [parseEtcdUrl(`http://${host.includes(":") ? `[${host}]` : host}:${listen.port}`)];
+  return [parseEtcdUrl(`http://${formatHostPort(host, listen.port)}`)];
 }
 
 function deriveRetention(values: SettingValues, provenance: Provenance): AutoCompactionRetention {

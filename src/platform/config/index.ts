@@ -1,3 +1,4 @@
+export type { EtcdUrl, LookupHost, TcpUrl, UnixUrl } from "../address/index.ts";
 export * from "./config-error.ts";
 export * from "./effective-log.ts";
 export * from "./features.ts";
@@ -7,7 +8,7 @@ export { decodeFileText, decodePasswordFile, replacementCharacter } from "./read
 export type { ConfigWarning } from "./readers/parsed-source.ts";
 export { scanAssignments } from "./readers/systemd-assignments.ts";
 export * from "./resolve.ts";
-export { bootstrapError, type LookupHost } from "./rules/bootstrap.ts";
+export { bootstrapError } from "./rules/bootstrap.ts";
 export type { Resolved } from "./rules/rule.ts";
 export { tlsPairs } from "./rules/tls.ts";
 export {
@@ -21,7 +22,7 @@ export {
 export * from "./service-settings.ts";
 export type { Settings } from "./settings.ts";
 export * from "./source.ts";
-export { type EtcdUrl, parseEtcdUrl, type TcpUrl, type UnixUrl } from "./values/etcd-url.ts";
+export { parseEtcdUrl } from "./values/etcd-url.ts";
 export { type InitialMember, parseInitialCluster } from "./values/initial-cluster.ts";
 export { tlsCipherSuites } from "./values/tls.ts";
 export * from "./version.ts";

@@ -1,6 +1,6 @@
+import { isLoopback } from "../address/index.ts";
 import type { Settings } from "./settings.ts";
 import { rowOf } from "./table/settings-table.ts";
-import type { EtcdUrl } from "./values/etcd-url.ts";
 
 /** Logged once when a member starts with such listeners. */
 export const plainListenersMessage =
@@ -18,16 +18,7 @@ export function plainListeners(
 ): PlainListener[] {
   return (["listenClientUrls", "listenClientHttpUrls", "listenPeerUrls"] as const).flatMap((name) =>
     settings[name]
-      .filter((url) => isPlain(url) && !isLoopback(url))
+      .filter((url) => url.scheme === "http" && !isLoopback(url.host))
       .map(({ href }) => ({ flag: rowOf(name).flag, url: href })),
   );
-}
-
-function isPlain({ scheme }: EtcdUrl): boolean {
-  return scheme === "http";
-}
-
-function isLoopback(url: EtcdUrl): boolean {
-  if (url.kind === "unix") return true;
-  return url.host === "localhost" || url.host === "::1" || /^127\./.test(url.host);
 }

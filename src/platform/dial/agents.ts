@@ -1,11 +1,12 @@
 // Agents for `http.request`, with the verifier and through HTTP proxies. Unlike those of node:https they never resume a
 // TLS session, as that is not verified again.
 import type { Agent, AgentOptions, ClientRequestArgs } from "node:http";
-import type { Socket } from "node:net";
+import type { NetConnectOpts, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { ConnectionOptions } from "node:tls";
+import { connectTcp, formatHostPort } from "../address/index.ts";
 import { type Environment, findHttpProxy } from "./http-proxy.ts";
-import { connectToProxy, formatHostPort, openTunnel } from "./tunnel.ts";
+import { connectToProxy, openTunnel } from "./tunnel.ts";
 
 /** Loaded on first use: etcdctl starts without it. */
 const http = () => process.getBuiltinModule("node:http");
@@ -37,9 +38,9 @@ export function createTlsAgent(options: AgentOptions, route: TlsRoute): Agent {
 
 /** For requests without TLS. Those to a proxy carry absolute URLs (RFC 9112 section 3.2.2). */
 export function createPlainAgent(options: AgentOptions, proxy: URL | undefined): Agent {
-  if (proxy === undefined) return new (http().Agent)(options);
-  const agent = new (http().Agent)({ ...options, proxyEnv: { HTTP_PROXY: proxy.href } });
-  agent.createConnection = () => connectToProxy(proxy);
+  const agent = new (http().Agent)({ ...options, ...(proxy && { proxyEnv: { HTTP_PROXY: proxy.href } }) });
+  agent.createConnection = (request) =>
+    proxy === undefined ? connectTcp(request as NetConnectOpts) : connectToProxy(proxy);
   return agent;
 }
 

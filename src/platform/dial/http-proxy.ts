@@ -1,13 +1,14 @@
 // The HTTP proxy that the environment names for a URL, by the rules of Go's HTTP client, which upstream etcd follows:
 // `http_proxy`, `https_proxy` and `no_proxy`, in either case. Loopback addresses are never proxied.
 import { BlockList, isIP } from "node:net";
+import { canonicalHost, isLoopback } from "../address/index.ts";
 import { redactCredentials } from "../base/index.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** @throws {Error} if the variable is not a valid proxy URL */
 export function findHttpProxy(url: URL, env: Environment): URL | undefined {
-  const host = url.hostname.replace(/^\[|\]$/g, "").toLowerCase();
+  const host = canonicalHost(url.hostname);
   const port = url.port || (url.protocol === "https:" ? "443" : "80");
   const name = url.protocol === "https:" ? "https_proxy" : "http_proxy";
   const given = env[name.toUpperCase()] || env[name] || "";
@@ -38,10 +39,6 @@ export function findTunnelProxy(target: string, env: Environment): URL | undefin
   return URL.canParse(url) ? findHttpProxy(new URL(url), env) : undefined;
 }
 
-function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
-}
-
 /**
  * @param rule `*`, a range such as `10.0.0.0/8`, an address, or a domain (subdomains only, if it has a leading dot);
  * the last two may have a port
@@ -53,7 +50,7 @@ function matchesNoProxy(rule: string, host: string, port: string): boolean {
   if (range !== undefined && isIP(range) !== 0) return isWithin(host, range, Number(bits));
   const [, name = rule, wantedPort] = isIP(rule) === 6 ? [] : (/^\[?(.+?)\]?(?::(\d+))?$/.exec(rule) ?? []);
   if (wantedPort !== undefined && wantedPort !== port) return false;
-  if (isIP(name) !== 0 || isIP(host) !== 0) return name === host;
+  if (isIP(name) !== 0 || isIP(host) !== 0) return canonicalHost(name) === host;
   const domain = name.replace(/^\*/, "");
   return domain.startsWith(".") ? host.endsWith(domain) : host === domain || host.endsWith(`.${domain}`);
 }

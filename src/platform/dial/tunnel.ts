@@ -1,4 +1,5 @@
-import { connect, type Socket } from "node:net";
+import type { Socket } from "node:net";
+import { connectTcp, formatHostPort, parseUrlAddress } from "../address/index.ts";
 import { createTlsContext } from "../pem/index.ts";
 import { TrustStore } from "../x509/index.ts";
 import { connectTls } from "./verified-tls.ts";
@@ -9,18 +10,10 @@ const tunnelTimeoutMs = 10_000;
 /** For proxies with an `https` URL. */
 const proxyTrust = TrustStore.public();
 
-export function formatHostPort(host: string, port: number | string): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
-}
-
-export function parseUrlAddress({ hostname, port, protocol }: URL): { readonly host: string; readonly port: number } {
-  return { host: hostname.replace(/^\[|\]$/g, ""), port: Number(port || (protocol === "https:" ? 443 : 80)) };
-}
-
 /** @param socket - A TCP connection to the proxy. @default a new one */
 export function connectToProxy(proxy: URL, socket?: Socket): Socket {
   const address = parseUrlAddress(proxy);
-  if (proxy.protocol !== "https:") return socket ?? connect({ ...address, noDelay: true });
+  if (proxy.protocol !== "https:") return socket ?? connectTcp({ ...address, noDelay: true });
   const dial = { secureContext: createTlsContext(), trust: proxyTrust, host: address.host };
   return connectTls(socket === undefined ? address : { socket }, dial);
 }

@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
 import type { ConnectionOptions, SecureContext, TLSSocket } from "node:tls";
+import { dialWith } from "../address/index.ts";
 import { type TrustStore, takePresented, type VerifiedPeer, verifyPeer } from "../x509/index.ts";
 
 /** How to verify a server. */
@@ -25,14 +26,17 @@ interface ClientSide extends TLSSocket {
 export function connectTls(options: ConnectionOptions, dial: TlsDial): TLSSocket {
   const { secureContext, trust, host, nowMs = Date.now, admit } = dial;
   // Loading TLS takes milliseconds, which plain connections save.
-  const socket = process.getBuiltinModule("node:tls").connect({
-    // SNI does not allow an IP address (RFC 6066 section 3).
-    ...(isIP(host) === 0 && { servername: host }),
-    ...options,
-    secureContext,
-    rejectUnauthorized: trust !== undefined,
-    checkServerIdentity: () => undefined,
-  }) as ClientSide;
+  const socket = dialWith((defaults) =>
+    process.getBuiltinModule("node:tls").connect({
+      ...defaults,
+      // SNI does not allow an IP address (RFC 6066 section 3).
+      ...(isIP(host) === 0 && { servername: host }),
+      ...options,
+      secureContext,
+      rejectUnauthorized: trust !== undefined,
+      checkServerIdentity: () => undefined,
+    }),
+  ) as ClientSide;
   if (trust === undefined) return socket;
   socket.prependListener("secure", () => {
     socket._handle.verifyError = () => {

@@ -31,7 +31,7 @@ test("parseListenUrl rejects names, missing ports and other schemes", () => {
   assert.throws(() => parseListenUrl("http://127.0.0.1"), /expected scheme:\/\/host:port/);
   assert.throws(() => parseListenUrl("ftp://127.0.0.1:21"), RangeError);
   assert.throws(() => parseListenUrl("http://127.0.0.1:2379/path"), RangeError);
-  assert.throws(() => parseListenUrl("http://127.0.0.1:65536"), /invalid port/);
+  assert.throws(() => parseListenUrl("http://127.0.0.1:65536"), RangeError);
 });
 
 test("a listener on port 0 reports its port and passes connections on", async () => {

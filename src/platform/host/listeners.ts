@@ -1,5 +1,6 @@
 import { rm, stat } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, isIP, type Server, type Socket } from "node:net";
+import { isWildcard, parseUrl } from "../address/index.ts";
 import type { ConnectionLimiter } from "./descriptors.ts";
 
 /** Connections the kernel queues until they are accepted (etcd on Linux: net.core.somaxconn, at most this). */
@@ -40,23 +41,18 @@ export class ListenError extends Error {
  * @throws {RangeError} If it is none of these; with etcd's text if there is one.
  */
 export function parseListenUrl(url: string): ListenTarget {
-  const unix = /^(unixs?):\/\/(.+)$/.exec(url);
-  if (unix !== null) {
-    return { kind: "unix", scheme: unix[1] === "unix" ? "unix" : "unixs", path: unix[2]! };
-  }
-  const tcp = /^(https?):\/\/(\[[^\]/]*\]|[^:/[\]]*):(\d{1,5})\/?$/.exec(url);
-  if (tcp === null) {
+  const parsed = parseUrl(url);
+  if (parsed.kind === "unix") return { kind: "unix", scheme: parsed.scheme, path: parsed.socketPath };
+  if (parsed.kind === "invalid") {
     throw new RangeError(
       `Cannot listen on ${JSON.stringify(url)}; expected scheme://host:port with scheme http, https, unix or unixs`,
     );
   }
-  const host = tcp[2]!.replace(/^\[|\]$/g, "");
-  const port = Number(tcp[3]);
+  const { scheme, host, port } = parsed;
   if (host !== "localhost" && isIP(host) === 0) {
     throw new RangeError(`expected IP in URL for binding (${url})`);
   }
-  if (port > 65_535) throw new RangeError(`invalid port in URL for binding (${url})`);
-  return { kind: "tcp", scheme: tcp[1] === "http" ? "http" : "https", host, port };
+  return { kind: "tcp", scheme, host, port };
 }
 
 export interface ListenOptions {
@@ -87,7 +83,7 @@ export interface Listener {
 /** etcd listens for `localhost` on IPv4 only, and for either wildcard on both families with one socket. */
 function bindHost(host: string): string {
   if (host === "localhost") return "127.0.0.1";
-  return host === "0.0.0.0" ? "::" : host;
+  return isWildcard(host) ? "::" : host;
 }
 
 type Address = { host: string; port: number; reusePort: boolean } | { path: string };
@@ -143,9 +139,9 @@ async function bind(server: Server, target: ListenTarget, reusePort: boolean): P
   try {
     await listen(server, { host, port: target.port, reusePort });
   } catch (error) {
-    const withoutIpv6 = target.host === "0.0.0.0" && (error as { code?: string }).code !== "EADDRINUSE";
+    const withoutIpv6 = isWildcard(target.host) && (error as { code?: string }).code !== "EADDRINUSE";
     if (!withoutIpv6) throw error;
-    await listen(server, { host: target.host, port: target.port, reusePort });
+    await listen(server, { host: "0.0.0.0", port: target.port, reusePort });
   }
 }
 
@@ -183,7 +179,7 @@ export async function openListener(url: string, options: ListenOptions): Promise
   return {
     target,
     port,
-    url: target.kind === "unix" ? url : url.replace(/:\d+\/?$/, `:${port}`),
+    url: target.kind === "unix" ? url : url.replace(/:\d+$/, `:${port}`),
     close: () => {
       // Not the callback of `close`: it waits for all connections, which belong to others.
       server.close();

@@ -76,7 +76,7 @@ test("if names are configured, only these are accepted", async (t) => {
 test("a peer's source IP must match a SAN in its certificate", async (t) => {
   const names = {
     addressesOf: async (name: string) => (name === "here.test" ? ["127.0.0.1"] : ["10.0.0.9"]),
-    nameOf: async () => "m1.cluster.test.",
+    namesOf: () => ["short", "m1.cluster.test."],
   };
   const { testCa, log, as } = await guarded(t, { names, side: "peer" });
   for (const hosts of [["127.0.0.1"], ["here.test"], ["*.cluster.test"], ["*.test"], []]) {

@@ -27,8 +27,8 @@ export function nameRejection(
 export interface NameService {
   /** All addresses of a name. Rejects if it has none. */
   addressesOf(name: string): Promise<readonly string[]>;
-  /** Reverse DNS lookup. Rejects if it has none. */
-  nameOf(address: string): Promise<string>;
+  /** All names of an address. */
+  namesOf(address: string): AsyncIterable<string> | Iterable<string>;
 }
 
 /**
@@ -55,8 +55,8 @@ async function isAddressOf(
   const plain = dns.filter((name) => !name.startsWith("*."));
   const found = await Promise.all(plain.map((name) => names.addressesOf(name).catch((): readonly string[] => [])));
   if (found.some((addresses) => addresses.includes(address))) return true;
-  const name = await names.nameOf(address).catch(() => undefined);
-  return name !== undefined && isNameOf(name, certificate, dns);
+  for await (const name of names.namesOf(address)) if (isNameOf(name, certificate, dns)) return true;
+  return false;
 }
 
 /** Like etcd, lets a wildcard match several labels. */

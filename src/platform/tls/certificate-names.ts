@@ -1,6 +1,7 @@
 // SANs and key usages of a certificate, parsed from the strings of node:crypto.
 import type { X509Certificate } from "node:crypto";
-import { allowsUsage, matchesHostName, parseIp, type Usage } from "../x509/index.ts";
+import { parseIp } from "../address/index.ts";
+import { allowsUsage, matchesHostName, type Usage } from "../x509/index.ts";
 
 interface CertificateNames {
   readonly dns: readonly string[];

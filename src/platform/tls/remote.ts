@@ -1,9 +1,7 @@
 // The other side of an accepted TLS connection.
 import type { TLSSocket } from "node:tls";
+import { canonicalHost } from "../address/index.ts";
 import { parseSans } from "./certificate-names.ts";
-
-/** Precedes IPv4 addresses on a dual-stack listener. */
-const mappedPrefix = /^::ffff:(?=\d+\.)/;
 
 /** A closed socket no longer knows its address. */
 export interface Remote {
@@ -22,7 +20,7 @@ export interface RemoteDescription extends Omit<Remote, "socket"> {
 
 export function describeSocket(socket: TLSSocket): Remote {
   const { remoteAddress, remotePort: port } = socket;
-  return { socket, address: remoteAddress?.replace(mappedPrefix, ""), port };
+  return { socket, address: remoteAddress && canonicalHost(remoteAddress), port };
 }
 
 export function describeRemote({ socket, address, port }: Remote): RemoteDescription {

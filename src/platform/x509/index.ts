@@ -10,7 +10,7 @@ export {
 } from "./certificate.ts";
 export { CertificateError } from "./certificate-error.ts";
 export { type DerValue, derTag, derTime, derValueAt, derValuesIn, encodeDer } from "./der.ts";
-export { matchesHostName, parseIp } from "./host-names.ts";
+export { matchesHostName } from "./host-names.ts";
 export { findVerifiedCommonNames, markVerified, setVerifiedCommonNames, takePresented } from "./sockets.ts";
 export { TrustStore } from "./trust-store.ts";
 export { type VerifiedPeer, verifyPeer } from "./verify-peer.ts";

@@ -3,9 +3,9 @@
 //   NameConstraints ::= SEQUENCE { permitted [0] Subtrees OPTIONAL, excluded [1] Subtrees OPTIONAL }
 //   Subtrees ::= SEQUENCE OF SEQUENCE { base GeneralName, ... }
 import { isIP } from "node:net";
+import { formatIp, unmapIp } from "../address/index.ts";
 import { DerReader } from "./der-reader.ts";
 import { type AlternativeNames, type GeneralNames, readGeneralNames } from "./general-names.ts";
-import { formatIp, unmapIp } from "./host-names.ts";
 import { isDomain, isDomainConstraint, parseMailbox, parseUriHost } from "./name-syntax.ts";
 
 /** Each IP address is followed by its mask, and each URI is a domain. */

@@ -1,10 +1,11 @@
 // Verifies the certificates of a TLS peer with the decisions of Go's crypto/tls and crypto/x509.
 import type { X509Certificate } from "node:crypto";
+import { formatIp, parseIp } from "../address/index.ts";
 import { findSigningKeyProblem } from "./algorithms.ts";
 import { allowsUsage, type Certificate, formatSubject, parseCertificate, type Usage } from "./certificate.ts";
 import { CertificateError } from "./certificate-error.ts";
 import { type Chain, ChainSearch } from "./chain-search.ts";
-import { formatIp, matchesHostName, parseIp } from "./host-names.ts";
+import { matchesHostName } from "./host-names.ts";
 import { rsaBitsMax } from "./limits.ts";
 import { findForbiddenName } from "./name-constraints.ts";
 import { hasValidPolicies } from "./policies.ts";

@@ -1,3 +1,4 @@
+import { formatHostPort } from "../../platform/address/index.ts";
 import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
 
 /** A server to which connections are forwarded. */
@@ -12,7 +13,7 @@ export interface Endpoint {
 
 /** `host:port` */
 export function formatAddress({ host, port }: Endpoint): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return formatHostPort(host, port);
 }
 
 interface EndpointsOptions {

@@ -1,4 +1,5 @@
-import { connect, type Socket } from "node:net";
+import type { Socket } from "node:net";
+import { connectTcp } from "../../platform/address/index.ts";
 import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
 import { LogRateLimiter } from "../../platform/host/index.ts";
 import { type Endpoint, type Endpoints, formatAddress } from "./endpoints.ts";
@@ -87,7 +88,7 @@ export class Forwarder {
 export function dial(endpoint: Endpoint): Promise<Socket> {
   const { dialMaxMs, keepAliveIdleMs } = gatewayLimits;
   return new Promise((resolve, reject) => {
-    const socket = connect({
+    const socket = connectTcp({
       host: endpoint.host,
       port: endpoint.port,
       allowHalfOpen: true,

@@ -1,5 +1,5 @@
-import { lookup } from "node:dns/promises";
 import { type Discovery, discoverServers } from "../../client/srv/index.ts";
+import { isThisMachine, isWildcard, lookupHost, parseDialAddress } from "../../platform/address/index.ts";
 import type { Logger } from "../../platform/base/index.ts";
 import { CliError, type CliInvocation, exitCodes, type FlagValues } from "../../platform/cli/index.ts";
 import {
@@ -7,7 +7,6 @@ import {
   Log,
   limitConnections,
   openListener,
-  parseHostPort,
   parseListenUrl,
   RealClock,
   RealRandom,
@@ -99,12 +98,8 @@ function parseDiscoveryFlags(flags: FlagValues): Discovery {
 
 /** A scheme is allowed, and is ignored: TLS is end-to-end between client and server. */
 function readEndpoint(text: string): Endpoint {
-  const bare = text
-    .trim()
-    .replace(/^[a-z]+:\/\//, "")
-    .replace(/\/.*$/, "");
-  const parsed = parseHostPort(bare);
-  if (parsed !== undefined && parsed.host !== "" && parsed.port > 0) return parsed;
+  const parsed = parseDialAddress(text);
+  if (parsed !== undefined && parsed.port > 0) return { host: parsed.host, port: parsed.port };
   throw new Error(`error parsing endpoint "${text}" (--endpoints); expected host:port`);
 }
 
@@ -112,14 +107,16 @@ function readEndpoint(text: string): Endpoint {
 async function rejectLoops(endpoints: readonly Endpoint[], url: string, logger: Logger): Promise<void> {
   const target = parseListenUrl(url);
   if (target.kind === "unix") return;
+  const isOwn = (address: string): boolean =>
+    address === target.host || (isWildcard(target.host) && isThisMachine(address));
   for (const endpoint of endpoints) {
-    const addresses = await lookup(endpoint.host, { all: true }).catch(({ message }: Error) => {
+    const addresses = await lookupHost(endpoint.host).catch(({ message }: Error) => {
       const address = formatAddress(endpoint);
       logger.warn("cannot resolve an endpoint; will retry", { address, error: message });
       return [];
     });
     if (endpoint.port !== target.port) continue;
-    if (!addresses.some(({ address }) => address === target.host)) continue;
+    if (!addresses.some(isOwn)) continue;
     throw new Error(
       `${formatAddress(endpoint)} (--endpoints) is the address of this gateway (${listenSetting}); expected a cluster endpoint`,
     );

@@ -1,7 +1,8 @@
+import { isSameUrlList } from "../../platform/address/index.ts";
 import { formatHexId } from "../../platform/base/index.ts";
 import type { ClusterMember } from "../../store/membership/index.ts";
 import { BootstrapError, describeError } from "./bootstrap-error.ts";
-import { type AddressBook, areEqual } from "./same-urls.ts";
+import type { AddressBook } from "./same-urls.ts";
 
 /** An entry of --initial-cluster, with its URLs as written. */
 export interface ListedMember {
@@ -27,7 +28,7 @@ export async function matchMembers(
   const matched = new Map<string, ClusterMember>();
   const left: ClusterMember[] = [];
   for (const member of existing) {
-    const match = listed.find(({ name, peerUrls }) => !matched.has(name) && areEqual(peerUrls, member.peerUrls));
+    const match = listed.find(({ name, peerUrls }) => !matched.has(name) && isSameUrlList(peerUrls, member.peerUrls));
     if (match === undefined) left.push(member);
     else matched.set(match.name, member);
   }

@@ -1,4 +1,6 @@
 // --initial-cluster-state new with an empty directory: the cluster may already run, and this member's data may be lost.
+
+import { includesUrl } from "../../platform/address/index.ts";
 import { formatHexId, type Logger } from "../../platform/base/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
 import type { BootstrapQueries, RunningCluster } from "./peer-queries.ts";
@@ -32,7 +34,7 @@ export async function rejectBootstrapped(
     .flatMap((response) => (response.status === "fulfilled" ? [response.value] : []))
     .flatMap((running) => {
       const own = running.members.filter(
-        (member) => member.id === memberId || member.peerUrls.some((url) => ownPeerUrls.includes(url)),
+        (member) => member.id === memberId || member.peerUrls.some((url) => includesUrl(ownPeerUrls, url)),
       );
       // A member that was just added is meant to join, whatever its token.
       const hasRunThere = own.length > 0 && own.every(({ id, clientUrls }) => id !== memberId && clientUrls.length > 0);

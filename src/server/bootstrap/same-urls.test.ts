@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AddressBook, areEqual } from "./same-urls.ts";
+import { isSameUrlList } from "../../platform/address/index.ts";
+import { AddressBook } from "./same-urls.ts";
 import { type FakeDepsOptions, fakeDeps } from "./testing/fake-deps.ts";
 
 const hosts = { a: ["10.0.0.1"], alias: ["10.0.0.1"], b: ["10.0.0.2", "fd00::2"], c: ["fd00::2"] };
@@ -11,8 +12,8 @@ function bookOf(options: FakeDepsOptions) {
 }
 
 test("lists are equal in any order", () => {
-  assert.ok(areEqual(["http://a:1", "http://b:2"], ["http://b:2", "http://a:1"]));
-  assert.ok(!areEqual(["http://a:1"], ["http://a:1", "http://b:2"]));
+  assert.ok(isSameUrlList(["http://a:1", "http://b:2"], ["http://b:2", "http://a:1"]));
+  assert.ok(!isSameUrlList(["http://a:1"], ["http://a:1", "http://b:2"]));
 });
 
 test("hosts with a common address are the same, with the same port and scheme", async () => {

@@ -2,6 +2,8 @@
 //
 //   _etcd-server-ssl._tcp.d    https peer URLs        with --discovery-srv-name n: _etcd-server-ssl-n._tcp.d
 //   _etcd-server._tcp.d        http peer URLs                                      _etcd-server-n._tcp.d
+
+import { includesUrl } from "../../platform/address/index.ts";
 import type { Logger } from "../../platform/base/index.ts";
 import { BootstrapError, describeError } from "./bootstrap-error.ts";
 import type { ListedMember } from "./match-members.ts";
@@ -93,7 +95,7 @@ async function urlsOf(
   urls: readonly string[],
   addresses: AddressBook,
 ): Promise<readonly string[]> {
-  const written = urls.filter((url) => ownUrls.includes(url));
+  const written = urls.filter((url) => includesUrl(ownUrls, url));
   if (written.length > 0) return written;
   const found: string[] = [];
   for (const url of urls) {

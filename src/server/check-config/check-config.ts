@@ -1,7 +1,7 @@
 // `etcd --check-config`: runs every check of the settings that does not need a running server. Leaves nothing behind.
-import { lookup } from "node:dns/promises";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
+import { lookupHost } from "../../platform/address/index.ts";
 import { type Finding, formatFinding, sortBySeverity } from "../../platform/base/index.ts";
 import {
   checkSettings,
@@ -116,7 +116,7 @@ async function examineMachine(
     ...(isProxy ? [] : await examineLimits(settings.limitsFile)),
     ...data.findings,
     ...(files.length > 0 ? await examineSandbox(settings, listRenewedDirectories(settings, isProxy)) : []),
-    ...(await examineBootstrap(resolution, data.holds, lookupHost)),
+    ...(await examineBootstrap(resolution, data.holds, lookupInTime)),
     examineClock(now, written?.mtime),
   ];
   return { isProxy, findings };
@@ -134,12 +134,11 @@ async function examineLimits(path: string): Promise<Finding[]> {
   }
 }
 
-async function lookupHost(host: string): Promise<string[]> {
+async function lookupInTime(host: string): Promise<readonly string[]> {
   const { promise, reject } = Promise.withResolvers<never>();
   const timer = setTimeout(() => reject(new Error(`${host} could not be resolved in time`)), lookupMs);
   try {
-    const addresses = await Promise.race([lookup(host, { all: true }), promise]);
-    return addresses.map(({ address }) => address);
+    return await Promise.race([lookupHost(host), promise]);
   } finally {
     clearTimeout(timer);
   }

@@ -1,6 +1,7 @@
 // Whether the addresses can be listened on: all are bound together, as by a member, then released.
 import { stat } from "node:fs/promises";
 import { dirname } from "node:path";
+import { isLoopback, isWildcard } from "../../platform/address/index.ts";
 import type { Finding } from "../../platform/base/index.ts";
 import { type EtcdUrl, plainListeners, type Settings, type TcpUrl, type UnixUrl } from "../../platform/config/index.ts";
 import { type Account, findAccessError, ListenError, type Listener, openListener } from "../../platform/host/index.ts";
@@ -103,7 +104,6 @@ export function examineReach(settings: Settings): Finding[] {
 
 function classifyAdvertised(url: EtcdUrl, isCluster: boolean): "advertise-wildcard" | "advertise-loopback" | undefined {
   if (url.kind === "unix") return undefined;
-  if (url.host === "0.0.0.0" || url.host === "::") return "advertise-wildcard";
-  const isLoopback = url.host === "localhost" || url.host === "::1" || url.host.startsWith("127.");
-  return isLoopback && isCluster ? "advertise-loopback" : undefined;
+  if (isWildcard(url.host)) return "advertise-wildcard";
+  return isLoopback(url.host) && isCluster ? "advertise-loopback" : undefined;
 }

@@ -2,6 +2,7 @@
 // lost its volume.
 
 import type { UnaryCaller } from "../../client/light/index.ts";
+import { includesUrl } from "../../platform/address/index.ts";
 import type { Logger } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
@@ -34,7 +35,7 @@ export async function joinCluster(
     });
   if (listed === undefined) return undefined;
   const isSame = (member: etcdserverpb.Member): boolean =>
-    member.name === name || member.peerUrls.some((url) => peerUrls.includes(url));
+    member.name === name || member.peerUrls.some((url) => includesUrl(peerUrls, url));
   const before = listed.members.find(isSame);
   if (before !== undefined && before.clientUrls.length === 0) {
     // The member has never run. An empty name means that it was added, and the start that followed was interrupted.

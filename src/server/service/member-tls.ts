@@ -1,8 +1,8 @@
 // TLS of a member's listeners and of its connections to other members, from the settings.
-import { lookup, lookupService } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { TlsOptions } from "../../client/light/index.ts";
+import { lookupHost, lookupNames } from "../../platform/address/index.ts";
 import type { Clock, Logger, Timer } from "../../platform/base/index.ts";
 import type { EtcdUrl, RunResolution, Settings } from "../../platform/config/index.ts";
 import type { EtcdMetrics } from "../../platform/host/index.ts";
@@ -189,8 +189,4 @@ function hostsOf(urls: readonly EtcdUrl[]): string[] {
   return urls.flatMap((url) => (url.kind === "tcp" ? [url.host] : []));
 }
 
-/** This machine's resolver, including its hosts file. */
-const nameService: NameService = {
-  addressesOf: async (name) => (await lookup(name, { all: true })).map(({ address }) => address),
-  nameOf: async (address) => (await lookupService(address, 0)).hostname,
-};
+const nameService: NameService = { addressesOf: lookupHost, namesOf: lookupNames };

@@ -1,6 +1,7 @@
 // Finds the cluster of a member without data, over this machine's network.
 import { createHash } from "node:crypto";
-import { lookup, Resolver } from "node:dns/promises";
+import { Resolver } from "node:dns/promises";
+import { lookupHost } from "../../platform/address/index.ts";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import type { RunResolution } from "../../platform/config/index.ts";
 import { lookupSrv } from "../../platform/dial/index.ts";
@@ -34,7 +35,7 @@ export async function findClusterFor(
       logger,
       ...(await readPeersFile(resolution.settings)),
       peers: peerQueries({ clock, dial: dialer.dial }),
-      lookupHost: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
+      lookupHost,
       lookupSrv: (name) => lookupSrv(name, resolver),
       sha1: (bytes) => createHash("sha1").update(bytes).digest(),
     });

@@ -1,3 +1,4 @@
+import { parseHostPort } from "../../platform/address/index.ts";
 import { type Clock, type Random, StatusCode, statusNames } from "../../platform/base/index.ts";
 import type { CallReport, ServerCall } from "../../wire/grpc/index.ts";
 import type { Span, SpanAttributes } from "./span.ts";
@@ -77,7 +78,6 @@ function statusText(code: number): string {
 
 /** None for a unix socket. */
 function addressAttributes(address: string, host: string, port: string): SpanAttributes {
-  const colon = address.lastIndexOf(":");
-  if (colon < 0) return {};
-  return { [host]: address.slice(0, colon).replace(/^\[|\]$/g, ""), [port]: Number(address.slice(colon + 1)) };
+  const parsed = parseHostPort(address);
+  return parsed === undefined ? {} : { [host]: parsed.host, [port]: parsed.port };
 }

@@ -9,11 +9,11 @@ export function arePeerUrls(urls: readonly string[]): boolean {
 }
 
 /**
- * A member's URLs as given by a client, trimmed and sorted.
+ * A member's URLs as given by a client, trimmed, sorted, and with the scheme in lower case.
  * @throws {EtcdError} MemberBadURLs, also if there are none.
  */
 export function parsePeerUrls(texts: readonly string[]): string[] {
-  const urls = texts.map((text) => text.trim());
+  const urls = texts.map((text) => text.trim().replace(/^\w+:/, (scheme) => scheme.toLowerCase()));
   if (!arePeerUrls(urls)) throw etcdError("MemberBadURLs");
   return urls.sort();
 }

@@ -1,5 +1,7 @@
 // --cors and --host-whitelist: what browsers may do with the plain HTTP endpoints, and which Host header values are
 // accepted.
+
+import { stripPort } from "../../platform/address/index.ts";
 import type { HttpHandler, HttpRequest, HttpResponse } from "./http-handler.ts";
 
 export interface AccessRules {
@@ -26,17 +28,13 @@ export function hostRejection(
   { hosts }: Pick<AccessRules, "hosts">,
   { host, isTls }: Pick<HttpRequest, "host" | "isTls">,
 ): HttpResponse | undefined {
-  const name = hostname(host);
+  const name = stripPort(host);
   if (isTls || hosts.includes("*") || hosts.includes(name)) return undefined;
   return {
     status: 421,
     headers: { "Content-Type": "text/plain; charset=utf-8" },
     body: `Request rejected: host ${JSON.stringify(name)} is not in --host-whitelist (${hosts.join(",")}). Use a listed host name, or add this one to the list.\n`,
   };
-}
-
-function hostname(host: string): string {
-  return host.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
 }
 
 /** @param origin the request's, if it has one */

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { formatHostPort } from "../../platform/address/index.ts";
 import { findVerifiedCommonNames } from "../../platform/x509/index.ts";
 
 /** The other end of a connection. */
@@ -14,7 +15,7 @@ export interface Peer {
 
 function joinAddress(host: string | undefined, port: number | undefined): string {
   if (host === undefined || port === undefined) return "unix";
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return formatHostPort(host, port);
 }
 
 /** Most connections come to the same address, so that thousands can share one string. */

@@ -6,9 +6,10 @@ import { createServer as createSecureServer } from "node:tls";
 import { listCertificates } from "../../../admin/certs/show.ts";
 import { ClusterGateway, serveCluster } from "../../../console/backend/cluster/index.ts";
 import { ClusterConsoleApi } from "../../../console/index.ts";
+import { formatHostPort, isLoopback, urlHost } from "../../../platform/address/index.ts";
 import { shellQuote } from "../../../platform/base/index.ts";
 import { badArguments, CliError, type CliInvocation, exitCodes, type FlagValues } from "../../../platform/cli/index.ts";
-import { openListener, parseListenUrl, RealClock, resolveListenUrl } from "../../../platform/host/index.ts";
+import { openListener, RealClock, resolveListenUrl } from "../../../platform/host/index.ts";
 import { readCertPaths } from "../cert-paths.ts";
 import { type CommandConfig, checkCredentials, loadCommandConfig } from "../connection.ts";
 import { readLocalChecks } from "../doctor.ts";
@@ -105,14 +106,13 @@ async function readListener(flags: FlagValues, { clientOptions }: CommandConfig)
     throw badArguments("--cert-file and --key-file must be given together");
   }
   const isSecure = certFile !== "";
-  const host = listen.includes(":") && !listen.startsWith("[") ? `[${listen}]` : listen;
   const url = await orCliError(() =>
-    resolveListenUrl(`${host}:${flags.number("port")}`, {
+    resolveListenUrl(formatHostPort(listen, flags.number("port")), {
       setting: "--listen, --port",
       scheme: isSecure ? "https" : "http",
     }),
   );
-  const isLocal = isLoopback(url);
+  const isLocal = isLoopback(urlHost(url));
   if (!isLocal && !isSecure && passwordFile === "") {
     throw badArguments(
       `${listen} (--listen) is reachable from other machines; this requires TLS (--cert-file, --key-file) or a password (--password-file)`,
@@ -129,11 +129,6 @@ async function readListener(flags: FlagValues, { clientOptions }: CommandConfig)
       : undefined,
     password: needsPassword ? await readPassword(passwordFile) : undefined,
   };
-}
-
-function isLoopback(url: string): boolean {
-  const target = parseListenUrl(url);
-  return target.kind === "tcp" && /^(127\.|::1$)/.test(target.host);
 }
 
 async function readPassword(file: string): Promise<string> {

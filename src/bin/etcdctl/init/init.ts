@@ -9,7 +9,6 @@ import { readJoinFile } from "../../../admin/cluster/join-file.ts";
 import type { SetupOptions } from "../../../admin/cluster/options.ts";
 import { planProxyFromFile } from "../../../admin/cluster/proxy-from-file.ts";
 import { planReplacement } from "../../../admin/cluster/replace.ts";
-import { isThisMachine } from "../../../admin/cluster/restarter.ts";
 import type { ConnectOptions } from "../../../admin/connection.ts";
 import { UnstartableError } from "../../../admin/init/check-staged.ts";
 import { existingConf } from "../../../admin/init/conf-file.ts";
@@ -18,6 +17,7 @@ import { joinCluster } from "../../../admin/init/join-cluster.ts";
 import { nextSteps } from "../../../admin/init/next-steps.ts";
 import type { JoinPlan } from "../../../admin/init/plan.ts";
 import { type Secured, secureJoining, withRenewal } from "../../../admin/init/secure-cluster.ts";
+import { isThisMachine } from "../../../platform/address/index.ts";
 import {
   badArguments,
   CliError,

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { LookupHost } from "../../address/index.ts";
 import { runIn } from "../testing/resolve-in-test.ts";
-import { bootstrapError, type LookupHost } from "./bootstrap.ts";
+import { bootstrapError } from "./bootstrap.ts";
 
 const addresses: Readonly<Record<string, readonly string[]>> = {
   node1: ["10.0.0.1"],

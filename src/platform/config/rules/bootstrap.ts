@@ -1,10 +1,8 @@
 // Rules for members without data: a member that restarts ignores how it was bootstrapped.
-import type { ConfigError } from "../config-error.ts";
-import type { EtcdUrl } from "../values/etcd-url.ts";
-import { type Resolved, ruleViolation } from "./rule.ts";
 
-/** The addresses of a host name; without any, it rejects or returns an empty list. */
-export type LookupHost = (host: string) => Promise<readonly string[]>;
+import { type EtcdUrl, findUnmatchedUrl, type LookupHost } from "../../address/index.ts";
+import type { ConfigError } from "../config-error.ts";
+import { type Resolved, ruleViolation } from "./rule.ts";
 
 /**
  * The first reason why this member cannot bootstrap, or undefined. For a data directory without a member, with the
@@ -35,29 +33,20 @@ async function advertisedMismatch(
   const advertised = resolved.settings.initialAdvertisePeerUrls;
   const { name } = resolved.settings;
   const formatUrls = (urls: readonly EtcdUrl[]) => urls.map((url) => url.href).join(",");
-  if (formatUrls(own) === formatUrls(advertised)) return undefined;
-  const ownKeys = await addressKeys(own, lookup);
-  const advertisedKeys = await addressKeys(advertised, lookup);
-  const missing = own.find((_, at) => !advertisedKeys.includes(ownKeys[at]!));
+  const findUnmatched = (urls: readonly EtcdUrl[], others: readonly EtcdUrl[]) =>
+    findUnmatchedUrl(
+      urls.map(({ href }) => href),
+      { among: others.map(({ href }) => href), lookup: (host) => lookup(host).catch(() => []) },
+    );
+  const missing = await findUnmatched(own, advertised);
   if (missing !== undefined) {
-    const reason = `--initial-cluster has ${name}=${missing.href} but missing from --initial-advertise-peer-urls=${formatUrls(advertised)}`;
+    const reason = `--initial-cluster has ${name}=${missing} but missing from --initial-advertise-peer-urls=${formatUrls(advertised)}`;
     const allowed = `${formatUrls(own)}, as in initial-cluster`;
     return ruleViolation(resolved, ["initialAdvertisePeerUrls", "initialCluster"], { reason, allowed });
   }
-  const surplus = advertised.find((_, at) => !ownKeys.includes(advertisedKeys[at]!));
+  const surplus = await findUnmatched(advertised, own);
   if (surplus === undefined) return undefined;
-  const reason = `--initial-advertise-peer-urls has ${surplus.href} but missing from --initial-cluster=${name}=${formatUrls(own)}`;
+  const reason = `--initial-advertise-peer-urls has ${surplus} but missing from --initial-cluster=${name}=${formatUrls(own)}`;
   const allowed = `${formatUrls(own)}, as in initial-cluster`;
   return ruleViolation(resolved, ["initialAdvertisePeerUrls", "initialCluster"], { reason, allowed });
-}
-
-/** URLs with each host replaced by its first address in order, so that a name and its address are equal. */
-function addressKeys(urls: readonly EtcdUrl[], lookup: LookupHost): Promise<string[]> {
-  return Promise.all(
-    urls.map(async (url) => {
-      if (url.kind === "unix") return url.href;
-      const addresses = await lookup(url.host).catch((): readonly string[] => []);
-      return `${url.scheme}://${[...addresses].sort()[0] ?? url.host}:${url.port}`;
-    }),
-  );
 }

@@ -1,6 +1,7 @@
 // Keys, certificates and versions that must match.
+
+import type { EtcdUrl } from "../../address/index.ts";
 import type { SettingName } from "../table/settings-table.ts";
-import type { EtcdUrl } from "../values/etcd-url.ts";
 import { type Resolved, type Rule, ruleViolation } from "./rule.ts";
 
 /** Settings of a certificate and its key. */

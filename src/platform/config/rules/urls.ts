@@ -1,7 +1,7 @@
 // Addresses that may be listened on and advertised.
 import { isIP } from "node:net";
+import type { EtcdUrl } from "../../address/index.ts";
 import type { SettingName } from "../table/settings-table.ts";
-import type { EtcdUrl } from "../values/etcd-url.ts";
 import { isSet, type Rule, ruleViolation } from "./rule.ts";
 
 const listenNames = ["listenPeerUrls", "listenClientUrls", "listenClientHttpUrls", "listenMetricsUrls"] as const;

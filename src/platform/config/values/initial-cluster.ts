@@ -1,5 +1,7 @@
 // The initial cluster: "name=url,name=url". A name may be repeated, each time with one of its URLs.
-import { type EtcdUrl, parseEtcdUrl, sortedUrls } from "./etcd-url.ts";
+
+import type { EtcdUrl } from "../../address/index.ts";
+import { parseEtcdUrl, sortedUrls } from "./etcd-url.ts";
 import { type Kind, ValueError } from "./kind.ts";
 
 export interface InitialMember {

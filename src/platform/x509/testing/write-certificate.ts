@@ -1,7 +1,7 @@
 // Writes certificates of any shape, malformed ones included, which `issueCertificate` cannot.
 import { constants, type KeyObject, sign } from "node:crypto";
+import { parseIp } from "../../address/index.ts";
 import { derTag, encodeDer } from "../der.ts";
-import { parseIp } from "../host-names.ts";
 
 export const sequence = (...parts: readonly Buffer[]) => encodeDer(derTag.sequence, ...parts);
 export const text = (tag: number, value: string) => encodeDer(tag, Buffer.from(value, "latin1"));

@@ -7,6 +7,7 @@ import {
   type RequestOptions,
 } from "node:http";
 import type { Readable } from "node:stream";
+import { parseUrlAddress } from "../../../platform/address/index.ts";
 import type { Clock, Reservation } from "../../../platform/base/index.ts";
 import { callLimits, httpLimits } from "../limits.ts";
 import type { ClientSession, MemberPool } from "../members/member-pool.ts";
@@ -96,7 +97,7 @@ export class HttpForwarder {
     const isSecure = url.protocol === "https:" || url.protocol === "unixs:";
     const place: RequestOptions = url.protocol.startsWith("unix")
       ? { socketPath: `${url.host}${url.pathname}` }
-      : { host: url.hostname.replace(/^\[|\]$/g, ""), port: url.port };
+      : parseUrlAddress(url);
     const { agent, host } = this.#options.transportFor(url);
     const outgoing = openRequest({
       ...place,

@@ -1,0 +1,8 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { addressRecordingFile, askAppliance, recordedQuestions } from "./verdicts.ts";
+
+test("addresses are parsed and compared as Go and upstream did", () => {
+  assert.equal(askAppliance(recordedQuestions()), readFileSync(addressRecordingFile, "utf8"));
+});
