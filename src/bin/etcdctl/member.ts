@@ -1,4 +1,5 @@
-import { goJsonString, goJsonStrings } from "../../platform/base/index.ts";
+import { includesUrl, parseUrl } from "../../platform/address/index.ts";
+import { etcdError, goJsonString, goJsonStrings } from "../../platform/base/index.ts";
 import {
   asciiTable,
   badArguments,
@@ -30,7 +31,7 @@ export async function addMember(invocation: CliInvocation): Promise<void> {
       etcdserverpb.MemberListRequest.create({ linearizable: true }),
       options,
     );
-    rejectDuplicateName(name, members);
+    rejectDuplicateName({ name, peerUrls }, members);
     const request = etcdserverpb.MemberAddRequest.create({ peerUrls, isLearner });
     const message = await caller.unary(MemberAdd, request, options);
     printResponse(output, {
@@ -38,7 +39,7 @@ export async function addMember(invocation: CliInvocation): Promise<void> {
       message,
       simple(text) {
         const { header, member } = message;
-        const to = `added to cluster ${paddedId(header?.clusterId)}`;
+        const to = `added ${member?.isLearner ? "as learner " : ""}to cluster ${paddedId(header?.clusterId)}`;
         text.line(`Member ${paddedId(member?.id)} ${to}`);
         settingLines(text, name, { peerUrls, response: message });
       },
@@ -59,9 +60,17 @@ function nameOperand(args: readonly string[]): string {
  * Servers do not know the name of a member that has never run. A member with a duplicate name could not start, and a
  * cluster that already counts it as a voter may have lost its majority.
  */
-function rejectDuplicateName(name: string, members: readonly etcdserverpb.Member[]): void {
+function rejectDuplicateName(
+  { name, peerUrls }: Pick<etcdserverpb.Member, "name" | "peerUrls">,
+  members: readonly etcdserverpb.Member[],
+): void {
   const taken = members.find((member) => member.name === name);
   if (taken === undefined || name === "") return;
+  const usedUrls = members.flatMap((member) => member.peerUrls);
+  if (peerUrls.some((url) => includesUrl(usedUrls, url))) {
+    // Scripts that repeat the command look for upstream's error.
+    throw new CliError(exitCodes.error, etcdError("PeerURLExist").message);
+  }
   throw new CliError(
     exitCodes.error,
     `member ${paddedId(taken.id)} (${taken.peerUrls.join(", ")}) is already named ${name}; remove it first to replace it, or choose another name`,
@@ -220,21 +229,7 @@ function parsePeerUrls(flags: FlagValues): string[] {
 
 /** The checks of upstream etcd's client for peer URLs. @throws {CliError} (etcd: types.NewURLs) */
 function checkPeerUrls(urls: readonly string[]): void {
-  for (const url of urls.map((text) => text.trim())) {
-    const [, scheme, host = "", path] = /^([a-z]+):\/\/([^/?#]*)(.*)$/i.exec(url) ?? [];
-    if (scheme === "unix" || scheme === "unixs") continue;
-    if (scheme !== "http" && scheme !== "https") {
-      throw badUrl("URL scheme must be http, https, unix, or unixs", url);
-    }
-    if (!/^(\[[^\]]*\]|[^:[\]]*):[^:]*$/.test(host)) {
-      throw badUrl('URL address does not have the form "host:port"', url);
-    }
-    if (path !== "") throw badUrl("URL must not contain a path", url);
-  }
-}
-
-function badUrl(text: string, url: string): CliError {
-  return new CliError(exitCodes.error, `${text}: ${url}`);
+  for (const url of urls.map(parseUrl)) if (url.kind === "invalid") throw new CliError(exitCodes.error, url.reason);
 }
 
 /** Padded to 16 columns with leading spaces. */

@@ -82,12 +82,6 @@ const rewritings: readonly Rewriting[] = [
     replacement: '"clientURLs"',
   },
   {
-    why: "3.7 says that a new member is a learner",
-    command: "member add",
-    pattern: / added as learner to /g,
-    replacement: " added to ",
-  },
-  {
     why: "the appliance has these commands in addition, and suggests them",
     pattern: /^\t(ls|tree|du|doctor)\n/gm,
     replacement: "",

@@ -18,7 +18,12 @@ test("a member cannot be added under the name of another one", async (t) => {
   const refused = await add("default");
   assert.equal(refused.exit, 1);
   assert.match(refused.stderr, /is already named default; remove it first/);
+  for (const url of ["http://localhost:2380", "HTTP://LOCALHOST:2380"]) {
+    const again = await etcdctl("member", "add", "default", "--peer-urls", url);
+    assert.deepEqual(again, { exit: 1, stdout: "", stderr: "Error: etcdserver: Peer URLs already exists\n" });
+  }
   assert.equal((await etcdctl("member", "list")).stdout.trim().split("\n").length, 1);
   const added = await add("other");
   assert.equal(added.exit, 0, added.stderr);
+  assert.match(added.stdout, / added as learner to cluster /);
 });

@@ -58,6 +58,12 @@ const rewritings: readonly Rewriting[] = [
     replacement: "$1exit 255",
   },
   {
+    why: "since 3.6, and in the appliance, the line says that a new member is a learner",
+    command: "member add",
+    pattern: / added as learner to /g,
+    replacement: " added to ",
+  },
+  {
     why: "a tool prints its version",
     pattern: /^(\t|etcdctl version: |API version: )3\.\d+(\.\d+)?$/gm,
     replacement: "$1<version>",
