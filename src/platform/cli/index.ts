@@ -8,6 +8,7 @@ export { FlagValues } from "./flag-values.ts";
 export { parseGoInt, parseGoUint } from "./go-numbers.ts";
 export { interruption } from "./interruption.ts";
 export type { CliIo, CliOutput } from "./io.ts";
+export { openOutcome } from "./outcome.ts";
 export { processIo } from "./process-io.ts";
 export { ProgressLine } from "./progress-line.ts";
 export { getGivenArguments, redactSecrets } from "./redact-secrets.ts";
