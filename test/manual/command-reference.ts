@@ -75,8 +75,8 @@ function formatPage(opening: string, paths: readonly Path[]): string {
 const etcdctlOpening = `# Added etcdctl commands
 
 The appliance's \`etcdctl\` has the commands and global flags of upstream, which \`etcdctl --help\` lists. This page covers
-its additions for backups and inspection. See also the [cluster and certificate commands](etcdctl-cluster.md) and
-[etcdutl](etcdutl.md).`;
+its additions for backups and inspection. See also the [cluster and certificate commands](etcdctl-cluster.md),
+[etcdutl](etcdutl.md), and [their use in scripts](repeating.md).`;
 
 const clusterOpening = `# Added etcdctl commands for clusters and certificates
 
@@ -86,7 +86,7 @@ These commands set up machines, change a cluster's members and manage its certif
 const etcdutlOpening = `# Added etcdutl commands
 
 \`etcdutl\` works on snapshots and on the data directories of stopped members. This page covers what the appliance adds to
-upstream's commands, which \`etcdutl --help\` lists.`;
+upstream's commands, which \`etcdutl --help\` lists. See also [their use in scripts](repeating.md).`;
 
 /** Pages by their file names. */
 export function formatReference(): Record<string, string> {

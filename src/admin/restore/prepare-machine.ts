@@ -1,6 +1,7 @@
 // The first step of rebuilding a cluster on new machines: gets its CA and member list from the encrypted copies.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { urlHost } from "../../platform/address/index.ts";
 import { actAs, pathExists, readTrusted } from "../../platform/host/index.ts";
 import { prepareBackupDirectory } from "../backup/backup-directory.ts";
 import { type ClusterFile, parseClusterFile, selectClusterFiles } from "../backup/cluster-file.ts";
@@ -69,7 +70,7 @@ export function initArguments({ members }: ClusterFile): string[] | undefined {
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   const [first] = voters;
   if (first === undefined) return undefined;
-  const hosts = voters.map(({ name, peerUrls }) => `${name}=${new URL(peerUrls[0]!).hostname.replace(/^\[|\]$/g, "")}`);
+  const hosts = voters.map(({ name, peerUrls }) => `${name}=${urlHost(peerUrls[0]!)}`);
   const port = (flag: string, url: string | undefined, usual: string): string[] => {
     const found = URL.parse(url ?? "")?.port || usual;
     return found === usual ? [] : [flag, found];

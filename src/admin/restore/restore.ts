@@ -36,8 +36,8 @@ export type RestoreOutcome =
   /** Interrupted while the old data was still in place. */
   | { readonly kind: "aborted" }
   /** There is no service, so the operator has to start the member. */
-  | { readonly kind: "stopped"; readonly restored: RestoredPoint }
-  | { readonly kind: "healthy"; readonly restored: RestoredPoint }
+  | { readonly kind: "stopped"; readonly restored: RestoredPoint; readonly isChanged: boolean }
+  | { readonly kind: "healthy"; readonly restored: RestoredPoint; readonly isChanged: boolean }
   /** The service runs with the restored data, but the wait ended first. Repeating the restore waits again. */
   | { readonly kind: "unhealthy"; readonly serviceName: string; readonly isInterrupted: boolean };
 
@@ -45,6 +45,24 @@ export type RestoreOutcome =
 export async function executeRestore(plan: RestorePlan, options: RestoreOptions): Promise<RestoreOutcome> {
   checkStoppable(plan);
   return new Restore(options).run(plan).catch(rethrowAsFailedRestore);
+}
+
+/** A member that does not respond is started, even if its data is kept. */
+function needsStart({ service, currentRevision }: RestorePlan): boolean {
+  return service !== undefined && currentRevision === undefined;
+}
+
+/** For a dry run. It builds no data that it could compare, so it recognises a repeat by the name of the backup. */
+export function predictChange(
+  plan: RestorePlan,
+  { token, raiseTo }: Pick<RestoreOptions, "token" | "raiseTo">,
+): boolean {
+  const { chosen, model, note } = plan;
+  if (note === undefined || needsStart(plan)) return true;
+  if (model !== undefined) return !isKept(plan, model.restored.token);
+  const isSamePoint = note.revision === chosen?.revision && note.backup === basename(chosen.point.snapshot);
+  const hasSameOptions = note.name === token && (raiseTo === undefined || raiseTo === (note.raisedTo ?? 0));
+  return plan.isWritten || !isSamePoint || !hasSameOptions || !isKept(plan, note.token);
 }
 
 class Restore {
@@ -176,10 +194,11 @@ class Restore {
       reporter.warn(`Warning: set the initial cluster in ${memberFile} to ${formatMembers(members)}: ${error.message}`);
       return undefined;
     });
+    const isChanged = this.#putBack !== undefined || formerSettings !== undefined || needsStart(plan);
     if (service === undefined) {
       await data.removeUnfinished();
       await data.confirm();
-      return { kind: "stopped", restored };
+      return { kind: "stopped", restored, isChanged };
     }
     if (others.length > 0) onWaitingForQuorum();
     const outcome = await member.untilHealthy({ members, service, signal, limitMs: waitMs, onForeignMember });
@@ -198,7 +217,7 @@ class Restore {
       return { kind: "unhealthy", serviceName: service.name, isInterrupted: outcome === "interrupted" };
     }
     await data.confirm();
-    return { kind: "healthy", restored };
+    return { kind: "healthy", restored, isChanged };
   }
 }
 

@@ -65,12 +65,20 @@ export const backupFlags: readonly Flag[] = [
   },
 ];
 
-/** Selects the mode of the process. Not a setting. */
-export const followFlag: Flag = {
-  name: "follow",
-  kind: "bool",
-  help: "keep running and record all changes after the newest backup, as etcd-backup-changes.service does",
-};
+/** These select what one run does. They are not settings. */
+export const backupModeFlags: readonly Flag[] = [
+  {
+    name: "follow",
+    kind: "bool",
+    help: "keep running and record all changes after the newest backup, as etcd-backup-changes.service does",
+  },
+  {
+    name: "if-older-than",
+    kind: "duration",
+    help: "do nothing if the newest backup is younger than this, verified, and its copy has not failed",
+  },
+  { name: "dry-run", kind: "bool", help: "shows what would be done, and changes nothing" },
+];
 
 export const revisionFlag: Flag = {
   name: "revision",

@@ -1,7 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { isAbsolute } from "node:path";
 import type { FollowReporter } from "../../admin/backup/follow.ts";
-import { type BackupResult, createBackup, retryCopy } from "../../admin/backup/make-backup.ts";
+import { type BackupResult, createBackup, rethrowAsFailedBackup, retryCopy } from "../../admin/backup/make-backup.ts";
+import { findRecentBackup } from "../../admin/backup/recent-backup.ts";
 import {
   type BackupSettings,
   backupVariable,
@@ -15,6 +16,7 @@ import {
   type CliInvocation,
   type CliIo,
   interruption,
+  openOutcome,
   QuietExit,
   unsupported,
 } from "../../platform/cli/index.ts";
@@ -46,23 +48,43 @@ async function runBackup(invocation: CliInvocation): Promise<void> {
   await checkEncryption(invocation, settings);
   const { output, findTarget } = await loadTarget(invocation);
   const options = { settings, findTarget, clock: io, storeLog: io.stderr, reporter: createServiceReporter(io) };
+  const outcome = openOutcome(invocation);
+  const ageMsMax = atLeast(0, "if-older-than", flags.durationMs("if-older-than"));
   if (flags.bool("follow")) {
+    if (outcome.isDryRun || ageMsMax > 0) throw badArguments("--follow accepts no --dry-run or --if-older-than");
     const { followChanges } = await import("../../admin/backup/follow.ts");
     return followChanges({ ...options, signal: interruption(io) });
   }
-  const { format, text } = output;
+  const { format } = output;
   if (format !== "simple" && format !== "json") throw unsupported(format);
+  const recent = await findRecentBackup(settings.directory, { nowMs: io.date().getTime(), ageMsMax }).catch(
+    rethrowAsFailedBackup,
+  );
+  if (recent !== undefined) {
+    const path = `${settings.directory}/${recent.name}`;
+    outcome.reporter.info(`Nothing was changed: ${path} is recent.`);
+    return outcome.finish(false, { path, revision: recent.revision });
+  }
+  if (outcome.isDryRun) {
+    const copy = settings.copies === undefined ? "" : `, copy it to ${settings.copies.to}`;
+    outcome.reporter.info(
+      `Would save a backup in ${settings.directory}${copy}, and remove those beyond the retention.`,
+    );
+    outcome.reporter.info("Nothing was changed: this was a dry run.");
+    return outcome.finish(true);
+  }
   const begunMs = io.nowMs();
   const run = { ...options, signal: interruption(io) };
   // Since version 252, systemd names the timer that has started the service.
   if (io.env.TRIGGER_UNIT?.startsWith("etcd-backup-retry") && (await retryCopy(run))) {
-    return options.reporter.info("The last backup is recent, so only its copy was retried");
+    options.reporter.info("The last backup is recent, so only its copy was retried");
+    return outcome.finish(true);
   }
   const made = await createBackup(run);
   warnIfHeld(made, settings.directory, io);
   const tookMs = io.nowMs() - begunMs;
-  text.line(format === "json" ? formatJson(made, settings, tookMs) : formatText(made, settings, tookMs));
-  text.flush();
+  if (!outcome.isJson) outcome.reporter.info(formatText(made, settings, tookMs));
+  outcome.finish(true, toJsonFields(made, settings, tookMs));
 }
 
 /** Writes everything to standard error, with priorities if that is the journal. */
@@ -178,9 +200,9 @@ function formatText(made: BackupResult, { copies, directory }: BackupSettings, t
   return `Backup saved at ${directory}/${backup.name}: ${facts.join(", ")}${rest}`;
 }
 
-function formatJson(made: BackupResult, { directory }: BackupSettings, tookMs: number): string {
+function toJsonFields(made: BackupResult, { directory }: BackupSettings, tookMs: number): object {
   const { backup, restored, doubt, sizeBytes, endpoint, pruning } = made;
-  return JSON.stringify({
+  return {
     path: `${directory}/${backup.name}`,
     endpoint,
     revision: backup.revision,
@@ -193,5 +215,5 @@ function formatJson(made: BackupResult, { directory }: BackupSettings, tookMs: n
     isHeld: pruning.kind === "hold",
     copied: made.copied,
     isVerified: doubt === undefined,
-  });
+  };
 }

@@ -38,11 +38,13 @@ export async function tree(invocation: CliInvocation): Promise<void> {
   const depth = invocation.flags.number("depth") || Number.POSITIVE_INFINITY;
   await withConnection(invocation, async ({ caller, output, options }) => {
     const { format, isHex, text } = output;
-    if (format !== "simple") throw unsupported(format);
+    if (format !== "simple" && format !== "json") throw unsupported(format);
     const { prefix } = levels;
     const scan = scanKeys({ caller, options, prefix, revision, isWithValues: false });
     /** The levels of the last key, which are already printed. */
     let above: readonly Buffer[] = [];
+    let count = 0;
+    if (format === "json") text.raw('{"changed":false,"entries":[');
     for (let found = await scan.next(); found.done !== true; ) {
       const { name, isPrefix } = shownAt(found.value.key, levels, depth);
       const parts = partsOf(name, levelEnds(name, levels));
@@ -52,11 +54,14 @@ export async function tree(invocation: CliInvocation): Promise<void> {
         if (level < common) continue;
         // The first level shows the whole path; the others are below it.
         const shown = level === 0 ? path : part;
-        text.line(indent.repeat(level), isHex ? hexEscapes(shown) : shown);
+        const entry = { name: path, isPrefix: isPrefix || level < parts.length - 1 };
+        if (format === "json") text.raw(count++ === 0 ? "" : ",", entryJson(entry));
+        else text.line(indent.repeat(level), isHex ? hexEscapes(shown) : shown);
       }
       above = paths;
       found = await scan.next(isPrefix ? name : undefined);
     }
+    if (format === "json") text.line("]}");
     text.flush();
   });
 }
@@ -109,7 +114,7 @@ export async function du(invocation: CliInvocation): Promise<void> {
       progress.clear();
     }
     if (usage !== undefined) print(usage);
-    if (format === "json") text.line(`],"total":${usageJson(total)}}`);
+    if (format === "json") text.line(`],"total":${usageJson(total)},"changed":false}`);
     else text.line(usageLine(total, "total"));
     text.flush();
   });

@@ -1,29 +1,28 @@
 import { locateCa } from "../../admin/certs/paths.ts";
 import { fetchClusterFile, initArguments, installCa } from "../../admin/restore/prepare-machine.ts";
 import { shellQuote } from "../../platform/base/index.ts";
-import { badArguments, type CliInvocation } from "../../platform/cli/index.ts";
-import { createReporter } from "./admin-adapter.ts";
+import { badArguments, type CliInvocation, openOutcome } from "../../platform/cli/index.ts";
 import { readCertPaths } from "./cert-paths.ts";
 import { readBackupLookup } from "./restore-options.ts";
 
 /** `etcdctl restore --prepare`: installs the CA of the encrypted backups, and prints the next steps. */
 export async function prepareMachine(invocation: CliInvocation): Promise<void> {
-  const { args, flags, io } = invocation;
+  const { args, flags } = invocation;
   if (args.length > 0 || ["latest", "revision", "at", "like", "local"].some((name) => flags.isGiven(name))) {
     throw badArguments(
       "--prepare restores no data, and accepts no --latest, --revision, --at, --like, --local or file",
     );
   }
-  const { info, warn } = createReporter(io);
+  const { reporter, isDryRun, finish } = openOutcome(invocation);
+  const { info, warn } = reporter;
   const found = await fetchClusterFile(readBackupLookup(invocation));
   info(`Read ${found.name} from ${found.place}.`);
   const paths = readCertPaths(flags);
   const place = await locateCa(paths);
   const caDirectory = place.directory;
   const init = initArguments(found);
-  if (found.caState !== undefined) {
-    const isDryRun = flags.bool("dry-run");
-    const before = await installCa(found.caState, { place, isDryRun });
+  const before = found.caState === undefined ? undefined : await installCa(found.caState, { place, isDryRun });
+  if (before !== undefined) {
     if (before === "none") info(`${isDryRun ? "Would install" : "Installed"} the cluster's CA in ${caDirectory}.`);
     else if (before === "same") info(`The cluster's CA is already in ${caDirectory}.`);
     else warn(`Warning: ${caDirectory} has another CA, or a later state of this one, and is unchanged.`);
@@ -42,7 +41,9 @@ export async function prepareMachine(invocation: CliInvocation): Promise<void> {
   print("restore", "--latest", ...passed("identity", "file", "directory"));
   info("And, while that waits, each of the others:");
   print("restore", "--like", name);
-  if (found.caState === undefined) return;
-  info("When all members run, revoke the lost machines:");
-  print("certs", "revoke", "--lost", ...passed("file", "ca-dir"));
+  if (found.caState !== undefined) {
+    info("When all members run, revoke the lost machines:");
+    print("certs", "revoke", "--lost", ...passed("file", "ca-dir"));
+  }
+  finish(before === "none", { initArguments: init });
 }

@@ -9,14 +9,20 @@ import {
   type RestorePlan,
   resolveRestoreSource,
 } from "../../admin/restore/plan-restore.ts";
-import { executeRestore, type RestoreOutcome } from "../../admin/restore/restore.ts";
+import { executeRestore, predictChange, type RestoreOutcome } from "../../admin/restore/restore.ts";
 import { isConfigured, parseMembers, selectMembers } from "../../admin/restore/restored-members.ts";
 import type { ClientOptions } from "../../client/light/index.ts";
-import { badArguments, CliError, type CliInvocation, exitCodes, interruption } from "../../platform/cli/index.ts";
+import { assert } from "../../platform/base/index.ts";
+import {
+  badArguments,
+  CliError,
+  type CliInvocation,
+  exitCodes,
+  interruption,
+  openOutcome,
+} from "../../platform/cli/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
-import { createReporter } from "./admin-adapter.ts";
 import { clientOptions, prepare } from "./connection.ts";
-import { openOutcome } from "./outcome.ts";
 import { confirm, describeTime, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
 
 const oneSourceText = "exactly one of --latest, --revision, --at, --like or a file is required";
@@ -26,16 +32,24 @@ export async function restore(invocation: CliInvocation): Promise<void> {
   const { flags, io } = invocation;
   prepare(invocation);
   if (flags.bool("prepare")) return (await import("./restore-prepare.ts")).prepareMachine(invocation);
-  const reporter = createReporter(io);
+  const { reporter, isDryRun, finish } = openOutcome(invocation);
   const plan = await readPlan(invocation);
   for (const line of describePlan(plan, { isListed: flags.text("initial-cluster") !== "" })) reporter.info(line);
-  if (flags.bool("dry-run")) return reporter.info("Nothing was changed: this was a dry run.");
+  const identity = {
+    token: flags.text("token"),
+    raiseTo: flags.isGiven("raise-to") ? flags.number("raise-to") : undefined,
+  };
+  if (isDryRun) {
+    const wouldChange = predictChange(plan, identity);
+    if (!wouldChange) reporter.info("This member is already restored to this point, so its data would be kept.");
+    reporter.info("Nothing was changed: this was a dry run.");
+    return finish(wouldChange, { revision: (plan.chosen ?? plan.model?.restored)?.revision });
+  }
   checkStoppable(plan);
   await confirm(invocation, "Restore this member?");
   const command = `etcdctl restore --like ${plan.model?.label ?? plan.settings.name}`;
   const options = {
-    token: flags.text("token"),
-    raiseTo: flags.isGiven("raise-to") ? flags.number("raise-to") : undefined,
+    ...identity,
     waitMs: flags.durationMs("wait"),
     clock: io,
     reporter,
@@ -51,6 +65,9 @@ export async function restore(invocation: CliInvocation): Promise<void> {
     return executeRestore({ ...plan, chosen: await readPoint(invocation) }, options);
   });
   reporter.info(describeOutcome(outcome, { plan, memberFile: flags.text("file") }));
+  assert("restored" in outcome, "an incomplete restore is an error");
+  const { revision, raisedTo, keys } = outcome.restored;
+  finish(outcome.isChanged, { revision, raisedTo, keys, isHealthy: outcome.kind === "healthy" });
 }
 
 async function readPlan(invocation: CliInvocation): Promise<RestorePlan> {

@@ -1,6 +1,6 @@
 import { applyUndo, type Difference, describeReverted, planUndo } from "../../admin/restore/undo.ts";
 import { shellQuote } from "../../platform/base/index.ts";
-import { badArguments, type CliInvocation, goQuote, unsupported } from "../../platform/cli/index.ts";
+import { badArguments, type CliInvocation, goQuote, openOutcome, unsupported } from "../../platform/cli/index.ts";
 import { loadCommandConfig, withClientFor } from "./connection.ts";
 import { confirm, describeTime, readBackupLookup, readRestoreTarget } from "./restore-options.ts";
 
@@ -21,12 +21,10 @@ export async function undo(invocation: CliInvocation): Promise<void> {
   // A compacted revision is expected here, so failed attempts are not logged.
   const clientOptions = { ...setting.clientOptions, onFailedAttempt() {} };
   await withClientFor({ ...setting, clientOptions }, async (connection) => {
-    const { format, text } = connection.output;
-    if (format !== "simple") throw unsupported(format);
-    const print = (line: string): void => {
-      text.line(line);
-      text.flush();
-    };
+    const { format } = connection.output;
+    if (format !== "simple" && format !== "json") throw unsupported(format);
+    const outcome = openOutcome(invocation);
+    const print = outcome.reporter.info;
     const target = readRestoreTarget(invocation);
     if (target?.kind === "time") print(`Time: ${describeTime(target)}`);
     const { revision, currentRevision, backupPath, differences } = await planUndo(connection, {
@@ -36,16 +34,21 @@ export async function undo(invocation: CliInvocation): Promise<void> {
       lookup: readBackupLookup(invocation),
       storeLog: io.stderr,
     });
-    if (differences.length === 0) return print(`Nothing to undo: ${goQuote(key)} is as it was at revision ${revision}`);
+    const finish = (line: string): void => {
+      print(line);
+      outcome.finish(differences.length > 0, { revision, currentRevision, keys: differences.length });
+    };
+    if (differences.length === 0)
+      return finish(`Nothing to undo: ${goQuote(key)} is as it was at revision ${revision}`);
     print(`As of revision ${revision}, from ${backupPath ?? "the cluster's history"}:`);
     for (const difference of differences.slice(0, shownKeysMax)) print(formatDifference(difference));
     const rest = differences.length - shownKeysMax;
     if (rest > 0) print(`and ${rest} more`);
-    if (flags.bool("dry-run")) return print("Nothing was changed: this was a dry run.");
+    if (outcome.isDryRun) return finish("Nothing was changed: this was a dry run.");
     await confirm(invocation, "Write this?");
     await applyUndo(connection, differences);
     const command = `etcdctl undo ${isPrefix ? "--prefix " : ""}${shellQuote(name)} --revision ${currentRevision}`;
-    print(`${describeReverted(differences.length)}. To undo this: ${command}`);
+    finish(`${describeReverted(differences.length)}. To undo this: ${command}`);
   });
 }
 

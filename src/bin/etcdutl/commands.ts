@@ -45,6 +45,8 @@ const walDirFlag: Flag = {
   help: "Path to the member's WAL directory (default: inside its data directory)",
 };
 
+const dryRunFlag: Flag = { name: "dry-run", kind: "bool", help: "Show what would be done, and change nothing" };
+
 const timeoutFlag: Flag = {
   name: "timeout",
   kind: "duration",
@@ -54,6 +56,7 @@ const timeoutFlag: Flag = {
 const moveFlags: readonly Flag[] = [
   { name: "data-dir", kind: "string", required: true, help: "Path to the output data directory" },
   walDirFlag,
+  dryRunFlag,
 ];
 
 export const status: Command = {
@@ -133,6 +136,7 @@ including those that are only in the WAL. The data directory is not modified.
   flags: [
     { name: "before-index", kind: "uint", required: true, help: "Index of the first log entry to exclude" },
     walDirFlag,
+    dryRunFlag,
   ],
   load: async () => (await import("./export-snapshot.ts")).run,
 };
@@ -174,6 +178,7 @@ path. --script-dir also writes a script for each member.
       kind: "string",
       help: "Also write a restore-<name>.sh script for each member to this directory",
     },
+    dryRunFlag,
     ...runningClusterFlags,
   ],
   load: async () => (await import("./restore.ts")).planClusterRestore,

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { appendFile, link, mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { badArguments, type CliInvocation } from "../../platform/cli/index.ts";
+import { badArguments, type CliInvocation, openOutcome } from "../../platform/cli/index.ts";
 import { Metrics, makeNamesDurable, memberPaths } from "../../platform/host/index.ts";
 import type { Entry } from "../../raft/index.ts";
 import { replayEntries } from "../../server/core/index.ts";
@@ -31,27 +31,34 @@ interface SnapshotExport {
   readonly walDir: string;
   readonly file: string;
   readonly beforeIndex: number;
+  readonly isDryRun: boolean;
 }
 
-export async function run({ args, flags, io }: CliInvocation): Promise<void> {
+export async function run(invocation: CliInvocation): Promise<void> {
+  const { args, flags, io } = invocation;
+  const { reporter, isDryRun, finish } = openOutcome(invocation);
   const [dataDir, file] = args;
   if (dataDir === undefined || file === undefined || args.length > 2) {
     throw badArguments("snapshot export requires exactly two arguments");
   }
   const beforeIndex = Number(flags.integer("before-index"));
-  const request = { dataDir, file, beforeIndex, walDir: flags.text("wal-dir") };
-  const revision = await exportSnapshot(request, memberTools(io)).catch(asCliError);
-  io.stdout.write(`Snapshot saved at ${file}: revision ${revision}, log entries up to index ${beforeIndex - 1}\n`);
+  const request = { dataDir, file, beforeIndex, isDryRun, walDir: flags.text("wal-dir") };
+  const { revision, isNew } = await exportSnapshot(request, memberTools(io)).catch(asCliError);
+  const state = isNew ? `${isDryRun ? "would be " : ""}saved` : "is already";
+  reporter.info(`Snapshot ${state} at ${file}: revision ${revision}, log entries up to index ${beforeIndex - 1}`);
+  finish(isNew, { path: file, revision });
 }
 
-/** Works on copies of the WAL and the store, beside the new file. @returns the snapshot's revision */
-async function exportSnapshot(request: SnapshotExport, tools: MemberTools): Promise<number> {
+/** Works on copies of the WAL and the store, beside the new file. */
+async function exportSnapshot(
+  request: SnapshotExport,
+  tools: MemberTools,
+): Promise<{ revision: number; isNew: boolean }> {
   const { dataDir, walDir, file } = request;
   const paths = memberPaths(dataDir, walDir);
   if (!(await exists(paths.store))) {
     throw new Error(`${dataDir} holds no member of this etcd: ${paths.store} does not exist`);
   }
-  if (await exists(file)) throw new Error(`${file} already exists`);
   await rejectLinksIn(dataDir, walDir, file);
   const lock = await acquireDataDir(dataDir, tools);
   let scratch: string | undefined;
@@ -62,9 +69,15 @@ async function exportSnapshot(request: SnapshotExport, tools: MemberTools): Prom
     await copyDatabases(paths.store, copy.store);
     const unfinished = join(scratch, "snapshot.db");
     const revision = await writeSnapshot({ ...request, file: unfinished, store: copy.store, log }, tools);
-    await link(unfinished, file);
-    await makeNamesDurable(tools.disk, file);
-    return revision;
+    if (await exists(file)) {
+      if ((await hashFile(file)).equals(await hashFile(unfinished))) return { revision, isNew: false };
+      throw new Error(`${file} already exists, with other content`);
+    }
+    if (!request.isDryRun) {
+      await link(unfinished, file);
+      await makeNamesDurable(tools.disk, file);
+    }
+    return { revision, isNew: true };
   } finally {
     if (scratch !== undefined) await rm(scratch, { recursive: true, force: true });
     lock.release();
@@ -89,9 +102,7 @@ async function writeSnapshot(
       },
     );
     await writeStoreFile({ backend, membership, v2Store: "with keys" }, file, tools);
-    const checksum = createHash("sha256");
-    for await (const chunk of createReadStream(file)) checksum.update(chunk);
-    await appendFile(file, checksum.digest(), { flush: true });
+    await appendFile(file, await hashFile(file), { flush: true });
     return revision;
   } finally {
     await backend.close();
@@ -114,4 +125,10 @@ function entriesBetween(
     );
   }
   return log.entriesAfter(storeIndex).filter(({ index }) => index < beforeIndex);
+}
+
+async function hashFile(path: string): Promise<Buffer> {
+  const hash = createHash("sha256");
+  for await (const chunk of createReadStream(path)) hash.update(chunk);
+  return hash.digest();
 }

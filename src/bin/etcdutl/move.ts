@@ -1,13 +1,26 @@
 import { formatHexId } from "../../platform/base/index.ts";
-import { badArguments, CliError, type CliInvocation, type CliIo, exitCodes } from "../../platform/cli/index.ts";
-import { actAs, fillAsOwner, findOwner, listPinned, type MemberLocation } from "../../platform/host/index.ts";
+import { badArguments, CliError, type CliInvocation, exitCodes, openOutcome } from "../../platform/cli/index.ts";
+import {
+  actAs,
+  fillAsOwner,
+  findOwner,
+  isOccupied,
+  isReplacementUnfinished,
+  listPinned,
+  type MemberLocation,
+  memberPaths,
+} from "../../platform/host/index.ts";
 import {
   acquireDataDir,
+  checkImportSource,
+  computeOrigin,
   exportMember,
   findDataOwner,
+  hasOrigin,
   importInPlace,
   importMember,
   isVacant,
+  lockExportSource,
   type MemberImport,
   type MemberTools,
   type MovedMember,
@@ -17,33 +30,49 @@ import {
 import { asCliError } from "./output.ts";
 
 export async function runImport(invocation: CliInvocation): Promise<void> {
-  const { args, flags, io } = invocation;
+  const { args, flags } = invocation;
   const hasTarget = flags.text("data-dir") !== "";
   if (!flags.bool("in-place")) {
     if (!hasTarget) throw new CliError(exitCodes.error, 'required flag(s) "data-dir" not set');
-    return runMove(invocation, "import", importMember);
+    return runMove(invocation, { word: "import", check: checkImportSource, move: importMember });
   }
   if (args.length !== 1 || hasTarget) throw badArguments("--in-place requires exactly one argument, and no --data-dir");
-  await convert({ dataDir: args[0]!, walDir: flags.text("wal-dir") }, io).catch(asCliError);
+  await convert({ dataDir: args[0]!, walDir: flags.text("wal-dir") }, invocation).catch(asCliError);
 }
 
-async function convert(location: MemberLocation, io: CliIo): Promise<void> {
+async function convert(location: MemberLocation, invocation: CliInvocation): Promise<void> {
   const { dataDir, walDir } = location;
-  const tools = memberTools(io);
+  const outcome = openOutcome(invocation);
+  if ((await isOccupied(memberPaths(dataDir).store)) && !(await isReplacementUnfinished(dataDir))) {
+    outcome.reporter.info(`Nothing was changed: ${dataDir} already holds a member of this etcd.`);
+    return outcome.finish(false, { dataDir });
+  }
+  if (outcome.isDryRun) {
+    await checkImportSource({ from: dataDir, walDir });
+    outcome.reporter.info(`Would import ${dataDir}. Nothing was changed: this was a dry run.`);
+    return outcome.finish(true, { dataDir });
+  }
+  const tools = memberTools(invocation.io);
   const owner = await findDataOwner(dataDir);
   if (owner === undefined) await rejectLinksIn(walDir);
   const { moved, keptAt } = await actAs(owner, async () => {
     const lock = await acquireDataDir(dataDir, tools);
     return importInPlace({ ...location, onlyStartable: true }, tools).finally(() => lock.release());
   });
-  describe(io, `imported ${dataDir}`, moved);
-  io.stdout.write(`the original is kept at ${keptAt.join(" and ")}\n`);
+  outcome.reporter.info(describe(`imported ${dataDir}`, moved));
+  outcome.reporter.info(`the original is kept at ${keptAt.join(" and ")}`);
+  outcome.finish(true, { dataDir, ...toJsonFields(moved), keptAt });
 }
 
 export async function runExport(invocation: CliInvocation): Promise<void> {
   const text = invocation.flags.text("target-version");
   const targetVersion = text === "" ? undefined : parseTargetVersion(text);
-  await runMove(invocation, "export", (from, tools) => exportMember({ ...from, targetVersion }, tools));
+  await runMove(invocation, {
+    word: "export",
+    targetVersion,
+    check: async ({ from }, tools) => (await lockExportSource(from, tools)).release(),
+    move: (paths, tools) => exportMember({ ...paths, targetVersion }, tools),
+  });
 }
 
 /** @throws {CliError} */
@@ -55,23 +84,50 @@ function parseTargetVersion(text: string): string {
 
 // The commands that move a member between upstream etcd and the appliance.
 
-type Move = (from: MemberImport, tools: MemberTools) => Promise<MovedMember>;
+interface Move {
+  readonly word: "import" | "export";
+  readonly targetVersion?: string | undefined;
+  /** For a dry run. @throws {Error} if `move` would reject the source */
+  check(paths: MemberImport, tools: MemberTools): Promise<void>;
+  move(paths: MemberImport, tools: MemberTools): Promise<MovedMember>;
+}
 
 /** Moves the member in the operand to `--data-dir`, and reports the result. @throws {CliError} */
-async function runMove(invocation: CliInvocation, word: string, move: Move): Promise<void> {
+async function runMove(invocation: CliInvocation, { word, targetVersion = "same", check, move }: Move): Promise<void> {
   const { args, flags, io } = invocation;
   const [from] = args;
   if (from === undefined || args.length > 1) {
     throw badArguments(`${word} requires exactly one argument`);
   }
-  const to = flags.text("data-dir");
+  const { reporter, isDryRun, finish } = openOutcome(invocation);
+  const [to, walDir] = [flags.text("data-dir"), flags.text("wal-dir")];
+  const [paths, tools] = [{ from, walDir, to }, memberTools(io)];
+  // The move itself gives the reason why a source cannot be read.
+  const findOrigin = () => computeOrigin({ dataDir: from, walDir }, `${word} ${targetVersion}`).catch(() => undefined);
   if (!(await isVacant(to))) {
-    throw new CliError(exitCodes.error, `data-dir ${JSON.stringify(to)} not empty or could not be read`);
+    const origin = await asSourceOwner(paths, findOrigin).catch(asCliError);
+    if (origin === undefined || !(await hasOrigin(to, origin))) {
+      throw new CliError(exitCodes.error, `data-dir ${JSON.stringify(to)} not empty or could not be read`);
+    }
+    reporter.info(`Nothing was changed: ${from} is already ${word}ed to ${to}.`);
+    return finish(false, { dataDir: to });
   }
-  const tools = memberTools(io);
-  const paths = { from, walDir: flags.text("wal-dir"), to };
-  const moved = await asCommonOwner(paths, () => move(paths, tools)).catch(asCliError);
-  describe(io, `${word}ed ${from} to ${to}`, moved);
+  if (isDryRun) {
+    await asSourceOwner(paths, () => check(paths, tools)).catch(asCliError);
+    reporter.info(`Would ${word} ${from} to ${to}. Nothing was changed: this was a dry run.`);
+    return finish(true, { dataDir: to });
+  }
+  const moved = await asCommonOwner(paths, async () => move({ ...paths, origin: await findOrigin() }, tools)).catch(
+    asCliError,
+  );
+  reporter.info(describe(`${word}ed ${from} to ${to}`, moved));
+  finish(true, { dataDir: to, ...toJsonFields(moved) });
+}
+
+async function asSourceOwner<T>({ from, walDir }: MemberImport, work: () => Promise<T>): Promise<T> {
+  const owner = await findDataOwner(from);
+  if (owner === undefined) await rejectLinksIn(from, walDir);
+  return actAs(owner, work);
 }
 
 /** Root switches to the data's owner if that user also owns the target. Otherwise only root can access both. */
@@ -82,11 +138,14 @@ async function asCommonOwner<T>({ from, walDir, to }: MemberImport, work: () => 
   return work();
 }
 
-function describe(io: CliIo, what: string, moved: MovedMember): void {
-  const lines = [
+function describe(what: string, moved: MovedMember): string {
+  return [
     `${what}: member ${formatHexId(moved.memberId)} of cluster ${formatHexId(moved.clusterId)} (${moved.memberNames.join(", ")})`,
     `store: revision ${moved.revision}, compacted at ${moved.compactRevision}, hash ${moved.hash}, the same on both sides; up to index ${moved.storeIndex}`,
     `log: up to index ${moved.lastIndex}`,
-  ];
-  for (const line of lines) io.stdout.write(`${line}\n`);
+  ].join("\n");
+}
+
+function toJsonFields({ memberId, clusterId, revision, hash }: MovedMember): object {
+  return { memberId: formatHexId(memberId), clusterId: formatHexId(clusterId), revision, hash };
 }

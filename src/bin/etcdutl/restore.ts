@@ -1,8 +1,16 @@
-import { access } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { type ClientOptions, LightClient, tlsOfFlags } from "../../client/light/index.ts";
+import { leadToSameSockets, lookupHost } from "../../platform/address/index.ts";
 import { formatHexId, humanBytes, shellQuote } from "../../platform/base/index.ts";
-import { badArguments, CliError, type CliInvocation, exitCodes, readCredentials } from "../../platform/cli/index.ts";
+import {
+  badArguments,
+  CliError,
+  type CliInvocation,
+  exitCodes,
+  openOutcome,
+  readCredentials,
+} from "../../platform/cli/index.ts";
 import { isOccupied, makeDurableDirectory, writeNewFile } from "../../platform/host/index.ts";
 import {
   checkHash,
@@ -43,7 +51,7 @@ async function restore(path: string, invocation: CliInvocation): Promise<void> {
     name,
     initialCluster: initialClusterOf(flags),
     token: flags.text("initial-cluster-token"),
-    advertisePeerUrls: flags.text("initial-advertise-peer-urls"),
+    advertisePeerUrls: await resolveAdvertised(flags),
   });
   const dataDir = flags.text("data-dir") || `${name}.etcd`;
   const walDir = flags.text("wal-dir");
@@ -92,6 +100,15 @@ function initialClusterOf(flags: CliInvocation["flags"]): string {
   return urls.map((url) => `${flags.text("name")}=${url}`).join(",");
 }
 
+/** The advertised URLs as the initial cluster writes them, which may have names for the same addresses. */
+async function resolveAdvertised(flags: CliInvocation["flags"]): Promise<string> {
+  const given = flags.text("initial-advertise-peer-urls");
+  const own = parseFirstMembers(initialClusterOf(flags), "").find(({ name }) => name === flags.text("name"));
+  if (own === undefined) return given;
+  const isSame = await leadToSameSockets([own.peerUrls, given.split(",")], lookupHost).catch(() => false);
+  return isSame ? own.peerUrls.join() : given;
+}
+
 function checkedRevision(revision: bigint): number {
   if (revision <= BigInt(Number.MAX_SAFE_INTEGER)) return Number(revision);
   throw new Error(`--bump-revision results in revision ${revision}; the maximum is ${Number.MAX_SAFE_INTEGER}`);
@@ -122,19 +139,25 @@ async function planCommands(path: string, invocation: CliInvocation): Promise<vo
   const members = parseFirstMembers(initialCluster, token);
   const plan = { path, token, initialCluster, isUnchecked, dataDir: flags.text("data-dir") };
   const scripts = members.map((member) => ({ member, lines: buildCommands(member, plan) }));
+  const { reporter, isDryRun, finish } = openOutcome(invocation);
   for (const { member, lines } of scripts) {
-    io.stdout.write(`# on the machine of ${member.name} (${member.peerUrls.join(", ")})\n`);
-    io.stdout.write(`${lines.join("\n")}\n\n`);
+    reporter.info(`# on the machine of ${member.name} (${member.peerUrls.join(", ")})\n${lines.join("\n")}\n`);
   }
   const dir = flags.text("script-dir");
-  if (dir === "") return;
-  await makeDurableDirectory(dir);
-  for (const { member, lines } of scripts) {
-    const file = join(dir, `restore-${member.name}.sh`);
-    await rejectExisting(file);
-    await writeNewFile(file, `#!/bin/sh\nset -eu\n${lines.join("\n")}\n`, { mode: 0o755 });
-    report(`wrote ${file}`);
+  const missing = new Map<string, string>();
+  for (const { member, lines } of dir === "" ? [] : scripts) {
+    const [file, text] = [join(dir, `restore-${member.name}.sh`), `#!/bin/sh\nset -eu\n${lines.join("\n")}\n`];
+    if (!(await exists(file))) missing.set(file, text);
+    else if ((await readFile(file, "utf8")) === text) report(`${file} is up to date`);
+    else throw new Error(`${file} already exists and will not be overwritten`);
   }
+  if (missing.size > 0 && !isDryRun) await makeDurableDirectory(dir);
+  for (const [file, text] of missing) {
+    if (!isDryRun) await writeNewFile(file, text, { mode: 0o755 });
+    report(`${isDryRun ? "would write" : "wrote"} ${file}`);
+  }
+  const listed = scripts.map(({ member: { name, peerUrls }, lines }) => ({ name, peerUrls, script: lines.join("\n") }));
+  finish(missing.size > 0, { token, members: listed });
 }
 
 async function readVerifiedStatus(path: string, isUnchecked: boolean): Promise<StoreStatus> {
@@ -179,14 +202,6 @@ function buildCommands(member: ClusterMember, plan: Plan): string[] {
 
 function shellLine(words: readonly string[]): string {
   return words.map(shellQuote).join(" ");
-}
-
-async function rejectExisting(path: string): Promise<void> {
-  const isThere = await access(path).then(
-    () => true,
-    () => false,
-  );
-  if (isThere) throw new Error(`${path} already exists and will not be overwritten`);
 }
 
 // Queries the running cluster that is being replaced, to report the writes that the snapshot lacks.

@@ -43,6 +43,16 @@ export async function findUnmatchedUrl(
   return differing.find((_, at) => !wanted[at]!.some((socket) => sockets.has(socket)));
 }
 
+/** Whether every URL of each list has a match in the other (etcd: URLStringsEqual). @throws the error of a lookup */
+export async function leadToSameSockets(
+  [some, others]: readonly [readonly string[], readonly string[]],
+  lookup: LookupHost,
+): Promise<boolean> {
+  if (some.length !== others.length) return false;
+  const missing = await findUnmatchedUrl(some, { among: others, lookup });
+  return (missing ?? (await findUnmatchedUrl(others, { among: some, lookup }))) === undefined;
+}
+
 async function resolveUrl(text: string, lookup: LookupHost): Promise<readonly string[]> {
   const url = parseUrl(text);
   if (url.kind !== "tcp" || url.host === "" || isIP(url.host) !== 0) return [canonicalUrl(text)];

@@ -1,4 +1,4 @@
-export { findUnmatchedUrl, includesUrl, isSameUrlList } from "./compare.ts";
+export { findUnmatchedUrl, includesUrl, isSameUrlList, leadToSameSockets } from "./compare.ts";
 export { connectTcp, dialWith } from "./connect.ts";
 export { formatHostPort, parseHostPort, stripPort, unbracketHost } from "./host-port.ts";
 export { canonicalHost, formatIp, isLoopback, isWildcard, parseIp, unmapIp } from "./ip.ts";

@@ -1,7 +1,7 @@
 // Whether two lists of URLs name the same sockets. Members write URLs as their operators did: a host may be a name in
 // one list and its address in the other.
 import { isIP } from "node:net";
-import { findUnmatchedUrl, type LookupHost } from "../../platform/address/index.ts";
+import { type LookupHost, leadToSameSockets } from "../../platform/address/index.ts";
 import type { Clock, Logger } from "../../platform/base/index.ts";
 import { describeError } from "./bootstrap-error.ts";
 
@@ -31,11 +31,8 @@ export class AddressBook {
   }
 
   /** Whether every URL of one list has a match in the other. @throws the last error of a lookup */
-  async areSame(some: readonly string[], others: readonly string[]): Promise<boolean> {
-    if (some.length !== others.length) return false;
-    const lookup: LookupHost = (host) => this.addressesOf(host);
-    const missing = await findUnmatchedUrl(some, { among: others, lookup });
-    return (missing ?? (await findUnmatchedUrl(others, { among: some, lookup }))) === undefined;
+  areSame(some: readonly string[], others: readonly string[]): Promise<boolean> {
+    return leadToSameSockets([some, others], (host) => this.addressesOf(host));
   }
 
   /** @throws the last error of a lookup */

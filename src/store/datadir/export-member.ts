@@ -1,7 +1,7 @@
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { etcdVersion } from "../../platform/base/index.ts";
-import { memberPaths } from "../../platform/host/index.ts";
+import { type DataDirLock, memberPaths } from "../../platform/host/index.ts";
 import { type Backend, openLevelBackend } from "../backend/index.ts";
 import {
   encodeV2Cluster,
@@ -17,6 +17,7 @@ import { adaptLog, confStateOf, copyLog, lowerVersion, startLogAtStoreIndex } fr
 import { acquireDataDir, type MemberTools } from "./data-dir.ts";
 import { type MemberImport, type MovedMember, memberNamesOf } from "./import-member.ts";
 import { copyDatabases, exists, makeDataDir } from "./new-directory.ts";
+import { writeOrigin } from "./origin.ts";
 import { checkSameStore, openStoreFile } from "./store-file.ts";
 
 interface MemberExport extends MemberImport {
@@ -30,18 +31,16 @@ interface MemberExport extends MemberImport {
  * @throws {Error} with a single-line message, after removing the new directory
  */
 export async function exportMember(
-  { from, walDir, to, targetVersion }: MemberExport,
+  { from, walDir, to, origin, targetVersion }: MemberExport,
   tools: MemberTools,
 ): Promise<MovedMember> {
   const paths = memberPaths(from, walDir);
-  if (!(await exists(paths.store))) {
-    throw new Error(`${from} holds no member of this etcd: ${paths.store} does not exist`);
-  }
-  const lock = await acquireDataDir(from, tools);
+  const lock = await lockExportSource(from, tools);
   try {
     return await makeDataDir(to, async (building) => {
       const target = memberPaths(building);
       const log = await copyLog(paths, target, tools);
+      await writeOrigin(building, origin);
       const copy = join(building, "store");
       await copyDatabases(paths.store, copy);
       const backend = await openLevelBackend({ path: copy, disk: tools.disk });
@@ -76,6 +75,13 @@ export async function exportMember(
   } finally {
     lock.release();
   }
+}
+
+/** @throws {Error} unless the directory has a stopped member of the appliance */
+export async function lockExportSource(from: string, tools: MemberTools): Promise<DataDirLock> {
+  const { store } = memberPaths(from);
+  if (!(await exists(store))) throw new Error(`${from} holds no member of this etcd: ${store} does not exist`);
+  return acquireDataDir(from, tools);
 }
 
 /**

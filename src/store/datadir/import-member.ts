@@ -29,6 +29,7 @@ import {
 } from "./copied-log.ts";
 import { isFileLocked, type MemberTools } from "./data-dir.ts";
 import { exists, makeDataDir } from "./new-directory.ts";
+import { writeOrigin } from "./origin.ts";
 import { fillStore, firstTerm } from "./restore-member.ts";
 import { checkSameStore, openStoreFile, type StoreFile, type VerifiedStore } from "./store-file.ts";
 import { checkV2BackupOrigin, isV2BackupStore } from "./v2-backup.ts";
@@ -40,6 +41,8 @@ export interface MemberImport {
   readonly walDir: string;
   /** Must not exist, or be empty. */
   readonly to: string;
+  /** From `computeOrigin`. It is stored in the new directory. */
+  readonly origin?: string | undefined;
   /** Rejects the data of a member that has run. */
   readonly onlyJustRestored?: boolean;
   /** Rejects the data of a member that was removed from its cluster. */
@@ -67,20 +70,15 @@ export interface MovedMember extends VerifiedStore {
  * @throws {Error} with a single-line message, after removing the new directory
  */
 export async function importMember(
-  { from, walDir, to, onlyJustRestored = false, onlyStartable = false }: MemberImport,
+  { from, walDir, to, origin, onlyJustRestored = false, onlyStartable = false }: MemberImport,
   tools: MemberTools,
 ): Promise<MovedMember> {
   const paths = memberPaths(from, walDir);
-  if (await isOccupied(paths.store)) throw new Error(`${from} already holds a member of this etcd`);
-  if (!(await exists(paths.upstreamStore))) {
-    throw new Error(`${from} holds no member of upstream etcd: ${paths.upstreamStore} does not exist`);
-  }
-  if (await isFileLocked(paths.upstreamStore)) {
-    throw new Error(`${from} is in use by another process: stop that etcd first`);
-  }
-  await rejectSecondLog(from, walDir);
-  const fill = async (target: MemberPaths): Promise<MovedMember> => {
+  await checkImportSource({ from, walDir });
+  const fill = async (building: string): Promise<MovedMember> => {
+    const target = memberPaths(building);
     const log = await copyLog({ ...paths, store: paths.upstreamStore }, target, tools);
+    await writeOrigin(building, origin);
     if (onlyJustRestored && !isJustRestored(log)) {
       throw new MemberHasRunError(`${from} holds a member that has already run`);
     }
@@ -117,7 +115,20 @@ export async function importMember(
       await file.close();
     }
   };
-  return makeDataDir(to, (building) => fill(memberPaths(building)));
+  return makeDataDir(to, fill);
+}
+
+/** @throws {Error} unless the directory has a stopped member of upstream etcd */
+export async function checkImportSource({ from, walDir }: Pick<MemberImport, "from" | "walDir">): Promise<void> {
+  const paths = memberPaths(from, walDir);
+  if (await isOccupied(paths.store)) throw new Error(`${from} already holds a member of this etcd`);
+  if (!(await exists(paths.upstreamStore))) {
+    throw new Error(`${from} holds no member of upstream etcd: ${paths.upstreamStore} does not exist`);
+  }
+  if (await isFileLocked(paths.upstreamStore)) {
+    throw new Error(`${from} is in use by another process: stop that etcd first`);
+  }
+  await rejectSecondLog(from, walDir);
 }
 
 /**

@@ -13,8 +13,9 @@ export {
   waitForDataDir,
   withStoppedMember,
 } from "./data-dir.ts";
-export { exportMember, writeStoreFile } from "./export-member.ts";
+export { exportMember, lockExportSource, writeStoreFile } from "./export-member.ts";
 export {
+  checkImportSource,
   describeUpstreamData,
   importAdvice,
   importInPlace,
@@ -26,6 +27,7 @@ export {
 } from "./import-member.ts";
 export { copyDatabases, exists, isVacant, unfinishedPath } from "./new-directory.ts";
 export { openSnapshot, type TestRestore, testRestore } from "./open-snapshot.ts";
+export { computeOrigin, hasOrigin } from "./origin.ts";
 export {
   type Point,
   type RecordedRevision,

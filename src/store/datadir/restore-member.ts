@@ -1,5 +1,6 @@
 import { mkdir, readdir, rm, rmdir } from "node:fs/promises";
 import { dirname, isAbsolute, join, relative, resolve } from "node:path";
+import { isSameUrlList } from "../../platform/address/index.ts";
 import { parseHexId } from "../../platform/base/index.ts";
 import { parseEtcdUrl, parseInitialCluster } from "../../platform/config/index.ts";
 import { fillAsOwner, isOwnFile, isPinned, listPinned, memberPaths } from "../../platform/host/index.ts";
@@ -237,7 +238,7 @@ export function firstMembers(text: FirstMembersText): FirstMembers {
   if (own === undefined) {
     throw new Error(`couldn't find local name ${JSON.stringify(name)} in the initial cluster configuration`);
   }
-  if (own.peerUrls.join() !== advertised.join()) {
+  if (!isSameUrlList(own.peerUrls, advertised)) {
     throw new Error(
       `--initial-cluster has ${name}=${own.peerUrls.join()}, but --initial-advertise-peer-urls is ${advertised.join()}; they must match`,
     );

@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { fstatSync } from "node:fs";
-import { chown, mkdir, readFile, stat, writeFile } from "node:fs/promises";
+import { chown, mkdir, readFile, stat, utimes, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { status } from "@grpc/grpc-js";
 import { openBackupDirectory } from "../../../src/admin/backup/backup-directory.ts";
-import { writeRecorderState } from "../../../src/admin/backup/state-files.ts";
+import { writeCopyFailure, writeRecorderState } from "../../../src/admin/backup/state-files.ts";
 import { runEtcdctl } from "../../../src/bin/etcdctl/index.ts";
 import { TestCa } from "../../../src/client/core/testing/certificates.ts";
 import { FakeServer, Rejection, streaming, unaryHandler } from "../../../src/client/core/testing/fake-server.ts";
@@ -324,4 +324,22 @@ test("a machine with a member needs no endpoint; invalid settings are reported",
   const relative = await place.run(server.endpoint, ["--directory=backups"]);
   assert.match(relative.stderr, /--directory must be an absolute path/);
   assert.equal((await place.names()).length, 1);
+});
+
+test("a dry run writes nothing, and --if-older-than accepts a recent backup", async (t) => {
+  const place = await BackupPlace.make(t);
+  const { server } = await startOn(t, "appliance", join(await temporaryDirectory(t), "member"));
+  const run = async (...flags: string[]) =>
+    JSON.parse((await place.run(server.endpoint, ["-w", "json", ...flags])).stdout);
+  assert.deepEqual(await run("--if-older-than=1h", "--dry-run"), { changed: true, dryRun: true });
+  for (const path of [place.path, place.metricsFile]) await assert.rejects(stat(path), { code: "ENOENT" });
+  const { changed, path, revision } = await run("--if-older-than=1h");
+  assert.equal(changed, true);
+  assert.deepEqual(await run("--if-older-than=1h"), { changed: false, path, revision });
+  await writeCopyFailure(place.path, "unreachable");
+  assert.equal((await run("--if-older-than=1h", "--dry-run")).changed, true);
+  await writeCopyFailure(place.path, undefined);
+  await utimes(path, 1, 1);
+  assert.equal((await run("--if-older-than=1h")).changed, true);
+  assert.match((await place.run(server.endpoint, ["--follow", "--dry-run"])).stderr, /--follow accepts no --dry-run/);
 });

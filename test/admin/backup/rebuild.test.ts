@@ -91,6 +91,7 @@ test("three new machines, the bucket and the key are enough", async (t) => {
   const prepare = [...restore("m1"), "--prepare", "--identity", keyFile];
   const prepared = await site.run(...prepare);
   assert.match(prepared, /Installed the cluster's CA/);
+  assert.match(await site.run(...prepare, "-w", "json"), /^\{"changed":false,"initArguments":\[/m);
   assert.ok(
     prepared.includes(`etcdctl init --tls --cluster ${old.members} --name m1 ${old.ports.join(" ")}`),
     prepared,

@@ -40,6 +40,12 @@ test("a member is restored to its state just before a delete", async (t) => {
   const again = await m1.restore(...from);
   assert.match(again.stdout, /was restored to this point at/);
   assert.equal(again.exit, 0, again.stderr);
+  const changes = async (...flags: string[]) =>
+    JSON.parse((await m1.restore(...from, "-w", "json", ...flags)).stdout).changed;
+  assert.deepEqual([await changes("--dry-run"), await changes()], [false, false]);
+  assert.equal(await changes("--dry-run", "--token=other"), true);
+  await m1.put("a", "spoilt again");
+  assert.deepEqual([await changes("--dry-run"), await changes()], [true, true]);
 });
 
 test("three members that run the same command are one cluster", async (t) => {

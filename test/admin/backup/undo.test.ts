@@ -126,3 +126,15 @@ test("a concurrent change is not overwritten", async (t) => {
   assert.match(await said(...args, "--yes"), /50 keys were reverted/);
   assert.equal(await said("get", "--prefix", "k/"), keys.map((key) => `${key}\nold\n`).join(""));
 });
+
+test("JSON tells whether keys change, in a dry run, a real run and a repeat", async (t) => {
+  const { said } = await startServer(t);
+  await said("put", "a", "1");
+  await said("del", "a");
+  const undo = async (...flags: string[]) =>
+    JSON.parse(await said("undo", "a", "--revision=2", "-w", "json", ...flags));
+  const result = { changed: true, revision: 2, currentRevision: 3, keys: 1 };
+  assert.deepEqual(await undo("--dry-run"), { ...result, dryRun: true });
+  assert.deepEqual(await undo("--yes"), result);
+  assert.deepEqual(await undo("--yes"), { changed: false, revision: 2, currentRevision: 4, keys: 0 });
+});

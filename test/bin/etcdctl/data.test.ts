@@ -192,11 +192,14 @@ for (const kind of servers) {
     assert.equal(await say(endpoint, ["ls", "/", "--rev=2"]), "/a/\n");
     const tree = "/a/\n  b/\n    c\n    d\n  e\n/g/\n  h\n";
     assert.equal(await say(endpoint, ["tree", "/"]), tree);
+    const { changed, entries } = JSON.parse(await say(endpoint, ["tree", "/", "-w", "json"]));
+    const lines = tree.trimEnd().split("\n");
+    assert.deepEqual([changed, entries.length, entries[0].name], [false, lines.length, lines[0]]);
     assert.equal(await say(endpoint, ["tree", "/", "--depth=2"]), tree.replace(/ {4}.\n/g, ""));
     assert.equal(await say(endpoint, ["du", "/"]), "22 B\t3\t/a/\n11 B\t2\t/g/\n33 B\t5\ttotal\n");
     assert.equal(
       await say(endpoint, ["du", "z:", "--separator=:", "-w=json"]),
-      '{"prefixes":[{"name":"z:0:","keys":35,"bytes":240},{"name":"z:1:","keys":35,"bytes":240}],"total":{"name":"z:","keys":70,"bytes":480}}\n',
+      '{"prefixes":[{"name":"z:0:","keys":35,"bytes":240},{"name":"z:1:","keys":35,"bytes":240}],"total":{"name":"z:","keys":70,"bytes":480},"changed":false}\n',
     );
     const text = JSON.parse(utf8(await say(endpoint, ["get", "/g/h", "--text-json"])));
     assert.equal(text.kvs[0].key, "/g/h");

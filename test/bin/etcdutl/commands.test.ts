@@ -12,7 +12,7 @@ import { firstMembers, restoreMember } from "../../../src/store/datadir/restore-
 import { openStoreFile } from "../../../src/store/datadir/store-file.ts";
 import { temporaryDirectory } from "../../support/temporary-directory.ts";
 import { emptySnapshot } from "./empty-snapshot.ts";
-import { etcdutl, etcdutlOutput } from "./etcdutl.ts";
+import { etcdutl, etcdutlOutput, startOn } from "./etcdutl.ts";
 
 test("an empty store has a status, a hash, and is restored and defragmented", async (t) => {
   const path = await emptySnapshot(t);
@@ -135,7 +135,7 @@ test("missing flags are reported as by upstream etcdutl, before and after the us
     ["defrag", '"data-dir"'],
     ["migrate", '"data-dir", "target-version"'],
     ["migrate --data-dir d", '"target-version"'],
-    ["import d", '"data-dir"'],
+    ["export d", '"data-dir"'],
     ["export d --data-dir=", '"data-dir"'],
   ];
   for (const [words, flags] of needed) {
@@ -235,4 +235,44 @@ test("defrag --timeout limits the wait for a data directory that is in use", asy
   assert.equal(exit, 1);
   assert.match(stderr, /in use/);
   await etcdutlOutput("--timeout", "1ms", "defrag", "--data-dir", target);
+});
+
+test("a restore accepts another spelling or a name of the advertised address", async (t) => {
+  const path = await emptySnapshot(t);
+  for (const [n, host] of ["localhost", "[::FFFF:7f00:01]"].entries()) {
+    const urls = [`--initial-cluster=default=http://${host}:1`, "--initial-advertise-peer-urls=http://127.0.0.1:1"];
+    await etcdutlOutput("snapshot", "restore", path, `--data-dir=${path}.${n}`, ...urls);
+  }
+});
+
+test("commands that write can be tried and repeated, and tell whether they change something", async (t) => {
+  const path = await emptySnapshot(t);
+  const [own, exported, imported] = [`${path}.own`, `${path}.exported`, `${path}.imported`];
+  await etcdutlOutput("snapshot", "restore", path, "--data-dir", own);
+  const list = async () =>
+    (await readdir(join(path, ".."), { recursive: true })).filter((name) => !name.endsWith(".lock"));
+  for (const args of [
+    ["cluster", "restore", path, "--initial-cluster=m1=http://10.0.0.1:2380", `--script-dir=${path}.scripts`],
+    ["export", own, "--data-dir", exported],
+    ["import", exported, "--data-dir", imported],
+    ["import", exported, "--in-place"],
+  ]) {
+    const changes = async (...flags: string[]) =>
+      JSON.parse(await etcdutlOutput(...args, "-w", "json", ...flags)).changed;
+    const before = await list();
+    assert.deepEqual([await changes("--dry-run"), await list()], [true, before]);
+    assert.equal(await changes(), true);
+    const after = await list();
+    assert.deepEqual([await changes("--dry-run"), await changes(), await list()], [false, false, after]);
+  }
+});
+
+test("an export is no repeat if the target version differs, or the source has run since", async (t) => {
+  const path = await emptySnapshot(t);
+  await etcdutlOutput("snapshot", "restore", path, "--data-dir", `${path}.own`);
+  const args = ["export", `${path}.own`, "--data-dir", `${path}.exported`];
+  await etcdutlOutput(...args);
+  assert.match((await etcdutl(...args, "--target-version=3.5")).stderr, /not empty/);
+  await (await startOn(t, "appliance", `${path}.own`)).server.stop();
+  assert.match((await etcdutl(...args)).stderr, /not empty/);
 });

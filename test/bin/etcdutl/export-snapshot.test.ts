@@ -36,7 +36,8 @@ test("the state before an entry that stops the member is exported and restored, 
   const { server, client } = await startOn(t, "appliance", data, seldom);
   await client.fill(new SeededRandom(1), { keys: 200, leases: [1n, 2n] });
   const acknowledged = [await client.hash(), await client.leases()];
-  const exportBefore = (index: number) => etcdutl("snapshot", "export", data, file, "--before-index", `${index}`);
+  const exportBefore = (index: number, ...flags: string[]) =>
+    etcdutl("snapshot", "export", data, file, "--before-index", `${index}`, ...flags);
   await server.kill();
   const index = await appendUndecodable(data);
 
@@ -45,10 +46,12 @@ test("the state before an entry that stops the member is exported and restored, 
 
   assert.match((await exportBefore(index + 1)).stderr, failure);
   assert.match((await exportBefore(index + 100)).stderr, /allows --before-index from \d+ to \d+/);
+  assert.equal(JSON.parse((await exportBefore(index, "--dry-run", "-w", "json")).stdout).changed, true);
   assert.deepEqual(await readdir(dir), ["data"]);
   const exported = await exportBefore(index);
   assert.equal(exported.exit, 0, exported.stderr);
-  assert.match((await exportBefore(index)).stderr, /already exists/);
+  assert.equal(JSON.parse((await exportBefore(index, "-w", "json")).stdout).changed, false);
+  assert.match((await exportBefore(index - 1)).stderr, /already exists/);
 
   await etcdutlOutput("snapshot", "restore", file, "--data-dir", restored, ...sameMember);
   const after = (await startOn(t, "appliance", restored)).client;

@@ -1,6 +1,6 @@
 import type { Command, Flag } from "../../../platform/cli/index.ts";
 import { snapshotRestore } from "../../etcdutl/index.ts";
-import { backupFlags, followFlag } from "../backup-flags.ts";
+import { backupFlags, backupModeFlags } from "../backup-flags.ts";
 import { clusterFlag, consistencyFlag, globalFlags } from "../global-flags.ts";
 import { caFlag, offlineCaFlag, stepFlags } from "./operations.ts";
 
@@ -182,10 +182,10 @@ export const backup: Command = {
 the snapshot. Only then is the file renamed to its final name, and backups beyond --keep or older than --keep-for are removed.
 If anything fails, nothing is removed and the exit code is 1. etcd-backup.service runs this command.
 
-Each option can also be set by a variable, such as --keep-for by ETCD_BACKUP_KEEP_FOR. The default for --endpoints is
+Each setting also has a variable, such as ETCD_BACKUP_KEEP_FOR for --keep-for. The default for --endpoints is
 ETCD_ADVERTISE_CLIENT_URLS. If no endpoint has a quorum, the other members that earlier runs have seen are tried.
 `,
-  flags: [...backupFlags, followFlag],
+  flags: [...backupFlags, ...backupModeFlags],
   load: async () => (await import("../backup.ts")).backup,
 };
 

@@ -8,7 +8,14 @@ import { ClusterGateway, serveCluster } from "../../../console/backend/cluster/i
 import { ClusterConsoleApi } from "../../../console/index.ts";
 import { formatHostPort, isLoopback, urlHost } from "../../../platform/address/index.ts";
 import { shellQuote } from "../../../platform/base/index.ts";
-import { badArguments, CliError, type CliInvocation, exitCodes, type FlagValues } from "../../../platform/cli/index.ts";
+import {
+  badArguments,
+  CliError,
+  type CliInvocation,
+  exitCodes,
+  type FlagValues,
+  openOutcome,
+} from "../../../platform/cli/index.ts";
 import { openListener, RealClock, resolveListenUrl } from "../../../platform/host/index.ts";
 import { readCertPaths } from "../cert-paths.ts";
 import { type CommandConfig, checkCredentials, loadCommandConfig } from "../connection.ts";
@@ -58,7 +65,9 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
   const shown = flags.text("password-file") === "" ? password : undefined;
   const link = formatLink(listener.url, { password: shown, name: hostNames[0] });
   const interrupted = io.interrupted();
-  io.stdout.write(`The console is at ${link}\nPress Ctrl-C to stop it.\n`);
+  const outcome = openOutcome(invocation);
+  outcome.reporter.info(`The console is at ${link}\nPress Ctrl-C to stop it.`);
+  outcome.finish(false, { url: link });
   const cleanUp = flags.bool("open") ? await openBrowser(link, io) : undefined;
   await interrupted;
   await cleanUp?.();
