@@ -1,10 +1,11 @@
 // The single executable: Node with the files of a build's lib/etcd inside. Its main file is src/bin/executable.ts.
-import { cp, mkdir, readdir, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { bundleFiles } from "../build/bundle-programs.ts";
 import { initialHeapFlag, nodeFlags } from "../build/launcher.ts";
 import { bytecodeSaver, warmUp, warmUpMember } from "../build/warm-up.ts";
 import { type Architecture, root } from "./identity.ts";
+import { checkPageAlignment, extendLastSegment } from "./page-alignment.ts";
 import type { PlatformParts } from "./platform-parts.ts";
 import { requireTools, run } from "./tools.ts";
 
@@ -31,10 +32,11 @@ export async function buildExecutable(options: ExecutableOptions): Promise<strin
   await saveBytecode(options, files);
   const found = await readdir(files, { recursive: true, withFileTypes: true });
   const paths = found.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
+  const hasLargePages = options.machine.node === "arm64";
   const configuration = {
     // Relative, as the path is stored.
     main: "main.cjs",
-    executable: parts.node,
+    executable: hasLargePages ? await padRuntime(options) : parts.node,
     output: "etcd",
     disableExperimentalSEAWarning: true,
     // Node would open its debugger on SIGUSR1, which upstream ignores. Without "--" it would read --env-file from the
@@ -45,7 +47,16 @@ export async function buildExecutable(options: ExecutableOptions): Promise<strin
   };
   await writeFile(join(work, "sea.json"), JSON.stringify(configuration));
   await run(process.execPath, ["--build-sea", "sea.json"], { cwd: work });
+  if (hasLargePages) checkPageAlignment(await readFile(join(work, "etcd")));
   return join(work, "etcd");
+}
+
+/** @returns the path of a copy of Node that ends at a page boundary */
+async function padRuntime({ parts, work }: ExecutableOptions): Promise<string> {
+  const [elf, path] = [await readFile(parts.node), join(work, "node")];
+  extendLastSegment(elf);
+  await writeFile(path, elf, { mode: 0o755 });
+  return path;
 }
 
 async function collectFiles({ dist, parts }: ExecutableOptions, files: string): Promise<void> {
