@@ -13,6 +13,8 @@ export async function runEtcd(): Promise<number> {
   const argv = redactSecrets();
   if (subPrograms.includes(argv[0])) {
     const { runSubProgram } = await import("./sub-programs.ts");
+    const { nameProcess } = await import("../../platform/host/index.ts");
+    await nameProcess("etcd");
     // A start that fails may leave listeners and timers behind.
     process.exit(await runSubProgram(argv));
   }
