@@ -4,7 +4,7 @@ import { mkdir, readFile } from "node:fs/promises";
 import { METHODS } from "node:http";
 import type { Socket } from "node:net";
 import { join } from "node:path";
-import { type Clock, type Logger, proxyConditionCatalog } from "../../platform/base/index.ts";
+import { type Clock, type Logger, proxyConditionCatalog, type Timer } from "../../platform/base/index.ts";
 import type { RunResolution, Settings } from "../../platform/config/index.ts";
 import { lookupSrv } from "../../platform/dial/index.ts";
 import {
@@ -21,9 +21,9 @@ import {
   onReloadSignal,
   onStopSignals,
   openClientMemory,
-  openListener,
   prepareDataDir,
   replaceFile,
+  SocketStore,
   SystemdNotify,
   surviveUncaughtErrors,
   tuneV8,
@@ -44,6 +44,10 @@ import { openProxyTls, type ProxyTls } from "./proxy-tls.ts";
 
 /** How long running requests may take to finish when the proxy stops. */
 const stopGraceMs = 1_000;
+/** How long the connections that were accepted last have to send their request before the proxy stops. */
+const lastRequestsMs = 250;
+/** The start is complete after this time even without a member, so that the boot does not wait for the cluster. */
+const readyMsMax = 1_000;
 /** Timeout for a request to a peer URL. */
 const peerTimeoutMs = 5_000;
 /** What a proxy needs without clients. */
@@ -54,12 +58,16 @@ const requestBytesMax = 2 * 2 ** 20;
 /** Runs a reverse proxy to the cluster until it is told to stop. */
 export async function runProxy(resolution: RunResolution): Promise<void> {
   const start = { settings: resolution.settings, env: process.env, caller: "bin/etcd/run-proxy.ts" };
-  await startServer(start, (deps) => serve(resolution, deps));
+  await startServer(start, (deps) => {
+    const sockets = new SocketStore(process.env, deps.log.logger(start.caller));
+    // Clients must not wait for a proxy that cannot start.
+    return serve(resolution, { ...deps, sockets }).finally(() => sockets.releaseUnused());
+  });
 }
 
 async function serve(
   resolution: RunResolution,
-  { clock, log }: { readonly clock: Clock; readonly log: Log },
+  { clock, log, sockets }: { readonly clock: Clock; readonly log: Log; readonly sockets: SocketStore },
 ): Promise<void> {
   const { settings } = resolution;
   const logger = log.logger("bin/etcd/run-proxy.ts");
@@ -89,7 +97,7 @@ async function serve(
   const certs = settings.autoRenewCerts ? await import("../../server/certs/index.ts") : undefined;
   const proxy = new ClusterProxy(options, deps);
   exportConditions(metrics.etcd, { catalog: proxyConditionCatalog, list: () => proxy.listConditions() });
-  const listeners = await listen(settings, { proxy, tls, clock, limiters });
+  const listeners = await listen(settings, { proxy, tls, clock, limiters, sockets });
   for (const { url } of listeners) logger.info("serving client traffic", { address: url });
   proxy.start();
   const renewer = certs?.ProxyRenewer.start(settings, {
@@ -102,24 +110,15 @@ async function serve(
   surviveUncaughtErrors(deps.onInternalError);
   tuneV8();
   limitGarbage();
-  let isReady = false;
-  proxy.onChange(() => {
-    const status = statusLine(settings, proxy);
-    if (isReady || proxy.members.length === 0) {
-      notify.status(status);
-      return;
-    }
-    isReady = true;
-    logger.info("ready to forward client requests", { members: proxy.members });
-    notify.ready(status);
-    notify.startWatchdog(() => true);
-  });
+  const readyTimer = reportStatus(settings, { proxy, notify, clock, logger });
   onStopSignals({
     graceful: (signal) => {
       logger.info("received signal; shutting down", { signal });
+      readyTimer.cancel();
       notify.stopping("stopping");
       void (async () => {
         await Promise.all(listeners.map((listener) => listener.close()));
+        if (sockets.isAvailable) await new Promise<void>((resolve) => clock.after(lastRequestsMs, resolve));
         await proxy.stop(stopGraceMs);
         renewer?.stop();
         tls.stop();
@@ -132,6 +131,28 @@ async function serve(
     },
     forced: () => log.flushNow(),
   });
+}
+
+/** @returns the timer that reports readiness without a member */
+function reportStatus(
+  settings: Settings,
+  deps: Pick<Environment, "clock" | "logger"> & { readonly proxy: ClusterProxy; readonly notify: SystemdNotify },
+): Timer {
+  const { proxy, notify, clock, logger } = deps;
+  const reportReady = (): void => {
+    notify.ready(statusLine(settings, proxy));
+    notify.startWatchdog(() => true);
+  };
+  const timer = clock.after(readyMsMax, reportReady);
+  let hasForwarded = false;
+  proxy.onChange(() => {
+    if (hasForwarded || proxy.members.length === 0) return notify.status(statusLine(settings, proxy));
+    hasForwarded = true;
+    logger.info("ready to forward client requests", { members: proxy.members });
+    timer.cancel();
+    reportReady();
+  });
+  return timer;
 }
 
 function statusLine({ proxy: mode }: Settings, proxy: ClusterProxy): string {
@@ -235,9 +256,15 @@ function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file
 }
 
 /** @throws {ListenError} naming the setting and the address */
-async function listen(
+function listen(
   settings: Settings,
-  { proxy, tls, clock, limiters }: Pick<Environment, "tls" | "clock" | "limiters"> & { readonly proxy: ClusterProxy },
+  {
+    proxy,
+    tls,
+    clock,
+    limiters,
+    sockets,
+  }: Pick<Environment, "tls" | "clock" | "limiters"> & { readonly proxy: ClusterProxy; readonly sockets: SocketStore },
 ): Promise<Listener[]> {
   const wanted = [
     ...groupByAddress(settings.listenClientUrls).map((address) => ({ address, setting: "--listen-client-urls" })),
@@ -247,16 +274,15 @@ async function listen(
     })),
     ...groupByAddress(settings.listenMetricsUrls).map((address) => ({ address, setting: "--listen-metrics-urls" })),
   ];
-  const listeners: Listener[] = [];
-  for (const { address, setting } of wanted) {
+  const options = wanted.map(({ address, setting }) => {
     const isForMetrics = setting === "--listen-metrics-urls";
     const limiter = isForMetrics ? limiters.metrics : limiters.client;
     const accept = (socket: Socket): void => (isForMetrics ? proxy.acceptForMetrics(socket) : proxy.accept(socket));
     const onConnection = (socket: Socket) => acceptAt(address, socket, { accept, tls: tls.clients, clock });
     const reusePort = settings.socketReusePort;
-    listeners.push(await openListener(address[0].href, { setting, onConnection, reusePort, limiter }));
-  }
-  return listeners;
+    return { url: address[0].href, setting, onConnection, reusePort, limiter };
+  });
+  return sockets.listen(options);
 }
 
 /** Settings that only members have, most of them about data, consensus and users. */

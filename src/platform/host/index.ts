@@ -39,6 +39,7 @@ export * from "./replace-member.ts";
 export { runUntilStopped } from "./run-until-stopped.ts";
 export * from "./sd-notify.ts";
 export * from "./signals.ts";
+export { SocketStore } from "./socket-store.ts";
 export * from "./stage-times.ts";
 export * from "./staged-file.ts";
 export { isRoot, openTrusted, readTrusted, rejectUntrustedLinks, resolveTrusted } from "./trusted-path.ts";

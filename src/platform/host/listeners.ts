@@ -68,6 +68,8 @@ export interface ListenOptions {
   readonly allowHalfOpen?: boolean;
   /** Nothing is read from a connection until `startReading`, so that it can still move to a thread. Default false. */
   readonly pauseOnConnect?: boolean;
+  /** A socket that is already bound to the address. */
+  readonly descriptor?: number | undefined;
 }
 
 /** An open listener. Closing it only stops accepting; connections stay open until their owner closes them. */
@@ -77,6 +79,7 @@ export interface Listener {
   readonly url: string;
   /** The bound port; 0 for a unix socket. */
   readonly port: number;
+  readonly descriptor: number;
   close(): Promise<void>;
 }
 
@@ -86,12 +89,13 @@ function bindHost(host: string): string {
   return isWildcard(host) ? "::" : host;
 }
 
-type Address = { host: string; port: number; reusePort: boolean } | { path: string };
+type Address = { host: string; port: number; reusePort: boolean } | { path: string } | { fd: number };
 
 function listen(server: Server, address: Address) {
   return new Promise<void>((resolve, reject) => {
     server.once("error", reject);
-    server.listen({ ...address, backlog: backlogMax }, () => {
+    // With a descriptor, Node ignores a backlog among the options.
+    server.listen(address, backlogMax, () => {
       server.off("error", reject);
       resolve();
     });
@@ -111,7 +115,7 @@ function listenError(url: string, setting: string, cause: unknown): ListenError 
 }
 
 /** Whether a process accepts connections on this unix socket. */
-function isServed(path: string): Promise<boolean> {
+export function isServed(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = connect(path);
     const settle = (served: boolean): void => {
@@ -171,7 +175,8 @@ export async function openListener(url: string, options: ListenOptions): Promise
     },
   );
   try {
-    await bind(server, target, options.reusePort ?? false);
+    if (options.descriptor === undefined) await bind(server, target, options.reusePort ?? false);
+    else await listen(server, { fd: options.descriptor });
   } catch (error) {
     throw listenError(url, options.setting, error);
   }
@@ -180,6 +185,7 @@ export async function openListener(url: string, options: ListenOptions): Promise
     target,
     port,
     url: target.kind === "unix" ? url : url.replace(/:\d+$/, `:${port}`),
+    descriptor: (server as Server & { readonly _handle: { readonly fd: number } })._handle.fd,
     close: () => {
       // Not the callback of `close`: it waits for all connections, which belong to others.
       server.close();

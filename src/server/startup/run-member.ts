@@ -29,6 +29,7 @@ import {
   RequestedRecovery,
   rejectUntrustedLinks,
   resumeReplacement,
+  SocketStore,
   SystemdNotify,
   stallCheckMsMax,
   tuneV8,
@@ -117,6 +118,8 @@ async function serve(
     logger.warn(message, fields);
   }
   const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
+  // The service may have been a proxy until this restart.
+  if (process.env.LISTEN_FDNAMES) new SocketStore(process.env, logger).releaseUnused();
   const fault = takeInheritedFault();
   let isAlive = (): boolean => true;
   // To systemd this is still the process that was ready, so it expects pings.
