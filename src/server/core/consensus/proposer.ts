@@ -82,7 +82,9 @@ export class Proposer {
       if (!(cause instanceof ProtobufError)) throw cause;
       return Promise.reject(etcdError("RequestTooLarge", { cause }));
     }
-    if (data.length > requestBytesMax) return Promise.reject(etcdError("RequestTooLarge"));
+    // The limit is for clients. Without these requests, a member would never become ready.
+    const isOwn = (): boolean => "clusterVersionSet" in fields || "clusterMemberAttrSet" in fields;
+    if (data.length > requestBytesMax && !isOwn()) return Promise.reject(etcdError("RequestTooLarge"));
     const propose = (raft: RaftNode) => raft.propose(data);
     const started = this.#start({ id, data, asLeader, propose }, kindOf(request));
     // Resolves with the result of `applyRequest` for this request.
