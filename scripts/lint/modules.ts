@@ -171,6 +171,7 @@ export const allowedImports: Readonly<Record<string, readonly string[]>> = {
     "admin",
     "server/limits-file",
     "server/service",
+    "server/tokens",
   ],
   "server/container": ["platform/host", "platform/config", "wire/protobuf", "client/light", "server/tokens"],
   "server/startup": ["*"],

@@ -16,6 +16,7 @@ export * from "./holding.ts";
 export * from "./human-bytes.ts";
 export * from "./identifier.ts";
 export * from "./key-hash.ts";
+export { type LogRotation, parseLogRotation } from "./log-rotation.ts";
 export * from "./memory-account.ts";
 export * from "./memory-budget.ts";
 export * from "./node-variables.ts";

@@ -1,50 +1,15 @@
-import { closeSync, fstatSync, openSync, renameSync } from "node:fs";
+import { closeSync, fstatSync, mkdirSync, openSync, renameSync } from "node:fs";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
+import type { LogRotation } from "../base/index.ts";
 import { DescriptorSink, type OutputOptions } from "./log-sink.ts";
 import { replaceFile } from "./staged-file.ts";
 
-/** --log-rotation-config-json, with etcd's defaults for missing keys. */
-export interface LogRotation {
-  /** Size in MiB at which a new file begins. Default 100. */
-  readonly maxsize: number;
-  /** Days after which old files are removed; 0 keeps them. */
-  readonly maxage: number;
-  /** Old files kept; 0 keeps all. */
-  readonly maxbackups: number;
-  /** Names old files by local time instead of UTC. */
-  readonly localtime: boolean;
-  readonly compress: boolean;
-}
-
-const rotationDefaults: LogRotation = { maxsize: 100, maxage: 0, maxbackups: 0, localtime: false, compress: false };
 const dayMs = 86_400_000;
-
-/** @throws {Error} With etcd's text, if the text is not a rotation config. */
-export function parseLogRotation(json: string): LogRotation {
-  let given: unknown;
-  try {
-    given = JSON.parse(json);
-  } catch (error) {
-    throw new Error(`improperly formatted log rotation config: ${(error as Error).message}`);
-  }
-  if (typeof given !== "object" || given === null || Array.isArray(given)) {
-    throw new Error("invalid log rotation config; expected a JSON object");
-  }
-  const values = new Map(Object.entries(given));
-  for (const [key, fallback] of Object.entries(rotationDefaults)) {
-    const value: unknown = values.get(key) ?? fallback;
-    const fits =
-      typeof value === typeof fallback && (typeof value !== "number" || (Number.isInteger(value) && value >= 0));
-    if (!fits) {
-      throw new Error(`invalid log rotation config: ${key} is ${JSON.stringify(value)}`);
-    }
-  }
-  const merged = { ...rotationDefaults, ...given };
-  return merged.maxsize === 0 ? { ...merged, maxsize: rotationDefaults.maxsize } : merged;
-}
+/** Names of open descriptors, such as /dev/fd/2. */
+const descriptorName = /^\/(dev\/fd|proc)\//;
 
 /** `etcd.log` becomes `etcd-2006-01-02T15-04-05.000.log`, the usual name for rotated files. */
 function backupPath(path: string, rotation: LogRotation): string {
@@ -96,6 +61,8 @@ export class FileSink extends DescriptorSink {
   constructor(path: string, rotation: LogRotation | undefined, { droppedLine, setting }: OutputOptions) {
     let fd: number;
     try {
+      // Upstream, too, creates the directory only with rotation.
+      if (rotation !== undefined) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
       fd = openSync(path, "a", 0o640);
     } catch (error) {
       throw new Error(
@@ -103,8 +70,10 @@ export class FileSink extends DescriptorSink {
       );
     }
     super(path, fd, { droppedLine });
-    this.#rotation = rotation;
-    this.#bytes = fstatSync(fd).size;
+    const stats = fstatSync(fd);
+    // A device such as /dev/null must keep its name.
+    this.#rotation = stats.isFile() && !descriptorName.test(path) ? rotation : undefined;
+    this.#bytes = stats.size;
   }
 
   override async close(): Promise<void> {

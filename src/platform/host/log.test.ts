@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { nextOutput } from "../../../test/support/child-process.ts";
+import { parseLogRotation } from "../base/index.ts";
 import { ManualClock } from "../base/testing/manual-clock.ts";
 import { Log } from "./log.ts";
-import { parseLogRotation } from "./log-file.ts";
 import { PowerCut } from "./testing/power-cut.ts";
 
 function tempDirectory(t: TestContext): string {
@@ -124,6 +124,10 @@ test("a rotation config is checked", () => {
     maxbackups: 0,
     localtime: false,
     compress: false,
+  });
+  assert.deepEqual(parseLogRotation('{"MaxSize":7,"maxage":-1,"compress":null}'), {
+    ...parseLogRotation("{}"),
+    maxsize: 7,
   });
   assert.throws(() => parseLogRotation("{"), /improperly formatted log rotation config/);
   assert.throws(() => parseLogRotation('{"maxsize":"1"}'), /invalid log rotation config: maxsize/);

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
-import type { Clock, LogFields, Logger, LogLevel } from "../base/index.ts";
+import type { Clock, LogFields, Logger, LogLevel, LogRotation } from "../base/index.ts";
 import type { LogEntry, MemberContext } from "./journal-entry.ts";
-import { FileSink, type LogRotation } from "./log-file.ts";
+import { FileSink } from "./log-file.ts";
 import { isJournal, JournalSink, journalDatagramPath } from "./log-journal.ts";
 import { JournalStreamSink, journalStreamPath } from "./log-journal-stream.ts";
 import { encodeLogLine, type LineLevel, type LogFormat } from "./log-line.ts";
@@ -30,7 +30,7 @@ export interface LogOptions {
   readonly outputs?: readonly string[];
   /** Default "json". */
   readonly format?: LogFormat;
-  /** Only with exactly one file among the outputs. */
+  /** For the outputs that are regular files. */
   readonly rotation?: LogRotation;
   /** $JOURNAL_STREAM: which descriptor systemd has connected to its journal. */
   readonly journalStream?: string | undefined;
@@ -40,7 +40,14 @@ export interface LogOptions {
 }
 
 /** Standard error and output: file descriptors 2 and 1, which must not be closed. */
-const standardDescriptors: Readonly<Record<string, number>> = { default: 2, stderr: 2, stdout: 1 };
+const standardDescriptors: Readonly<Record<string, number>> = {
+  default: 2,
+  stderr: 2,
+  stdout: 1,
+  // These cannot be opened if they are sockets, as under systemd.
+  "/dev/stderr": 2,
+  "/dev/stdout": 1,
+};
 
 /** All log output of the process. The entry point creates one and passes its loggers in everywhere. */
 export class Log {
@@ -62,7 +69,7 @@ export class Log {
     this.#format = options.format ?? "json";
     this.#threshold = logThresholds.indexOf(options.level ?? "info");
     const outputs = [...new Set(options.outputs ?? ["default"])];
-    checkOutputs(outputs, options.rotation);
+    checkOutputs(outputs);
     for (const output of outputs) this.#sinks.push(this.#open(output, "--log-outputs"));
   }
 
@@ -167,11 +174,15 @@ export class Log {
 
 type LineParts = Omit<LogEntry, "level">;
 
+export function hasJournal(): boolean {
+  return existsSync(journalDatagramPath) || existsSync(journalStreamPath);
+}
+
 export function isLogFile(output: string): boolean {
   return standardDescriptors[output] === undefined && output !== "systemd/journal";
 }
 
-function checkOutputs(outputs: readonly string[], rotation: LogRotation | undefined): void {
+function checkOutputs(outputs: readonly string[]): void {
   if (outputs.includes("default") && outputs.length > 1) {
     throw new Error('multi logoutput for "default" is not supported yet (--log-outputs)');
   }
@@ -179,8 +190,5 @@ function checkOutputs(outputs: readonly string[], rotation: LogRotation | undefi
     throw new Error(
       "Cannot log to an empty output (--log-outputs); expected default, stderr, stdout, systemd/journal or a file path",
     );
-  }
-  if (rotation !== undefined && outputs.filter(isLogFile).length !== 1) {
-    throw new Error("--log-outputs requires a single file path when --log-rotate-config-json is defined");
   }
 }

@@ -4,17 +4,19 @@ import { checkConfigCatalog } from "./catalog.ts";
 
 /** Scripts depend on these: add codes, but never rename or remove one. */
 const codes = `
-  advertise-loopback advertise-wildcard bootstrap-discovery bootstrap-even bootstrap-host-unresolved bootstrap-ignored
-  bootstrap-join bootstrap-new bootstrap-proxy bootstrap-single certificate-expired certificate-expiring
+  advertise-loopback advertise-wildcard auth-token-invalid
+  bootstrap-discovery bootstrap-even bootstrap-host-unresolved bootstrap-ignored bootstrap-join
+  bootstrap-join-alone bootstrap-new bootstrap-proxy bootstrap-single certificate-expired certificate-expiring
   certificate-host-mismatch certificate-not-yet-valid certificate-valid clock-behind-data clock-implausible clock-ok
   data-dir-conflict data-dir-empty data-dir-for-proxy
   data-dir-foreign-files data-dir-import-pending data-dir-import-unfinished
-  data-dir-member data-dir-missing data-dir-permissive data-dir-proxy data-dir-unreadable data-dir-upstream
+  data-dir-member data-dir-missing data-dir-permissive data-dir-proxy data-dir-restore-unfinished
+  data-dir-unreadable data-dir-upstream
   directory-inaccessible directory-not-creatable disk-space-low disk-space-ok key-mismatch key-world-readable
   limits-file-invalid listen-failed listen-in-use-by-member listen-ok listen-privileged-port listen-unencrypted
-  renewal-inaccessible renewal-read-only
+  log-output-unusable renewal-inaccessible renewal-read-only
   sandbox-read-only setting-invalid setting-warning settings-file-unreadable socket-not-creatable socket-path-occupied
-  socket-path-too-long tls-file-invalid tls-file-unreadable
+  socket-path-too-long tls-file-invalid tls-file-unreadable tls-suites-unavailable
 `;
 
 test("finding codes are stable", () => {

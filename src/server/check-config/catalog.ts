@@ -53,6 +53,16 @@ export const checkConfigCatalog = {
     text: p.reason,
     remedy: "correct the file",
   }),
+  "log-output-unusable": (p: { path: string; reason: string }) => ({
+    severity: "problem",
+    text: `${p.path} cannot be opened: ${p.reason}`,
+    remedy: "use stderr, or a file in a directory that the member's user can write to",
+  }),
+  "auth-token-invalid": (p: { reason: string }) => ({
+    severity: "problem",
+    text: p.reason,
+    remedy: "give jwt a sign-method, and matching keys that the member's user can read",
+  }),
 
   // Listeners.
   "listen-ok": (p: { url: string }) => ({ severity: "fine", text: `${p.url} is available` }),
@@ -111,6 +121,11 @@ export const checkConfigCatalog = {
     severity: "problem",
     text: `${p.path} cannot be used: ${p.reason}`,
     remedy: "use PEM: -----BEGIN CERTIFICATE----- or an unencrypted -----BEGIN PRIVATE KEY-----",
+  }),
+  "tls-suites-unavailable": (p: { reason: string }) => ({
+    severity: "problem",
+    text: p.reason,
+    remedy: "add a suite with AES-GCM or ChaCha20, or remove the setting",
   }),
   "key-world-readable": (p: { path: string; mode: string }) => ({
     severity: "warning",
@@ -172,6 +187,11 @@ export const checkConfigCatalog = {
     severity: "note",
     text: `an import of upstream etcd's data in ${p.path} was interrupted`,
     remedy: "no action is needed: the next start completes it",
+  }),
+  "data-dir-restore-unfinished": (p: { message: string }) => ({
+    severity: "problem",
+    text: p.message,
+    remedy: "run etcdctl restore again",
   }),
   "data-dir-conflict": (p: { message: string }) => ({
     severity: "problem",
@@ -238,6 +258,11 @@ export const checkConfigCatalog = {
     severity: "note",
     text: `this member joins a running cluster of ${p.others} others, which are contacted only at startup`,
     remedy: "run etcdctl member add, if you have not yet",
+  }),
+  "bootstrap-join-alone": () => ({
+    severity: "problem",
+    text: "this member joins a running cluster, but no other member is listed",
+    remedy: "list all members, as etcdctl member add prints them",
   }),
   "bootstrap-single": () => ({ severity: "fine", text: "a new single-member cluster" }),
   "bootstrap-new": (p: { members: number }) => ({ severity: "fine", text: `a new cluster of ${p.members} members` }),

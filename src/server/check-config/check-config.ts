@@ -13,7 +13,7 @@ import {
   type SettingsInput,
   serviceFiles,
 } from "../../platform/config/index.ts";
-import { resolveAccount } from "../../platform/host/index.ts";
+import { type Account, findAccessError, resolveAccount } from "../../platform/host/index.ts";
 import { readLimits } from "../limits-file/index.ts";
 import { findOtherMember } from "../service/index.ts";
 import { finding } from "./catalog.ts";
@@ -21,6 +21,7 @@ import { examineBootstrap } from "./examine-bootstrap.ts";
 import { examineClock } from "./examine-clock.ts";
 import { examineDataDir } from "./examine-data-dir.ts";
 import { examineListeners } from "./examine-listeners.ts";
+import { examineOutputs } from "./examine-outputs.ts";
 import { examineRenewal, listRenewedDirectories } from "./examine-renewal.ts";
 import { examineSandbox } from "./examine-sandbox.ts";
 import { examineTlsFiles } from "./examine-tls-files.ts";
@@ -34,6 +35,15 @@ const lookupMs = 5_000;
  * @returns the exit code: 0 if the settings would not stop a start
  */
 export async function checkConfig(form: "text" | "json", input: SettingsInput): Promise<number> {
+  const { text, exitCode } = await examineConfig(form, input);
+  process.stdout.write(text);
+  return exitCode;
+}
+
+export async function examineConfig(
+  form: "text" | "json",
+  input: SettingsInput,
+): Promise<{ readonly text: string; readonly exitCode: number }> {
   const { files, unreadable } = checksService(input) ? await readServiceFiles(input) : { files: [], unreadable: [] };
   const isService = files.length > 0;
   const service = isService ? readServiceSettings(files) : undefined;
@@ -57,8 +67,7 @@ export async function checkConfig(form: "text" | "json", input: SettingsInput): 
     form === "json"
       ? [JSON.stringify({ checked, startable: problems === 0, findings })]
       : [`Checking ${checked}:`, ...findings.map(formatFinding), conclusion(role, problems)];
-  process.stdout.write(`${lines.join("\n")}\n`);
-  return problems === 0 ? 0 : startExitCode(check);
+  return { text: `${lines.join("\n")}\n`, exitCode: problems === 0 ? 0 : startExitCode(check) };
 }
 
 function conclusion(role: "member" | "proxy", problems: number): string {
@@ -107,13 +116,16 @@ async function examineMachine(
   const data = await examineDataDir(settings, account);
   const written = await stat(join(settings.dataDir, "member")).catch(() => undefined);
   const { isProxy, isRunning } = data;
+  const usesDiscovery = data.holds === "empty" && !isProxy && settings.discoveryEndpoints.length > 0;
   const other = data.holds === "empty" && !isProxy ? await findOtherMember(resolution, files) : undefined;
   const findings = [
     ...(other === undefined ? [] : [finding("data-dir-conflict", "--data-dir", { message: other.text })]),
     ...(await examineListeners(settings, { account, isRunning, isProxy })),
-    ...(await examineTlsFiles(resolution, { account, now })),
+    ...(await examineTlsFiles(resolution, { account, now, usesDiscovery })),
     ...(await examineRenewal(settings, { account, isProxy })),
-    ...(isProxy ? [] : await examineLimits(settings.limitsFile)),
+    ...(isProxy ? [] : await examineLimits(settings.limitsFile, account)),
+    ...(isProxy ? [] : await examineAuthToken(settings.authToken, account)),
+    ...(await examineOutputs(settings, { account, isProxy, isService: files.length > 0 })),
     ...data.findings,
     ...(files.length > 0 ? await examineSandbox(settings, listRenewedDirectories(settings, isProxy)) : []),
     ...(await examineBootstrap(resolution, data.holds, lookupInTime)),
@@ -122,10 +134,28 @@ async function examineMachine(
   return { isProxy, findings };
 }
 
-async function examineLimits(path: string): Promise<Finding[]> {
+async function checkReadable(path: string, account: Account): Promise<void> {
+  const reason = await findAccessError(account, path, ["read"]);
+  if (reason !== undefined) throw new Error(reason);
+}
+
+async function examineAuthToken(authToken: string, account: Account): Promise<Finding[]> {
+  if (authToken.split(",", 1)[0] !== "jwt") return [];
+  const { checkJwtKeys, listJwtKeyFiles } = await import("../tokens/index.ts");
+  try {
+    await checkJwtKeys(authToken);
+    for (const path of listJwtKeyFiles(authToken)) await checkReadable(path, account);
+    return [];
+  } catch (error) {
+    return [finding("auth-token-invalid", "--auth-token", { reason: (error as Error).message })];
+  }
+}
+
+async function examineLimits(path: string, account: Account): Promise<Finding[]> {
   if (path === "") return [];
   try {
     await readLimits(path);
+    await checkReadable(path, account);
     return [];
   } catch (error) {
     const { message, cause } = error as Error;

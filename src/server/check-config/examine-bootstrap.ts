@@ -47,6 +47,7 @@ async function examineHosts({ settings }: RunResolution, lookup: LookupHost): Pr
 function examineMembers({ settings }: RunResolution): Finding[] {
   const count = settings.initialCluster.length;
   if (settings.initialClusterState === "existing") {
+    if (count === 1) return [finding("bootstrap-join-alone", about)];
     return [finding("bootstrap-join", about, { others: count - 1 })];
   }
   if (count === 1) return [finding("bootstrap-single", about)];

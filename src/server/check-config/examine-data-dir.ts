@@ -7,16 +7,18 @@ import {
   type Account,
   type DataDirReport,
   dataDirLockName,
-  findAccessError,
   findStoreDisk,
   inspectDataDir,
   isImportUnfinished,
+  isPinned,
   listPinned,
   memberPaths,
+  pathExists,
   type Right,
 } from "../../platform/host/index.ts";
 import { storeDir } from "../service/index.ts";
 import { finding } from "./catalog.ts";
+import { findWriteError } from "./find-write-error.ts";
 
 const about = "--data-dir";
 
@@ -53,8 +55,10 @@ export async function examineDataDir(settings: Settings, account: Account): Prom
   const isRunning = await isLocked(join(dataDir, dataDirLockName));
   const importOn = settings.importUpstreamData || (report.holds === "upstream" && (await isRestored(settings)));
   findings.push(...examineContent(dataDir, report, { isRunning, importOn, wantsProxy }));
-  if (await isImportUnfinished(dataDir)) {
+  if (await isImportUnfinished(dataDir).catch(() => false)) {
     findings.push(finding("data-dir-import-unfinished", about, { path: dataDir }));
+  } else if (report.holds === "empty" && report.notice !== undefined && !wantsProxy) {
+    findings.push(finding("data-dir-restore-unfinished", about, { message: report.notice }));
   }
   const isProxy = report.holds === "proxy" || (report.holds === "empty" && wantsProxy);
   if (!isProxy) findings.push(await examineSpace(settings));
@@ -112,15 +116,28 @@ async function examineRights(
   path: string,
   { about, account }: { readonly about: string; readonly account: Account },
 ): Promise<Finding[]> {
+  const reason = await findPathError(path);
+  if (reason !== undefined) return [finding("directory-inaccessible", about, { path, reason })];
   const { existing, isMissing } = await nearestExisting(path);
   const rights: readonly Right[] = isMissing ? ["write", "enter"] : ["read", "write", "enter"];
-  const rejection = await findAccessError(account, existing, rights);
+  const rejection = await findWriteError(account, existing, rights);
   if (rejection === undefined) return [];
   // systemd creates /var/lib/etcd for the service (StateDirectory=).
   if (isMissing && resolve(path).startsWith("/var/lib/etcd/")) return [];
   return [
     finding(isMissing ? "directory-not-creatable" : "directory-inaccessible", about, { path, reason: rejection }),
   ];
+}
+
+/** Why nobody could use or create a directory there. */
+async function findPathError(path: string): Promise<string | undefined> {
+  try {
+    let existing = resolve(path);
+    while (!(await isPinned(existing)) && !(await pathExists(existing))) existing = dirname(existing);
+    return (await stat(existing)).isDirectory() ? undefined : `${existing} is not a directory`;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "EACCES" ? undefined : (error as Error).message;
+  }
 }
 
 async function nearestExisting(path: string): Promise<{ existing: string; isMissing: boolean }> {

@@ -4,9 +4,10 @@ import { dirname } from "node:path";
 import { isLoopback, isWildcard } from "../../platform/address/index.ts";
 import type { Finding } from "../../platform/base/index.ts";
 import { type EtcdUrl, plainListeners, type Settings, type TcpUrl, type UnixUrl } from "../../platform/config/index.ts";
-import { type Account, findAccessError, ListenError, type Listener, openListener } from "../../platform/host/index.ts";
+import { type Account, isServed, ListenError, type Listener, openListener } from "../../platform/host/index.ts";
 import { groupByAddress } from "../service/index.ts";
 import { finding } from "./catalog.ts";
+import { findWriteError } from "./find-write-error.ts";
 
 interface Environment {
   readonly account: Account;
@@ -70,16 +71,19 @@ async function examineAddress({ about, url, bound }: Address, { account, isRunni
 async function examineSocketPath(
   about: string,
   { href, socketPath }: UnixUrl,
-  { account }: Environment,
+  { account, isRunning }: Environment,
 ): Promise<Finding> {
   if (Buffer.byteLength(socketPath) > socketPathBytesMax) {
     return finding("socket-path-too-long", about, { url: href, limitBytes: socketPathBytesMax });
   }
-  const rejection = await findAccessError(account, dirname(socketPath), ["write", "enter"]);
+  const rejection = await findWriteError(account, `${dirname(socketPath)}/`, ["write", "enter"]);
   if (rejection !== undefined) {
     return finding("socket-not-creatable", about, { url: href, reason: rejection });
   }
   const there = await stat(socketPath).catch(() => undefined);
+  if (there?.isSocket() && !isRunning && (await isServed(socketPath))) {
+    return finding("listen-failed", about, { url: href, reason: `${href} is already in use`, errno: "EADDRINUSE" });
+  }
   if (there === undefined || there.isSocket()) return finding("listen-ok", about, { url: href });
   return finding("socket-path-occupied", about, { url: href });
 }

@@ -1,9 +1,11 @@
 // Whether the unit lets the service write to the paths in its settings. The check itself runs outside of the unit.
 import { execFile } from "node:child_process";
+import { realpath } from "node:fs/promises";
 import { resolve } from "node:path";
 import { promisify } from "node:util";
 import type { Finding } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
+import { listPinned } from "../../platform/host/index.ts";
 import { finding } from "./catalog.ts";
 
 const execute = promisify(execFile);
@@ -34,32 +36,56 @@ const afterSign = (line: string) => line.slice(line.indexOf("=") + 1);
 /** @param renewed - The directories in which certificates renew themselves. */
 export async function examineSandbox(settings: Settings, renewed: readonly string[]): Promise<Finding[]> {
   const unit = await readUnitProperties("etcd.service");
-  return unit === undefined ? [] : examineWritable({ ...settings, renewed }, unit);
+  if (unit === undefined) return [];
+  // The unit's rules apply to the target of a link, unless the unit names that link itself.
+  const named = await Promise.all(listWritable(unit).map(followLinks));
+  const paths = [settings.dataDir, ...(await listPinned(settings.dataDir).catch(() => []))];
+  const isHidden = (path: string): boolean =>
+    path !== resolve(settings.dataDir) && !named.some((one) => isIn(path, one));
+  const pinned = (await Promise.all(paths.map(followLinks))).filter(isHidden);
+  return examineWritable({ ...settings, pinned, renewed }, unit);
+}
+
+function followLinks(path: string): Promise<string> {
+  return realpath(path).catch(() => resolve(path));
+}
+
+function listWords(unit: UnitProperties, name: string): string[] {
+  return (unit.get(name) ?? "").split(" ").filter((word) => word !== "");
+}
+
+function listWritable(unit: UnitProperties): string[] {
+  return [
+    ...listWords(unit, "ReadWritePaths").map((path) => path.replace(/^[-+]+/, "")),
+    ...listWords(unit, "StateDirectory").map((name) => `/var/lib/${name}`),
+    ...listWords(unit, "LogsDirectory").map((name) => `/var/log/${name}`),
+  ];
 }
 
 /** Pure. */
 export function examineWritable(
-  settings: Pick<Settings, "dataDir" | "walDir" | "logOutputs"> & { readonly renewed?: readonly string[] },
+  settings: Pick<Settings, "dataDir" | "walDir" | "logOutputs"> & {
+    readonly auditLog?: string;
+    readonly pinned?: readonly string[];
+    readonly renewed?: readonly string[];
+  },
   unit: UnitProperties,
 ): Finding[] {
   if (unit.get("ProtectSystem") !== "strict") return [];
-  const words = (name: string) => (unit.get(name) ?? "").split(" ").filter((word) => word !== "");
-  const writable = [
-    ...words("ReadWritePaths").map((path) => path.replace(/^[-+]+/, "")),
-    ...words("StateDirectory").map((name) => `/var/lib/${name}`),
-    ...words("LogsDirectory").map((name) => `/var/log/${name}`),
-  ];
+  const writable = listWritable(unit);
   const wanted: (readonly [string, string])[] = [
     ["--data-dir", settings.dataDir],
     ["--wal-dir", settings.walDir],
+    ["--audit-log", settings.auditLog ?? ""],
+    ...(settings.pinned ?? []).map((path) => ["--data-dir", path] as const),
     ...settings.logOutputs.map((path) => ["--log-outputs", path] as const),
   ];
-  const configuration = words("ConfigurationDirectory").map((name) => `/etc/${name}`);
+  const configuration = listWords(unit, "ConfigurationDirectory").map((name) => `/etc/${name}`);
   const isOutside = (path: string, directories: readonly string[]) =>
     path.startsWith("/") && !directories.some((directory) => isIn(path, directory));
   return [
     ...wanted
-      .filter(([, path]) => isOutside(path, writable))
+      .filter(([, path]) => isOutside(path, [...writable, "/dev"]))
       .map(([about, path]) => finding("sandbox-read-only", about, { path, writable })),
     ...(settings.renewed ?? [])
       .filter((path) => isOutside(path, [...writable, ...configuration]))

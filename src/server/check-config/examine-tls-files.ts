@@ -6,6 +6,7 @@ import { type EtcdUrl, type RunResolution, type Settings, tlsPairs } from "../..
 import { type Account, findAccessError } from "../../platform/host/index.ts";
 import {
   matchesHost,
+  protocolOptions,
   readCertificates,
   readKey,
   readRevocationList,
@@ -17,6 +18,8 @@ import { finding } from "./catalog.ts";
 interface Environment {
   readonly account: Account;
   readonly now: Date;
+  /** The member has no data yet, and finds its cluster by v3 discovery. */
+  readonly usesDiscovery?: boolean;
 }
 
 /** A file and its contents. */
@@ -29,7 +32,7 @@ export async function examineTlsFiles(
   { settings, provenance }: RunResolution,
   environment: Environment,
 ): Promise<Finding[]> {
-  const findings: Finding[] = [];
+  const findings = examineProtocol(settings);
   const read = async (name: keyof typeof provenance & keyof Settings) => {
     const file = { setting: `--${provenance[name].flag}`, path: String(settings[name]) };
     return readOne(file, environment, findings);
@@ -40,7 +43,12 @@ export async function examineTlsFiles(
     const advertised = advertisedWith(settings, cert);
     findings.push(...examinePair({ ...pair, advertised }, environment.now));
   }
-  for (const name of ["trustedCaFile", "peerTrustedCaFile"] as const) {
+  if (environment.usesDiscovery) {
+    const pair = { cert: await read("discoveryCert"), key: await read("discoveryKey") };
+    findings.push(...examinePair({ ...pair, advertised: [] }, environment.now));
+  }
+  const discoveryCa = environment.usesDiscovery ? (["discoveryCacert"] as const) : [];
+  for (const name of ["trustedCaFile", "peerTrustedCaFile", ...discoveryCa] as const) {
     const caBundle = await read(name);
     const all = caBundle && parseOrReport(findings, caBundle, certificatesIn);
     for (const certificate of all ?? []) {
@@ -57,6 +65,15 @@ export async function examineTlsFiles(
     }
   }
   return findings;
+}
+
+function examineProtocol({ tlsMinVersion, tlsMaxVersion, cipherSuites }: Settings): Finding[] {
+  try {
+    protocolOptions({ minVersion: tlsMinVersion, maxVersion: tlsMaxVersion, cipherSuites });
+    return [];
+  } catch (error) {
+    return [finding("tls-suites-unavailable", "--cipher-suites", { reason: (error as Error).message })];
+  }
 }
 
 /** Listeners' certificates must be for the advertised names. */

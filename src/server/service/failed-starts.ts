@@ -4,14 +4,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock } from "../../platform/base/index.ts";
 import { ConfigError, type Settings } from "../../platform/config/index.ts";
-import {
-  exitWithSignal,
-  keepAlive,
-  type Log,
-  onStopSignals,
-  RealClock,
-  SystemdNotify,
-} from "../../platform/host/index.ts";
+import { exitWithSignal, keepAlive, Log, onStopSignals, RealClock, SystemdNotify } from "../../platform/host/index.ts";
 import { formatStartFailure } from "./start-failure.ts";
 import { openLog } from "./start-log.ts";
 
@@ -47,8 +40,9 @@ export async function startServer<Outcome>(
   const clock = new RealClock();
   const failedStarts = new FailedStarts({ clock, env });
   await failedStarts.pause();
-  const log = openLog(settings, clock);
+  let log: Log | undefined;
   try {
+    log = openLog(settings, clock);
     const outcome = await serve({ clock, log });
     failedStarts.forget();
     return outcome;
@@ -59,6 +53,7 @@ export async function startServer<Outcome>(
       throw error;
     }
     const reason = formatStartFailure(error, settings.dataDir);
+    log ??= new Log({ clock, format: settings.logFormat, journalStream: env.JOURNAL_STREAM });
     log.logger(caller).fatal("cannot start", { error: reason });
     log.flushNow();
     failedStarts.add(reason);

@@ -1,5 +1,11 @@
 // The log of a member or proxy, and its first lines.
-import { applianceCommit, applianceVersion, type Clock, type Logger } from "../../platform/base/index.ts";
+import {
+  applianceCommit,
+  applianceVersion,
+  type Clock,
+  type Logger,
+  parseLogRotation,
+} from "../../platform/base/index.ts";
 import {
   effectiveSettingsFields,
   effectiveSettingsMessage,
@@ -10,7 +16,7 @@ import {
   type Settings,
   usedVariables,
 } from "../../platform/config/index.ts";
-import { Log, parseLogRotation } from "../../platform/host/index.ts";
+import { Log } from "../../platform/host/index.ts";
 
 export function openLog(settings: Settings, clock: Clock): Log {
   return new Log({

@@ -1,2 +1,2 @@
-export { JwtTokens, listJwtKeyFiles } from "./jwt-tokens.ts";
+export { checkJwtKeys, JwtTokens, listJwtKeyFiles } from "./jwt-tokens.ts";
 export { BcryptPasswords } from "./passwords.ts";

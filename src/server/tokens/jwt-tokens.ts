@@ -147,3 +147,8 @@ async function readKeys({ signMethod, publicKey, privateKey }: JwtOptions): Prom
 function keyFiles({ publicKey, privateKey }: JwtOptions): string[] {
   return [publicKey, privateKey].filter((path) => path !== undefined);
 }
+
+/** @throws {Error} if `JwtTokens.open` would */
+export async function checkJwtKeys(authToken: string): Promise<void> {
+  await readKeys(parseJwtOptions(authToken));
+}

@@ -1,4 +1,6 @@
 // String settings with their own syntax.
+
+import { parseLogRotation } from "../../base/index.ts";
 import { type Rule, ruleViolation } from "./rule.ts";
 
 const authTokenKind: Rule = (resolved) => {
@@ -23,45 +25,23 @@ const unrotatedOutputs: ReadonlySet<string> = new Set(["default", "stdout", "std
 const rotatedFile: Rule = (resolved) => {
   const { enableLogRotation, logOutputs } = resolved.settings;
   const files = logOutputs.filter((output) => !unrotatedOutputs.has(output));
-  if (!enableLogRotation || files.length === 1) return [];
+  // Upstream accepts several outputs without a file.
+  const isOnlyStream = logOutputs.length === 1 && ["default", "stdout", "stderr"].includes(logOutputs[0]!);
+  if (!enableLogRotation || (files.length <= 1 && !isOnlyStream)) return [];
   const reason = "--log-outputs requires a single file path when --log-rotate-config-json is defined";
   const allowed = "exactly one path of a file, when enable-log-rotation is true";
   return [ruleViolation(resolved, ["logOutputs", "enableLogRotation"], { reason, allowed })];
 };
 
-const rotationFields: Readonly<Record<string, "number" | "boolean">> = {
-  maxsize: "number",
-  maxage: "number",
-  maxbackups: "number",
-  localtime: "boolean",
-  compress: "boolean",
-};
-
 const rotationConfig: Rule = (resolved) => {
   if (!resolved.settings.enableLogRotation) return [];
-  const given = resolved.settings.logRotationConfigJson;
-  const allowed = `a JSON object with ${Object.keys(rotationFields).join(", ")}`;
-  const invalid = (reason: string) => [ruleViolation(resolved, ["logRotationConfigJson"], { reason, allowed })];
-  let config: unknown;
   try {
-    config = JSON.parse(given);
+    parseLogRotation(resolved.settings.logRotationConfigJson);
+    return [];
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    return invalid(`improperly formatted log rotation config: ${reason}`);
+    const allowed = "a JSON object with maxsize, maxage, maxbackups, localtime, compress";
+    return [ruleViolation(resolved, ["logRotationConfigJson"], { reason: (error as Error).message, allowed })];
   }
-  if (typeof config !== "object" || config === null || Array.isArray(config)) {
-    return invalid("invalid log rotation config: not an object");
-  }
-  for (const [field, value] of Object.entries(config)) {
-    const wanted = Object.hasOwn(rotationFields, field) ? rotationFields[field] : undefined;
-    if (wanted === undefined) continue;
-    const isNatural = wanted === "number" && Number.isSafeInteger(value) && Number(value) >= 0;
-    if (isNatural || (wanted === "boolean" && typeof value === "boolean")) continue;
-    return invalid(
-      `invalid log rotation config: ${field} is not a ${wanted === "number" ? "non-negative integer" : "boolean"}`,
-    );
-  }
-  return [];
 };
 
 export const textRules: readonly Rule[] = [authTokenKind, auditLogPlace, rotatedFile, rotationConfig];

@@ -160,7 +160,7 @@ const breaches: [string, string, string][] = [
   [
     '--enable-log-rotation --log-outputs=/x --log-rotation-config-json={"maxsize":"x"}',
     "log-rotation-config-json",
-    "invalid log rotation config: maxsize is not a non-negative integer",
+    "invalid log rotation config: maxsize is not an integer",
   ],
   ["--logger=log4j", "logger", 'unknown logger option "log4j"'],
   [

@@ -1,7 +1,8 @@
 import { durationMs } from "../values/duration.ts";
 import { urlListOrEmpty } from "../values/etcd-url.ts";
+import { logOutputList } from "../values/log-outputs.ts";
 import { int, millisecondsOrOff } from "../values/numbers.ts";
-import { bool, choice, text, textList } from "../values/texts.ts";
+import { bool, choice, text } from "../values/texts.ts";
 import { noEffectSetting, setting } from "./setting.ts";
 
 const loggingSettings = {
@@ -28,7 +29,7 @@ const loggingSettings = {
   }),
   logOutputs: setting({
     flag: "log-outputs",
-    kind: textList,
+    kind: logOutputList,
     default: "default",
     emptyIsDefault: true,
     group: "logging",
