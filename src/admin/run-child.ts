@@ -14,10 +14,17 @@ type ChildExit =
 /** Go's exit code for a process killed by a signal is -1, which a shell sees as this. */
 const signaledExitCode = 255;
 
-/** Runs a program with etcdctl's output and without input. */
-export function runChild([program, ...args]: readonly [string, ...string[]], env: Environment): Promise<ChildExit> {
+/**
+ * Runs a program with etcdctl's output and without input.
+ * @param options.isDiagnostic - Sends all its output to standard error, apart from the command's result.
+ */
+export function runChild(
+  [program, ...args]: readonly [string, ...string[]],
+  env: Environment,
+  { isDiagnostic = false }: { readonly isDiagnostic?: boolean } = {},
+): Promise<ChildExit> {
   return new Promise((resolve) => {
-    const child = spawn(program, args, { env: restoreNodeVariables(env), stdio: ["ignore", "inherit", "inherit"] });
+    const child = spawn(program, args, { env: restoreNodeVariables(env), stdio: ["ignore", isDiagnostic ? 2 : 1, 2] });
     child.once("error", (error: NodeJS.ErrnoException) => {
       resolve({ kind: "not started", text: startFailure(program, error) });
     });

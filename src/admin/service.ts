@@ -64,6 +64,11 @@ export async function explainStart<T>(unit: string, start: Promise<T>): Promise<
   }
 }
 
+/** The lines `Property=value` of a unit; none if systemd does not run here. */
+export async function showUnit(unit: string, properties: readonly string[]): Promise<string[]> {
+  return (await systemctl(["show", `--property=${properties.join()}`, unit])).stdout.split("\n");
+}
+
 async function runSystemctl(args: readonly string[]): Promise<void> {
   const { exitCode, stderr } = await systemctl(args);
   if (exitCode === 0) return recordChange(`systemctl ${args.join(" ")}`);

@@ -3,20 +3,27 @@
 //
 //   etcd-<time>-r<revision>.v<number>-<digest>.cluster.age
 //
-// It is JSON: { members: [{ name, peerUrls, clientUrls, isLearner }], caState }. Release 1.0 wrote no version, and its
-// names sort before those with one.
+// It is JSON: { members: [{ name, peerUrls, clientUrls, isLearner }], caState, settings }. Release 1.0 wrote no
+// version, and its names sort before those with one.
+
 import { createHash } from "node:crypto";
 import { readTrusted } from "../../platform/host/index.ts";
+import type { PortableSettings } from "../init/operator-settings.ts";
 import { type Backup, parseStem } from "./backup-directory.ts";
 import { backupStem } from "./change-file.ts";
 import { encryptedSuffix } from "./encryption.ts";
+import type { BackupTarget } from "./find-sources.ts";
 import type { ClusterView, RememberedMember } from "./state-files.ts";
 
 export interface ClusterFile {
   readonly members: readonly Omit<RememberedMember, "id">[];
   /** The text of authority.json; absent if the machine could not read one. */
   readonly caState?: string;
+  /** What the operator has chosen for the machine's member; absent if nothing, and in the files of release 1.0. */
+  readonly settings?: PortableSettings;
 }
+
+export type MachineFacts = Pick<BackupTarget, "sharedCaFile" | "settings">;
 
 const suffix = `.cluster${encryptedSuffix}`;
 
@@ -38,9 +45,13 @@ export function nameClusterFile(
   return prefix + String(number).padStart(6, "0") + ending;
 }
 
-export async function formatClusterFile(view: ClusterView | undefined, sharedCaFile?: string): Promise<string> {
+export async function formatClusterFile(
+  view: ClusterView | undefined,
+  { sharedCaFile, settings = {} }: MachineFacts,
+): Promise<string> {
   const members = (view?.members ?? []).map(({ id: _, ...member }) => member);
-  return JSON.stringify({ members, caState: sharedCaFile && (await readCa(sharedCaFile)) });
+  const caState = sharedCaFile && (await readCa(sharedCaFile));
+  return JSON.stringify({ members, caState, ...(Object.keys(settings).length > 0 && { settings }) });
 }
 
 /** An offline CA is not there. */

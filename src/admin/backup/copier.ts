@@ -6,11 +6,10 @@ import { type Account, actAs, pathExists } from "../../platform/host/index.ts";
 import { type Backup, markerName, parseBackups, parseStem, scratchName } from "./backup-directory.ts";
 import { parseChangeFileName } from "./change-file.ts";
 import { findNextPiece, groupPieces, type Piece, parseOffset, reachesSize } from "./change-pieces.ts";
-import { formatClusterFile, nameClusterFile, selectClusterFiles } from "./cluster-file.ts";
+import { formatClusterFile, type MachineFacts, nameClusterFile, selectClusterFiles } from "./cluster-file.ts";
 import { type CopySettings, openCopyStore } from "./copies.ts";
 import type { CopyStore } from "./copy-store.ts";
 import { type Encryption, encryptedSuffix, openEncryption, withoutEncryptedSuffix } from "./encryption.ts";
-import type { BackupTarget } from "./find-sources.ts";
 import { quietBytesMax, roundsPerListingMax } from "./limits.ts";
 import { readClusterState, recallCluster } from "./state-files.ts";
 
@@ -48,7 +47,7 @@ export class Copier {
   }
 
   /** Copies what is missing, the newest first. @returns the names of the copies @throws {Error} after trying all */
-  async copy({ sharedCaFile }: Pick<BackupTarget, "sharedCaFile">): Promise<string[]> {
+  async copy(machine: MachineFacts): Promise<string[]> {
     const { directory, isRecorder } = this.#options;
     const entries = await readdir(directory, { withFileTypes: true });
     const names = entries.filter((entry) => entry.isFile()).map(({ name }) => name);
@@ -60,7 +59,7 @@ export class Copier {
         if (await pathExists(join(directory, name))) round.failures.push(`${name}: ${error.message}`);
       });
     for (const backup of backups) {
-      if (backup === backups[0]) await attempt(backup.name, this.#copyClusterFile(round, { backup, sharedCaFile }));
+      if (backup === backups[0]) await attempt(backup.name, this.#copyClusterFile(round, { backup, machine }));
       await attempt(backup.name, this.#copyBackup(round, backup));
     }
     const hasNewBackup = round.copied.length > 0;
@@ -155,14 +154,11 @@ export class Copier {
     await this.#put(round, { name: piece.name + suffix, source });
   }
 
-  /** Under a new name whenever the members or the CA have changed. */
-  async #copyClusterFile(
-    round: Round,
-    { backup, sharedCaFile }: { backup: Backup; sharedCaFile: string | undefined },
-  ): Promise<void> {
+  /** Under a new name whenever the members, the CA or the settings have changed. */
+  async #copyClusterFile(round: Round, { backup, machine }: { backup: Backup; machine: MachineFacts }): Promise<void> {
     const { encryption } = round;
     if (encryption === undefined) return;
-    const text = await formatClusterFile((await recallCluster(this.#options.directory))?.view, sharedCaFile);
+    const text = await formatClusterFile((await recallCluster(this.#options.directory))?.view, machine);
     const name = nameClusterFile(text, { backup, copies: this.#there.keys() });
     await this.#put(round, { name, source: (to) => encryption.encryptText(text, to) });
   }

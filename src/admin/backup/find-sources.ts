@@ -1,4 +1,5 @@
 // Chooses the member to back up or record from: a configured endpoint, or else another member of the same cluster.
+
 import {
   type CallOptions,
   ClientError,
@@ -12,6 +13,7 @@ import { readRecordedMembers } from "../../platform/host/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
 import { AdminError } from "../error.ts";
+import type { PortableSettings } from "../init/operator-settings.ts";
 import { type ClusterState, type ClusterView, type RememberedMember, recallCluster } from "./state-files.ts";
 
 const { Range } = services["etcdserverpb.KV"];
@@ -29,6 +31,8 @@ export interface BackupTarget {
   readonly dataDir: string | undefined;
   /** The cluster's CA on this machine, which need not exist; undefined without TLS. */
   readonly sharedCaFile: string | undefined;
+  /** For the machines of a rebuilt cluster; undefined without a settings file. */
+  readonly settings?: PortableSettings | undefined;
 }
 
 export interface Source {

@@ -56,6 +56,7 @@ export class CaFile {
 
   async lock(): Promise<void> {
     const { directory, isShared, writer } = this.place;
+    if (writer.isDryRun) return;
     const deadlineMs = performance.now() + lockTimeoutMs;
     try {
       await writer.makeDirectory(directory, { isHandedOver: isShared });

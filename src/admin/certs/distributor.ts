@@ -44,7 +44,7 @@ export class Distributor {
 
   /** @param host - Undefined if this machine has no member. */
   static async begin(ca: Ca, paths: CertPaths, host: OwnMember | undefined): Promise<Distributor> {
-    return new Distributor(ca, { paths, host, writer: await FileWriter.forService() });
+    return new Distributor(ca, { paths, host, writer: await FileWriter.forService(paths.writeLog) });
   }
 
   private constructor(
@@ -111,7 +111,7 @@ export class Distributor {
   }
 
   #writerFor({ kind }: Named): FileWriter {
-    return kind === "client" ? FileWriter.forUser() : this.#serviceWriter;
+    return kind === "client" ? FileWriter.forUser(this.#paths.writeLog) : this.#serviceWriter;
   }
 
   #note(holder: Recipient, written: string[]): string[] {

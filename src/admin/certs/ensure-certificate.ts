@@ -87,7 +87,7 @@ function hasMachineId({ kind }: Recipient, ca: Ca): boolean {
   return ca.place.isShared && kind !== "client";
 }
 
-export function isDue({ from, to }: HolderRecord, now: Date): boolean {
+export function isDue({ from, to }: Pick<HolderRecord, "from" | "to">, now: Date): boolean {
   return now.getTime() > findDueMs(new Date(from), new Date(to));
 }
 

@@ -15,35 +15,53 @@ import {
 } from "../../platform/host/index.ts";
 import { ioFailure } from "../error.ts";
 
+/** What the writers of one command have changed. */
+export interface WriteLog {
+  /** If true, they only record what they would write. */
+  readonly isDryRun: boolean;
+  readonly paths: Set<string>;
+}
+
 export class FileWriter {
   /** Undefined: the current user. */
   readonly #owner: Account | undefined;
   readonly #asOwner: typeof asOwnerOfName;
+  readonly #log: WriteLog | undefined;
 
   /** For etcdctl's files of the current user. */
-  static forUser(): FileWriter {
-    return new FileWriter(undefined, asOwnerOfName);
+  static forUser(log?: WriteLog): FileWriter {
+    return new FileWriter(undefined, { asOwner: asOwnerOfName, log });
   }
 
   /** For etcdctl's files of the service. */
-  static async forService(): Promise<FileWriter> {
-    return new FileWriter(await findServiceAccount(), asOwnerOfName);
+  static async forService(log?: WriteLog): Promise<FileWriter> {
+    return new FileWriter(await findServiceAccount(), { asOwner: asOwnerOfName, log });
   }
 
   /** A server that root has started stays root: switching the user would affect all its threads. */
   static async inServer(): Promise<FileWriter> {
-    return new FileWriter(await findServiceAccount(), (_, work) => work());
+    return new FileWriter(await findServiceAccount(), { asOwner: (_, work) => work(), log: undefined });
   }
 
-  private constructor(owner: Account | undefined, asOwner: typeof asOwnerOfName) {
+  private constructor(
+    owner: Account | undefined,
+    { asOwner, log }: { readonly asOwner: typeof asOwnerOfName; readonly log: WriteLog | undefined },
+  ) {
     this.#owner = owner;
     this.#asOwner = asOwner;
+    this.#log = log;
+  }
+
+  get isDryRun(): boolean {
+    return this.#log?.isDryRun === true;
   }
 
   /** @returns false if the file already has this content @throws {AdminError} */
   async write(path: string, content: string | Buffer, mode: number): Promise<boolean> {
     const old = await readTrusted(path).catch(() => undefined);
     if (old?.equals(Buffer.from(content)) === true) return false;
+    this.#log?.paths.add(path);
+    if (this.isDryRun) return true;
     const owner = this.#owner && { uid: this.#owner.uid, gid: this.#owner.gids[0]! };
     try {
       await this.makeDirectory(dirname(path));

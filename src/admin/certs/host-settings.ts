@@ -6,6 +6,7 @@ import { isWildcard } from "../../platform/address/index.ts";
 import {
   checkSettings,
   type EtcdUrl,
+  type RunResolution,
   readServiceFile,
   readServiceSettings,
   type Settings,
@@ -95,9 +96,14 @@ export function describeHost(settings: Settings, directory: string): HostSetting
 
 /** Everything that a member with this settings file uses. @throws {AdminError} for invalid settings */
 export async function readMemberSettings(file: string): Promise<Settings> {
+  return (await resolveMemberSettings(file)).settings;
+}
+
+/** Like `readMemberSettings`, with the source of each value. @throws {AdminError} */
+export async function resolveMemberSettings(file: string): Promise<RunResolution> {
   const { errors, resolution } = await resolveSettings(file);
   if (resolution === undefined) throw new AdminError(errors[0]!.message);
-  return resolution.settings;
+  return resolution;
 }
 
 /** The service reads a second file, and flags that either file may contain. */

@@ -6,7 +6,7 @@
 import { dirname, join, resolve } from "node:path";
 import { pathExists } from "../../platform/host/index.ts";
 import { type CaPlace, caFileName } from "./ca-file.ts";
-import { FileWriter } from "./file-writer.ts";
+import { FileWriter, type WriteLog } from "./file-writer.ts";
 import { certificateDirectory } from "./host-settings.ts";
 
 export interface CertPaths {
@@ -15,6 +15,7 @@ export interface CertPaths {
   readonly caDirectory: string;
   /** Whether a new CA is offline, even in the default directory. */
   readonly isOffline?: boolean;
+  readonly writeLog?: WriteLog;
 }
 
 /** @param given - If empty, the directory `ca` next to the settings file. */
@@ -23,13 +24,18 @@ export function resolveCaDirectory(settingsFile: string, given: string): string 
 }
 
 /** The place of this machine's CA, or of a new one. */
-export async function locateCa({ settingsFile, caDirectory, isOffline = false }: CertPaths): Promise<CaPlace> {
+export async function locateCa({
+  settingsFile,
+  caDirectory,
+  isOffline = false,
+  writeLog,
+}: CertPaths): Promise<CaPlace> {
   const shared = certificateDirectory(settingsFile);
   const isShared =
     caDirectory === resolveCaDirectory(settingsFile, "") &&
     ((await hasCaIn(shared)) || !(isOffline || (await hasCaIn(caDirectory))));
-  if (isShared) return { directory: shared, isShared, writer: await FileWriter.forService() };
-  return { directory: caDirectory, isShared, writer: FileWriter.forUser() };
+  if (isShared) return { directory: shared, isShared, writer: await FileWriter.forService(writeLog) };
+  return { directory: caDirectory, isShared, writer: FileWriter.forUser(writeLog) };
 }
 
 export function hasCaIn(directory: string): Promise<boolean> {

@@ -31,6 +31,16 @@ export async function addLearner(access: ClusterAccess, peerUrl: string): Promis
   }
 }
 
+/** @throws {AdminError} if it is still a member */
+export async function removeMember(access: ClusterAccess, { id }: MemberReport): Promise<void> {
+  try {
+    await access.change(MemberRemove, etcdserverpb.MemberRemoveRequest.create({ id }));
+  } catch (error) {
+    // The response to the first attempt may have been lost, for example because it went to the removed member.
+    if ((await access.members()).some((member) => member.id === id)) throw error;
+  }
+}
+
 export async function findByPeerUrl(access: ClusterAccess, peerUrl: string): Promise<MemberReport | undefined> {
   return (await access.members()).find(({ peerUrls }) => includesUrl(peerUrls, peerUrl));
 }
@@ -111,6 +121,18 @@ export function addMemberStep(
   };
 }
 
+/** The first half of `addMemberStep`, for a command that does not wait for the machine. */
+export function addLearnerStep(access: ClusterAccess, { name, address, peerUrl, advice }: NewMember): Step {
+  return {
+    text: `add ${name} (${address}) as a learner`,
+    async run(reporter) {
+      await addLearner(access, peerUrl);
+      for (const line of advice) reporter.info(line);
+      return "then run this command without --no-wait, to promote it";
+    },
+  };
+}
+
 /** Removes a learner that never started. One that has started is harmless and is kept for the next run. */
 export async function removeUnstarted(
   access: ClusterAccess,
@@ -119,6 +141,6 @@ export async function removeUnstarted(
 ): Promise<string | undefined> {
   const member = await findByPeerUrl(access, peerUrl);
   if (member === undefined || !member.isLearner || hasStarted(member)) return undefined;
-  await access.change(MemberRemove, etcdserverpb.MemberRemoveRequest.create({ id: member.id }));
+  await removeMember(access, member);
   return `${name} never started, and was removed from the cluster`;
 }

@@ -1,12 +1,18 @@
 // etcdctl cluster add-proxy: a join file for each host that runs a proxy. The cluster itself does not change.
 
+import { isDeepStrictEqual } from "node:util";
 import { isLoopback, urlHost } from "../../platform/address/index.ts";
+import { CaFile } from "../certs/ca-file.ts";
+import { type CaState, formatTrusted, type Issued } from "../certs/ca-state.ts";
+import { isDue } from "../certs/ensure-certificate.ts";
+import { parseCertificates } from "../certs/holder-files.ts";
 import { type CertPaths, hasCaIn, locateCa } from "../certs/paths.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import { checkPort } from "../init/validate.ts";
-import type { ClusterAccess } from "./cluster-access.ts";
-import { type ProxyJoinFile, writeJoinFile } from "./join-file.ts";
+import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
+import { type ProxyJoinFile, readJoinFile, writeJoinFile } from "./join-file.ts";
+import { type ListedProxy, listProxies } from "./list-proxies.ts";
 import { issueForMachines, type Machine } from "./machine-certificates.ts";
 import { joinInstructions, pathOf } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
@@ -39,23 +45,30 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
     const advice = "run this where it is, or use etcdctl init --proxy with certificates of your own CA";
     throw new AdminError(`the cluster uses TLS, and the CA of etcdctl certs is not on this machine: ${advice}`);
   }
-  const machines = hosts.map(
+  const describe = ({ name, address }: Host): Described => {
+    return { format: 2, name, ...(isExposed && { address }), dataDir, port, endpoints, isReadonly };
+  };
+  const current = await selectCurrentFiles(hosts.map(describe), { members, options });
+  const added = hosts.filter(({ name }) => !current.includes(name));
+  const listPaths = (some: readonly Host[]): string => some.map((host) => pathOf(options, host)).join(", ");
+  const details = { files: Object.fromEntries(hosts.map((host) => [host.name, pathOf(options, host)])) };
+  if (added.length === 0)
+    return { title: `these files are current: ${listPaths(hosts)}`, notes: [], steps: [], details };
+  const machines = added.map(
     ({ name, address }): Machine => ({ name, kind: "proxy", hosts: isExposed ? [address] : [], keepsHosts: false }),
   );
-  const paths = hosts.map((host) => pathOf(options, host));
   return {
-    title: `Add ${hosts.map(({ name }) => name).join(", ")} as ${hosts.length === 1 ? "a proxy" : "proxies"}`,
+    title: `Add ${added.map(({ name }) => name).join(", ")} as ${added.length === 1 ? "a proxy" : "proxies"}`,
     notes: ["every account on such a host can use its proxy; only authentication limits what it may do"],
+    details,
     steps: [
       {
-        text: `write ${paths.join(", ")}${isSecure ? ", with the certificates" : ""}`,
+        text: `write ${listPaths(added)}${isSecure ? ", with the certificates" : ""}`,
         async run(reporter) {
           const issued = isSecure ? await issueForMachines(options, machines, false) : undefined;
-          for (const [at, host] of hosts.entries()) {
-            const { name, address } = host;
-            const certificates = issued?.get(name)?.certificates ?? {};
-            const file = { name, ...(isExposed && { address }), dataDir, port, endpoints, isReadonly, certificates };
-            await writeJoinFile(paths[at]!, { format: 2, ...file });
+          for (const host of added) {
+            const certificates = issued?.get(host.name)?.certificates ?? {};
+            await writeJoinFile(pathOf(options, host), { ...describe(host), certificates });
             for (const line of joinInstructions(options, host)) reporter.info(line);
           }
           return undefined;
@@ -63,4 +76,45 @@ export async function planAddProxies(access: ClusterAccess, options: AddProxyOpt
       },
     ],
   };
+}
+
+type Described = Omit<ProxyJoinFile, "certificates">;
+
+/** The names of the proxies whose join files exist, with these settings and a usable certificate. */
+async function selectCurrentFiles(
+  wanted: readonly Described[],
+  { members, options }: { readonly members: readonly MemberReport[]; readonly options: AddProxyOptions },
+): Promise<string[]> {
+  const names: string[] = [];
+  let ca: CaState | undefined;
+  let proxies: readonly ListedProxy[] | undefined;
+  for (const described of wanted) {
+    const { name } = described;
+    const file = await readJoinFile(pathOf(options, described)).catch(() => undefined);
+    if (file === undefined || !isDeepStrictEqual(file, { ...described, certificates: file.certificates })) continue;
+    if (described.endpoints[0]!.startsWith("https:")) {
+      ca ??= await new CaFile(await locateCa(options)).read();
+      proxies ??= (await listProxies(members, options)).proxies;
+      const record = ca && findUsableRecord(file, { ca, now: options.now() });
+      // If the proxy that used the file is gone, the file is wanted for its successor, which must not share its key.
+      const isConnected = proxies.some((proxy) => proxy.name === name && proxy.isConnected);
+      if (record === undefined || (record.confirmedStep !== undefined && !isConnected)) continue;
+    }
+    names.push(name);
+  }
+  return names;
+}
+
+/** The CA's record of the file's certificate, unless it is revoked or due, or the file's CAs or CRL are outdated. */
+function findUsableRecord(
+  { name, certificates }: Pick<ProxyJoinFile, "name" | "certificates">,
+  { ca, now }: { readonly ca: CaState; readonly now: Date },
+): Issued | undefined {
+  const decode = (file: string): string => Buffer.from(certificates[file] ?? "", "base64").toString();
+  const [own] = parseCertificates(decode(`${name}-proxy.pem`));
+  const record = ca.issued.find(({ serialNumber }) => serialNumber === own?.serialNumber);
+  if (record === undefined || record.revokedAt !== undefined || isDue(record, now)) return undefined;
+  // A proxy with a machine ID fetches the CRL itself.
+  const hasList = record.machineId !== undefined || certificates["revoked.crl"] === ca.list.der;
+  return hasList && decode("ca.crt") === formatTrusted(ca) ? record : undefined;
 }

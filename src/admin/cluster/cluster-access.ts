@@ -193,6 +193,18 @@ export class ClusterAccess {
     return [{ ...clientOptions, endpoints: [endpoint] }, options.timeoutMs || 5_000];
   }
 
+  /** The members that respond to this machine or are connected to the leader. @throws {Error} without a leader */
+  async selectAlive(members: readonly MemberReport[]): Promise<MemberReport[]> {
+    if (members.every(({ status }) => status !== undefined)) return [...members];
+    const endpoint = findLeader(members)?.endpoint;
+    if (endpoint === undefined) throw new AdminError("cannot tell which members are dead: no leader responds");
+    const active = [...(await this.getMetrics(endpoint))].filter(
+      ([key, value]) => key.startsWith("etcd_network_active_peers{") && value === 1,
+    );
+    const isConnected = (id: bigint) => active.some(([key]) => key.includes(`Remote="${id.toString(16)}"`));
+    return members.filter(({ id, status }) => status !== undefined || isConnected(id));
+  }
+
   /** Reasons why changing the cluster is unsafe, one line each; empty if it is healthy. */
   async findProblems(members: readonly MemberReport[]): Promise<string[]> {
     const silent = members.filter(({ status }) => status === undefined);

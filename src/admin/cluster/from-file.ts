@@ -4,25 +4,28 @@
 import { includesUrl } from "../../platform/address/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
+import type { ConfValues } from "../init/edit-conf.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
-import { type JoinPlan, url } from "../init/plan.ts";
+import type { JoinPlan } from "../init/plan.ts";
 import { type ListedMember, queryPeerMembers } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import type { Reporter } from "../reporter.ts";
-import { type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
+import { finishSetup } from "./finish-setup.ts";
+import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import {
   addressSettings,
   changeSettings,
   clearData,
   hasData,
+  isSetUpAs,
   rejectOtherMember,
   startLocalMember,
-  writeJoinSettings,
   writeSettings,
 } from "./local-member.ts";
-import { installCertificates } from "./machine-certificates.ts";
-import { offlineMoveSteps } from "./move-offline.ts";
+import { areCertificatesInstalled, installCertificates } from "./machine-certificates.ts";
+import { isMoveRecorded, offlineMoveSteps } from "./move-offline.ts";
 import type { SetupOptions } from "./options.ts";
+import { planRewrite } from "./rewrite-settings.ts";
 import type { Step, Task } from "./steps.ts";
 
 /** @throws {AdminError} */
@@ -42,54 +45,56 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
     text: `write the certificate of ${plan.name} to ${directory}`,
     run: () => installCertificates(directory, files),
   };
-  const written = hasFiles ? [certificates] : [];
+  const written = hasFiles && !(await areCertificatesInstalled(directory, files)) ? [certificates] : [];
+  const { name, address } = plan;
+  const done = `this machine is already ${name} (${address})`;
+  const isSetUp = await isSetUpAs(settingsFile, { name, peerUrl: formatPeerUrl(file) });
   if (file.moved !== undefined) {
-    return {
-      title: `Bring ${plan.name} back at ${plan.address}`,
-      notes: [],
-      steps: [...written, ...offlineMoveSteps(options, file, [])],
-    };
+    if (isSetUp && written.length === 0 && (await isMoveRecorded(file, tls)))
+      return { title: done, notes: [], steps: [] };
+    const steps = [...written, ...offlineMoveSteps(options, file, [])];
+    return { title: `Bring ${name} back at ${address}`, notes: [], steps };
   }
   if (file.movedCluster !== undefined) {
-    return {
-      title: `Move ${plan.name} to ${plan.address}`,
-      notes: ["the member will be restarted"],
-      steps: [...written, ...moveSteps(options, plan, file.movedCluster)],
-    };
+    const addresses = addressSettings(plan, file.movedCluster);
+    const steps = [...written, ...(isSetUp ? [] : [addressStep(options, addresses)])];
+    const move = { title: `Move ${name} to ${address}`, notes: ["the member will be restarted"], steps };
+    return finishSetup({ ...move, name, done, variables: [...addresses.keys()] }, options);
   }
-  return {
-    title: `Set up this machine as ${plan.name} (${plan.address})`,
-    notes: [],
-    steps: [
-      ...written,
-      {
-        text: `wait until the cluster has added ${plan.name}, and write ${settingsFile}`,
-        run: (reporter) => joinWhenAdded(file, plan, { ...options, reporter }),
-      },
-      { text: `start ${plan.name}`, run: () => startLocalMember(options) },
-    ],
+  const setup = { title: `Set up this machine as ${name} (${address})`, name, done, variables: [] };
+  // A member keeps its certificates. They may be from a later move, and those of this file for an earlier machine.
+  if (isSetUp && (await hasJoined(file, plan))) return finishSetup({ ...setup, notes: [], steps: [] }, options);
+  const join: Step = {
+    text: `wait until the cluster has added ${name}, and write ${settingsFile}`,
+    run: (reporter) => joinWhenAdded(file, plan, { ...options, reporter }),
   };
+  return finishSetup({ ...setup, notes: [], steps: [...written, join] }, options);
 }
 
-function moveSteps(options: SetupOptions, plan: JoinPlan, initialCluster: string): Step[] {
+/** The cluster lists a member by its name once it has started with its present data. */
+async function hasJoined(file: JoinFile, plan: JoinPlan): Promise<boolean> {
+  const peerUrl = formatPeerUrl(file);
+  // The members in the file may be gone by now. A survivor of a recovery would respond for the abandoned cluster.
+  const members = await membersAtAny([...file.peerUrls, ...(file.replacesData ? [] : [peerUrl])], plan).catch(() => []);
+  return members.some(({ name, peerUrls }) => name === plan.name && includesUrl(peerUrls, peerUrl));
+}
+
+function addressStep(options: SetupOptions, addresses: ConfValues): Step {
   const file = options.settingsFile;
   let before: Buffer | undefined;
-  return [
-    {
-      text: `write the addresses to ${file}`,
-      async run() {
-        before = await changeSettings(file, addressSettings(plan, initialCluster));
-        return undefined;
-      },
-      async undo() {
-        if (before === undefined) return undefined;
-        await writeSettings(file, before);
-        await startLocalMember(options);
-        return `restored ${file}`;
-      },
+  return {
+    text: `write the addresses to ${file}`,
+    async run() {
+      before = await changeSettings(file, addresses);
+      return undefined;
     },
-    { text: `restart ${plan.name}`, run: () => startLocalMember(options) },
-  ];
+    async undo() {
+      if (before === undefined) return undefined;
+      await writeSettings(file, before);
+      await startLocalMember(options);
+      return `restored ${file}`;
+    },
+  };
 }
 
 /** Members are added one after the other, as a cluster has only one learner at a time. */
@@ -98,7 +103,7 @@ async function joinWhenAdded(
   plan: JoinPlan,
   options: SetupOptions & { readonly reporter: Reporter },
 ): Promise<string> {
-  const peerUrl = url(plan, { host: plan.address, port: plan.ports.peer });
+  const peerUrl = formatPeerUrl(file);
   const members = await pollUntil({
     what: `the cluster to add ${plan.name}`,
     timeoutMs: options.waitMs,
@@ -118,7 +123,9 @@ async function joinWhenAdded(
     moved = await clearData(options, plan.dataDir);
   }
   const { initialCluster } = buildInitialCluster(plan, { members, peerUrl });
-  return `${await writeJoinSettings(plan, initialCluster, options)}${moved}`;
+  const { notes, write } = await planRewrite({ ...plan, initialCluster, inherited: file.settings }, options);
+  for (const note of notes) options.reporter.info(note);
+  return `${await write(options.reporter)}${moved}`;
 }
 
 /** @throws {Error} the last failure */

@@ -3,11 +3,12 @@
 import { createSocket } from "node:dgram";
 import { isIP } from "node:net";
 import { includesUrl, lookupOneAddress, urlHost } from "../../platform/address/index.ts";
+import { pathExists } from "../../platform/host/index.ts";
 import { certificateDirectory } from "../certs/host-settings.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host, Ports } from "../init/plan.ts";
 import { checkPorts } from "../init/validate.ts";
-import { addMemberStep, recordPeerUrls } from "./add-member.ts";
+import { addLearnerStep, addMemberStep, recordPeerUrls } from "./add-member.ts";
 import type { ClusterAccess, MemberReport } from "./cluster-access.ts";
 import { formatPeerUrl, type JoinFile, urlAt } from "./join-file.ts";
 import {
@@ -18,7 +19,7 @@ import {
   parsePort,
   writeSettings,
 } from "./local-member.ts";
-import { filesStep, toNewMember } from "./machine-files.ts";
+import { filesStep, pathOf, toNewMember } from "./machine-files.ts";
 import type { JoinFileOptions } from "./options.ts";
 import { createRestarter, type RestarterOptions } from "./restarter.ts";
 import type { Step, Task } from "./steps.ts";
@@ -34,11 +35,30 @@ interface GrowOptions extends JoinFileOptions, RestarterOptions {
   readonly dataDir: string;
   /** The new address of this machine's member if it listens only on loopback; empty to detect it. */
   readonly address: string;
+  /** False: only adds a learner. A later run promotes it. */
+  readonly waits: boolean;
 }
 
 /** @throws {AdminError} */
 export async function planGrow(access: ClusterAccess, options: GrowOptions): Promise<Task> {
-  const { hosts } = options;
+  const { hosts, waits } = options;
+  const present = await access.members(false).catch(() => []);
+  const isVoter = ({ name, address }: Host) => {
+    const urls = [true, false].map((isSecure) => urlAt(address, options.ports.peer, isSecure));
+    return present.some(
+      (one) => one.name === name && !one.isLearner && one.peerUrls.some((url) => includesUrl(urls, url)),
+    );
+  };
+  const missing = hosts.filter((host) => !isVoter(host));
+  const details = { added: missing.map(({ name }) => name) };
+  if (missing.length === 0)
+    return { title: `the voting members include ${names(hosts)}`, notes: [], steps: [], details };
+  if (!waits && missing.length > 1) throw invalidArgument("--no-wait adds one machine at a time");
+  return { ...(await planAdditions(access, { ...options, hosts: missing })), details };
+}
+
+async function planAdditions(access: ClusterAccess, options: GrowOptions): Promise<Task> {
+  const { hosts, waits } = options;
   // An interrupted run may have added a machine that is not set up yet.
   const isAwaited = ({ clientUrls, host, isLearner }: MemberReport) =>
     isLearner && clientUrls.length === 0 && hosts.some(({ address }) => address === host);
@@ -47,16 +67,25 @@ export async function planGrow(access: ClusterAccess, options: GrowOptions): Pro
   const own = await findLocalMember(options.settingsFile, members);
   const grown = await plannedCluster(options, { members, own });
   const { files } = grown;
+  const findListed = (file: JoinFile) => listed.find(({ peerUrls }) => includesUrl(peerUrls, formatPeerUrl(file)));
+  // A learner that runs has used its file. Another one would get a certificate that no machine uses.
+  const unused = files.filter((file) => findListed(file)?.status === undefined);
+  const hasFile = unused.length === 0 || (await pathExists(pathOf(options, unused[0]!)));
+  if (!waits && findListed(files[0]!) !== undefined && hasFile) {
+    return { title: `${names(hosts)} is a learner`, notes: ["omit --no-wait to promote it"], steps: [] };
+  }
   return {
     title: `Grow the cluster of ${names(members)} by ${names(hosts)}`,
     notes: growNotes(grown),
     steps: [
       ...(own === undefined ? [] : [ownSettingsStep(options, access, { grown, own })]),
-      filesStep(options, files, own !== undefined),
+      ...(unused.length === 0 ? [] : [filesStep(options, unused, own !== undefined)]),
       ...(own !== undefined && grown.ownAddress !== undefined
         ? [await reachableStep(options, access, { grown, own })]
         : []),
-      ...files.map((file) => addMemberStep(access, toNewMember(options, file), options.waitMs)),
+      ...files.map((file) =>
+        (waits ? addMemberStep : addLearnerStep)(access, toNewMember(options, file), options.waitMs),
+      ),
     ],
   };
 }
@@ -154,6 +183,8 @@ function growNotes({ initialCluster, members, own, ownAddress }: Grown): string[
   const others = members.filter(({ name }) => name !== own?.member.name);
   const settings = `ETCD_INITIAL_CLUSTER=${initialCluster} ETCD_INITIAL_CLUSTER_STATE=existing`;
   return [
+    ...(own === undefined ? ["this machine has no member, so the new members get default settings"] : []),
+    ...(own?.settings.settings.walDir ? ["ETCD_WAL_DIR is not carried over: add it to etcdctl init --from"] : []),
     ...(ownAddress === undefined ? [] : ["writes are blocked while this machine's member restarts"]),
     ...(others.length === 0
       ? []

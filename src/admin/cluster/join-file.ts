@@ -2,12 +2,14 @@
 // and the certificates of the member or proxy. It never contains the CA's key.
 
 import { readFile } from "node:fs/promises";
+import { dirname } from "node:path";
 import { decodeFileText } from "../../platform/config/index.ts";
-import { type MovedPeers, replaceFile } from "../../platform/host/index.ts";
+import { type MovedPeers, makeDurableDirectory, replaceFile } from "../../platform/host/index.ts";
 import { filesIn } from "../certs/holder-files.ts";
 import { certificateDirectory } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { invalidArgument, ioFailure } from "../error.ts";
+import type { PortableSettings } from "../init/operator-settings.ts";
 import { type JoinPlan, type Ports, url } from "../init/plan.ts";
 import { parseHosts } from "../init/validate.ts";
 import type { MemberReport } from "./cluster-access.ts";
@@ -30,6 +32,8 @@ export interface JoinFile {
   readonly certificates: EmbeddedFiles;
   /** Apart from the certificates, where earlier releases reject further names. */
   readonly identities?: EmbeddedFiles;
+  /** The settings that the operator has chosen for the member that wrote the file. Release 1.0 ignores them. */
+  readonly settings?: PortableSettings;
   /** Whether the machine may hold data of the abandoned cluster, which is then moved aside. */
   readonly replacesData: boolean;
   /** All members with their addresses. Set only for a member that keeps its data and changes its address. */
@@ -58,6 +62,7 @@ const fileMode = 0o600;
 
 export async function writeJoinFile(path: string, file: JoinFile | ProxyJoinFile): Promise<void> {
   try {
+    await makeDurableDirectory(dirname(path), { mode: 0o700 });
     await replaceFile(path, `${JSON.stringify(file, undefined, 2)}\n`, { mode: fileMode });
     recordChange(`${path} is written`);
   } catch (error) {
@@ -89,6 +94,8 @@ function validateMemberFile(file: JoinFile): string | undefined {
   const areTexts = [name, address, dataDir, ...(peerUrls ?? [0])].every((x) => typeof x === "string");
   if (!areTexts || !Number.isInteger(ports?.client) || !Number.isInteger(ports?.peer)) return "settings are missing";
   if (typeof (file.movedCluster ?? "") !== "string") return "movedCluster is not a string";
+  const isSetting = ([variable, value]: [string, unknown]) => /^ETCD_\w+$/.test(variable) && typeof value === "string";
+  if (!Object.entries(file.settings ?? {}).every(isSetting)) return "its settings are not variables with strings";
   const moved = Object.values(file.moved ?? {});
   if (!moved.every(({ from, to }) => Array.isArray(from) && Array.isArray(to))) return "moved has no URLs";
   const known = [".crt", ".key", "-admin.pem", "-backup.pem"].map((suffix) => name + suffix);

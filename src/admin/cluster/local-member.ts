@@ -3,70 +3,54 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { includesUrl } from "../../platform/address/index.ts";
-import { decodeFileText } from "../../platform/config/index.ts";
 import { type MemberLocation, pathExists } from "../../platform/host/index.ts";
 import { type HostSettings, readHostSettings, readMemberSettings } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError } from "../error.ts";
-import { checkStaged } from "../init/check-staged.ts";
-import { existingConf, fillConf, quotedValue, StagedConf } from "../init/conf-file.ts";
-import { type ConfValues, type JoinPlan, joinSettings } from "../init/plan.ts";
-import { withRenewal } from "../init/secure-cluster.ts";
-import type { Reporter } from "../reporter.ts";
+import { existingConf, StagedConf } from "../init/conf-file.ts";
+import { type ConfValues, editConf } from "../init/edit-conf.ts";
+import { type JoinPlan, joinSettings } from "../init/plan.ts";
 import { type Environment, runChild } from "../run-child.ts";
 import { explainStart, findUnitName } from "../service.ts";
 import type { MemberReport } from "./cluster-access.ts";
 import type { LocalOptions, SetupOptions } from "./options.ts";
 
-/**
- * Writes the settings of a joining member. A file for another member is only replaced with --force.
- * @throws {AdminError}
- */
-export async function writeJoinSettings(
-  plan: JoinPlan,
-  initialCluster: string,
-  options: SetupOptions & { readonly reporter: Reporter },
-): Promise<string> {
-  const settings = joinSettings(await withRenewal(plan, options), initialCluster);
-  return replaceSettings(settings, `a joining member, ${plan.name}`, options);
-}
-
-/** Checks and writes a whole settings file, and keeps an edited one. @throws {AdminError} */
-export async function replaceSettings(
-  settings: ConfValues,
-  what: string,
-  options: SetupOptions & { readonly reporter: Reporter },
-): Promise<string> {
-  const { now, settingsFile: file } = options;
-  const { kind } = await existingConf(file);
-  const day = now().toISOString().slice(0, 10);
-  const staged = await StagedConf.write(file, fillConf(settings, `Written by etcdctl init on ${day}: ${what}.`));
-  try {
-    if (!options.skipCheck) await checkStaged(staged, options);
-  } catch (error) {
-    await staged.discard();
-    throw error;
-  }
-  const kept = await staged.putInPlace(kind === "changed", now());
-  recordChange(`${file} is written`);
-  return kept === undefined ? `wrote ${file}` : `wrote ${file}; the old file is kept as ${kept}`;
-}
+type Role = "member" | "proxy";
 
 /** @throws {AdminError} if the settings are those of another member or role, and --force is not given */
 export async function rejectOtherMember(
   { force, settingsFile: file }: SetupOptions,
   name: string,
-  role: "member" | "proxy" = "member",
+  role: Role = "member",
 ): Promise<void> {
   if (force || (await existingConf(file)).kind !== "changed") return;
-  const settings = await readMemberSettings(file);
-  const found = settings.proxy === "off" ? "member" : "proxy";
-  if (found === role && (settings.name === name || role === "proxy")) return;
-  const whose = `${found === role ? "another" : "a"} ${found}, ${settings.name}`;
-  throw new AdminError(`${file} has the settings of ${whose}: --force replaces it and keeps a copy`);
+  const whose = await describeOtherOwner(file, { name, role });
+  if (whose !== undefined) throw new AdminError(`${file} has ${whose}: --force replaces it and keeps a copy`);
 }
 
-/** @param settingsFile - If given, a separate WAL that it names counts too. */
+/** Undefined if the existing file is that of this member, or of any proxy for a proxy. */
+export async function describeOtherOwner(
+  file: string,
+  { name, role }: { readonly name: string; readonly role: Role },
+): Promise<string | undefined> {
+  const settings = await readMemberSettings(file).catch((error: Error) => error);
+  if (settings instanceof Error) return `invalid settings (${settings.message})`;
+  const found = settings.proxy === "off" ? "member" : "proxy";
+  if (found === role && (settings.name === name || role === "proxy")) return undefined;
+  return `the settings of ${found === role ? "another" : "a"} ${found}, ${settings.name}`;
+}
+
+/** Whether this machine has the settings and the data of the member at this peer URL, which has joined a cluster. */
+export async function isSetUpAs(
+  settingsFile: string,
+  { name, peerUrl }: { readonly name: string; readonly peerUrl: string },
+): Promise<boolean> {
+  const settings = (await readHostSettings(settingsFile).catch(() => undefined))?.settings;
+  if (settings?.name !== name || settings.initialClusterState !== "existing") return false;
+  const advertised = settings.initialAdvertisePeerUrls.map(({ href }) => href);
+  return includesUrl(advertised, peerUrl) && hasData(settings.dataDir, settingsFile);
+}
+
 export async function hasData(dataDir: string, settingsFile?: string): Promise<boolean> {
   const { hasMemberData } = await import("../../store/datadir/index.ts");
   return hasMemberData(await locateData(dataDir, settingsFile)).catch(() => true);
@@ -101,18 +85,8 @@ export function addressSettings(plan: JoinPlan, initialCluster: string): ConfVal
 /** Changes these settings in the file, and leaves its other lines as they are. @returns the former content */
 export async function changeSettings(file: string, settings: ConfValues): Promise<Buffer> {
   const before = await readFile(file);
-  // One character for each byte keeps comments in any encoding that systemd reads. It does not read UTF-16.
-  const isUtf16 = before.includes(0);
-  let text = isUtf16 ? Buffer.from(decodeFileText(before).text).toString("latin1") : before.toString("latin1");
-  for (const [variable, value] of settings) {
-    const line = Buffer.from(`${variable}=${quotedValue(value)}`).toString("latin1");
-    const active = new RegExp(`^${variable}=.*$`, "gm");
-    const commented = new RegExp(`^#${variable}=.*$`, "m");
-    if (active.test(text)) text = text.replace(active, () => line);
-    else if (commented.test(text)) text = text.replace(commented, () => line);
-    else text = `${text.replace(/\n*$/, "\n")}${line}\n`;
-  }
-  await writeSettings(file, Buffer.from(text, "latin1"));
+  const after = editConf(before, settings);
+  if (!after.equals(before)) await writeSettings(file, after);
   return before;
 }
 
@@ -137,8 +111,12 @@ export async function startLocalMember(
   return how === undefined ? `${unit} is running` : `${unit} is starting`;
 }
 
+export async function enableUnit({ env }: LocalOptions, unit: string): Promise<undefined> {
+  await systemctl(env, "enable", unit);
+}
+
 async function systemctl(env: Environment, ...args: string[]): Promise<void> {
-  const end = await runChild(["systemctl", ...args], env);
+  const end = await runChild(["systemctl", ...args], env, { isDiagnostic: true });
   if (end.kind === "succeeded") return recordChange(`systemctl ${args.join(" ")}`);
   throw new AdminError(`systemctl ${args.join(" ")}: ${end.text}`);
 }

@@ -2,12 +2,13 @@
 
 import { basename, join } from "node:path";
 import { readTrusted } from "../../platform/host/index.ts";
+import { findMachineId } from "../../platform/tls/index.ts";
 import { Ca } from "../certs/ca.ts";
 import { CaFile } from "../certs/ca-file.ts";
 import { Distributor, type Recipient } from "../certs/distributor.ts";
 import { ensureCertificate } from "../certs/ensure-certificate.ts";
 import { FileWriter } from "../certs/file-writer.ts";
-import { listPaths } from "../certs/holder-files.ts";
+import { listPaths, parseCertificates } from "../certs/holder-files.ts";
 import { normalizeHost } from "../certs/host-names.ts";
 import { readHostSettings, withLoopbackHosts } from "../certs/host-settings.ts";
 import { type CertPaths, hasCaIn, locateCa } from "../certs/paths.ts";
@@ -71,6 +72,25 @@ function listHosts({ name, kind, hosts, keepsHosts }: Machine, ca: Ca): readonly
 async function embed(paths: readonly string[]): Promise<EmbeddedFiles> {
   const read = async (path: string) => [basename(path), (await readTrusted(path)).toString("base64")];
   return Object.fromEntries(await Promise.all(paths.map(read)));
+}
+
+/**
+ * Whether the directory has the files of a join file, or their successors. A machine renews its certificates under the
+ * same ID and follows revocations and rotations, which the older files must not undo.
+ */
+export async function areCertificatesInstalled(directory: string, files: EmbeddedFiles): Promise<boolean> {
+  const read = (name: string): Promise<Buffer> => readTrusted(join(directory, name)).catch(() => Buffer.alloc(0));
+  const findId = (bytes: Buffer): string | undefined => parseCertificates(bytes).map(findMachineId)[0];
+  const all = await Promise.all(
+    Object.entries(files).map(async ([name, base64]) => {
+      const [given, present] = [Buffer.from(base64, "base64"), await read(name)];
+      return { given, present, id: findId(given) };
+    }),
+  );
+  if (all.every(({ given, present }) => given.equals(present))) return true;
+  // The last file that `installCertificates` writes has the ID, so an interrupted installation does not count.
+  const isOwn = ({ id, present }: (typeof all)[number]): boolean => present.length > 0 && findId(present) === id;
+  return all.at(-1)!.id !== undefined && all.every(isOwn);
 }
 
 /** Writes the files of a join file for the service, which may replace them. @throws {AdminError} */

@@ -1,6 +1,8 @@
 // The files for other machines, and what to do with them there.
 
 import { join } from "node:path";
+import { resolveMemberSettings } from "../certs/host-settings.ts";
+import { listPortableSettings } from "../init/operator-settings.ts";
 import type { NewMember } from "./add-member.ts";
 import { formatPeerUrl, type JoinFile, writeJoinFile } from "./join-file.ts";
 import { issueForMachines, type Machine } from "./machine-certificates.ts";
@@ -13,10 +15,13 @@ export function filesStep(options: JoinFileOptions, files: readonly JoinFile[], 
   const isSecure = files.some((file) => file.isSecure);
   return {
     text: `write ${paths.join(", ")}${isSecure ? ", with the certificates" : ""}`,
-    async run() {
+    async run(reporter) {
       const issued = isSecure ? await issueForMachines(options, files.map(toMachine), hasOwn) : undefined;
+      const settings = hasOwn ? listPortableSettings(await resolveMemberSettings(options.settingsFile)) : {};
+      const variables = Object.keys(settings);
+      if (variables.length > 0) reporter.info(`they carry these settings of this machine: ${variables.join(", ")}`);
       for (const [at, file] of files.entries()) {
-        await writeJoinFile(paths[at]!, { ...file, ...issued?.get(file.name) });
+        await writeJoinFile(paths[at]!, { ...file, settings, ...issued?.get(file.name) });
       }
       if (!isSecure || issued !== undefined) return undefined;
       return "there is no CA on this machine: the files contain no certificates";

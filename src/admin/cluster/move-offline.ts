@@ -5,7 +5,7 @@
 import { stat } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
-import { isThisMachine } from "../../platform/address/index.ts";
+import { includesUrl, isThisMachine } from "../../platform/address/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { actAs, isRoot, type MovedPeers, movedPeersPath, replaceFile } from "../../platform/host/index.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
@@ -49,6 +49,11 @@ export async function planOfflineMove(options: OfflineMoveOptions): Promise<Task
     throw invalidArgument(`${text}: give the same list on all machines`);
   }
   checkAddressIsLocal(own);
+  const isListed = (file: JoinFile) =>
+    members.some(({ name, peerUrls }) => name === file.name && includesUrl(peerUrls, formatPeerUrl(file)));
+  if (files.every(isListed) && (await isMoveRecorded(own, getPeerTls(settings)))) {
+    return { title: "the cluster runs at these addresses", notes: [], steps: [] };
+  }
   await checkNoQuorum(settings, own);
   const others = files.filter((file) => file !== own);
   return {
@@ -168,6 +173,14 @@ async function writeMoved(dataDir: string, moved: MovedPeers): Promise<void> {
     return replaceFile(path, JSON.stringify(moved), { mode: 0o600, owner });
   });
   recordChange("the member is told where the others are");
+}
+
+/** Whether this machine's member runs at its new address, in a cluster that has recorded the move. */
+export function isMoveRecorded(file: JoinFile, tls: PeerTls | undefined): Promise<boolean> {
+  return waitForQuorum(file, tls, 0).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** Resolves when the cluster has recorded all addresses. @throws {AdminError} */

@@ -1,6 +1,6 @@
 // etcdctl cluster move: changes member addresses one at a time while the cluster runs.
 
-import { includesUrl } from "../../platform/address/index.ts";
+import { includesUrl, isSameUrlList } from "../../platform/address/index.ts";
 import { invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
 import { recordPeerUrls } from "./add-member.ts";
@@ -33,7 +33,11 @@ export async function planMove(access: ClusterAccess, options: MoveOptions): Pro
   const { hosts } = options;
   const members = await access.waitUntilHealthy(initialCheckMs);
   const own = await findLocalMember(options.settingsFile, members);
-  const { circular, ordered: moves } = orderMoves(buildMoves(members, hosts));
+  const pending = buildMoves(members, hosts).filter(
+    ({ clientUrl, member, to }) => !includesUrl(member.clientUrls, clientUrl) || !isSameUrlList(member.peerUrls, to),
+  );
+  if (pending.length === 0) return { title: "the members have these addresses", notes: [], steps: [] };
+  const { circular, ordered: moves } = orderMoves(pending);
   if (circular.length > 0) {
     const names = circular.map(({ member }) => member.name).join(", ");
     const advice = "stop them, give their machines the new addresses, and run this command there with --offline";

@@ -1,6 +1,7 @@
 // Options that the cluster operations share.
 
 import type { CertPaths } from "../certs/paths.ts";
+import type { PortableSettings } from "../init/operator-settings.ts";
 import type { Environment } from "../run-child.ts";
 
 export interface TaskOptions {
@@ -23,6 +24,8 @@ export interface JoinFileOptions extends LocalOptions {
 export interface SetupOptions extends LocalOptions {
   /** Whether the settings file of another member may be replaced. */
   readonly force: boolean;
+  /** Further settings, from the command line. */
+  readonly givenSettings: PortableSettings;
   /** Skips `etcd --check-config`. */
   readonly skipCheck: boolean;
   /** Whether to mention certificates as already written if that check fails. */

@@ -5,10 +5,12 @@ import { parseCertificates } from "../certs/holder-files.ts";
 import { certificateDirectory } from "../certs/host-settings.ts";
 import { AdminError } from "../error.ts";
 import { type ProxyPlan, proxySettings } from "../init/plan.ts";
+import { finishSetup } from "./finish-setup.ts";
 import type { ProxyJoinFile } from "./join-file.ts";
-import { hasData, rejectOtherMember, replaceSettings, startLocalMember } from "./local-member.ts";
-import { installCertificates } from "./machine-certificates.ts";
+import { hasData, rejectOtherMember } from "./local-member.ts";
+import { areCertificatesInstalled, installCertificates } from "./machine-certificates.ts";
 import type { SetupOptions } from "./options.ts";
+import { planRewrite } from "./rewrite-settings.ts";
 import type { Step, Task } from "./steps.ts";
 
 /** @throws {AdminError} */
@@ -28,18 +30,16 @@ export async function planProxyFromFile(file: ProxyJoinFile, options: SetupOptio
     run: () => installCertificates(directory!, file.certificates),
   };
   const hasCertificates = directory !== undefined;
-  return {
-    title: `Set up this host as the proxy ${name}, at ${settings.get("ETCD_LISTEN_CLIENT_URLS")}`,
-    notes: [],
-    steps: [
-      ...(hasCertificates ? [certificates] : []),
-      {
-        text: `write ${settingsFile}`,
-        run: (reporter) => replaceSettings(settings, `a proxy, ${name}`, { ...options, hasCertificates, reporter }),
-      },
-      { text: `start ${name}`, run: () => startLocalMember(options) },
-    ],
-  };
+  const lacksCertificates = hasCertificates && !(await areCertificatesInstalled(directory, file.certificates));
+  const rewrite = await planRewrite(plan, { ...options, hasCertificates });
+  const what = `the proxy ${name}, at ${settings.get("ETCD_LISTEN_CLIENT_URLS")}`;
+  const steps = [
+    ...(lacksCertificates ? [certificates] : []),
+    ...(rewrite.isNeeded ? [{ text: `write ${settingsFile}`, run: rewrite.write }] : []),
+  ];
+  const variables = [...settings.keys(), ...Object.keys(options.givenSettings)];
+  const titles = { title: `Set up this host as ${what}`, done: `this host is already ${what}` };
+  return finishSetup({ ...titles, name, notes: rewrite.notes, steps, variables }, options);
 }
 
 function toProxyPlan(file: ProxyJoinFile, settingsFile: string): ProxyPlan {

@@ -65,6 +65,9 @@ export async function planRecovery(connect: ConnectOptions, options: RecoverOpti
   const isBegun = begun !== undefined && (members.length === 1 || state.leader !== "0");
   const isKept = ({ has, name }: Survivor) => has !== "lost" && !without.includes(name);
   if (!isBegun) {
+    if (state.leader !== "0" && members.every(({ has }) => has !== "lost")) {
+      return { title: "the cluster has a leader, and all its members respond", notes: [], steps: [] };
+    }
     checkQuorumLost(members);
     const timeouts = { isAwaited: isKept, timeoutMs: waitMs };
     checkMostUpToDate(await awaitVoteRequests(survey, settings, timeouts), isKept);

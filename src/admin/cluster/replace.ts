@@ -3,20 +3,19 @@
 import { readFile, rm } from "node:fs/promises";
 import { includesUrl } from "../../platform/address/index.ts";
 import { replaceFile } from "../../platform/host/index.ts";
-import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
+import { existingConf } from "../init/conf-file.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
 import { type JoinPlan, url } from "../init/plan.ts";
 import { readMachineId } from "../init/secure-cluster.ts";
-import { addLearner, findByPeerUrl, hasStarted, promoteLearner, removeUnstarted } from "./add-member.ts";
+import { addLearner, findByPeerUrl, hasStarted, promoteLearner, removeMember, removeUnstarted } from "./add-member.ts";
 import { type ClusterAccess, findLeader, type MemberReport } from "./cluster-access.ts";
-import { clearData, hasData, rejectOtherMember, startLocalMember, writeJoinSettings } from "./local-member.ts";
+import { clearData, hasData, isSetUpAs, rejectOtherMember, startLocalMember } from "./local-member.ts";
 import type { SetupOptions } from "./options.ts";
 import { revokeStep } from "./revoke-machines.ts";
+import { planRewrite } from "./rewrite-settings.ts";
 import type { Step, Task } from "./steps.ts";
-
-const { MemberRemove } = services["etcdserverpb.Cluster"];
 
 interface ReplaceOptions extends SetupOptions {
   /** The current members. */
@@ -44,6 +43,10 @@ export async function planReplacement(access: ClusterAccess, options: ReplaceOpt
   const context = { options, access, plan, peerUrl, statePath };
   await rejectOtherMember(options, name);
   const note = await readFile(statePath, "utf8").catch(() => undefined);
+  if (note === undefined && former !== undefined && (await isReplaced(context, former))) {
+    const notes = ["to replace it again and discard its data, stop it first"];
+    return { title: `${name} runs on this machine as a healthy member`, notes, steps: [] };
+  }
   // The replacement has this peer URL, and either has not started or has a different ID than the removed member.
   const isSuccessor = (member: MemberReport) =>
     includesUrl(member.peerUrls, peerUrl) &&
@@ -61,7 +64,10 @@ export async function planReplacement(access: ClusterAccess, options: ReplaceOpt
   const isRevokedByHand = plan.certificates !== undefined && machineId === undefined;
   return {
     title: `Replace ${dead?.shown ?? name} with this machine (${plan.address})`,
-    notes: isRevokedByHand ? ["the CA is not shared, so this does not revoke the dead machine's certificate"] : [],
+    notes: [
+      ...(isSetUp ? [] : await describeSettings(context)),
+      ...(isRevokedByHand ? ["the CA is not shared, so this does not revoke the dead machine's certificate"] : []),
+    ],
     steps: [
       ...(dead === undefined ? [] : [removeStep(context, dead)]),
       ...(isSetUp ? [] : [addStep(context), settingsStep(context)]),
@@ -71,6 +77,24 @@ export async function planReplacement(access: ClusterAccess, options: ReplaceOpt
     ],
     cleanUp: () => rm(statePath, { force: true }),
   };
+}
+
+/** Whether the member of that name is what this command would leave behind. */
+async function isReplaced({ access, options, peerUrl }: Context, member: MemberReport): Promise<boolean> {
+  const { name, isLearner, peerUrls, status } = member;
+  if (isLearner || !includesUrl(peerUrls, peerUrl) || status === undefined || status.errors.length > 0) return false;
+  const responding = (await access.members()).filter((one) => one.status !== undefined);
+  const isHealthy = (await access.findProblems(responding)).length === 0;
+  return isHealthy && isSetUpAs(options.settingsFile, { name, peerUrl });
+}
+
+async function describeSettings({ options, plan }: Context): Promise<readonly string[]> {
+  const isNew = (await existingConf(options.settingsFile)).kind !== "changed";
+  if (!isNew) return (await planRewrite({ ...plan, initialCluster: "" }, options)).notes;
+  if (Object.keys(options.givenSettings).length > 0) return [];
+  return [
+    `${options.settingsFile} has default settings: add those of the other members to this command, as NAME=VALUE`,
+  ];
 }
 
 /** @throws {AdminError} if the member to replace is alive, or the other members are unhealthy */
@@ -85,14 +109,8 @@ async function checkMemberIsDead(
   }
   const problems = await access.findProblems(others);
   if (problems.length > 0) throw failure(`the other members are not healthy: ${problems.join("; ")}`);
-  if (dead === undefined) return;
+  if (dead === undefined || !(await access.selectAlive([...others, dead])).includes(dead)) return;
   const leader = findLeader(others)!;
-  const metrics = await access.getMetrics(leader.endpoint!);
-  const remote = `Remote="${dead.id.toString(16)}"`;
-  const isSeen = [...metrics].some(
-    ([key, value]) => key.startsWith("etcd_network_active_peers{") && key.includes(remote) && value === 1,
-  );
-  if (!isSeen) return;
   throw failure(
     `${dead.shown} is alive: it does not respond to this machine, but is connected to the leader ${leader.name}`,
   );
@@ -104,7 +122,7 @@ function removeStep({ access, statePath }: Context, dead: MemberReport): Step {
     async run() {
       await replaceFile(statePath, dead.id.toString(16), { mode: 0o600 });
       recordChange(`${statePath} is written`);
-      await access.change(MemberRemove, etcdserverpb.MemberRemoveRequest.create({ id: dead.id }));
+      await removeMember(access, dead);
       return undefined;
     },
   };
@@ -131,7 +149,8 @@ function settingsStep({ access, options, peerUrl, plan }: Context): Step {
         members: members.map((member) => ({ ...member, name: member.clientUrls.length === 0 ? "" : member.name })),
         peerUrl,
       });
-      return `${await writeJoinSettings(plan, initialCluster, { ...options, reporter })}${kept}`;
+      const { write } = await planRewrite({ ...plan, initialCluster }, options);
+      return `${await write(reporter)}${kept}`;
     },
   };
 }

@@ -1,9 +1,11 @@
 // etcdctl cluster restart: a rolling restart. Each member restarts only when the cluster can tolerate its absence.
+
 import { formatGoDuration } from "../../platform/base/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Reporter } from "../reporter.ts";
 import { type ClusterAccess, findLeader, type MemberReport, type ProcessInfo } from "./cluster-access.ts";
-import type { TaskOptions } from "./options.ts";
+import { findLocalMember } from "./local-member.ts";
+import type { LocalOptions, TaskOptions } from "./options.ts";
 import { RestartProgress } from "./restart-progress.ts";
 import { createRestarter, type Restarter, type RestarterOptions } from "./restarter.ts";
 import type { Step, Task } from "./steps.ts";
@@ -53,6 +55,19 @@ export async function planRestart(access: ClusterAccess, options: RestartOptions
     steps: first === undefined ? [] : [{ ...first, run: begin }, ...others],
     cleanUp: () => progress.remove(),
   };
+}
+
+/** Restarts only this machine's member, with the same checks. @throws {AdminError} */
+export async function planMemberRestart(
+  access: ClusterAccess,
+  options: LocalOptions & RestarterOptions,
+): Promise<Pick<Task, "notes" | "steps">> {
+  const members = await access.waitUntilHealthy(initialCheckMs);
+  const own = await findLocalMember(options.settingsFile, members);
+  if (own === undefined) throw new AdminError(`${options.settingsFile} describes no member of this cluster`);
+  const [member] = await running(access, [own.member]);
+  const context = { access, restarter: await createRestarter(options), timeoutMs: options.waitMs };
+  return { notes: quorumLossNotes(members), steps: [restartStep(member!, context)] };
 }
 
 async function running(access: ClusterAccess, members: readonly MemberReport[]): Promise<readonly Running[]> {

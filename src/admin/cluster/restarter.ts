@@ -47,7 +47,7 @@ export async function createRestarter({ restartCommand: given, env }: RestarterO
         reporter.info("restart it there, for example with: systemctl restart etcd");
         return;
       }
-      const [unit, running] = [findUnit(member), runChild(["/bin/sh", "-c", command], env)];
+      const [unit, running] = [findUnit(member), runChild(["/bin/sh", "-c", command], env, { isDiagnostic: true })];
       const end = await (unit === undefined ? running : explainStart(unit, running));
       if (end.kind === "succeeded") return recordChange(`${member.name} is restarted`);
       throw new AdminError(`"${command}" failed: ${end.text}`);

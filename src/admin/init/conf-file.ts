@@ -2,7 +2,6 @@
 
 import { link, readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { assert } from "../../platform/base/index.ts";
 import {
   type FileOptions,
   hostDisk,
@@ -12,25 +11,28 @@ import {
   writeNewFile,
 } from "../../platform/host/index.ts";
 import { type AdminError, ioFailure } from "../error.ts";
-import type { ConfValues } from "./plan.ts";
+import { type ConfValues, editConf, parseConf } from "./edit-conf.ts";
 import { shippedConf } from "./shipped-conf.ts";
 
 /** Readable by the owner and the group: it may contain secrets. */
 const confMode = 0o640;
 
-type Existing =
-  | { readonly kind: "none" }
-  /** Unchanged since installation, so safe to overwrite. */
-  | { readonly kind: "untouched" }
-  | { readonly kind: "changed" };
+interface Existing {
+  /** "untouched": unchanged since installation, so safe to overwrite. */
+  readonly kind: "none" | "untouched" | "changed";
+  readonly bytes: Buffer;
+  /** Empty for a YAML file. */
+  readonly values: ConfValues;
+}
 
 export async function existingConf(path: string): Promise<Existing> {
   try {
-    const text = await readFile(path, "utf8");
-    return { kind: text === shippedConf() ? "untouched" : "changed" };
+    const bytes = await readFile(path);
+    const values = new Map([...parseConf(bytes)].filter(([name]) => /^\w+$/.test(name)));
+    return { kind: bytes.toString() === shippedConf() ? "untouched" : "changed", bytes, values };
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return { kind: "none" };
-    throw failure("cannot read", path, error);
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw failure("cannot read", path, error);
+    return { kind: "none", bytes: Buffer.alloc(0), values: new Map() };
   }
 }
 
@@ -127,17 +129,5 @@ function failure(what: string, path: string, cause: unknown): AdminError {
 
 /** The installed file with these settings enabled; all others stay in their comments. Pure function. */
 export function fillConf(settings: ConfValues, title: string): string {
-  let text = `# ${title}\n#\n${shippedConf()}`;
-  for (const [variable, value] of settings) {
-    const line = new RegExp(`^#${variable}=.*$`, "m");
-    assert(line.test(text), "the installed file has every setting that is written");
-    text = text.replace(line, () => `${variable}=${quotedValue(value)}`);
-  }
-  return text;
-}
-
-/** Quoted for systemd's EnvironmentFile=. */
-export function quotedValue(value: string): string {
-  if (/^[\w@%+=:,./[\]-]+$/.test(value)) return value;
-  return `"${value.replace(/["\\`$]/g, "\\$&")}"`;
+  return editConf(Buffer.from(`# ${title}\n#\n${shippedConf()}`), settings).toString();
 }

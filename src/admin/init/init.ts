@@ -1,21 +1,17 @@
 // Renders and installs the settings file of a plan.
 
+import { join } from "node:path";
+import { pathExists } from "../../platform/host/index.ts";
 import type { CertPaths } from "../certs/paths.ts";
 import { checkConf } from "../check-conf.ts";
 import type { Reporter } from "../reporter.ts";
 import type { Environment } from "../run-child.ts";
 import { checkStaged, formatFindings } from "./check-staged.ts";
 import { fillConf, StagedConf, writeOther } from "./conf-file.ts";
+import type { ConfValues } from "./edit-conf.ts";
 import type { Joined } from "./join-cluster.ts";
-import {
-  type ConfValues,
-  clusterSettings,
-  joinSettings,
-  type Plan,
-  proxySettings,
-  serviceFile,
-  singleSettings,
-} from "./plan.ts";
+import { isBootstrapVariable } from "./operator-settings.ts";
+import { clusterSettings, joinSettings, type Plan, proxySettings, serviceFile, singleSettings } from "./plan.ts";
 import { isSecure, type Secured, secureNewCluster } from "./secure-cluster.ts";
 
 export const kindDescriptions = {
@@ -31,6 +27,37 @@ export function renderConf(
   { joined, now }: { readonly joined: Joined | undefined; readonly now: Date },
 ): string {
   return fillConf(planSettings(plan, joined), formatTitle(plan, now));
+}
+
+interface Comparison {
+  /** The variables of the settings file. */
+  readonly existing: ConfValues;
+  readonly joined: Joined | undefined;
+  readonly otherHostsDirectory: string;
+  /** Whether the file must have nothing else. Otherwise, the operator may have added settings. */
+  readonly isExact: boolean;
+  /** Every run generates another token, so any token in the file matches a generated one. */
+  readonly isTokenGenerated: boolean;
+}
+
+/** Whether an earlier run has written everything that `installConf` would. */
+export async function isInstalled(plan: Plan, comparison: Comparison): Promise<boolean> {
+  const { existing, joined, otherHostsDirectory, isExact, isTokenGenerated } = comparison;
+  const planned = planSettings(plan, joined);
+  const hasJoined =
+    existing.get("ETCD_INITIAL_CLUSTER_STATE") === "existing" && (await pathExists(join(plan.dataDir, "member")));
+  const matches = (variable: string): boolean =>
+    (planned.get(variable) ?? "") === (existing.get(variable) ?? "") ||
+    (variable === "ETCD_INITIAL_CLUSTER_TOKEN" && isTokenGenerated && existing.has(variable)) ||
+    (isBootstrapVariable(variable) && hasJoined && !isExact);
+  // The plan of a single member sets neither of these, and must not match the file of a proxy or of a cluster.
+  const compared = [...planned.keys(), ...(isExact ? existing.keys() : ["ETCD_PROXY", "ETCD_INITIAL_CLUSTER"])];
+  const others = plan.kind === "cluster" && otherHostsDirectory !== "" ? plan.hosts : [];
+  const paths = [
+    ...(needsNewCertificates(plan) ? [planned.get("ETCD_CERT_FILE")!, planned.get("ETCD_KEY_FILE")!] : []),
+    ...others.filter(({ name }) => name !== plan.name).map(({ name }) => join(otherHostsDirectory, `${name}.conf`)),
+  ];
+  return compared.every(matches) && (await Promise.all(paths.map(pathExists))).every(Boolean);
 }
 
 interface InstallOptions extends CertPaths {

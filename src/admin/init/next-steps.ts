@@ -1,7 +1,8 @@
 // The next steps after the file is written. Pure functions.
 
+import { shellQuote } from "../../platform/base/index.ts";
 import { findUnitName } from "../service.ts";
-import { quotedValue } from "./conf-file.ts";
+import { quotedValue } from "./edit-conf.ts";
 import { type ClusterPlan, clusterSettings, type Plan, url } from "./plan.ts";
 import type { Secured } from "./secure-cluster.ts";
 
@@ -70,7 +71,8 @@ function otherHosts(plan: ClusterPlan, { otherFiles, secured }: Written): string
     const ports = `${plan.ports.client === 2379 ? "" : ` --client-port ${plan.ports.client}`}${
       plan.ports.peer === 2380 ? "" : ` --peer-port ${plan.ports.peer}`
     }`;
-    const command = `etcdctl init --cluster ${list} --name ${host.name} --token ${plan.token} --data-dir ${plan.dataDir}${ports}`;
+    const given = Object.entries(plan.givenSettings ?? {}).map((pair) => ` ${shellQuote(pair.join("="))}`);
+    const command = `etcdctl init --cluster ${list} --name ${host.name} --token ${plan.token} --data-dir ${plan.dataDir}${ports}${given.join("")}`;
     return [`on ${host.name} (${host.address}): ${command}`, "or set there:", ...formatSettings(plan, host)].join(
       "\n      ",
     );

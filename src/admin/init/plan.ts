@@ -5,6 +5,8 @@ import { formatHostPort } from "../../platform/address/index.ts";
 import { serviceFiles } from "../../platform/config/index.ts";
 import { filesIn, proxyFilesIn } from "../certs/holder-files.ts";
 import { tlsSettings } from "../certs/host-settings.ts";
+import type { ConfValues } from "./edit-conf.ts";
+import { localizeSettings, type PortableSettings } from "./operator-settings.ts";
 
 export interface Host {
   readonly name: string;
@@ -20,6 +22,8 @@ export interface Place {
   readonly certificates: string | undefined;
   /** Whether the certificates are from a shared CA, and so renew themselves. */
   readonly renews?: boolean;
+  /** Further settings, from the command line. */
+  readonly givenSettings?: PortableSettings;
 }
 
 export interface Ports {
@@ -61,9 +65,6 @@ export interface ProxyPlan extends Place {
 
 export type Plan = SinglePlan | ClusterPlan | JoinPlan | ProxyPlan;
 
-/** Values of ETCD_* variables, in the order in which they are printed. */
-export type ConfValues = ReadonlyMap<string, string>;
-
 /** The settings file that etcd.service reads. */
 export const serviceFile: string = serviceFiles[0]!;
 
@@ -84,6 +85,7 @@ export function singleSettings(plan: SinglePlan): ConfValues {
     ...clientSettings(plan, address ?? "localhost"),
     ...peers,
     ...certificateSettings(plan, name),
+    ...localizeSettings(plan.givenSettings, address),
   ]);
 }
 
@@ -100,6 +102,7 @@ export function clusterSettings(plan: ClusterPlan, { name, address }: Host): Con
     ["ETCD_INITIAL_CLUSTER_TOKEN", token],
     ["ETCD_INITIAL_CLUSTER_STATE", "new"],
     ...certificateSettings(plan, name),
+    ...localizeSettings(plan.givenSettings, address),
   ]);
 }
 
@@ -114,6 +117,7 @@ export function joinSettings(plan: JoinPlan, initialCluster: string): ConfValues
     ["ETCD_INITIAL_CLUSTER", initialCluster],
     ["ETCD_INITIAL_CLUSTER_STATE", "existing"],
     ...certificateSettings(plan, name),
+    ...localizeSettings(plan.givenSettings, address),
   ]);
 }
 
@@ -141,6 +145,7 @@ function certificateSettings({ certificates, renews = false }: Place, name: stri
 export function proxySettings(plan: ProxyPlan): ConfValues {
   const { dataDir, endpoints, files, isReadonly, address } = plan;
   const settings: Pair[] = [
+    ["ETCD_NAME", plan.name === "default" ? "" : plan.name],
     ["ETCD_DATA_DIR", dataDir],
     ["ETCD_LISTEN_CLIENT_URLS", clientListeners(plan, address ?? "localhost")],
     ["ETCD_PROXY", isReadonly ? "readonly" : "on"],
@@ -150,7 +155,7 @@ export function proxySettings(plan: ProxyPlan): ConfValues {
     ["ETCD_CLIENT_KEY_FILE", files.key],
     ...(plan.certificates === undefined ? [] : secureProxySettings(plan, plan.certificates)),
   ];
-  return new Map(settings.filter(([, value]) => value !== ""));
+  return new Map([...settings.filter(([, value]) => value !== ""), ...localizeSettings(plan.givenSettings, address)]);
 }
 
 /** Programs on the proxy's own host need no TLS; other machines need a certificate. */
@@ -160,7 +165,6 @@ function secureProxySettings(plan: ProxyPlan, directory: string): Pair[] {
   const { cert, key } = pairs[0]!;
   const plain = (host: string) => url({ certificates: undefined }, { host, port: ports.client });
   const common: Pair[] = [
-    ["ETCD_NAME", name],
     ["ETCD_TRUSTED_CA_FILE", caBundle[0]!],
     ["ETCD_CLIENT_CRL_FILE", revoked[0]!],
     ["ETCD_CLIENT_CERT_FILE", cert],

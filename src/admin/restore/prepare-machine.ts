@@ -64,7 +64,7 @@ export async function installCa(
 }
 
 /** The arguments of `etcdctl init` that set up the first of these members; undefined if there are none. */
-export function initArguments({ members }: ClusterFile): string[] | undefined {
+export function initArguments({ members, settings = {} }: ClusterFile): string[] | undefined {
   const voters = members
     .filter(({ isLearner, name, peerUrls }) => !isLearner && name !== "" && URL.canParse(peerUrls[0]!))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -80,5 +80,6 @@ export function initArguments({ members }: ClusterFile): string[] | undefined {
     ...["--cluster", hosts.join(), "--name", first.name],
     ...port("--client-port", first.clientUrls[0], "2379"),
     ...port("--peer-port", first.peerUrls[0], "2380"),
+    ...Object.entries(settings).map((pair) => pair.join("=")),
   ];
 }

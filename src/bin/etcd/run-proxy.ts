@@ -39,6 +39,7 @@ import { listUrls } from "../../server/bootstrap/index.ts";
 import { fetchMembers } from "../../server/peer/index.ts";
 import { acceptAt, describeStart, groupByAddress, startServer, storeDir } from "../../server/service/index.ts";
 import { decodeMembers } from "../../store/membership/index.ts";
+import { describeProxy } from "./describe-proxy.ts";
 import { memberConnections } from "./member-connections.ts";
 import { openProxyTls, type ProxyTls } from "./proxy-tls.ts";
 
@@ -226,6 +227,7 @@ function createProxyDeps(settings: Settings, { clock, logger, metrics, tls, file
   return {
     ...connections,
     budget: openClientMemory(size, { clock, logger, metrics: etcd }),
+    describe: () => describeProxy(settings, metrics),
     borrowDescriptor: () => limiters.client.borrow(),
     async findSeeds() {
       const clientUrls = settings.proxyEndpoints.map(({ href }) => href);

@@ -15,6 +15,7 @@ interface OwnMember {
   readonly trustedCaFile: string;
   readonly certFile: string;
   readonly keyFile: string;
+  readonly portable?: BackupTarget["settings"];
 }
 
 interface LoadedTarget extends Pick<CommandConfig, "output"> {
@@ -53,6 +54,7 @@ export async function loadTarget(invocation: CliInvocation): Promise<LoadedTarge
     return {
       connect: { clientOptions: { ...clientOptions, ...own }, options },
       isOwnMember,
+      settings: member.portable,
       dataDir: dataDir || undefined,
       sharedCaFile: trustedCaFile === "" ? undefined : join(dirname(trustedCaFile), caFileName),
     };
@@ -64,11 +66,14 @@ export async function loadTarget(invocation: CliInvocation): Promise<LoadedTarge
 async function readOwnMember({ flags, io: { env } }: CliInvocation): Promise<OwnMember> {
   const file = flags.text("member-file");
   if (file !== "" && (await pathExists(file).catch(() => false))) {
-    const { readMemberSettings } = await import("../../admin/certs/host-settings.ts");
-    const settings = await readMemberSettings(file).catch(() => undefined);
-    const clientUrls = settings?.advertiseClientUrls.map(({ href }) => href) ?? [];
+    const { resolveMemberSettings } = await import("../../admin/certs/host-settings.ts");
+    const { listPortableSettings } = await import("../../admin/init/operator-settings.ts");
+    const resolution = await resolveMemberSettings(file).catch(() => undefined);
+    const clientUrls = resolution?.settings.advertiseClientUrls.map(({ href }) => href) ?? [];
     // The installed file says nothing about a server that was set up in another way.
-    if (settings !== undefined && clientUrls.join() !== "http://localhost:2379") return { ...settings, clientUrls };
+    if (resolution !== undefined && clientUrls.join() !== "http://localhost:2379") {
+      return { ...resolution.settings, clientUrls, portable: listPortableSettings(resolution) };
+    }
   }
   return {
     name: env.ETCD_NAME || "default",

@@ -6,6 +6,7 @@ import { tlsSettings, withLoopbackHosts } from "../../admin/certs/host-settings.
 import { CertManager } from "../../admin/certs/manager.ts";
 import { describeCaPlace } from "../../admin/certs/paths.ts";
 import { type CertificateInfo, inspectCertificates } from "../../admin/certs/show.ts";
+import type { Reporter } from "../../admin/reporter.ts";
 import { formatHostPort } from "../../platform/address/index.ts";
 import { formatFinding } from "../../platform/base/index.ts";
 import {
@@ -14,32 +15,33 @@ import {
   exitCodes,
   type FlagValues,
   QuietExit,
-  type TextOutput,
   unsupported,
 } from "../../platform/cli/index.ts";
-import { createReporter } from "./admin-adapter.ts";
 import { readCertPaths } from "./cert-paths.ts";
 import { prepare } from "./connection.ts";
+import { openOutcome } from "./outcome.ts";
 
 /** Opens the CA, runs `work`, and prints the next steps: the files to copy, then those that `work` returns. */
 async function withManager(
   invocation: CliInvocation,
-  work: (manager: CertManager, text: TextOutput) => Promise<readonly string[]>,
+  work: (manager: CertManager, reporter: Reporter) => Promise<readonly string[]>,
   { mayCreate = false }: { readonly mayCreate?: boolean } = {},
 ): Promise<void> {
-  const { format, text } = prepare(invocation);
-  if (format !== "simple") throw unsupported(format);
+  const { format } = prepare(invocation);
+  if (format !== "simple" && format !== "json") throw unsupported(format);
   const { flags, io } = invocation;
-  const reporter = { ...createReporter(io), info: (line: string) => text.line(line) };
-  const manager = await CertManager.open({ ...readCertPaths(flags), now: io.date(), reporter, mayCreate });
+  const { finish, isDryRun, reporter } = openOutcome(invocation);
+  const writeLog = { isDryRun, paths: new Set<string>() };
+  const manager = await CertManager.open({ ...readCertPaths(flags), writeLog, now: io.date(), reporter, mayCreate });
   try {
-    const last = await work(manager, text);
-    await manager.share();
-    const steps = [...manager.pendingCopies(), ...last];
-    if (steps.length > 0) text.line("Next:");
-    for (const step of steps) text.line(`  ${step}`);
+    if (isDryRun) reporter.info("This is a dry run, which changes nothing. A real run would report:");
+    const last = await work(manager, reporter);
+    if (!isDryRun) await manager.share();
+    const next = [...manager.pendingCopies(), ...last];
+    if (next.length > 0) reporter.info("Next:");
+    for (const step of next) reporter.info(`  ${step}`);
+    finish(writeLog.paths.size > 0, { written: [...writeLog.paths], next });
   } finally {
-    text.flush();
     manager.close();
   }
 }
@@ -66,11 +68,11 @@ function commandPrefix(flags: FlagValues): string {
 export async function initCa(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   if (args.length > 0) throw badArguments("certs init command accepts no arguments");
-  const run = async ({ ca: { certificate, isNew, path, place } }: CertManager, text: TextOutput) => {
+  const run = async ({ ca: { certificate, isNew, path, place } }: CertManager, reporter: Reporter) => {
     const name = certificate.subject.slice("CN=".length);
     const expiry = certificate.validToDate.toISOString().slice(0, 10);
-    text.line(`${isNew ? "Created" : "Found"} the CA "${name}": ${path}, valid until ${expiry}`);
-    text.line(`Anyone with this file can issue certificates: ${describeCaPlace(place)}`);
+    reporter.info(`${isNew ? "Created" : "Found"} the CA "${name}": ${path}, valid until ${expiry}`);
+    reporter.info(`Anyone with this file can issue certificates: ${describeCaPlace(place)}`);
     return [`${commandPrefix(flags)} issue member`, `${commandPrefix(flags)} issue client NAME`];
   };
   await withManager(invocation, run, { mayCreate: true });
@@ -178,7 +180,7 @@ export async function show(invocation: CliInvocation): Promise<void> {
   const { hasCa, certificates, machines, findings } = await inspectCertificates({ ...paths, now, env: io.env });
   if (format === "json") {
     const listed = certificates.map((one) => ({ ...one, daysLeft: daysLeft(one, now) }));
-    text.line(JSON.stringify({ certificates: listed, machines, findings }));
+    text.line(JSON.stringify({ certificates: listed, machines, findings, changed: false }));
   } else {
     if (!hasCa) {
       const rest = certificates.length === 0 ? "and no certificate" : "only the certificate";

@@ -8,7 +8,9 @@ import { planMove } from "../../admin/cluster/move.ts";
 import { planOfflineMove } from "../../admin/cluster/move-offline.ts";
 import type { JoinFileOptions } from "../../admin/cluster/options.ts";
 import { planRecovery } from "../../admin/cluster/recover.ts";
+import { planRemoval } from "../../admin/cluster/remove.ts";
 import { planRestart } from "../../admin/cluster/restart.ts";
+import { planRestartIfChanged } from "../../admin/cluster/restart-if-changed.ts";
 import type { RestarterOptions } from "../../admin/cluster/restarter.ts";
 import { parseAddresses, parseHosts } from "../../admin/init/validate.ts";
 import { badArguments, type CliInvocation } from "../../platform/cli/index.ts";
@@ -24,6 +26,12 @@ export async function restart(invocation: CliInvocation): Promise<void> {
     throw badArguments("--when-safe is needed: a member is restarted only while the others are healthy");
   }
   const access = await openAccess(invocation);
+  if (flags.bool("if-changed")) {
+    const other = ["restart-command", "target-version"].find((flag) => flags.isGiven(flag));
+    if (other !== undefined) throw badArguments(`--if-changed restarts only this machine, and accepts no --${other}`);
+    const options = { ...readTaskOptions(invocation), ...readCertPaths(flags) };
+    return confirmAndRun(invocation, await planRestartIfChanged(access, options));
+  }
   const task = await planRestart(access, {
     ...readTaskOptions(invocation),
     restartCommand: flags.text("restart-command"),
@@ -43,6 +51,7 @@ export async function grow(invocation: CliInvocation): Promise<void> {
     ports: readPorts(flags),
     dataDir: flags.text("data-dir"),
     address: flags.text("address"),
+    waits: !flags.bool("no-wait"),
   });
   await confirmAndRun(invocation, task);
 }
@@ -61,6 +70,21 @@ export async function addProxy(invocation: CliInvocation): Promise<void> {
     dataDir: flags.text("data-dir"),
     isReadonly: flags.bool("readonly"),
     isExposed: flags.bool("expose"),
+  });
+  await confirmAndRun(invocation, task);
+}
+
+export async function remove(invocation: CliInvocation): Promise<void> {
+  const { args, flags, io } = invocation;
+  const names = args.flatMap((operand) => operand.split(",")).map((name) => name.trim());
+  if (names.length === 0 || names.includes("")) throw badArguments("cluster remove command needs names: m3,web1");
+  const access = await openAccess(invocation);
+  const task = await planRemoval(access, {
+    ...readCertPaths(flags),
+    now: () => io.date(),
+    names,
+    isInverted: flags.bool("all-except"),
+    isDeadOnly: flags.bool("dead-only"),
   });
   await confirmAndRun(invocation, task);
 }

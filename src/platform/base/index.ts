@@ -22,6 +22,7 @@ export * from "./memory-budget.ts";
 export * from "./node-variables.ts";
 export * from "./page-aligned-blocks.ts";
 export * from "./ports.ts";
+export * from "./proxy-contacts.ts";
 export { Queue } from "./queue.ts";
 export * from "./redact.ts";
 export * from "./semaphore.ts";

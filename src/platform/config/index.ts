@@ -22,6 +22,8 @@ export {
 export * from "./service-settings.ts";
 export type { Settings } from "./settings.ts";
 export * from "./source.ts";
+export { toVariableName } from "./table/setting.ts";
+export { settingByVariable } from "./table/settings-table.ts";
 export { parseEtcdUrl } from "./values/etcd-url.ts";
 export { type InitialMember, parseInitialCluster } from "./values/initial-cluster.ts";
 export { tlsCipherSuites } from "./values/tls.ts";

@@ -69,7 +69,7 @@ const unitDataDir: Given = {
 };
 
 /** Splits a value like systemd does for `$NAME` in a command line: at white space outside of quotes. */
-function splitWords(text: string): string[] {
+export function splitWords(text: string): string[] {
   return [...text.matchAll(/(?:"[^"]*"|'[^']*'|[^\s"']+)+/g)].map(([word]) =>
     word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"),
   );

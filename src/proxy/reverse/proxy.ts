@@ -64,6 +64,8 @@ export interface ProxyDeps {
   queryPeer(url: string): Promise<ListedCluster>;
   save(known: KnownCluster): Promise<void>;
   readonly onInternalError: OnInternalError;
+  /** What the members record about this proxy; see `formatProxyField`. */
+  readonly describe?: () => string;
   /** Prometheus text. */
   metrics(): Promise<string>;
   /** For metrics: a request completed with this HTTP status, or was dropped with the gRPC status `failure`. */

@@ -1,5 +1,5 @@
 // Communication between members, whatever carries it: etcd's rafthttp in production, a simulated network in tests.
-import type { MonotonicMs } from "../../platform/base/index.ts";
+import type { MonotonicMs, ProxyContact } from "../../platform/base/index.ts";
 import type { Message, ReceivedMessage } from "../../raft/index.ts";
 
 /** Sends to the other members. Nothing here throws or waits: what cannot be delivered is dropped and reported. */
@@ -181,6 +181,8 @@ export interface PeerHandler {
   state(): PeerState;
   /** Absent: not served. */
   reportData?(query: DataQuery, caller: PeerCaller): Promise<DataReport>;
+  /** The proxies that have probed this member since its start. */
+  listProxies?(): readonly ProxyContact[];
   /** Absent: this member does not share a CA. */
   readonly sharedCa?: SharedCaHandler | undefined;
   /** What the member's data were restored from, as JSON; undefined: they were not. Absent: unknown. */

@@ -1,6 +1,13 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { type Clock, formatHexId, type LogFields, type Logger, type MonotonicMs } from "../../platform/base/index.ts";
+import {
+  type Clock,
+  formatHexId,
+  type LogFields,
+  type Logger,
+  type MonotonicMs,
+  proxyContactsPath,
+} from "../../platform/base/index.ts";
 import { type Message, MessageType, noMember, type ReceivedMessage } from "../../raft/index.ts";
 import { logInternalErrors, type OnInternalError } from "../../wire/http2/index.ts";
 import { EntryFrames } from "./codec/msgapp.ts";
@@ -38,6 +45,7 @@ import {
   serveLeaseTimeToLive,
   serveMembers,
   servePromotion,
+  serveProxies,
   serveState,
   serveVersion,
   statePath,
@@ -352,6 +360,7 @@ function requestRouter(options: SnapshotEndpointOptions, onInternalError: OnInte
     ["/leases", (request, response) => serveLeaseRenewal(options, request, response)],
     ["/leases/internal", (request, response) => serveLeaseTimeToLive(options, request, response)],
     ["/downgrade/enabled", (request, response) => serveDowngradeEnabled(options, request, response)],
+    [proxyContactsPath, (request, response) => serveProxies(options, request, response)],
     [statePath, (request, response) => serveState(options, request, response)],
     [dataReportPath, (request, response) => serveDataReport(options, request, response)],
     [sharedCaPath, (request, response) => serveSharedCa(options, request, response)],

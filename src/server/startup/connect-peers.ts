@@ -33,7 +33,7 @@ export function connectPeers(
     const restoredFrom = () => readFile(restoreNotePath(settings.dataDir), "utf8").catch(() => undefined);
     const transport = createTransport(
       identity,
-      { ...handler, restoredFrom, sharedCa: certs?.sharedCa },
+      { ...handler, restoredFrom, sharedCa: certs?.sharedCa, listProxies: () => listeners.proxyContacts.list() },
       {
         clock,
         logger,

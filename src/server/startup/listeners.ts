@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { availableParallelism } from "node:os";
 import type { Duplex } from "node:stream";
-import { type Clock, type DataCondition, type Logger, Turns } from "../../platform/base/index.ts";
+import { type Clock, type DataCondition, type Logger, ProxyContacts, Turns } from "../../platform/base/index.ts";
 import { type EtcdUrl, etcdVersion, type Settings } from "../../platform/config/index.ts";
 import {
   type ConnectionLimiter,
@@ -123,6 +123,8 @@ interface Bound {
  * changed; connections wait until the member serves.
  */
 export class Listeners {
+  /** Recorded at the client listeners, and served at the peer listeners. */
+  readonly proxyContacts: ProxyContacts;
   readonly #listeners: Bound[] = [];
   readonly #peerListeners: Bound[] = [];
   readonly #peers = new PendingListener("--listen-peer-urls");
@@ -132,6 +134,7 @@ export class Listeners {
 
   private constructor(deps: ConnectionLimiterDeps) {
     const limiters = limitConnections(deps);
+    this.proxyContacts = new ProxyContacts(deps.clock);
     this.#clients = new PendingListener("--listen-client-urls", limiters.client);
     this.#metrics = new PendingListener("--listen-metrics-urls", limiters.metrics);
   }
@@ -221,6 +224,7 @@ export class Listeners {
             profiles: profiler && profileEndpoints(profiler),
             console: deps.console?.(gateway),
             proxyCertificates: deps.proxyCertificates,
+            proxyContacts: this.proxyContacts,
             v2: settings.enableV2
               ? v2Endpoints({
                   ...deps,

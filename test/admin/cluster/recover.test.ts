@@ -42,7 +42,7 @@ test("the most up-to-date survivor continues with all data, and the other one re
     machines.directory,
   ];
   const unneeded = await operator.run(...recoverOn("m2"));
-  assert.match(unneeded.stderr, /the cluster has not lost its quorum/);
+  assert.match(unneeded.stdout, /^Nothing to do: the cluster has a leader/, unneeded.stderr);
 
   // m1 misses the last writes. m2 has them, but cannot replicate them to m1, as it is not the leader.
   const leader = await machines.leader();

@@ -1,7 +1,7 @@
 // `etcdctl init --replace`: a new machine takes the place of a dead member while clients write. secure.full.test.ts
 // interrupts it.
 import assert from "node:assert/strict";
-import { rmSync } from "node:fs";
+import { appendFileSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Load } from "../../support/cluster/load.ts";
@@ -43,8 +43,11 @@ test("a dead member is replaced under load beside one of upstream etcd, and a li
 
   await lost.kill();
   rmSync(join(lost.dataDir, "data/member"), { recursive: true });
+  const added = "# For the large keys.\nETCD_MAX_REQUEST_BYTES=3000000\n";
+  appendFileSync(machines.fileOf("m3"), `${added}ETCD_FORCE_NEW_CLUSTER=true\n`);
   const looked = await operator.run(...replace, "--dry-run");
   assert.match(looked.stdout, /^ {2}1\. remove the dead member m3 .* from the cluster/m, looked.stderr);
+  assert.match(looked.stdout, /^Note: these settings are dropped: ETCD_FORCE_NEW_CLUSTER$/m);
   const replacing = operator.begin(...replace);
   await replacing.until(/start it: etcd --config-file/, 60_000);
   replacing.kill("SIGKILL");
@@ -58,5 +61,9 @@ test("a dead member is replaced under load beside one of upstream etcd, and a li
   await load.goesOn();
   await load.finish();
   const again = await operator.run(...replace);
-  assert.match(again.stderr, /is alive/);
+  assert.equal(again.exit, 0, again.stderr);
+  assert.match(again.stdout, /^Nothing to do: m3 runs on this machine/);
+  const settings = readFileSync(machines.fileOf("m3"), "utf8");
+  assert.ok(settings.includes(added), settings);
+  assert.doesNotMatch(settings, /^ETCD_FORCE_NEW_CLUSTER/m);
 });

@@ -269,10 +269,11 @@ The exit code is 1 if there is a problem; notes and warnings do not affect it.
 
 export const init: Command = {
   name: "init",
-  operands: "[options]",
+  operands: "[options] [VARIABLE=VALUE]...",
   short: "Writes the settings file of a single member, a new cluster, a joining member, or a proxy",
   long: `Writes a settings file with every setting and its comment, checks it like etcd --check-config, and prints the next steps.
 Without --single, --cluster, --join or --proxy it prompts at the terminal. --force replaces an edited file and keeps a timestamped copy.
+Operands such as ETCD_ENABLE_V2=true add settings. In a URL, {address} stands for the machine's address.
 `,
   flags: [
     { name: "tls", kind: "bool", help: "with TLS: creates certificates for members and clients, see etcdctl certs" },

@@ -20,7 +20,7 @@ export const caFlag: Flag = {
 export const offlineCaFlag: Flag = {
   name: "offline-ca",
   kind: "bool",
-  help: "keeps a new CA in --ca-dir only, as any other than the default directory does; no certificate renews itself",
+  help: "keeps a new CA only in --ca-dir, so no certificate renews itself; implied by a --ca-dir other than the default",
 };
 
 const loadCerts = () => import("../certs.ts");
@@ -38,6 +38,7 @@ other CAs are never replaced.
   sharedFlags: [
     { name: "file", kind: "string", initial: "/etc/etcd/etcd.conf", help: "settings file of this machine's member" },
     caFlag,
+    stepFlags[0]!,
   ],
   commands: [
     {
@@ -154,6 +155,9 @@ command again to resume it.
 leader transfers leadership first. A restarted member must have the same data as the others before the next
 one is restarted. This machine's member is restarted with systemctl, and the others with --restart-command.
 Without that flag, the command waits for you to restart them.
+
+With --if-changed, it restarts only this machine's member or proxy, and only if its settings or its program have
+changed since it started. Run that on one member's machine at a time.
 `,
       flags: [
         {
@@ -161,6 +165,12 @@ Without that flag, the command waits for you to restart them.
           kind: "bool",
           help: "required: restarts a member only while all others are healthy",
         },
+        {
+          name: "if-changed",
+          kind: "bool",
+          help: "restarts only this machine, if it has new settings or a new release",
+        },
+        settingsFlag,
         restartCommandFlag,
         {
           name: "target-version",
@@ -178,7 +188,8 @@ Without that flag, the command waits for you to restart them.
       long: `Writes a join file for each machine. Copy it there and run "etcdctl init --from FILE". This command adds each
 machine as a learner and promotes it when it has caught up. It also writes the new member list to the settings
 of this machine's member, so that the member does not bootstrap an empty cluster if it loses its data. If the
-CA of "etcdctl certs" is on this machine, the join files contain the certificates.
+CA of "etcdctl certs" is on this machine, the join files contain the certificates. They also carry the settings that
+you have added on this machine.
 `,
       flags: [
         settingsFlag,
@@ -188,6 +199,11 @@ CA of "etcdctl certs" is on this machine, the join files contain the certificate
           name: "address",
           kind: "string",
           help: "address at which other members reach this machine, if its member listens only on localhost",
+        },
+        {
+          name: "no-wait",
+          kind: "bool",
+          help: "adds one machine as a learner and exits; a run without it promotes it",
         },
         restartCommandFlag,
         { ...waitFlag, initial: "1h" },
@@ -216,10 +232,46 @@ which is no user's: with authentication, clients log in as they would at a membe
       load: async () => (await import("../cluster.ts")).addProxy,
     },
     {
+      name: "remove",
+      operands: "NAME,... [options]",
+      short: "Removes members and proxies, and revokes their certificates",
+      long: `Run it on the machine of a member that stays. A leader transfers leadership first. A running voter is removed
+only while all other voters are healthy. No file on the removed machine is deleted.
+`,
+      flags: [
+        settingsFlag,
+        caFlag,
+        { name: "all-except", kind: "bool", help: "keeps the named members and proxies, and removes all others" },
+        { name: "dead-only", kind: "bool", help: "keeps members and proxies that are running" },
+      ],
+      load: async () => (await import("../cluster.ts")).remove,
+    },
+    {
+      name: "proxies",
+      operands: "[options]",
+      short: "Lists the proxies with their version, certificate expiry and last contact",
+      flags: [settingsFlag, caFlag],
+      load: async () => (await import("../cluster-inspect.ts")).showProxies,
+    },
+    {
+      name: "host",
+      operands: "[options]",
+      short: "Shows whether this machine is a member or a proxy, and whether it needs a restart",
+      flags: [settingsFlag],
+      load: async () => (await import("../cluster-inspect.ts")).showHost,
+    },
+    {
+      name: "check-settings",
+      operands: "<filename> [options]",
+      short: "Checks variables that are to override this machine's settings, as /etc/default/etcd does",
+      flags: [settingsFlag],
+      load: async () => (await import("../cluster-inspect.ts")).checkSettings,
+    },
+    {
       name: "recover",
       operands: "[options]",
       short: "Recovers a cluster that has permanently lost its quorum",
-      long: `Run it on the machine of a surviving member, while the other survivors are running. It fails if a quorum
+      long: `Run it on the machine of a surviving member, while the other survivors are running. It changes nothing if a quorum
 responds, or if the log of another survivor is ahead. This machine's member then restarts as the only member,
 with all its data, and the other survivors are added again. Each gets a join file for "etcdctl init --from",
 which moves its old data aside. Never restart the lost members with their old data.

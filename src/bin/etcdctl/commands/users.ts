@@ -1,4 +1,5 @@
 import type { Command } from "../../../platform/cli/index.ts";
+import { stepFlags } from "./operations.ts";
 
 export const auth: Command = {
   name: "auth",
@@ -11,6 +12,16 @@ export const auth: Command = {
       name: "status",
       short: "Returns authentication status",
       load: async () => (await import("../auth.ts")).authStatus,
+    },
+    {
+      name: "apply",
+      operands: "<filename> [options]",
+      short: "Sets users and roles from a file, and enables authentication",
+      long: `The file is YAML or JSON; - reads standard input. Listed roles get exactly their permissions, and listed users
+exactly their roles. Others are not changed. The manual's how-to/users.md has the format.
+`,
+      flags: stepFlags,
+      load: async () => (await import("../auth-apply.ts")).applyAuth,
     },
   ],
 };

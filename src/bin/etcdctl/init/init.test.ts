@@ -1,11 +1,13 @@
 // Files and output of init, from flags and from prompts. Files are real, in a temporary directory; the settings are not
 // checked by etcd (--skip-check), and the cluster to join is a fake one.
+
 import assert from "node:assert/strict";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { fillConf, quotedValue, StagedConf } from "../../../admin/init/conf-file.ts";
+import { fillConf, StagedConf } from "../../../admin/init/conf-file.ts";
+import { quotedValue } from "../../../admin/init/edit-conf.ts";
 import { rejectUnreachable } from "../../../admin/init/join-cluster.ts";
 import { startCommand } from "../../../admin/init/next-steps.ts";
 import { shippedConf } from "../../../admin/init/shipped-conf.ts";

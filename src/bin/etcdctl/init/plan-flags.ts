@@ -87,8 +87,6 @@ function rejectUnused(flags: FlagValues, kind: (typeof kinds)[number]): void {
     "other-hosts": ["cluster"],
     readonly: ["proxy"],
     "offline-ca": ["single", "cluster"],
-    yes: [],
-    "dry-run": [],
     wait: [],
   };
   for (const [flag, by] of Object.entries(used)) {

@@ -1,4 +1,4 @@
-import type { Clock } from "../../../platform/base/index.ts";
+import { type Clock, proxyField } from "../../../platform/base/index.ts";
 import { type ClusterReport, clusterReportPath, decodeClusterReport } from "../../../wire/http/index.ts";
 import { ErrorCode, type Http2ClientConnection } from "../../../wire/http2/index.ts";
 import { upstreamLimits } from "../limits.ts";
@@ -10,12 +10,14 @@ export interface ReportRequest {
   readonly via: string;
   readonly authority: string;
   readonly clock: Clock;
+  /** The value of `proxyField`. Absent: the member does not list this proxy. */
+  readonly describe?: () => string;
 }
 
 /** Uses the connection that carries the calls, so that the report is that of the process which serves them. */
 export function fetchReport(
   connection: Http2ClientConnection,
-  { via, authority, clock }: ReportRequest,
+  { via, authority, clock, describe }: ReportRequest,
 ): Promise<ReportOutcome> {
   const headers = [
     [":method", "GET"],
@@ -23,6 +25,7 @@ export function fetchReport(
     [":path", clusterReportPath],
     [":authority", authority],
     ["via", via],
+    ...(describe === undefined ? [] : [[proxyField, describe()] as const]),
   ] as const;
   if (!connection.hasRoom) return Promise.resolve("failed");
   return new Promise((resolve) => {

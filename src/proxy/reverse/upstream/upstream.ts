@@ -28,6 +28,8 @@ export interface UpstreamDeps {
   dial(url: string): Promise<Duplex>;
   /** The value of `via` for this proxy's own requests. */
   readonly via: string;
+  /** See `ReportRequest`. */
+  readonly describe?: () => string;
   /** 0: the operating system's timeout applies. */
   readonly dialTimeoutMs: number;
   readonly failureWaitMs: number;

@@ -5,6 +5,8 @@ import {
   type ConditionReport,
   conditionsPath,
   type DataCondition,
+  type ProxyContacts,
+  proxyField,
 } from "../../../platform/base/index.ts";
 import {
   type AccessRules,
@@ -37,6 +39,8 @@ export interface EndpointSource {
   conditions(): ConditionReport;
   dataCondition(): DataCondition;
   clusterReport(): Promise<ClusterReport>;
+  /** Records the proxies that request that report. */
+  readonly proxyContacts?: ProxyContacts;
   /** Handles paths below `/v3/`; undefined if the gateway is disabled. */
   readonly gateway: HttpHandler | undefined;
   /** Handles paths below `/debug/pprof/`; undefined if profiles are disabled. */
@@ -62,10 +66,11 @@ export function clientEndpoints(source: EndpointSource, rules: AccessRules): Htt
   const others = route({
     ...monitoringRoutes(source),
     "/appliance/certificate": source.proxyCertificates ?? (() => notFound),
-    [clusterReportPath]: async ({ method }) =>
-      method === "GET"
-        ? { status: 200, headers: reportHeaders, body: encodeClusterReport(await source.clusterReport()) }
-        : methodNotAllowed("GET"),
+    [clusterReportPath]: async ({ method, headers, peer }) => {
+      if (method !== "GET") return methodNotAllowed("GET");
+      source.proxyContacts?.record(headers.get(proxyField), peer.remoteAddress);
+      return { status: 200, headers: reportHeaders, body: encodeClusterReport(await source.clusterReport()) };
+    },
     [conditionsPath]: ({ method }) =>
       method === "GET" ? jsonResponse(200, source.conditions()) : methodNotAllowed("GET"),
     [integrityPath]: ({ method }) =>

@@ -58,6 +58,11 @@ export const serveState = getEndpoint("application/json", async ({ directory, ha
   return JSON.stringify({ ...handler.state(), candidates: directory.candidates(), ...note });
 });
 
+/** `GET /appliance/proxies` */
+export const serveProxies = getEndpoint("application/json", ({ handler }) =>
+  JSON.stringify(handler.listProxies?.() ?? []),
+);
+
 /** `GET /downgrade/enabled`: `true` or `false`, as text. */
 export const serveDowngradeEnabled = getEndpoint("text/plain", async ({ handler }) => {
   const enabled = await callHandler({}, () => handler.downgradeEnabled?.());

@@ -1,0 +1,154 @@
+// etcdctl auth apply: gives the listed roles and users exactly what a file says, and enables authentication. Roles and
+// users that the file does not list are not changed.
+
+import { ClientError } from "../../client/light/index.ts";
+import { etcdErrors } from "../../platform/base/index.ts";
+import { authpb, type MethodDescriptor, etcdserverpb as pb, services } from "../../wire/protobuf/index.ts";
+import type { Step, Task } from "../cluster/steps.ts";
+import { invalidArgument } from "../error.ts";
+import { type AuthFile, hasRange, type WantedUser } from "./auth-file.ts";
+
+const auth = services["etcdserverpb.Auth"];
+
+type Call = <Request, Response>(method: MethodDescriptor<Request, Response>, request: Request) => Promise<Response>;
+
+interface ApplyOptions {
+  readonly call: Call;
+  /** The user whose password the calls use, if any. */
+  readonly ownUser: string | undefined;
+  readonly hasClientCertificate: boolean;
+}
+
+interface Context extends ApplyOptions {
+  readonly isEnabled: boolean;
+  /** The names that the cluster has. */
+  readonly roles: readonly string[];
+  readonly users: readonly string[];
+}
+
+/** @throws {AdminError} or {ClientError} */
+export async function planAuth(file: AuthFile, options: ApplyOptions): Promise<Task> {
+  const { call, ownUser } = options;
+  const { enabled: isEnabled } = await call(auth.AuthStatus, pb.AuthStatusRequest.create());
+  const { roles } = await call(auth.RoleList, pb.AuthRoleListRequest.create());
+  const { users } = await call(auth.UserList, pb.AuthUserListRequest.create());
+  const context = { ...options, isEnabled, roles, users };
+  checkFile(file, context);
+  const steps: Step[] = [];
+  for (const [name, wanted] of file.roles) {
+    if (wanted !== "absent") steps.push(...(await planRole(context, { name, wanted })));
+  }
+  // A new password ends the login of this command, so its own user comes last.
+  const ownSteps: Step[] = [];
+  for (const [name, wanted] of file.users) {
+    (name === ownUser ? ownSteps : steps).push(...(await planUser(context, { name, wanted, file })));
+  }
+  // Roles are deleted after their users have their new ones, so that no client loses access in between.
+  for (const role of roles.filter((name) => file.roles.get(name) === "absent")) {
+    steps.push(step(`delete the role ${role}`, () => call(auth.RoleDelete, pb.AuthRoleDeleteRequest.create({ role }))));
+  }
+  steps.push(...ownSteps);
+  if (!isEnabled) steps.push(step("enable authentication", () => call(auth.AuthEnable, pb.AuthEnableRequest.create())));
+  const title = steps.length > 0 ? "Change users and roles" : "authentication is enabled, with these users and roles";
+  return { title, notes: [], steps };
+}
+
+function step(text: string, run: () => Promise<unknown>): Step {
+  return { text, run: () => run().then(() => undefined) };
+}
+
+/** @throws {AdminError} for a file that would fail halfway, or lock the operator out */
+function checkFile(file: AuthFile, { hasClientCertificate, isEnabled, roles, users }: Context): void {
+  const willExist = (role: string): boolean =>
+    role === "root" || (file.roles.has(role) ? file.roles.get(role) !== "absent" : roles.includes(role));
+  for (const [name, user] of file.users) {
+    const missing = user === "absent" ? undefined : user.roles.find((role) => !willExist(role));
+    if (missing !== undefined) throw invalidArgument(`users.${name} has the role ${missing}, which does not exist`);
+  }
+  const root = file.users.get("root");
+  if (isEnabled) return;
+  if (typeof root !== "object") throw invalidArgument("the file must list the user root to enable authentication");
+  if (root.password === undefined && !users.includes("root") && !hasClientCertificate) {
+    throw invalidArgument("users.root needs a password, since this connection has no client certificate");
+  }
+}
+
+async function planRole(
+  { call, roles }: Context,
+  { name, wanted }: { readonly name: string; readonly wanted: readonly authpb.Permission[] },
+): Promise<Step[]> {
+  const exists = roles.includes(name);
+  const add = step(`add the role ${name}`, () => call(auth.RoleAdd, pb.AuthRoleAddRequest.create({ name })));
+  // The role root has all permissions, whatever is granted to it.
+  if (name === "root") return exists ? [] : [add];
+  const present = exists ? (await call(auth.RoleGet, pb.AuthRoleGetRequest.create({ role: name }))).perm : [];
+  const grants = wanted
+    .filter((perm) => !present.some((one) => hasRange(one, perm) && one.permType === perm.permType))
+    .map((perm) =>
+      step(`grant ${formatPermission(perm)} to the role ${name}`, () =>
+        call(auth.RoleGrantPermission, pb.AuthRoleGrantPermissionRequest.create({ name, perm })),
+      ),
+    );
+  const revocations = present
+    .filter((perm) => !wanted.some((one) => hasRange(one, perm)))
+    .map((perm) => {
+      const request = pb.AuthRoleRevokePermissionRequest.create({ role: name, key: perm.key, rangeEnd: perm.rangeEnd });
+      const text = `revoke ${formatPermission(perm)} from the role ${name}`;
+      return step(text, () => call(auth.RoleRevokePermission, request));
+    });
+  return [...(exists ? [] : [add]), ...grants, ...revocations];
+}
+
+function formatPermission({ key, permType, rangeEnd }: authpb.Permission): string {
+  const [from, to] = [key, rangeEnd].map((bytes) => JSON.stringify(bytes.toString()));
+  return `${["read", "write", "readwrite"][permType]} on ${rangeEnd.length === 0 ? from : `[${from}, ${to})`}`;
+}
+
+async function planUser(
+  context: Context,
+  { name, wanted, file }: { readonly name: string; readonly wanted: WantedUser | "absent"; readonly file: AuthFile },
+): Promise<Step[]> {
+  const { call } = context;
+  const exists = context.users.includes(name);
+  if (wanted === "absent") {
+    const request = pb.AuthUserDeleteRequest.create({ name });
+    return exists ? [step(`delete the user ${name}`, () => call(auth.UserDelete, request))] : [];
+  }
+  const { password = "" } = wanted;
+  const roles = [...new Set([...wanted.roles, ...(name === "root" ? ["root"] : [])])];
+  const present = exists ? (await call(auth.UserGet, pb.AuthUserGetRequest.create({ name }))).roles : [];
+  const steps: Step[] = [];
+  if (!exists) {
+    const options = authpb.UserAddOptions.create({ noPassword: password === "" });
+    const request = pb.AuthUserAddRequest.create({ name, password, options });
+    steps.push(step(`add the user ${name}`, () => call(auth.UserAdd, request)));
+  }
+  for (const role of roles.filter((one) => !present.includes(one))) {
+    const request = pb.AuthUserGrantRoleRequest.create({ user: name, role });
+    steps.push(step(`grant the role ${role} to ${name}`, () => call(auth.UserGrantRole, request)));
+  }
+  // The deletion of a role also takes it from its users.
+  for (const role of present.filter((one) => !roles.includes(one) && file.roles.get(one) !== "absent")) {
+    const request = pb.AuthUserRevokeRoleRequest.create({ name, role });
+    steps.push(step(`revoke the role ${role} from ${name}`, () => call(auth.UserRevokeRole, request)));
+  }
+  if (exists && password !== "" && !(await hasPassword(context, { name, password }))) {
+    const request = pb.AuthUserChangePasswordRequest.create({ name, password });
+    steps.push(step(`set the password of ${name}`, () => call(auth.UserChangePassword, request)));
+  }
+  return steps;
+}
+
+/** Only a login can tell, and only while authentication is enabled. Setting it anyway would end the user's sessions. */
+async function hasPassword({ call, isEnabled }: Context, login: { name: string; password: string }): Promise<boolean> {
+  if (!isEnabled) return false;
+  try {
+    await call(auth.Authenticate, pb.AuthenticateRequest.create(login));
+    return true;
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    if (error.message === etcdErrors.AuthFailed.message) return false;
+    if (error.message !== etcdErrors.NoPasswordUser.message) throw error;
+    throw invalidArgument(`${login.name} was created without a password and cannot get one: delete the user first`);
+  }
+}

@@ -1,0 +1,32 @@
+// The last step of `etcdctl init --from`, which a repeated command leaves out if the service is already right.
+
+import { readServiceState } from "../service-state.ts";
+import { enableUnit, startLocalMember } from "./local-member.ts";
+import type { LocalOptions } from "./options.ts";
+import type { Step, Task } from "./steps.ts";
+
+interface Setup extends Task {
+  readonly name: string;
+  /** The title if there is nothing to do. */
+  readonly done: string;
+  /**
+   * The variables that this setup writes. If the process has other values, an earlier run was interrupted before its
+   * restart. Other changes are the operator's, who chooses when to restart.
+   */
+  readonly variables: readonly string[];
+}
+
+/** Adds the start of the service to the steps, if that is needed. @throws {AdminError} */
+export async function finishSetup(setup: Setup, options: LocalOptions): Promise<Task> {
+  const steps = [...setup.steps, ...(await planStart(setup, options))];
+  return steps.length > 0 ? { ...setup, steps } : { title: setup.done, notes: [], steps };
+}
+
+async function planStart({ name, steps, variables }: Setup, options: LocalOptions): Promise<Step[]> {
+  const state = await readServiceState(options.settingsFile);
+  const start = { text: `${state?.isRunning ? "restart" : "start"} ${name}`, run: () => startLocalMember(options) };
+  if (steps.length > 0) return [start];
+  if (state === undefined) return [];
+  if (!state.isRunning || state.changedSettings.some((variable) => variables.includes(variable))) return [start];
+  return state.isEnabled ? [] : [{ text: `enable ${state.unit}`, run: () => enableUnit(options, state.unit) }];
+}

@@ -1,0 +1,75 @@
+// The proxies of a cluster: those that members have heard from, and those that have a certificate of its CA.
+
+import { canonicalHost, stripPort } from "../../platform/address/index.ts";
+import { type ProxyContact, proxyContactsPath } from "../../platform/base/index.ts";
+import { CaFile } from "../certs/ca-file.ts";
+import type { Issued } from "../certs/ca-state.ts";
+import { readHostSettings } from "../certs/host-settings.ts";
+import { type CertPaths, locateCa } from "../certs/paths.ts";
+import { getPeerTls, queryPeer } from "../peer-queries.ts";
+import type { MemberReport } from "./cluster-access.ts";
+
+/** A running proxy probes every member each second, and reconnects within a few seconds. */
+const connectedMs = 10_000;
+
+/** Null stands for unknown. Members forget their contacts when they restart, and proxies of 1.0 do not report. */
+export interface ListedProxy {
+  readonly name: string;
+  readonly address: string | null;
+  readonly version: string | null;
+  readonly certificateEnd: Date | null;
+  readonly lastContact: Date | null;
+  readonly isConnected: boolean;
+}
+
+interface ProxyList {
+  /** Sorted by name, without revoked proxies. */
+  readonly proxies: readonly ListedProxy[];
+  /** Members that are down, that this machine may not query, or that run upstream etcd or release 1.0. */
+  readonly unreported: readonly string[];
+}
+
+/** Queries the peer ports, with the certificate of this machine's member. @throws {AdminError} */
+export async function listProxies(
+  members: readonly MemberReport[],
+  options: CertPaths & { readonly now: () => Date },
+): Promise<ProxyList> {
+  const host = await readHostSettings(options.settingsFile);
+  const query = async (url: string): Promise<ProxyContact[]> => {
+    const { status, text } = await queryPeer(host && getPeerTls(host.settings), url, proxyContactsPath);
+    if (status !== 200) throw new Error(`status ${status}`);
+    return JSON.parse(text) as ProxyContact[];
+  };
+  const reports = await Promise.all(members.map(({ peerUrls }) => Promise.any(peerUrls.map(query)).catch(() => {})));
+  const issued = (await new CaFile(await locateCa(options)).read())?.issued ?? [];
+  const contacts = reports.flatMap((report) => report ?? []);
+  return {
+    proxies: mergeProxies(contacts, { issued, now: options.now() }),
+    unreported: members.filter((_, at) => reports[at] === undefined).map(({ name }) => name),
+  };
+}
+
+function mergeProxies(
+  contacts: readonly ProxyContact[],
+  { issued, now }: { readonly issued: readonly Issued[]; readonly now: Date },
+): ListedProxy[] {
+  const certificates = issued.filter(({ kind }) => kind === "proxy");
+  const newestFirst = contacts.toSorted((a, b) => a.agoMs - b.agoMs);
+  const names = [...new Set([...certificates, ...contacts].map(({ name }) => name))].sort();
+  return names.flatMap((name) => {
+    const own = certificates.filter((one) => one.name === name);
+    const valid = own.find(({ revokedAt }) => revokedAt === undefined);
+    if (own.length > 0 && valid === undefined) return [];
+    const contact = newestFirst.find((one) => one.name === name);
+    // The proxy knows which certificate it uses. The newest one may still be in a join file.
+    const end = contact?.certificateEndMs ?? valid?.to;
+    return {
+      name,
+      address: contact === undefined ? null : canonicalHost(stripPort(contact.remoteAddress)),
+      version: contact?.version ?? null,
+      certificateEnd: end === undefined ? null : new Date(end),
+      lastContact: contact === undefined ? null : new Date(now.getTime() - contact.agoMs),
+      isConnected: contact !== undefined && contact.agoMs < connectedMs,
+    };
+  });
+}

@@ -1,0 +1,33 @@
+// etcdctl cluster restart --if-changed: brings new settings or a new release into effect on this machine.
+
+import { checkConf } from "../check-conf.ts";
+import { AdminError, invalidArgument } from "../error.ts";
+import { formatFindings } from "../init/check-staged.ts";
+import { serviceFile } from "../init/plan.ts";
+import type { ClusterAccess } from "./cluster-access.ts";
+import { startLocalMember } from "./local-member.ts";
+import type { LocalOptions } from "./options.ts";
+import { planMemberRestart } from "./restart.ts";
+import type { Task } from "./steps.ts";
+import { inspectHost, listPendingChanges } from "./this-host.ts";
+
+/** A member is restarted with the checks of a rolling restart, and a proxy at once. @throws {AdminError} */
+export async function planRestartIfChanged(access: ClusterAccess, options: LocalOptions): Promise<Task> {
+  const { env, settingsFile } = options;
+  const { name, role, service } = await inspectHost(settingsFile);
+  if (service === null) throw invalidArgument(`--if-changed needs the file of a systemd unit, not ${settingsFile}`);
+  const changes = listPendingChanges(service);
+  if (changes.length === 0) {
+    const state = service.isRunning ? "runs with its current settings and program" : "is not running";
+    return { title: `${service.unit} ${state}`, notes: [], steps: [] };
+  }
+  const checked = await checkConf(settingsFile === serviceFile ? [] : ["--config-file", settingsFile], env);
+  if (!checked.startable) {
+    throw new AdminError([`${service.unit} could not start with its settings:`, ...formatFindings(checked)].join("\n"));
+  }
+  const { notes, steps } =
+    role === "member"
+      ? await planMemberRestart(access, { ...options, restartCommand: `systemctl restart ${service.unit}` })
+      : { notes: [], steps: [{ text: `restart ${service.unit}`, run: () => startLocalMember(options) }] };
+  return { title: `Restart ${name}`, notes: [`changed since its start: ${changes.join(", ")}`, ...notes], steps };
+}

@@ -1,0 +1,33 @@
+// What this machine is set up as, for `etcdctl cluster host` and `etcdctl cluster restart --if-changed`.
+
+import { readMemberSettings } from "../certs/host-settings.ts";
+import { existingConf } from "../init/conf-file.ts";
+import { readServiceState, type ServiceState } from "../service-state.ts";
+import { hasData } from "./local-member.ts";
+
+export interface HostState {
+  /** "none": the settings file is missing or as the package installed it, and there is no data. */
+  readonly role: "member" | "proxy" | "none";
+  readonly name: string;
+  /** Whether the data directory holds a member. */
+  readonly hasData: boolean;
+  /** Null for a settings file that no unit reads. */
+  readonly service: ServiceState | null;
+}
+
+/** Needs no cluster. @throws {AdminError} for invalid settings */
+export async function inspectHost(settingsFile: string): Promise<HostState> {
+  const service = (await readServiceState(settingsFile)) ?? null;
+  const { kind } = await existingConf(settingsFile);
+  const none = { role: "none", name: "", hasData: false, service } as const;
+  if (kind === "none" && service?.unit !== "etcd") return none;
+  const { dataDir, name, proxy } = await readMemberSettings(settingsFile);
+  // A member's data takes precedence over --proxy.
+  if (await hasData(dataDir, settingsFile)) return { role: "member", name, hasData: true, service };
+  return kind === "changed" ? { role: proxy === "off" ? "member" : "proxy", name, hasData: false, service } : none;
+}
+
+/** What a restart would bring into effect; empty if nothing. */
+export function listPendingChanges({ changedSettings, isProgramReplaced }: ServiceState): string[] {
+  return [...(isProgramReplaced ? ["the program"] : []), ...changedSettings];
+}

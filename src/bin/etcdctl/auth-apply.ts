@@ -1,0 +1,28 @@
+// etcdctl auth apply
+
+import { readFile } from "node:fs/promises";
+import { planAuth } from "../../admin/auth/apply-auth.ts";
+import { parseAuthFile } from "../../admin/auth/auth-file.ts";
+import { ioFailure } from "../../admin/error.ts";
+import { badArguments, type CliInvocation } from "../../platform/cli/index.ts";
+import { decodeFileText } from "../../platform/config/index.ts";
+import { withConnection } from "./connection.ts";
+import { confirmAndRun } from "./run-task.ts";
+
+export async function applyAuth(invocation: CliInvocation): Promise<void> {
+  const { args, flags, io } = invocation;
+  const [path] = args;
+  if (path === undefined || args.length > 1) throw badArguments("auth apply command needs one file, or - for stdin");
+  const bytes = await (path === "-" ? io.stdin.readAll() : readFile(path)).catch(({ message }: Error) => {
+    throw ioFailure(`cannot read ${path}: ${message}`);
+  });
+  const file = parseAuthFile(decodeFileText(bytes).text);
+  await withConnection(invocation, async ({ caller, options, clientOptions: { credentials } }) => {
+    const task = await planAuth(file, {
+      call: (method, request) => caller.unary(method, request, options),
+      ownUser: credentials !== undefined && "user" in credentials ? credentials.user : undefined,
+      hasClientCertificate: flags.text("cert") !== "",
+    });
+    await confirmAndRun(invocation, task);
+  });
+}

@@ -1,0 +1,140 @@
+// etcdctl init without --from and --replace: writes settings, and starts nothing.
+
+import { randomBytes } from "node:crypto";
+import { existingConf } from "../../../admin/init/conf-file.ts";
+import { parseConf } from "../../../admin/init/edit-conf.ts";
+import {
+  installConf,
+  isInstalled,
+  kindDescriptions,
+  needsNewCertificates,
+  renderConf,
+} from "../../../admin/init/init.ts";
+import { type Joined, joinCluster } from "../../../admin/init/join-cluster.ts";
+import { nextSteps } from "../../../admin/init/next-steps.ts";
+import { describeLostSettings, parseSettingOperands } from "../../../admin/init/operator-settings.ts";
+import type { Plan } from "../../../admin/init/plan.ts";
+import { type Secured, withRenewal } from "../../../admin/init/secure-cluster.ts";
+import { badArguments, CliError, type CliInvocation, exitCodes, unsupported } from "../../../platform/cli/index.ts";
+import { readCertPaths } from "../cert-paths.ts";
+import { prepare } from "../connection.ts";
+import { openOutcome } from "../outcome.ts";
+import { oneOf, promptLine } from "../prompt.ts";
+import { readConnectOptions, useMemberCertificate } from "./connect.ts";
+import { isPlanned, readPlan } from "./plan-flags.ts";
+import { promptForPlan } from "./plan-prompts.ts";
+
+const tokenBytes = 6;
+const certificatesLater =
+  "No certificates were created. When the settings are in place, run etcdctl certs init and etcdctl certs issue member";
+
+interface Setup {
+  readonly plan: Plan;
+  readonly isInteractive: boolean;
+  /** The certificate of a joining member. */
+  readonly secured: Secured | undefined;
+  /** The cluster of a joining member, before this command has changed it. */
+  readonly found: Joined | undefined;
+  /** Whether the member still has to be added to that cluster. */
+  readonly isAdding: boolean;
+  /** Adds the member, unless that is not needed or this is a dry run. */
+  join(): Promise<Joined | undefined>;
+}
+
+export async function initSettings(invocation: CliInvocation): Promise<void> {
+  const { format } = prepare(invocation);
+  if (format !== "simple" && format !== "json") throw unsupported(format);
+  const setup = await readSetup(invocation);
+  await (invocation.flags.text("file") === "-" ? printSettings : writeSettings)(invocation, setup);
+}
+
+async function readSetup(invocation: CliInvocation): Promise<Setup> {
+  const { args, flags, io } = invocation;
+  const givenSettings = parseSettingOperands(args);
+  const isInteractive = !isPlanned(flags);
+  if (isInteractive) {
+    if (!io.stdin.isTerminal) {
+      throw badArguments("without a terminal one of --single, --cluster, --join and --proxy is needed");
+    }
+    await promptForPlan(io, flags);
+  }
+  const makeToken = () => `etcd-${randomBytes(tokenBytes).toString("hex")}`;
+  const plan = await withRenewal({ ...readPlan(flags, makeToken), givenSettings }, readCertPaths(flags));
+  if (plan.kind !== "join") {
+    return { plan, isInteractive, secured: undefined, found: undefined, isAdding: false, join: async () => undefined };
+  }
+  const secured = await useMemberCertificate(flags, plan);
+  if (!flags.isGiven("endpoints")) throw badArguments("--join needs --endpoints: a client address of a running member");
+  const connect = await readConnectOptions(invocation);
+  const found = await joinCluster(connect, { ...plan, add: false });
+  const isAdding = plan.add && found.memberId === undefined;
+  const join = async () => (isAdding && !flags.bool("dry-run") ? joinCluster(connect, plan) : found);
+  return { plan, isInteractive, secured, found, isAdding, join };
+}
+
+async function printSettings(invocation: CliInvocation, { plan, isAdding, join }: Setup): Promise<void> {
+  const { finish, isJson, reporter } = openOutcome(invocation);
+  const settings = renderConf(plan, { joined: await join(), now: invocation.io.date() });
+  if (!isJson) invocation.io.stdout.write(settings);
+  if (needsNewCertificates(plan)) reporter.warn(certificatesLater);
+  finish(isAdding, { settings });
+}
+
+async function writeSettings(invocation: CliInvocation, setup: Setup): Promise<void> {
+  const { flags, io } = invocation;
+  const { plan, isAdding } = setup;
+  const { finish, isDryRun, reporter } = openOutcome(invocation);
+  const [file, otherHostsDirectory] = [flags.text("file"), flags.text("other-hosts")];
+  const old = await existingConf(file);
+  const what = `${kindDescriptions[plan.kind]}, ${plan.name}`;
+  const comparison = { existing: old.values, joined: setup.found, otherHostsDirectory };
+  const isWritten = await isInstalled(plan, {
+    ...comparison,
+    isExact: flags.bool("force"),
+    isTokenGenerated: flags.text("token") === "",
+  });
+  if (!isWritten && old.kind === "changed") await checkMayReplace(invocation, setup);
+  const joined = await setup.join();
+  if (isAdding && (isDryRun || isWritten))
+    reporter.info(`${isDryRun ? "Would add" : "Added"} ${plan.name} as a member`);
+  if (isWritten) {
+    reporter.info(`${isAdding ? "" : "Nothing to do: "}${file} already has the settings of ${what}`);
+    return finish(isAdding, { file, notes: [], next: [] });
+  }
+  const conf = renderConf(plan, { joined, now: io.date() });
+  const notes = describeLostSettings(old.values, parseConf(Buffer.from(conf)));
+  const noteLines = notes.map((note) => `Note: ${note}`);
+  if (isDryRun) {
+    for (const line of [`Would write ${file}: ${what}`, ...noteLines]) reporter.info(line);
+    return finish(true, { file, notes, next: [] });
+  }
+  const installed = await installConf(plan, {
+    ...readCertPaths(flags),
+    conf,
+    keepsOld: old.kind === "changed",
+    otherHostsDirectory,
+    skipCheck: flags.bool("skip-check"),
+    env: io.env,
+    reporter,
+    now: () => io.date(),
+  });
+  const { kept, otherFiles, secured = setup.secured, serviceFindings } = installed;
+  const endpoints = flags.list("endpoints").join(",");
+  const next = nextSteps({ plan, file, memberId: joined?.memberId, otherFiles, endpoints, secured });
+  reporter.info(`Wrote ${file}: ${what}`);
+  if (kept !== undefined) reporter.info(`The old file is kept as ${kept}`);
+  if (secured?.caNote !== undefined) reporter.info(secured.caNote);
+  for (const line of [...noteLines, ...serviceFindings, "Next:"]) reporter.info(line);
+  for (const step of next) reporter.info(`  ${step}`);
+  finish(true, { file, notes, next });
+}
+
+/** @throws {CliError} if the edited file must not be replaced */
+async function checkMayReplace({ flags, io }: CliInvocation, { isInteractive }: Setup): Promise<void> {
+  if (flags.bool("force")) return;
+  const edited = `${flags.text("file")} has been changed since it was installed`;
+  const text = `${edited}. Replace it, keeping the old one? yes or no`;
+  if (isInteractive && (await promptLine(io, { text, check: oneOf("yes", "no") })) === "yes") return;
+  const advice = "--force replaces it and keeps a copy, --file writes another file, and --file - prints the settings";
+  throw new CliError(exitCodes.error, `${edited}, and is left as it is: ${advice}`);
+}
