@@ -75,13 +75,17 @@ function formatPage(opening: string, paths: readonly Path[]): string {
 const etcdctlOpening = `# Added etcdctl commands
 
 The appliance's \`etcdctl\` has the commands and global flags of upstream, which \`etcdctl --help\` lists. This page covers
-its additions for backups and inspection. See also the [cluster and certificate commands](etcdctl-cluster.md),
-[etcdutl](etcdutl.md), and [their use in scripts](repeating.md).`;
+its additions for backups and inspection. See also the commands for [clusters](etcdctl-cluster.md) and
+[certificates](etcdctl-certs.md), [etcdutl](etcdutl.md), and [their use in scripts](repeating.md).`;
 
-const clusterOpening = `# Added etcdctl commands for clusters and certificates
+const clusterOpening = `# Added etcdctl commands for clusters
 
-These commands set up machines, change a cluster's members and manage its certificates. The
-[other added commands](etcdctl.md) have their own page.`;
+These commands set up machines, and change a cluster's members, proxies and users. See also the commands for
+[certificates](etcdctl-certs.md), the [other added commands](etcdctl.md), and [their use in scripts](repeating.md).`;
+
+const certsOpening = `# Added etcdctl commands for certificates
+
+These commands manage the cluster's CA, as [the TLS guide](../how-to/tls.md) describes.`;
 
 const etcdutlOpening = `# Added etcdutl commands
 
@@ -91,11 +95,16 @@ upstream's commands, which \`etcdutl --help\` lists. See also [their use in scri
 /** Pages by their file names. */
 export function formatReference(): Record<string, string> {
   const paths = listPaths([etcdctl]);
-  const isForClusters = (path: Path): boolean => ["init", "cluster", "certs"].includes(path[1]?.name ?? "");
-  const [forClusters, others] = [paths.filter(isForClusters), paths.filter((path) => !isForClusters(path))];
+  const pages: Record<string, string> = { init: "cluster", cluster: "cluster", auth: "cluster", certs: "certs" };
+  const {
+    cluster = [],
+    certs = [],
+    others = [],
+  } = Object.groupBy(paths, (path) => pages[path[1]?.name ?? ""] ?? "others");
   return {
     "etcdctl.md": formatPage(etcdctlOpening, others),
-    "etcdctl-cluster.md": formatPage(clusterOpening, forClusters),
+    "etcdctl-cluster.md": formatPage(clusterOpening, cluster),
+    "etcdctl-certs.md": formatPage(certsOpening, certs),
     "etcdutl.md": formatPage(etcdutlOpening, listPaths([etcdutl])),
   };
 }

@@ -42,7 +42,7 @@ export async function planProxyFromFile(file: ProxyJoinFile, options: SetupOptio
   return finishSetup({ ...titles, name, notes: rewrite.notes, steps, variables }, options);
 }
 
-function toProxyPlan(file: ProxyJoinFile, settingsFile: string): ProxyPlan {
+export function toProxyPlan(file: ProxyJoinFile, settingsFile: string): ProxyPlan {
   const { name, address, dataDir, port, endpoints, isReadonly } = file;
   const [own] = parseCertificates(Buffer.from(file.certificates[`${name}-proxy.pem`] ?? "", "base64"));
   return {

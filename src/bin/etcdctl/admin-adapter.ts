@@ -1,7 +1,6 @@
-// Connects the operations of `admin` to the command line: errors become exit codes, and progress is printed.
+// Connects the operations of `admin` to the command line: errors become exit codes.
 import { AdminError, type AdminErrorKind } from "../../admin/error.ts";
-import type { Reporter } from "../../admin/reporter.ts";
-import { CliError, type CliIo, exitCodes } from "../../platform/cli/index.ts";
+import { CliError, exitCodes } from "../../platform/cli/index.ts";
 
 const exitCodeByKind: Readonly<Record<AdminErrorKind, number>> = {
   "invalid-argument": exitCodes.badArguments,
@@ -16,8 +15,4 @@ const exitCodeByKind: Readonly<Record<AdminErrorKind, number>> = {
 export function fromAdminError(error: unknown): unknown {
   if (!(error instanceof AdminError)) return error;
   return new CliError(exitCodeByKind[error.kind], error.message, { cause: error.cause });
-}
-
-export function createReporter({ stdout, stderr }: CliIo): Reporter {
-  return { info: (line) => stdout.write(`${line}\n`), warn: (line) => stderr.write(`${line}\n`) };
 }

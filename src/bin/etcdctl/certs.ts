@@ -14,12 +14,12 @@ import {
   type CliInvocation,
   exitCodes,
   type FlagValues,
+  openOutcome,
   QuietExit,
   unsupported,
 } from "../../platform/cli/index.ts";
 import { readCertPaths } from "./cert-paths.ts";
 import { prepare } from "./connection.ts";
-import { openOutcome } from "./outcome.ts";
 
 /** Opens the CA, runs `work`, and prints the next steps: the files to copy, then those that `work` returns. */
 async function withManager(

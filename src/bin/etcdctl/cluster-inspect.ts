@@ -4,10 +4,9 @@ import { checkOverrides } from "../../admin/cluster/check-overrides.ts";
 import { ClusterAccess } from "../../admin/cluster/cluster-access.ts";
 import { type ListedProxy, listProxies } from "../../admin/cluster/list-proxies.ts";
 import { type HostState, inspectHost, listPendingChanges } from "../../admin/cluster/this-host.ts";
-import { asciiTable, badArguments, type CliInvocation } from "../../platform/cli/index.ts";
+import { asciiTable, badArguments, type CliInvocation, openOutcome } from "../../platform/cli/index.ts";
 import { readCertPaths } from "./cert-paths.ts";
 import { loadCommandConfig, prepare } from "./connection.ts";
-import { openOutcome } from "./outcome.ts";
 
 export async function showProxies(invocation: CliInvocation): Promise<void> {
   const { args, flags, io } = invocation;

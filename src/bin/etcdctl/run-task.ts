@@ -3,8 +3,14 @@
 import type { TaskOptions } from "../../admin/cluster/options.ts";
 import { runTask, type Task } from "../../admin/cluster/steps.ts";
 import type { Reporter } from "../../admin/reporter.ts";
-import { badArguments, type CliInvocation, type CliIo, exitCodes, QuietExit } from "../../platform/cli/index.ts";
-import { openOutcome } from "./outcome.ts";
+import {
+  badArguments,
+  type CliInvocation,
+  type CliIo,
+  exitCodes,
+  openOutcome,
+  QuietExit,
+} from "../../platform/cli/index.ts";
 import { oneOf, promptLine } from "./prompt.ts";
 
 export function readTaskOptions({ flags, io }: CliInvocation): TaskOptions {

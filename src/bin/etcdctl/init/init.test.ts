@@ -267,7 +267,7 @@ test("invalid flags are rejected by name, and nothing is written", async (t) => 
     [["--cluster", three, "--name", "m4"], /--name must be one of --cluster \(m1, m2, m3\)/],
     [["--join", "--name", "a"], /--join needs --address/],
     [["--join", "--name", "a", "--address", "10.0.0.1"], /--join needs --endpoints/],
-    [["--single", "-w", "json"], /json not supported as output format/],
+    [["--single", "-w", "table"], /table not supported as output format/],
   ];
   for (const [args, message] of rejections) {
     const { exitCode, stderr } = await init([...args, "--file", file]);

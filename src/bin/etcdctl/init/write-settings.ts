@@ -15,10 +15,16 @@ import { nextSteps } from "../../../admin/init/next-steps.ts";
 import { describeLostSettings, parseSettingOperands } from "../../../admin/init/operator-settings.ts";
 import type { Plan } from "../../../admin/init/plan.ts";
 import { type Secured, withRenewal } from "../../../admin/init/secure-cluster.ts";
-import { badArguments, CliError, type CliInvocation, exitCodes, unsupported } from "../../../platform/cli/index.ts";
+import {
+  badArguments,
+  CliError,
+  type CliInvocation,
+  exitCodes,
+  openOutcome,
+  unsupported,
+} from "../../../platform/cli/index.ts";
 import { readCertPaths } from "../cert-paths.ts";
 import { prepare } from "../connection.ts";
-import { openOutcome } from "../outcome.ts";
 import { oneOf, promptLine } from "../prompt.ts";
 import { readConnectOptions, useMemberCertificate } from "./connect.ts";
 import { isPlanned, readPlan } from "./plan-flags.ts";
@@ -97,9 +103,14 @@ async function writeSettings(invocation: CliInvocation, setup: Setup): Promise<v
   const joined = await setup.join();
   if (isAdding && (isDryRun || isWritten))
     reporter.info(`${isDryRun ? "Would add" : "Added"} ${plan.name} as a member`);
+  const listNext = (written: Pick<Parameters<typeof nextSteps>[0], "otherFiles" | "secured">): string[] =>
+    nextSteps({ ...written, plan, file, memberId: joined?.memberId, endpoints: flags.list("endpoints").join(",") });
   if (isWritten) {
     reporter.info(`${isAdding ? "" : "Nothing to do: "}${file} already has the settings of ${what}`);
-    return finish(isAdding, { file, notes: [], next: [] });
+    // The steps of a joining member depend on the cluster, which may have added it since the first run.
+    const next = plan.kind === "join" ? listNext({ otherFiles: new Map(), secured: setup.secured }) : [];
+    for (const line of formatNext(next)) reporter.info(line);
+    return finish(isAdding, { file, notes: [], next });
   }
   const conf = renderConf(plan, { joined, now: io.date() });
   const notes = describeLostSettings(old.values, parseConf(Buffer.from(conf)));
@@ -119,14 +130,16 @@ async function writeSettings(invocation: CliInvocation, setup: Setup): Promise<v
     now: () => io.date(),
   });
   const { kept, otherFiles, secured = setup.secured, serviceFindings } = installed;
-  const endpoints = flags.list("endpoints").join(",");
-  const next = nextSteps({ plan, file, memberId: joined?.memberId, otherFiles, endpoints, secured });
+  const next = listNext({ otherFiles, secured });
   reporter.info(`Wrote ${file}: ${what}`);
   if (kept !== undefined) reporter.info(`The old file is kept as ${kept}`);
   if (secured?.caNote !== undefined) reporter.info(secured.caNote);
-  for (const line of [...noteLines, ...serviceFindings, "Next:"]) reporter.info(line);
-  for (const step of next) reporter.info(`  ${step}`);
+  for (const line of [...noteLines, ...serviceFindings, ...formatNext(next)]) reporter.info(line);
   finish(true, { file, notes, next });
+}
+
+function formatNext(steps: readonly string[]): string[] {
+  return steps.length === 0 ? [] : ["Next:", ...steps.map((step) => `  ${step}`)];
 }
 
 /** @throws {CliError} if the edited file must not be replaced */

@@ -1,1 +1,0 @@
-export { openOutcome } from "../../platform/cli/index.ts";
