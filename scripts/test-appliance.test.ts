@@ -10,8 +10,20 @@ import { isInstalled } from "./package/tools.ts";
 test("shellcheck finds no errors in the tests that run on a Debian root", (t) => {
   if (!isInstalled("shellcheck")) return skipOutsideCi(t, "shellcheck is missing: apt-get install shellcheck");
   const appliance = join(root, "test/appliance");
-  const sections = readdirSync(join(appliance, "sections")).map((name) => `sections/${name}`);
-  const files = ["boot-machine", "checks", "host", "in-container", "load", "machines", "run-section", ...sections];
+  const sections = ["sections", "ansible"].flatMap((suite) =>
+    readdirSync(join(appliance, suite)).map((name) => `${suite}/${name}`),
+  );
+  const files = [
+    "boot-machine",
+    "checks",
+    "host",
+    "in-container",
+    "load",
+    "machines",
+    "playbook",
+    "run-section",
+    ...sections,
+  ];
   const scripts = ["test-appliance", "test-new-machine"].map((name) => join(root, "scripts", name));
   const paths = [...scripts, ...files.map((name) => join(appliance, name))];
   const { stdout, status } = spawnSync("shellcheck", ["--external-sources", ...paths], { cwd: root, encoding: "utf8" });

@@ -1,0 +1,26 @@
+---
+# The path of the deb or rpm on the control node. If it is empty, the package must already be installed.
+etcd_package: ""
+
+# The host's name in the cluster, and the address at which the other hosts reach it.
+etcd_name: "{{ inventory_hostname }}"
+etcd_address: "{{ ansible_host | default(inventory_hostname) }}"
+
+# These apply only when a host is set up. The ports are the same on all hosts.
+etcd_data_dir: /var/lib/etcd/default
+etcd_client_port: 2379
+etcd_peer_port: 2380
+
+# Further variables of etcd.conf(5), such as ETCD_QUOTA_BACKEND_BYTES. A change restarts the member or proxy.
+etcd_settings: {}
+
+# The two sections of the file for "etcdctl auth apply". With any user, authentication is enabled.
+etcd_users: {}
+etcd_roles: {}
+
+# Daily backups on a member's host, with these variables of etcd-backup(8).
+etcd_backup_enabled: true
+etcd_backup_settings: {}
+
+# Members and proxies outside the inventory are removed and revoked, except for those with these names.
+etcd_unmanaged: []

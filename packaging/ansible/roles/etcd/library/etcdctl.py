@@ -1,0 +1,43 @@
+#!/usr/bin/python
+
+DOCUMENTATION = r"""
+module: etcdctl
+short_description: Runs a command of etcdctl that has --dry-run and JSON output
+description: The command decides what has to change. The fields of its JSON output are the result.
+options:
+  argv:
+    description: The command and its arguments.
+    type: list
+    elements: str
+    required: true
+  input:
+    description: Standard input, encoded in base64. It is never logged.
+    type: str
+"""
+
+import base64
+import json
+
+from ansible.module_utils.basic import AnsibleModule
+
+
+def main():
+    module = AnsibleModule(
+        argument_spec={
+            "argv": {"type": "list", "elements": "str", "required": True},
+            "input": {"type": "str", "no_log": True},
+        },
+        supports_check_mode=True,
+    )
+    mode = "--dry-run" if module.check_mode else "--yes"
+    command = [module.get_bin_path("etcdctl", required=True), *module.params["argv"], "--write-out=json", mode]
+    data = base64.b64decode(module.params["input"] or "")
+    code, stdout, stderr = module.run_command(command, data=data, binary_data=True, expand_user_and_vars=False)
+    if code != 0:
+        module.fail_json(msg=stderr.strip(), rc=code)
+    result = json.loads(stdout)
+    module.exit_json(diff={"prepared": stderr if result["changed"] else ""}, **result)
+
+
+if __name__ == "__main__":
+    main()

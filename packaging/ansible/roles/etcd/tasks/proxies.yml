@@ -1,0 +1,28 @@
+---
+- name: List the proxies of the cluster
+  etcdctl:
+    argv: [cluster, proxies]
+  delegate_to: "{{ etcd_survey.coordinator }}"
+  run_once: true
+  register: etcd_listed
+
+- name: Add a proxy that is new, reinstalled or revoked
+  when: etcd_host.role == 'none' or etcd_name not in etcd_listed.proxies | map(attribute='name')
+  block:
+    - name: Write the join file of the proxy
+      etcdctl:
+        argv: [cluster, add-proxy, "{{ etcd_host.operand }}", --out, "{{ etcd_join_dir }}", "{{ etcd_port_flags[0] }}"]
+      delegate_to: "{{ etcd_survey.coordinator }}"
+      # The commands take turns with the CA's lock.
+      throttle: 4
+
+    - name: Set up the proxy
+      ansible.builtin.include_tasks: join.yml
+      vars:
+        etcd_joining: "{{ etcd_host }}"
+      when: not ansible_check_mode
+
+- name: Restart the proxies that have new settings or a new release
+  etcdctl:
+    argv: [cluster, restart, --when-safe, --if-changed]
+  when: etcd_host.role == 'proxy'
