@@ -76,7 +76,8 @@ test("members swap addresses while all are down, interrupted after every change"
     }),
   );
   for (const { changes, stdout } of await Promise.all(moves)) {
-    assert.match(stdout, /the cluster has a leader and has committed the new addresses\nDone\n$/);
+    // The cluster may have committed them before the last run began.
+    assert.match(stdout, /(has committed the new addresses|^Nothing to do: .*)\nDone\n$/);
     t.diagnostic(`interrupted after ${changes.length} changes`);
   }
   await machines.ready();

@@ -100,7 +100,8 @@ test("one member grows to three, and the files for the others have their certifi
     (await machines.add("m2", { tls: tlsOfRoot() })).start();
     await setUp(t, "m3", "without interruptions");
     (await machines.add("m3", { tls: tlsOfRoot() })).start();
-    assert.match(await growing, /m3 is a voting member\nDone\n$/);
+    // The last change at which it was interrupted is the promotion of m3.
+    assert.match(await growing, /^Nothing to do: the voting members include m2, m3\n/);
   });
 });
 
