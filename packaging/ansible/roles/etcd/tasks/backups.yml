@@ -7,6 +7,7 @@
     mode: "0640"
   vars:
     etcd_variables: "{{ etcd_backup_settings }}"
+    etcd_booleans: ["yes", "no"]
   no_log: true
   notify: Backups changed
 

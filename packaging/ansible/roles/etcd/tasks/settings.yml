@@ -11,6 +11,7 @@
     validate: etcdctl cluster check-settings %s
   vars:
     etcd_variables: "{{ etcd_settings }}"
+    etcd_booleans: ["true", "false"]
   no_log: true
   register: etcd_written
   ignore_errors: true
