@@ -23,7 +23,7 @@ export class Fleet {
     for (const host of site.members) host.start({ ETCD_ELECTION_TIMEOUT: "" });
     await site.waitUntilHealthy();
     const names = Array.from({ length: size }, (_, at) => `web${at}`);
-    const hosts = names.map((name) => `${name}=${name}.invalid`).join();
+    const hosts = names.map((name, at) => `${name}=127.1.${at >> 8}.${at & 255}`).join();
     await site.members[0]!.ctl("cluster", "add-proxy", hosts, "--out", site.proxy.directory, "--yes");
     const clock = Object.assign(new RealClock(), { wallMs: () => site.nowMs });
     for (const name of names) fleet.#proxies.push(await simulateProxy(site.proxy.at(`${name}.join`), clock));

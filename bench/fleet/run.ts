@@ -1,4 +1,5 @@
 // `run.ts [proxies]` prints what idle proxies cost a member, and how long their simultaneous restart and renewal take.
+// Members run from the sources, unless APPLIANCE_TEST_BUILD names a build.
 import { setTimeout as pause } from "node:timers/promises";
 import { Fleet } from "./fleet.ts";
 
