@@ -2,7 +2,7 @@
 // from the member list and the CA alone, so a repeated command completes an interrupted one.
 
 import { CaFile } from "../certs/ca-file.ts";
-import { listMachines, type Machine, unknownUsage } from "../certs/machines.ts";
+import { listMachines, type Machine, queryUsage } from "../certs/machines.ts";
 import { CertManager } from "../certs/manager.ts";
 import { type CertPaths, locateCa } from "../certs/paths.ts";
 import { recordChange } from "../durable-changes.ts";
@@ -41,9 +41,11 @@ export async function planRemoval(access: ClusterAccess, options: RemoveOptions)
     names.includes(name) !== isInverted && !spared.some((one) => one.name === name);
   // The dead go first: that lowers the quorum without losing a vote.
   const leaving = members.filter(isChosen).sort((a, b) => Number(isUp(a)) - Number(isUp(b)));
-  const machines = (ca === undefined ? [] : listMachines(ca, unknownUsage)).filter(
-    (machine) => machine.kind !== "client" && machine.state !== "revoked" && isChosen(machine),
-  );
+  const known = ca === undefined ? [] : listMachines(ca, await queryUsage(ca, own?.settings));
+  const machines = known
+    .filter((machine) => machine.kind !== "client" && machine.state !== "revoked" && isChosen(machine))
+    // A member that stays may use a certificate with another name.
+    .filter(({ name, state }) => state !== "current" || leaving.some((member) => member.name === name));
   const staying = members.filter((member) => !leaving.includes(member));
   checkRemoval(leaving, staying);
   if (machines.some(({ name }) => name === own?.member.name)) {
@@ -52,7 +54,8 @@ export async function planRemoval(access: ClusterAccess, options: RemoveOptions)
   }
   const removed = [...new Set([...leaving, ...machines].map(({ name }) => name))];
   const present = [...leaving, ...proxies.filter(isChosen)];
-  const nothing = `the cluster has no ${isDeadOnly ? "dead " : ""}member or certificate to remove`;
+  const selection = `${isInverted ? "besides" : "named"} ${names.join(", ")}`;
+  const nothing = `the cluster has no ${isDeadOnly ? "dead " : ""}member or certificate ${selection}`;
   return {
     title: removed.length > 0 ? `Remove ${removed.join(", ")} from the cluster` : nothing,
     notes: [...describeLeftovers(present, machines), ...(leaving.length > 0 ? describeTolerance(staying) : [])],
