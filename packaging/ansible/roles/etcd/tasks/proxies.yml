@@ -15,6 +15,7 @@
       delegate_to: "{{ etcd_survey.coordinator }}"
       # The commands take turns with the CA's lock.
       throttle: 4
+      register: etcd_issued
 
     - name: Set up the proxy
       ansible.builtin.include_tasks: join.yml
@@ -25,4 +26,17 @@
 - name: Restart the proxies that have new settings or a new release
   etcdctl:
     argv: [cluster, restart, --when-safe, --if-changed]
+  register: etcd_restarted
   when: etcd_host.role == 'proxy'
+
+# A proxy starts even if it cannot reach the cluster.
+- name: Wait until the members have heard from the proxy
+  etcdctl:
+    argv: [cluster, proxies]
+  delegate_to: "{{ etcd_survey.coordinator }}"
+  throttle: 4
+  register: etcd_heard
+  until: etcd_name in etcd_heard.proxies | default([]) | selectattr('isConnected') | map(attribute='name')
+  retries: 15
+  delay: 2
+  when: not ansible_check_mode and (etcd_issued is not skipped or etcd_restarted is changed)
