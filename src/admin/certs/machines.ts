@@ -2,7 +2,7 @@
 // issued but never used. The CA cannot tell them apart, so each member is asked which certificate it presents.
 
 import { join } from "node:path";
-import { pathExists } from "../../platform/host/index.ts";
+import { isOccupied } from "../../platform/host/index.ts";
 import { findMachineId } from "../../platform/tls/index.ts";
 import { findKnownMembers } from "../known-members.ts";
 import { getPeerTls, queryPeer } from "../peer-queries.ts";
@@ -50,7 +50,7 @@ export async function queryUsage(state: CaState, host: HostSettings | undefined)
   const own = (await Promise.all(files.pairs.map(({ cert }) => loadCertificates(cert))))
     .flatMap((chain) => chain.slice(0, 1))
     .map((one) => ({ serialNumber: one.serialNumber, machineId: findMachineId(one) }));
-  if (!(await pathExists(join(settings.dataDir, "member")))) return { certificates: own, members: undefined };
+  if (!(await isOccupied(join(settings.dataDir, "member")))) return { certificates: own, members: undefined };
   const { members, source } = await findKnownMembers(settings);
   const query = (url: string) => queryPeer(getPeerTls(settings), url, "/version");
   const pages = await Promise.all(members.map(({ peerUrls }) => Promise.any(peerUrls.map(query)).catch(() => {})));

@@ -1,6 +1,6 @@
 // Issues, renews and revokes certificates, rotates the CA, and writes the resulting files.
 import { join } from "node:path";
-import { pathExists } from "../../platform/host/index.ts";
+import { isOccupied } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import { findKnownMembers } from "../known-members.ts";
 import type { Reporter } from "../reporter.ts";
@@ -110,7 +110,7 @@ export class CertManager {
   }
 
   async #hasStarted(): Promise<boolean> {
-    return this.host !== undefined && (await pathExists(join(this.host.settings.dataDir, "member")));
+    return this.host !== undefined && (await isOccupied(join(this.host.settings.dataDir, "member")));
   }
 
   /** Keeps an existing certificate that is in place, has the same SANs and is not due for renewal. */

@@ -1,7 +1,7 @@
 // Renders and installs the settings file of a plan.
 
 import { join } from "node:path";
-import { pathExists } from "../../platform/host/index.ts";
+import { isOccupied, pathExists } from "../../platform/host/index.ts";
 import type { CertPaths } from "../certs/paths.ts";
 import { checkConf } from "../check-conf.ts";
 import type { Reporter } from "../reporter.ts";
@@ -45,7 +45,7 @@ export async function isInstalled(plan: Plan, comparison: Comparison): Promise<b
   const { existing, joined, otherHostsDirectory, isExact, isTokenGenerated } = comparison;
   const planned = planSettings(plan, joined);
   const hasJoined =
-    existing.get("ETCD_INITIAL_CLUSTER_STATE") === "existing" && (await pathExists(join(plan.dataDir, "member")));
+    existing.get("ETCD_INITIAL_CLUSTER_STATE") === "existing" && (await isOccupied(join(plan.dataDir, "member")));
   const matches = (variable: string): boolean =>
     (planned.get(variable) ?? "") === (existing.get(variable) ?? "") ||
     (variable === "ETCD_INITIAL_CLUSTER_TOKEN" && isTokenGenerated && existing.has(variable)) ||
