@@ -59,6 +59,7 @@ const additional: readonly string[] = [
   "etcdctl undo",
   "etcdctl init",
   "etcdctl cluster",
+  "etcdctl auth apply",
   "etcdctl snapshot restore --running-endpoints",
   "etcdutl cluster",
   "etcdutl import",
