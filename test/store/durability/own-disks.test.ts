@@ -20,13 +20,20 @@ async function etcdctl(...args: readonly string[]): Promise<string> {
   return stdout;
 }
 
+/** A fresh ext4 volume, or a tmpfs on a machine without loop devices. */
+function mountVolume(image: string, path: string): boolean {
+  const succeeds = (program: string, ...args: string[]): boolean => spawnSync(program, args).status === 0;
+  const isExt4 = succeeds("mkfs.ext4", "-q", image, "1G") && succeeds("mount", "-o", "loop", image, path);
+  return isExt4 || succeeds("mount", "-t", "tmpfs", "-o", "mode=700", "none", path);
+}
+
 /** @returns false without the permission to mount */
 async function addDisk(t: TestContext, { kind, path }: { readonly kind: Kind; readonly path: string }) {
   mkdirSync(kind === "link" ? dirname(path) : path, { recursive: true });
   if (kind === "link") symlinkSync(await temporaryDirectory(t), path);
-  else if (spawnSync("mount", ["-t", "tmpfs", "-o", "mode=700", "none", path]).status !== 0) return false;
+  else if (!mountVolume(join(await temporaryDirectory(t), "image"), path)) return false;
   else t.after(() => void spawnSync("umount", ["--lazy", path]));
-  mkdirSync(join(path, "lost+found"), { mode: 0 });
+  mkdirSync(join(path, "lost+found"), { mode: 0, recursive: true });
   return true;
 }
 
