@@ -1,7 +1,7 @@
 // Upstream etcd, etcdctl and etcdutl of any version from 3.5 on, built by Go from their published modules into a cache
 // outside the repository. (The packages of 3.4 cannot be required as modules; Debian has 3.4.)
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 
@@ -23,9 +23,9 @@ export function upstreamDirectory(version: string): string {
 }
 
 /** @throws {Error} With Go's output, if it fails. */
-function go(directory: string, args: readonly string[]): void {
+function go(directory: string, args: readonly string[]): string {
   const env = { ...process.env, GOFLAGS: "-mod=mod" };
-  const { status, error, stderr } = spawnSync("go", args, { cwd: directory, env, encoding: "utf8" });
+  const { status, error, stdout, stderr } = spawnSync("go", args, { cwd: directory, env, encoding: "utf8" });
   const command = `go ${args.join(" ")}`;
   if (error !== undefined) {
     throw new Error(
@@ -35,6 +35,7 @@ function go(directory: string, args: readonly string[]): void {
   if (status !== 0) {
     throw new Error(`Cannot build upstream etcd: ${command} exited with ${status}: ${stderr}`);
   }
+  return stdout;
 }
 
 /**
@@ -47,15 +48,7 @@ export function buildUpstream(version: string): string {
   if (!/^3\.([5-9]|\d\d)\.\d+$/.test(version)) {
     throw new Error(`Cannot build upstream etcd ${version}: expected version 3.5.0 or later, such as 3.6.16`);
   }
-  const directory = upstreamDirectory(version);
-  if (existsSync(directory)) return directory;
-  console.error(`building upstream etcd ${version} into ${directory} ...`);
-  mkdirSync(cacheDirectory(), { recursive: true });
-  const work = mkdtempSync(join(cacheDirectory(), `building-${version}-`));
-  try {
-    // `go install <package>@<version>` rejects modules with `replace`, as etcd's are; as dependencies they are
-    // accepted.
-    writeFileSync(join(work, "go.mod"), "module official\n");
+  return buildOnce(version, (work) => {
     for (const module of Object.values(programs)) {
       go(work, ["get", `go.etcd.io/etcd/${module}@v${version}`]);
     }
@@ -63,6 +56,34 @@ export function buildUpstream(version: string): string {
       const target = ["-o", join("built", program), `go.etcd.io/etcd/${module}`];
       go(work, ["build", "-p", String(compilersMax), ...target]);
     }
+  });
+}
+
+/** Returns the directory with the test program `robustness` and its certificates, `fixtures`. @throws {Error} */
+export function buildRobustnessSuite(version: string): string {
+  const module = "go.etcd.io/etcd/tests/v3";
+  return buildOnce(`robustness-${version}`, (work) => {
+    go(work, ["get", `${module}@v${version}`]);
+    go(work, ["test", "-c", "-vet=off", "-p", String(compilersMax), "-o", "built/robustness", `${module}/robustness`]);
+    const source = go(work, ["list", "-m", "-f", "{{.Dir}}", module]).trim();
+    // A copied directory would be read-only, like Go's module cache.
+    mkdirSync(join(work, "built/fixtures"));
+    cpSync(join(source, "fixtures"), join(work, "built/fixtures"), { recursive: true });
+  });
+}
+
+/** Unless the cache has `name`, runs `build` in an empty Go module, and keeps its directory `built` under that name. */
+function buildOnce(name: string, build: (work: string) => void): string {
+  const directory = upstreamDirectory(name);
+  if (existsSync(directory)) return directory;
+  console.error(`building upstream etcd ${name} into ${directory} ...`);
+  mkdirSync(cacheDirectory(), { recursive: true });
+  const work = mkdtempSync(join(cacheDirectory(), `building-${name}-`));
+  try {
+    // `go install <package>@<version>` rejects modules with `replace`, as etcd's are; as dependencies they are
+    // accepted.
+    writeFileSync(join(work, "go.mod"), "module official\n");
+    build(work);
     renameSync(join(work, "built"), directory);
   } finally {
     rmSync(work, { recursive: true, force: true });
