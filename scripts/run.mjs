@@ -119,7 +119,9 @@ switch (task) {
     step(node, ["scripts/fuzz.ts", ...args]);
     break;
   case "overload":
-    foreground(node, [join(root, "test/overload/run.ts"), ...args]);
+  case "robustness":
+  case "soak":
+    foreground(node, [join(root, "test", task, "run.ts"), ...args]);
     break;
   case "sim":
     step(node, ["test/sim/run.ts", ...args]);
@@ -149,6 +151,6 @@ switch (task) {
     break;
   default:
     fail(
-      `Unknown task ${JSON.stringify(task)}: allowed are start, test, test:gate, test:all, lint, format, build, package, image, release, bench, fuzz, overload, sim, sim:replicas, sim:mutants, crash-states, upstream, mixed-versions, record, codegen`,
+      `Unknown task ${JSON.stringify(task)}: allowed are start, test, test:gate, test:all, lint, format, build, package, image, release, bench, fuzz, overload, robustness, soak, sim, sim:replicas, sim:mutants, crash-states, upstream, mixed-versions, record, codegen`,
     );
 }

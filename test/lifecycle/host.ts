@@ -89,6 +89,10 @@ export class Host {
     return stdout;
   }
 
+  get pid(): number {
+    return this.#server!.child.pid!;
+  }
+
   get isRunning(): boolean {
     return this.#server?.isRunning === true;
   }

@@ -23,7 +23,7 @@ export const appUser = { user: "app", password: "secret" };
 const tuning = { ETCD_BCRYPT_COST: "4", ETCD_PROXY_REFRESH_INTERVAL: "1000", ETCD_ELECTION_TIMEOUT: "2000" };
 
 export class Site implements Installation {
-  readonly directory: string = mkdtempSync(join(fastDataParent, "etcd-site-"));
+  readonly directory: string;
   /** The machines of the current members. */
   members: Host[] = [];
   proxy!: Host;
@@ -33,15 +33,20 @@ export class Site implements Installation {
   #offsetMs = 0;
   #release = 0;
 
+  private constructor(parent: string) {
+    this.directory = mkdtempSync(join(parent, "etcd-site-"));
+  }
+
   /**
    * @param size - The number of members, at most four.
    * @param startDays - How far the clock is ahead at first.
+   * @param parent - The directory for the machines' files.
    */
   static async create(
     t: Teardown,
-    { size = 3, startDays = 0, initFlags = [] as readonly string[] } = {},
+    { size = 3, startDays = 0, initFlags = [] as readonly string[], parent = fastDataParent } = {},
   ): Promise<Site> {
-    const site = new Site();
+    const site = new Site(parent);
     t.after(() => site.#dispose());
     site.advanceClock(startDays);
     const restart = (name: string) => site.members.find((host) => host.name === name)!.restart();

@@ -1,0 +1,180 @@
+// Three members with TLS, users, a proxy and continuous backups under steady load. m1, the proxy and the recorder are
+// never restarted, so whatever they leak adds up.
+import assert from "node:assert/strict";
+import { readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { pace } from "../../bench/steady/pace.ts";
+import { processUsage } from "../../bench/usage.ts";
+import { lastRecorded } from "../admin/backup/recording.ts";
+import { type Host, patience } from "../lifecycle/host.ts";
+import { appUser, type Site } from "../lifecycle/site.ts";
+import { eventually } from "../support/cluster/eventually.ts";
+import { EtcdProcess } from "../support/etcd-process.ts";
+import { visit } from "./churn.ts";
+import { Load } from "./load.ts";
+import { findQuantile, findTrend, type Tolerance } from "./trends.ts";
+
+export interface SoakOptions {
+  readonly minutes: number;
+  readonly pods: number;
+  /** A factor for the request rates. */
+  readonly rate: number;
+}
+
+const sampleSeconds = 10;
+const samplesPerCompaction = 6;
+const visitsPerSecond = 8;
+/** Each quarter of the run has the same disturbances. Together, the renewals stay within the lifetime of the CA. */
+const cycles = 8;
+const renewalDays = 250;
+/** Long enough that the killed member needs a snapshot from the leader. */
+const downMs = 30_000;
+
+const tolerances = {
+  "memory, MiB": { share: 0.1, amount: 16 },
+  descriptors: { share: 0, amount: 8 },
+  "disk, MiB": { share: 0.15, amount: 64 },
+  "p99, ms": { share: 0.5, amount: 10 },
+} satisfies Record<string, Tolerance>;
+
+type Sample = readonly { readonly of: string; readonly kind: keyof typeof tolerances; readonly value: number }[];
+
+/** @throws if a write or event is lost, a process exits, or a measurement trends upwards */
+export async function soak(site: Site, options: SoakOptions): Promise<void> {
+  const m1 = site.members[0]!;
+  // Like an API server, the user also compacts.
+  await m1.ctl("user", "grant-role", appUser.user, "root");
+  await using cleanup = new AsyncDisposableStack();
+  const load = new Load(`http://localhost:${site.proxy.ports.client}`, options.pods);
+  cleanup.defer(() => load.close());
+  const watched = <T>(work: Promise<T>) => Promise.race([work, load.failed]);
+  await watched(load.fill().then(() => backUp(m1)));
+  const env = { ...process.env, ...m1.env, ...listBackupSettings(m1) };
+  const recorder = new EtcdProcess([...site.command("etcdctl"), "backup", "--follow"], { env, log: m1.log });
+  cleanup.defer(async () => void (await recorder.kill()));
+  const pids = { m1: m1.pid, proxy: site.proxy.pid, recorder: recorder.child.pid! };
+  const [samples] = await watched(Promise.all([measure(site, { ...options, load, pids }), disturb(site, options)]));
+
+  const revision = await watched(load.verify());
+  await site.waitUntilHealthy();
+  const hashes = (await m1.ctl("endpoint", "hashkv", "--cluster", `--rev=${revision}`, "-w", "json")).match(
+    /"hash":\d+/g,
+  )!;
+  assert.deepEqual(hashes, Array(3).fill(hashes[0]), "the members have different data");
+  await eventually(
+    "all changes are recorded",
+    async () => (await lastRecorded(m1.at("backups"))) >= revision,
+    patience,
+  );
+  console.log(`No write or event of ${revision} revisions is lost. Medians of each quarter:`);
+  assert.deepEqual(reportTrends(samples), [], "these measurements trend upwards");
+}
+
+async function measure(
+  site: Site,
+  { minutes, rate, load, pids }: SoakOptions & { readonly load: Load; readonly pids: Record<string, number> },
+): Promise<Sample[]> {
+  const samples: Sample[] = [];
+  const hosts = [...site.members, site.proxy];
+  const visits = { served: 0, failed: 0 };
+  const visitNext = async (n: number): Promise<void> => {
+    const host = hosts[n % hosts.length]!;
+    visits[(await visit(host, host === site.proxy ? "proxy" : "member")) ? "served" : "failed"]++;
+  };
+  for (const endMs = performance.now() + minutes * 60_000; performance.now() < endMs; ) {
+    const compacts = samples.length % samplesPerCompaction === 0;
+    const [latenciesMs] = await Promise.all([
+      load.run(sampleSeconds, rate),
+      pace({ perSecond: visitsPerSecond * rate, seconds: sampleSeconds }, visitNext),
+      compacts && load.compact(),
+    ]);
+    samples.push([
+      ...Object.entries(pids).flatMap(
+        ([of, pid]): Sample => [
+          { of, kind: "memory, MiB", value: processUsage(pid).anonymousBytes / 2 ** 20 },
+          { of, kind: "descriptors", value: readdirSync(`/proc/${pid}/fd`).length },
+        ],
+      ),
+      { of: "m1", kind: "disk, MiB", value: measureDisk(hosts[0]!.at("data")) / 2 ** 20 },
+      { of: "request", kind: "p99, ms", value: findQuantile(latenciesMs, 0.99) },
+    ]);
+    if (compacts)
+      console.log(
+        samples
+          .at(-1)!
+          .map(({ of, kind, value }) => `${of} ${kind}: ${Math.round(value)}`)
+          .join("; "),
+      );
+  }
+  assert.ok(visits.served > visits.failed, `only ${visits.served} short-lived clients were served`);
+  return samples;
+}
+
+/** The member removes files meanwhile. */
+function measureDisk(directory: string): number {
+  const names = readdirSync(directory, { recursive: true, encoding: "utf8" });
+  return names.reduce(
+    (sum, name) => sum + 512 * (statSync(join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0),
+    0,
+  );
+}
+
+async function disturb(site: Site, { minutes }: SoakOptions): Promise<void> {
+  const [startMs, cycleMs] = [performance.now(), (minutes * 60_000) / cycles];
+  const m1 = site.members[0]!;
+  for (let cycle = 0; cycle < cycles; cycle++) {
+    const waitFor = (part: number) => pause(Math.max(0, startMs + (cycle + part) * cycleMs - performance.now()));
+    await waitFor(0.1);
+    await site.waitUntilHealthy();
+    const victim = site.members[1 + (cycle % 2)]!;
+    console.log(`killing ${victim.name}`);
+    await victim.kill();
+    await pause(Math.min(downMs, cycleMs / 4));
+    victim.start();
+    await site.waitUntilHealthy();
+    await waitFor(0.5);
+    await backUp(m1);
+    await waitFor(0.8);
+    await renewCertificates(site);
+  }
+}
+
+function listBackupSettings(host: Host): Record<string, string> {
+  return {
+    ETCD_BACKUP_MEMBER_FILE: host.at("etcd.conf"),
+    ETCD_BACKUP_DIRECTORY: host.at("backups"),
+    ETCD_BACKUP_CONTINUOUS: "yes",
+  };
+}
+
+async function backUp(host: Host): Promise<void> {
+  const { exit, stderr } = await host.tryCtl(["backup"], listBackupSettings(host));
+  assert.equal(exit, 0, stderr);
+}
+
+async function renewCertificates(site: Site): Promise<void> {
+  const readSerials = (): string[] =>
+    [...site.members.map((host) => host.certificate(`${host.name}.crt`)), site.proxy.certificate("p1-proxy.pem")].map(
+      (certificate) => certificate!.serialNumber,
+    );
+  const before = readSerials();
+  site.advanceClock(renewalDays);
+  await eventually(
+    "all certificates are renewed",
+    async () => !readSerials().some((one) => before.includes(one)),
+    patience,
+  );
+}
+
+/** @returns the names of the measurements that rise */
+function reportTrends(samples: readonly Sample[]): string[] {
+  return samples[0]!.flatMap(({ of, kind }, at) => {
+    const { quarters, isRising } = findTrend(
+      samples.map((sample) => sample[at]!.value),
+      tolerances[kind],
+    );
+    console.log(`  ${of} ${kind}: ${quarters.map(Math.round).join(", ")}${isRising ? "  RISING" : ""}`);
+    return isRising ? [`${of} ${kind}`] : [];
+  });
+}
