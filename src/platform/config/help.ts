@@ -42,7 +42,7 @@ export function formatNotes(row: Setting<unknown>): string {
   if (row.kind.name === "choice") notes.push(row.kind.allowed);
   if (row.zeroMeans !== undefined) notes.push(`0 means ${row.zeroMeans}`);
   if (row.feature !== undefined) notes.push(`Feature gate ${row.feature}`);
-  if (row.noEffect !== undefined) notes.push(`${row.noEffect.part ?? ""} has no effect yet`.trim());
+  if (row.noEffect !== undefined) notes.push(`${row.noEffect.part ?? ""} has no effect`.trim());
   return notes.map((note) => note.charAt(0).toUpperCase() + note.slice(1)).join(". ");
 }
 

@@ -65,7 +65,7 @@ export const clusteringSettings = {
     kind: int,
     default: "1",
     group: "clustering",
-    help: "Maximum number of learners in the cluster; must be the same on all members",
+    help: "Maximum number of learners; with upstream members, it must be the same on all members",
   }),
   raftReadTimeoutMs: setting({
     flag: "raft-read-timeout",
