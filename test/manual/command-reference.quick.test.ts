@@ -18,7 +18,7 @@ test("the reference has added commands and flags, and leaves out upstream's", ()
   for (const added of ["## etcdctl doctor", "## etcdctl certs issue client", "## etcdutl import", "get --text-json"]) {
     assert.ok(text.includes(added), added);
   }
-  for (const known of ["## etcdctl put", "## etcdutl snapshot restore", "get --stream"]) {
+  for (const known of ["## etcdctl put", "## etcdutl snapshot restore", "get --stream", "endpoint health --cluster"]) {
     assert.ok(!text.includes(known), known);
   }
 });

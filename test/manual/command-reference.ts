@@ -44,21 +44,41 @@ function formatFlagTable(rows: readonly string[]): string[] {
   return rows.length === 0 ? [] : [["| Flag | Default | Meaning |", "|---|---|---|", ...rows].join("\n")];
 }
 
-function formatCommand(path: Path): string[] {
+/** The rows of flags that several commands have in the same form. Of the forms with one name, it is the most frequent. */
+function findCommonRows(paths: readonly Path[]): string[] {
+  const byName = Map.groupBy(paths.flatMap(listFlags), ({ name }) => name);
+  return [...byName.values()].flatMap((flags) => {
+    const forms = [...Map.groupBy(flags, (flag) => formatFlag(flag))];
+    const [row, uses] = forms.sort(([, a], [, b]) => b.length - a.length)[0]!;
+    return uses.length > 1 ? [row] : [];
+  });
+}
+
+function formatCommand(path: Path, commonRows: readonly string[]): string[] {
   const { short, long, operands } = path.at(-1)!;
+  const { common = [], own = [] } = Object.groupBy(listFlags(path), (flag) =>
+    commonRows.includes(formatFlag(flag)) ? "common" : "own",
+  );
+  const commonNames = common.map(({ name }) => `\`--${name}\``).join(", ");
   return [
     `## ${commandPath(path)}`,
     `\`${[commandPath(path), operands ?? ""].join(" ").trimEnd()}\``,
     `${escapeText(short)}.`,
     ...(long === undefined ? [] : [escapeText(long.trimEnd())]),
-    ...formatFlagTable(listFlags(path).map((flag) => formatFlag(flag))),
+    ...formatFlagTable(own.map((flag) => formatFlag(flag))),
+    ...(common.length === 0 ? [] : [`[Common flags](#common-flags):\n${commonNames}.`]),
   ];
+}
+
+/** The inventory lists a flag that subcommands inherit only with their parent. */
+function isUpstreamFlag(path: Path, name: string): boolean {
+  return path.some((_, at) => upstream.has(`${commandPath(path.slice(0, at + 1))} --${name}`));
 }
 
 function formatAddedFlags(paths: readonly Path[]): string[] {
   const rows = paths.flatMap((path) =>
     listFlags(path)
-      .filter(({ name }) => !upstream.has(`${commandPath(path)} --${name}`))
+      .filter(({ name }) => !isUpstreamFlag(path, name))
       .map((flag) => formatFlag(flag, `${commandPath(path.slice(1))} --${flag.name}`)),
   );
   return rows.length === 0 ? [] : ["## Flags added to upstream's commands", ...formatFlagTable(rows)];
@@ -67,9 +87,12 @@ function formatAddedFlags(paths: readonly Path[]): string[] {
 function formatPage(opening: string, paths: readonly Path[]): string {
   const runnable = paths.filter((path) => path.at(-1)!.load !== undefined);
   const isAdded = (path: Path): boolean => !upstream.has(commandPath(path));
-  const commands = runnable.filter(isAdded).flatMap(formatCommand);
+  const added = runnable.filter(isAdded);
+  const commonRows = findCommonRows(added);
+  const commands = added.flatMap((path) => formatCommand(path, commonRows));
+  const common = ["## Common flags", ...formatFlagTable(commonRows.toSorted())];
   const flags = formatAddedFlags(runnable.filter((path) => !isAdded(path)));
-  return `${[opening, generated, ...commands, ...flags].join("\n\n")}\n`;
+  return `${[opening, generated, ...commands, ...common, ...flags].join("\n\n")}\n`;
 }
 
 const etcdctlOpening = `# Added etcdctl commands
