@@ -44,7 +44,7 @@ function formatFlagTable(rows: readonly string[]): string[] {
   return rows.length === 0 ? [] : [["| Flag | Default | Meaning |", "|---|---|---|", ...rows].join("\n")];
 }
 
-/** The rows of flags that several commands have in the same form. Of the forms with one name, it is the most frequent. */
+/** The rows that several commands share. If a flag has several forms, only the most frequent one is common. */
 function findCommonRows(paths: readonly Path[]): string[] {
   const byName = Map.groupBy(paths.flatMap(listFlags), ({ name }) => name);
   return [...byName.values()].flatMap((flags) => {
@@ -60,13 +60,14 @@ function formatCommand(path: Path, commonRows: readonly string[]): string[] {
     commonRows.includes(formatFlag(flag)) ? "common" : "own",
   );
   const commonNames = common.map(({ name }) => `\`--${name}\``).join(", ");
+  const commonText = `[Common flags](#common-flags): ${commonNames}.`.replace(/(?=.{121})(.{1,120}) /g, "$1\n");
   return [
     `## ${commandPath(path)}`,
     `\`${[commandPath(path), operands ?? ""].join(" ").trimEnd()}\``,
     `${escapeText(short)}.`,
     ...(long === undefined ? [] : [escapeText(long.trimEnd())]),
     ...formatFlagTable(own.map((flag) => formatFlag(flag))),
-    ...(common.length === 0 ? [] : [`[Common flags](#common-flags):\n${commonNames}.`]),
+    ...(common.length === 0 ? [] : [commonText]),
   ];
 }
 

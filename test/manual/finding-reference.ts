@@ -23,12 +23,12 @@ export function formatFindingReference(): string {
 <!-- Generated from the catalogs of findings; do not edit. To regenerate:
 REWRITE_DOCS=1 npm test -- test/manual/monitoring-reference.quick.test.ts -->
 
-\`etcdctl doctor -w json\` prints an array of findings. \`etcd --check-config=json\` prints one object with \`startable\` and
-\`findings\`. A finding has the fields \`severity\`, \`about\`, \`text\`, \`code\` and \`params\`, and a \`remedy\` unless it is
-\`fine\`. If \`about\` is a member's endpoint, \`member\` has its name.
+\`etcdctl doctor -w json\` prints an array of findings. \`etcd --check-config=json\` prints one object with
+\`startable\` and \`findings\`. A finding has the fields \`severity\`, \`about\`, \`text\`, \`code\` and \`params\`, and
+a \`remedy\` unless it is \`fine\`. If \`about\` is a member's endpoint, \`member\` has its name.
 
-Match on \`code\` and \`params\`, which are stable; the wording may change. The column "Meaning" shows the names in \`params\`
-as code. [Diagnose a fault](../how-to/diagnose.md) has alerts and remedies.
+Match on \`code\` and \`params\`, which are stable; the wording may change. The column "Meaning" shows the names in
+\`params\` as code. [Diagnose a fault](../how-to/diagnose.md) has alerts and remedies.
 
 ## etcdctl doctor
 
