@@ -1,6 +1,5 @@
 // The storage traffic of a large Kubernetes cluster with three API servers.
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { keyOrder } from "../load/key-order.ts";
 import { type Call, randomBelow, randomValue, type Traffic } from "./traffic.ts";
 
 const { Compare, CompareResult, CompareTarget, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
@@ -34,10 +33,11 @@ async function updatePod(call: Call, { pod, revision }: { pod: number; revision:
   return updatePod(call, { pod, revision: Number(responses[0]!.responseRange!.kvs[0]!.modRevision) });
 }
 
-export function kubernetesTraffic(pods: number): Traffic {
+/** @param keyOrder - Returns every number below `count` once, in another order for each pass. */
+export function kubernetesTraffic(pods: number, keyOrder: (count: number, pass: number) => Uint32Array): Traffic {
   const nodes = Math.min(nodesMax, Math.ceil(pods / podsPerNode));
   const revisions = new Float64Array(pods);
-  const [created, updated] = [keyOrder(pods), keyOrder(pods, 1)];
+  const [created, updated] = [keyOrder(pods, 0), keyOrder(pods, 1)];
   const create = async (call: Call, n: number): Promise<void> => {
     revisions[created[n]!] = (await call(Put, podPut(created[n]!))).header!.revision;
   };

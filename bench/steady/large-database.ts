@@ -1,5 +1,6 @@
 // A database of five times the member's memory: steady traffic, a new member, a backup and a restore. Upstream is not
 // measured, as it advises at most 8 GiB.
+
 import { execFile } from "node:child_process";
 import { statfsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -9,6 +10,7 @@ import { promisify } from "node:util";
 import { MemoryLimit } from "../cgroups.ts";
 import { fetchStatus, waitForCatchUp } from "../cluster/cluster.ts";
 import { quantile } from "../load/closed-loop.ts";
+import { keyOrder } from "../load/key-order.ts";
 import { options } from "../options.ts";
 import { type Row, sharedRun } from "../row.ts";
 import { programOf, Server } from "../servers.ts";
@@ -47,7 +49,7 @@ async function measure(first: Server, second: Server, { limit, backup }: Surroun
   const clusterOfFirst = `--initial-cluster=${first.name}=${first.peerUrl}`;
 
   await first.run([clusterOfFirst]);
-  const traffic = kubernetesTraffic(Math.ceil(databaseBytes / podBytes));
+  const traffic = kubernetesTraffic(Math.ceil(databaseBytes / podBytes), keyOrder);
   const steady = await runTraffic(first, { traffic, seconds: options.seconds });
   const hash = await fetchHash(first);
 

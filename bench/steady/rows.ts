@@ -1,7 +1,9 @@
 // One member under traffic at a fixed rate, with compactions.
+
 import { existsSync, statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { quantile } from "../load/closed-loop.ts";
+import { keyOrder } from "../load/key-order.ts";
 import { options } from "../options.ts";
 import { type Row, sharedRun } from "../row.ts";
 import { Server } from "../servers.ts";
@@ -88,6 +90,6 @@ const pods = Math.ceil(50_000 * options.scale);
 const keys = Math.ceil(200_000 * options.scale);
 
 export const rows: readonly Row[] = [
-  ...rowsOf(`Kubernetes with ${pods.toLocaleString("en")} pods`, () => kubernetesTraffic(pods)),
+  ...rowsOf(`Kubernetes with ${pods.toLocaleString("en")} pods`, () => kubernetesTraffic(pods, keyOrder)),
   ...rowsOf(`${keys.toLocaleString("en")} small values with leases and deletes`, () => smallValuesTraffic(keys)),
 ];

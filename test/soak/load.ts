@@ -17,6 +17,11 @@ const retryPauseMs = 200;
 /** The revision of an empty store. */
 const firstRevision = 1;
 
+/** Steps of a prime that is larger than `count` reach every number below it once. */
+function scatterKeys(count: number, pass: number): Uint32Array {
+  return Uint32Array.from({ length: count }, (_, n) => (n * (pass === 0 ? 15_485_863 : 32_452_843)) % count);
+}
+
 export class Load {
   /** Rejects if a watch ends or loses an event. */
   readonly failed: Promise<never>;
@@ -28,7 +33,7 @@ export class Load {
 
   /** The store must be empty. */
   constructor(endpoint: string, pods: number) {
-    this.#traffic = kubernetesTraffic(pods);
+    this.#traffic = kubernetesTraffic(pods, scatterKeys);
     this.#counts = this.#traffic.flows.map(() => 0);
     this.#client = new LightClient({ endpoints: [endpoint], credentials: appUser });
     this.#watchers = Array.from({ length: this.#traffic.watchers }, () => ({
