@@ -28,6 +28,8 @@ export const scenarios: readonly string[] = [
 
 /** These faults start upstream on the appliance's data directory, which needs `etcdutl export` first. */
 const skipped = "Exploratory///MemberDowngrade";
+/** How often a scenario is started if the suite picks one of them. */
+const drawsMax = 10;
 
 /**
  * Runs one scenario, for which the suite picks the settings and the fault at random.
@@ -35,6 +37,13 @@ const skipped = "Exploratory///MemberDowngrade";
  * @returns also the directory with the log and the suite's report, which exists only after a failure
  */
 export async function runScenario(scenario: string, mutant?: string): Promise<RunResult & { directory: string }> {
+  for (let draws = 1; ; draws++) {
+    const result = await runOnce(scenario, mutant);
+    if (result.verdict !== "skipped" || draws === drawsMax) return result;
+  }
+}
+
+async function runOnce(scenario: string, mutant: string | undefined): ReturnType<typeof runScenario> {
   const suite = buildRobustnessSuite(suiteVersion);
   const upstream = join(buildUpstream(mixedVersion), "etcd");
   const directory = mkdtempSync(join(tmpdir(), "etcd-robustness-"));
