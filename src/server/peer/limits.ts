@@ -1,13 +1,17 @@
 // Limits and timeouts for traffic between members, with their source in etcd (package rafthttp) if there is one. Times
 // are in milliseconds, sizes in bytes.
 
-/**
- * A connection is considered broken after being idle this long, or if a write is blocked for this long.
- * ConnReadTimeout, ConnWriteTimeout.
- */
+export interface StreamTimeouts {
+  /** A stream is closed after this long without data. --raft-read-timeout, etcd's ConnReadTimeout. */
+  readonly readMs: number;
+  /** A stream is closed if a write is blocked for this long. --raft-write-timeout, etcd's ConnWriteTimeout. */
+  readonly writeMs: number;
+}
+
+/** The default and the minimum of both timeouts. */
 export const silenceMaxMs = 5_000;
 
-/** Each side of a stream sends heartbeats at this interval. A third of ConnReadTimeout. */
+/** Each side of a stream sends heartbeats at this interval, which suits any read timeout of the other member. */
 export const linkHeartbeatMs = Math.floor(silenceMaxMs / 3);
 
 /** First pause between two attempts to open a stream (etcd: always this), doubled up to the longest. */

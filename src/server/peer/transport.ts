@@ -21,7 +21,7 @@ import {
   type RequestListener,
   respondError,
 } from "./http/server.ts";
-import { remotesMax } from "./limits.ts";
+import { remotesMax, type StreamTimeouts, silenceMaxMs } from "./limits.ts";
 import { isAddressed, type PeerDirectory, serveMessage, serveProbe, serveStream } from "./messages/endpoints.ts";
 import { type LinkDeps, PeerLink, Pipeline } from "./messages/peer-link.ts";
 import type { StreamKind } from "./messages/stream-reader.ts";
@@ -64,6 +64,8 @@ interface TransportDeps {
   readonly probes?: ProbeListener | undefined;
   /** Receives unexpected exceptions of endpoints. @default logs the error */
   readonly onInternalError?: OnInternalError;
+  /** @default `silenceMaxMs` */
+  readonly timeouts?: StreamTimeouts | undefined;
   /** @default over its own pools */
   readonly dial?: PeerDialer;
   /** TLS and the HTTP proxy of the default dialer. */
@@ -109,7 +111,8 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     const { dial } = dialer;
     this.#own = own;
     this.#handler = handler;
-    this.#deps = { clock, logger, metrics, dial, logLimiter };
+    const { timeouts = { readMs: silenceMaxMs, writeMs: silenceMaxMs } } = deps;
+    this.#deps = { clock, logger, metrics, dial, logLimiter, timeouts };
     this.#closeDialer = () => dialer.close();
     this.#movedUrls = deps.movedUrls;
     this.#logLimiter = logLimiter;

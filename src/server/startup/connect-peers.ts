@@ -40,6 +40,7 @@ export function connectPeers(
         metrics: peerMetrics(metrics.etcd, own.memberId.toString(16)),
         onInternalError: internalErrorReporter({ clock, logger, metrics: metrics.etcd }),
         probes,
+        timeouts: { readMs: settings.raftReadTimeoutMs, writeMs: settings.raftWriteTimeoutMs },
         routes: tls.peerRoutes,
         movedUrls: moved && ((id, recorded) => moved.urlsOf(id, recorded)),
       },

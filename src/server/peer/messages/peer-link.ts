@@ -20,7 +20,7 @@ import {
 import { exchange, type PeerDialer, peerUrl, UrlPicker } from "../http/client.ts";
 import { isSameCluster, type PeerIdentity, requestHeaders, storeKindHeaders } from "../http/identity.ts";
 import type { PeerLogLimiter } from "../http/server.ts";
-import { pipelineInFlightMax, pipelineQueueMessagesMax, pipelineTimeoutMs } from "../limits.ts";
+import { pipelineInFlightMax, pipelineQueueMessagesMax, pipelineTimeoutMs, type StreamTimeouts } from "../limits.ts";
 import type { PeerMetrics, StoreKind } from "../port.ts";
 import { Reachability } from "./reachability.ts";
 import { type StreamKind, StreamReader } from "./stream-reader.ts";
@@ -32,6 +32,7 @@ export interface LinkDeps {
   readonly dial: PeerDialer;
   readonly metrics: PeerMetrics;
   readonly logLimiter: PeerLogLimiter;
+  readonly timeouts: StreamTimeouts;
 }
 
 interface LinkOptions {
@@ -136,6 +137,7 @@ export class PeerLink {
     const { deps, peerId } = this.#options;
     return new StreamWriter({
       encoder,
+      timeoutMs: deps.timeouts.writeMs,
       clock: deps.clock,
       onSent: (bytes) => deps.metrics.sentBytes(formatHexId(peerId), bytes),
       onClosed: (reason, lost) => {
@@ -167,6 +169,7 @@ export class PeerLink {
       picker: this.picker,
       reachability: this.#reachability,
       decoder,
+      timeoutMs: deps.timeouts.readMs,
       deliver: receive,
       onStoreKind: (kind) => {
         this.storeKind = kind;

@@ -22,14 +22,7 @@ import {
   requestHeaders,
   storeKindHeaders,
 } from "../http/identity.ts";
-import {
-  dialRetryFirstMs,
-  dialRetryLongestMs,
-  dialRetryRefusedMs,
-  dialTimeoutMs,
-  firstContactMs,
-  silenceMaxMs,
-} from "../limits.ts";
+import { dialRetryFirstMs, dialRetryLongestMs, dialRetryRefusedMs, dialTimeoutMs, firstContactMs } from "../limits.ts";
 import type { StoreKind } from "../port.ts";
 import type { Reachability } from "./reachability.ts";
 import { isConnectionRefused } from "./reachability.ts";
@@ -45,6 +38,7 @@ interface StreamReaderOptions {
   readonly reachability: Reachability;
   /** A new connection starts with a new decoder. */
   readonly decoder: () => StreamDecoder;
+  readonly timeoutMs: number;
   readonly deliver: (message: ReceivedMessage) => void;
   readonly onReceived: (bytes: number) => void;
   /** With the stream, the member says whether it accepts files: see `PeerTransport`. */
@@ -182,7 +176,7 @@ export class StreamReader {
     const reading: State = {
       kind: "reading",
       attempt,
-      timer: this.#silenceTimer(attempt, silenceMaxMs),
+      timer: this.#silenceTimer(attempt, this.#options.timeoutMs),
       openedMs: deps.clock.monotonicMs(),
       lastReadMs: deps.clock.monotonicMs(),
     };
@@ -223,8 +217,9 @@ export class StreamReader {
     const state = this.#state;
     if (state.kind !== "reading" || state.attempt !== attempt) return;
     const silentMs = this.#options.deps.clock.monotonicMs() - state.lastReadMs;
-    if (silentMs >= silenceMaxMs) this.#ended(attempt, `silent for ${silenceMaxMs} ms`);
-    else state.timer = this.#silenceTimer(attempt, silenceMaxMs - silentMs);
+    const { timeoutMs } = this.#options;
+    if (silentMs >= timeoutMs) this.#ended(attempt, `silent for ${timeoutMs} ms`);
+    else state.timer = this.#silenceTimer(attempt, timeoutMs - silentMs);
   }
 
   /** The attempt failed, or the stream broke. */

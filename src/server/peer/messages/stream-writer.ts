@@ -7,7 +7,6 @@ import type { StreamEncoder } from "../codec/msgapp.ts";
 import {
   joinedChunkBytesMax,
   linkHeartbeatMs,
-  silenceMaxMs,
   socketBacklogBytesMax,
   streamQueueBytesMax,
   streamQueueMessagesMax,
@@ -17,6 +16,7 @@ interface StreamWriterOptions {
   /** A new connection starts with a new encoder. */
   readonly encoder: () => StreamEncoder;
   readonly clock: Clock;
+  readonly timeoutMs: number;
   readonly onSent: (bytes: number) => void;
   /** The connection is closed; `lost`: while messages were waiting for it. */
   readonly onClosed: (reason: string, lost: boolean) => void;
@@ -137,8 +137,8 @@ export class StreamWriter {
     const { stuckSinceMs, response, socket, encoder } = connection;
     if (stuckSinceMs === undefined) {
       writeChunk(socket, [encoder.heartbeat], encoder.heartbeat.length);
-    } else if (this.#options.clock.monotonicMs() - stuckSinceMs >= silenceMaxMs) {
-      this.#lost(response, `the reader stalled for ${silenceMaxMs} ms`);
+    } else if (this.#options.clock.monotonicMs() - stuckSinceMs >= this.#options.timeoutMs) {
+      this.#lost(response, `the reader stalled for ${this.#options.timeoutMs} ms`);
       return;
     }
     connection.timer = this.#heartbeatTimer();

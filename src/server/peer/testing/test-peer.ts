@@ -4,6 +4,7 @@ import type { TestContext } from "node:test";
 import type { Clock, LogFields } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import type { ReceivedMessage } from "../../../raft/index.ts";
+import type { StreamTimeouts } from "../limits.ts";
 import { noPeerMetrics, type PeerHandler, type PeerMetrics } from "../port.ts";
 import { createTransport, type ServedTransport } from "../transport.ts";
 
@@ -43,6 +44,7 @@ interface LogLine {
 }
 
 interface TestPeerOptions {
+  readonly timeouts?: StreamTimeouts;
   readonly clock?: Clock;
   readonly clusterId?: bigint;
   readonly serverVersion?: string;
@@ -76,6 +78,7 @@ export class TestPeer {
       { ...this.#handler(), ...options.handler },
       {
         clock: options.clock ?? this.clock,
+        timeouts: options.timeouts,
         logger: {
           debug: (message, fields) => this.log.push({ level: "debug", message, fields }),
           info: (message, fields) => this.log.push({ level: "info", message, fields }),
