@@ -28,6 +28,11 @@ export const scenarios: readonly string[] = [
 
 /** These faults start upstream on the appliance's data directory, which needs `etcdutl export` first. */
 const skipped = "Exploratory///MemberDowngrade";
+/**
+ * The suite's blackhole blocks only connections to a member. Once these time out, the member responds over its own, so
+ * it falls behind only if the leader has 512 unacknowledged appends before that. The default of 5 s is often too short.
+ */
+const readTimeout = "ETCD_RAFT_READ_TIMEOUT=40s";
 /** How often a scenario is started if the suite picks one of them. */
 const drawsMax = 10;
 
@@ -75,6 +80,8 @@ function writeLaunchers(bin: string, mutant: string | undefined): void {
   mkdirSync(bin);
   for (const name of ["etcd", "etcdctl", "etcdutl"] as const) {
     const words = name === "etcd" && mutant !== undefined ? mutated : ownCommand(name);
-    writeFileSync(join(bin, name), `#!/bin/sh\nexec ${words.map(shellQuote).join(" ")} "$@"\n`, { mode: 0o755 });
+    writeFileSync(join(bin, name), `#!/bin/sh\nexport ${readTimeout}\nexec ${words.map(shellQuote).join(" ")} "$@"\n`, {
+      mode: 0o755,
+    });
   }
 }
