@@ -6,6 +6,7 @@ import { gzipHeader } from "./gzip.ts";
 import type { Metadata } from "./metadata.ts";
 import { errorTrailers, okTrailersWith, responseHeadWith } from "./response-headers.ts";
 import { StatusCode, StatusError } from "./status.ts";
+import { extendTimeoutMs } from "./timeout.ts";
 
 /** The result of a call, for metrics. */
 export interface CallReport {
@@ -72,7 +73,7 @@ export interface ServerCall {
   readonly path: string;
   readonly metadata: Metadata;
   readonly peer: Peer;
-  /** On the server's clock; undefined: no deadline. */
+  /** On the server's clock, a little after the client's; undefined: no deadline. */
   readonly deadlineMs: MonotonicMs | undefined;
   /** For what the handler keeps besides the request and queued responses. It is released when the call is closed. */
   readonly memory: Reservation;
@@ -126,7 +127,7 @@ export abstract class Call implements ServerCall {
     this.context = context;
     const isTimed = head.timeoutMs !== undefined || context.hooks.onCallEnd !== undefined;
     this.#startMs = isTimed ? context.clock.monotonicMs() : 0;
-    this.deadlineMs = head.timeoutMs === undefined ? undefined : this.#startMs + head.timeoutMs;
+    this.deadlineMs = head.timeoutMs === undefined ? undefined : this.#startMs + extendTimeoutMs(head.timeoutMs);
     const { kind, isEssential } = classifyCall(head.path);
     stream.memory.classify(kind);
     stream.memory.isEssential = isEssential;

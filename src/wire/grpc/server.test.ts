@@ -255,14 +255,14 @@ test("an etcd error keeps its code and text", async () => {
   client.hangUp();
 });
 
-test("a deadline ends a pending call on the server's clock", async () => {
+test("a deadline ends a pending call after the client's has passed, so that it repeats no write", async () => {
   const { client, clock, held } = setUp();
   const streamId = send(client, { path: "", fields: head("/t.T/Hold", [["grpc-timeout", "250m"]]) });
   await client.settled();
   const reasons: CancelReason[] = [];
   held[0]?.call.onCancel((reason) => reasons.push(reason));
-  assert.equal(held[0]?.call.deadlineMs, 250);
-  await clock.advance(249);
+  assert.equal(held[0]?.call.deadlineMs, 271);
+  await clock.advance(270);
   assert.equal(held[0]?.call.isCancelled, false);
   await clock.advance(1);
   const fields = await trailersOf(client, streamId);
@@ -304,7 +304,7 @@ test("a deadline also ends a call whose body does not arrive", async () => {
     isEnded: false,
   });
   await client.settled();
-  await clock.advance(1000);
+  await clock.advance(1021);
   assert.ok((await trailersOf(client, streamId)).includes("grpc-status: 4"));
   client.hangUp();
 });

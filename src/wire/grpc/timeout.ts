@@ -9,3 +9,12 @@ export function parseTimeoutMs(text: string): number | undefined {
   if (match === null) return undefined;
   return Number(match[1]) * unitMs[match[2]!]!;
 }
+
+/**
+ * How long a server waits before it ends a call with this timeout. The client's own timer must expire first: etcd's Go
+ * client repeats any request, even a write, that gets DEADLINE_EXCEEDED while it has time left. Node's timers can fire
+ * two milliseconds early, and the clocks of two machines run at slightly different rates.
+ */
+export function extendTimeoutMs(timeoutMs: number): number {
+  return timeoutMs + 20 + Math.ceil(timeoutMs / 1_000);
+}
