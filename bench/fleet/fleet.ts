@@ -8,7 +8,7 @@ import { dayMs, Site } from "../../test/lifecycle/site.ts";
 import { eventually } from "../../test/support/cluster/eventually.ts";
 import { type SimulatedProxy, simulateProxy } from "./simulated-proxy.ts";
 
-const patience = { withinMs: 180_000, everyMs: 500 };
+const polling = { withinMs: 180_000, everyMs: 500 };
 
 export class Fleet {
   readonly #site: Site;
@@ -38,7 +38,7 @@ export class Fleet {
   async restartAll(): Promise<void> {
     await Promise.all(this.#proxies.map((proxy) => proxy.restart()));
     const areConnected = async () => this.#proxies.every((proxy) => proxy.countMembers() === 3) || undefined;
-    await eventually("all proxies use all members", areConnected, patience);
+    await eventually("all proxies use all members", areConnected, polling);
   }
 
   /** Makes the certificates of all proxies and members due at once. Resolves when the proxies use new ones. */
@@ -59,7 +59,7 @@ export class Fleet {
       }
       return true;
     };
-    await eventually("all proxies use fresh certificates", probe, patience);
+    await eventually("all proxies use fresh certificates", probe, polling);
   }
 
   /** The members' terms, which every election raises. */
