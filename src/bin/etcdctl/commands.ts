@@ -26,9 +26,10 @@ import {
   moveLeader,
   snapshot,
 } from "./commands/cluster.ts";
+import { cluster } from "./commands/cluster-tasks.ts";
 import { compaction, du, elect, history, lease, lock, ls, makeMirror, tree, txn, watch } from "./commands/keys.ts";
 import { del, get, put } from "./commands/nested.ts";
-import { certs, cluster, restore, undo, webConsole } from "./commands/operations.ts";
+import { certs, restore, undo, webConsole } from "./commands/operations.ts";
 import { auth, role, user } from "./commands/users.ts";
 import { globalFlags } from "./global-flags.ts";
 

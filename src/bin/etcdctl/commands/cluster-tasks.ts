@@ -1,0 +1,200 @@
+// The subcommands of `etcdctl cluster`.
+
+import type { Command, Flag } from "../../../platform/cli/index.ts";
+import { caFlag, stepFlags } from "./operations.ts";
+
+const waitFlag: Flag = { name: "wait", kind: "duration", initial: "10m", help: "how long to wait for one member" };
+
+const restartCommandFlag: Flag = {
+  name: "restart-command",
+  kind: "string",
+  help: "command that restarts a member on another machine, such as 'ssh {host} systemctl restart etcd'; {name} is the member's name",
+};
+
+const settingsFlag: Flag = {
+  name: "file",
+  kind: "string",
+  initial: "/etc/etcd/etcd.conf",
+  help: "settings file of this machine's member",
+};
+
+/** Flags that set the contents of the files for other machines. */
+const machineFlags: readonly Flag[] = [
+  { name: "out", kind: "string", initial: ".", help: "directory for the join files, NAME.join" },
+  { name: "client-port", kind: "int", initial: "2379", help: "port for clients" },
+  { name: "peer-port", kind: "int", initial: "2380", help: "port for other members" },
+  { name: "data-dir", kind: "string", initial: "/var/lib/etcd/default", help: "data directory of the member" },
+];
+
+export const cluster: Command = {
+  name: "cluster",
+  operands: "<subcommand>",
+  short: "Runs multi-step operations on a whole cluster",
+  long: `Each command lists its steps and prompts for confirmation before it changes anything. Run an interrupted
+command again to resume it.
+`,
+  sharedFlags: stepFlags,
+  commands: [
+    {
+      name: "restart",
+      operands: "[options]",
+      short: "Restarts all members, one at a time",
+      long: `Performs a rolling restart, for example after an upgrade. All members must be healthy and caught up. The
+leader transfers leadership first. A restarted member must have the same data as the others before the next
+one is restarted. This machine's member is restarted with systemctl, and the others with --restart-command.
+Without that flag, the command waits for you to restart them.
+
+With --if-changed, it restarts only this machine's member or proxy, and only if its settings or its program have
+changed since it started. Run that on one member's machine at a time.
+`,
+      flags: [
+        {
+          name: "when-safe",
+          kind: "bool",
+          help: "required: restarts a member only while all others are healthy",
+        },
+        {
+          name: "if-changed",
+          kind: "bool",
+          help: "restarts only this machine, if it has new settings or a new release",
+        },
+        settingsFlag,
+        restartCommandFlag,
+        {
+          name: "target-version",
+          kind: "string",
+          help: "the installed etcd version, such as 3.6.16; fails before the first restart if a member cannot change to it",
+        },
+        waitFlag,
+      ],
+      load: async () => (await import("../cluster.ts")).restart,
+    },
+    {
+      name: "grow",
+      operands: "NAME=ADDRESS,... [options]",
+      short: "Adds machines to a running cluster",
+      long: `Writes a join file for each machine. Copy it there and run "etcdctl init --from FILE". This command adds each
+machine as a learner and promotes it when it has caught up. It also writes the new member list to the settings
+of this machine's member, so that the member does not bootstrap an empty cluster if it loses its data. If the
+CA of "etcdctl certs" is on this machine, the join files contain the certificates. They also carry the settings that
+you have added on this machine.
+`,
+      flags: [
+        settingsFlag,
+        caFlag,
+        ...machineFlags,
+        {
+          name: "address",
+          kind: "string",
+          help: "address at which other members reach this machine, if its member listens only on localhost",
+        },
+        {
+          name: "no-wait",
+          kind: "bool",
+          help: "adds one machine as a learner and exits; a run without it promotes it",
+        },
+        restartCommandFlag,
+        { ...waitFlag, initial: "1h" },
+      ],
+      load: async () => (await import("../cluster.ts")).grow,
+    },
+    {
+      name: "add-proxy",
+      operands: "NAME=ADDRESS,... [options]",
+      short: "Writes join files for hosts that run a proxy to the cluster",
+      long: `Run it on the machine of a member. Copy each file to its host, and run "etcdctl init --from FILE" there. Programs
+on that host then reach the cluster at http://localhost:2379. With TLS, the file contains the proxy's certificate,
+which is no user's: with authentication, clients log in as they would at a member.
+`,
+      flags: [
+        settingsFlag,
+        caFlag,
+        ...machineFlags.filter(({ name }) => name !== "peer-port"),
+        { name: "readonly", kind: "bool", help: "the proxies reject writes" },
+        {
+          name: "expose",
+          kind: "bool",
+          help: "the proxies also serve other machines, at ADDRESS; with TLS, only clients with a certificate",
+        },
+      ],
+      load: async () => (await import("../cluster.ts")).addProxy,
+    },
+    {
+      name: "remove",
+      operands: "NAME,... [options]",
+      short: "Removes members and proxies, and revokes their certificates",
+      long: `Run it on the machine of a member that stays. A leader transfers leadership first. A running voter is removed
+only while all other voters are healthy. No file on the removed machine is deleted.
+`,
+      flags: [
+        settingsFlag,
+        caFlag,
+        { name: "all-except", kind: "bool", help: "keeps the named members and proxies, and removes all others" },
+        { name: "dead-only", kind: "bool", help: "keeps members and proxies that are running" },
+      ],
+      load: async () => (await import("../cluster.ts")).remove,
+    },
+    {
+      name: "proxies",
+      operands: "[options]",
+      short: "Lists the proxies with their version, certificate expiry and last contact",
+      flags: [settingsFlag, caFlag],
+      load: async () => (await import("../cluster-inspect.ts")).showProxies,
+    },
+    {
+      name: "host",
+      operands: "[options]",
+      short: "Shows whether this machine is a member or a proxy, and whether it needs a restart",
+      flags: [settingsFlag],
+      load: async () => (await import("../cluster-inspect.ts")).showHost,
+    },
+    {
+      name: "check-settings",
+      operands: "<filename> [options]",
+      short: "Checks variables that are to override this machine's settings, as /etc/default/etcd does",
+      flags: [settingsFlag],
+      load: async () => (await import("../cluster-inspect.ts")).checkSettings,
+    },
+    {
+      name: "recover",
+      operands: "[options]",
+      short: "Recovers a cluster that has permanently lost its quorum",
+      long: `Run it on the machine of a surviving member, while the other survivors are running. It changes nothing if a quorum
+responds, or if the log of another survivor is ahead. This machine's member then restarts as the only member,
+with all its data, and the other survivors are added again. Each gets a join file for "etcdctl init --from",
+which moves its old data aside. Never restart the lost members with their old data.
+`,
+      flags: [
+        settingsFlag,
+        caFlag,
+        ...machineFlags.filter(({ name }) => !name.endsWith("-port")),
+        { name: "without", kind: "strings", help: "names of survivors to remove without comparing their logs" },
+        restartCommandFlag,
+        { ...waitFlag, initial: "1h" },
+      ],
+      load: async () => (await import("../cluster.ts")).recover,
+    },
+    {
+      name: "move",
+      operands: "NAME=ADDRESS,... [options]",
+      short: "Moves members to new addresses",
+      long: `Moves members one at a time while the cluster runs. Each machine must already have its new address. This
+machine's member is changed directly. Every other member gets a join file for "etcdctl init --from", and this
+command waits for it. If the CA of "etcdctl certs" is on this machine, the join files contain certificates for
+the new addresses.
+
+Use --offline if the addresses changed while all members were down. Run it on one machine and copy its join
+files to the others, or run the same command on each machine.
+`,
+      flags: [
+        { name: "offline", kind: "bool", help: "all machines have moved, and the members cannot reach each other" },
+        settingsFlag,
+        caFlag,
+        ...machineFlags.filter(({ name }) => name === "out"),
+        restartCommandFlag,
+        { ...waitFlag, initial: "1h" },
+      ],
+      load: async () => (await import("../cluster.ts")).move,
+    },
+  ],
+};
