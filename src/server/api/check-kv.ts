@@ -1,6 +1,6 @@
 import { etcdError } from "../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
-import { etcdserverpb, PlainPuts } from "../../wire/protobuf/index.ts";
+import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { hasFilter } from "../core/index.ts";
 import { hasDuplicateKey } from "./duplicate-keys.ts";
 
@@ -43,11 +43,6 @@ export function checkDeleteRange(request: etcdserverpb.DeleteRangeRequest): void
 
 /** @param operationsMax - `--max-txn-ops`; a nested transaction gets what the outer one left. */
 export function checkTxn(request: etcdserverpb.TxnRequest, operationsMax: number): void {
-  if (request instanceof PlainPuts) {
-    if (request.keys.length > operationsMax) throw etcdError("TooManyOps");
-    if (request.hasDuplicateKey) throw etcdError("DuplicateKey");
-    return;
-  }
   checkOperations(request, operationsMax);
   if (hasDuplicateKey(request.success) || hasDuplicateKey(request.failure)) throw etcdError("DuplicateKey");
   checkKeptKeys(request, undefined);

@@ -168,30 +168,12 @@ export const deleteRangeResponse: MessageEncoder<Response<DeleteRangeResult>> = 
 export const txnResponse: MessageEncoder<Response<TxnResult>> = {
   size({ header, result }) {
     let size = sizeHeader(header) + (result.succeeded ? 2 : 0);
-    let last: OperationResult | undefined;
-    let lastSize = 0;
-    for (const response of result.responses) {
-      if (response !== last) lastSize = 1 + sizeDelimited(1 + sizeDelimited(sizeOperation(response)));
-      last = response;
-      size += lastSize;
-    }
+    for (const response of result.responses) size += 1 + sizeDelimited(1 + sizeDelimited(sizeOperation(response)));
     return size;
   },
   writeBefore({ header, result }, into, end) {
-    let last: OperationResult | undefined;
-    let lastSize = 0;
-    // Many puts share one result, which is encoded once.
     for (let n = result.responses.length - 1; n >= 0; n--) {
-      const response = result.responses[n]!;
-      if (response === last) {
-        into.copyWithin(end - lastSize, end, end + lastSize);
-        end -= lastSize;
-        continue;
-      }
-      const start = writeDelimiterBefore(3, into, { start: writeOperationBefore(response, into, end), end });
-      last = response;
-      lastSize = end - start;
-      end = start;
+      end = writeDelimiterBefore(3, into, { start: writeOperationBefore(result.responses[n]!, into, end), end });
     }
     if (result.succeeded) end = writeTrueBefore(2, { into, end });
     return writeHeaderBefore(header, into, end);

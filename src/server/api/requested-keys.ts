@@ -1,6 +1,6 @@
 // The key ranges in a request, for the audit log.
 import type { KeyRange } from "../../store/auth/index.ts";
-import { type MethodDescriptor, PlainPuts, services } from "../../wire/protobuf/index.ts";
+import { type MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 import type { BoundedTxn } from "./txn-request.ts";
 
 const KV = services["etcdserverpb.KV"];
@@ -30,10 +30,6 @@ function belowName(name: Buffer): KeyRange {
 
 function* rangesOfTxn(request: BoundedTxn): Iterable<KeyRange> {
   if (request === "too many operations") return;
-  if (request instanceof PlainPuts) {
-    for (const key of request.keys) yield { key, end: "" };
-    return;
-  }
   yield* request.compare.map(rangeOf);
   for (const operation of [...request.success, ...request.failure]) {
     const { requestRange, requestPut, requestDeleteRange, requestTxn } = operation;

@@ -1,5 +1,5 @@
 // The key-values that a request may write, for limits on prefixes.
-import { type etcdserverpb, PlainPuts, services } from "../../wire/protobuf/index.ts";
+import { type etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { candidateKey } from "./candidates.ts";
 import { row } from "./requested-keys.ts";
 import type { BoundedTxn } from "./txn-request.ts";
@@ -37,12 +37,6 @@ function putsOfPut({ key, value, ignoreValue }: etcdserverpb.PutRequest): readon
 /** Includes both branches, as it is not yet known which one runs. */
 function* putsOfTxn(request: BoundedTxn): Iterable<RequestedPut> {
   if (request === "too many operations") return;
-  if (request instanceof PlainPuts) {
-    for (const [n, key] of request.keys.entries()) {
-      yield { key, bytes: key.length + request.value(n).length };
-    }
-    return;
-  }
   for (const { requestPut, requestTxn } of [...request.success, ...request.failure]) {
     if (requestPut !== undefined) yield* putsOfPut(requestPut);
     if (requestTxn !== undefined) yield* putsOfTxn(requestTxn);

@@ -1,5 +1,5 @@
 import type { MessageCodec } from "../../wire/grpc/index.ts";
-import { etcdserverpb, nestingDepthMax, PlainPuts, Reader, readPlainPuts } from "../../wire/protobuf/index.ts";
+import { etcdserverpb, nestingDepthMax, Reader } from "../../wire/protobuf/index.ts";
 
 // A transaction of two megabytes may have a million operations of two bytes each, and decoding those would block the
 // event loop for a tenth of a second. So they are first counted on the wire, which stops at the first one beyond the
@@ -41,13 +41,10 @@ export function boundedTxnCodec(operationsMax: number): MessageCodec<BoundedTxn>
     writeBefore: (message, into, end) =>
       message === "too many operations" ? end : TxnRequest.writeBefore(message, into, end),
     decode(bytes, start, end) {
-      const puts = readPlainPuts(bytes, { start, end }, operationsMax);
-      if (puts !== undefined) return puts;
       const count = new OperationCount(bytes, operationsInAllMax(operationsMax));
       if (!count.fits({ start, end, depth: 0 }, operationsMax)) return "too many operations";
       return TxnRequest.decode(bytes, start, end);
     },
-    hasLeft: (message, bytes) => message instanceof PlainPuts && !message.isIn(bytes),
   };
 }
 

@@ -1,7 +1,7 @@
 // The comparisons of a transaction. A comparison is true if it is true for every key in its range. A missing key
 // compares as all zeros, except that a comparison of its value is always false.
 import { etcdError } from "../../platform/base/index.ts";
-import { etcdserverpb, mvccpb, PlainPuts } from "../../wire/protobuf/index.ts";
+import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import type { Found, Payload, Store } from "../mvcc/index.ts";
 import type { KeyTxn } from "./key-txn.ts";
 import { decode, keyRangeQuery } from "./range.ts";
@@ -48,7 +48,6 @@ export function checkComparedKeys(
   { store, readLimits }: Pick<KeySpace, "store" | "readLimits">,
   request: etcdserverpb.TxnRequest,
 ): void {
-  if (request instanceof PlainPuts) return;
   const budget = new ReadBudget(store, readLimits);
   for (const txn of allTxns(request)) {
     for (const compare of txn.compare) {

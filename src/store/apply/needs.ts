@@ -1,6 +1,6 @@
 // The permissions that key-value requests need, as upstream members decide them (etcdserver/apply: apply_auth.go).
 
-import { type etcdserverpb, PlainPuts } from "../../wire/protobuf/index.ts";
+import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { KeyRange, Need } from "../auth/index.ts";
 import type { Lessor } from "../lease/index.ts";
 import { allTxns } from "./txn-tree.ts";
@@ -36,9 +36,6 @@ export function needsOfDeleteRange(request: etcdserverpb.DeleteRangeRequest): Ne
 
 /** For both branches, including nested transactions. */
 export function needsOfTxn(request: etcdserverpb.TxnRequest, leases: Leases): Need[] {
-  if (request instanceof PlainPuts) {
-    return request.keys.map((key) => ({ to: "write", key, end: "" }));
-  }
   const needs: Need[] = [];
   for (const { compare, success, failure } of allTxns(request)) {
     for (const one of compare) needs.push(needOfRange(one));

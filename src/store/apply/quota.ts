@@ -1,4 +1,4 @@
-import { type etcdserverpb, PlainPuts } from "../../wire/protobuf/index.ts";
+import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { allTxns } from "./txn-tree.ts";
 
 /** etcd's default quota: `--quota-backend-bytes 0`. */
@@ -32,9 +32,6 @@ export function costOfPut(request: etcdserverpb.PutRequest): number {
 
 /** The cost of the more expensive branch, including nested transactions. */
 export function costOfTxn(request: etcdserverpb.TxnRequest): number {
-  if (request instanceof PlainPuts) {
-    return keyValueOverheadBytes * request.keys.length + request.pairBytes;
-  }
   const txns = allTxns(request);
   if (txns.length === 1) return costOfLevel(request, noCosts);
   const costs = new Map<etcdserverpb.TxnRequest, number>();

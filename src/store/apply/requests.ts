@@ -2,7 +2,7 @@
 // request give the same result on every member.
 
 import { etcdError } from "../../platform/base/index.ts";
-import { etcdserverpb, PlainPuts } from "../../wire/protobuf/index.ts";
+import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Need } from "../auth/index.ts";
 import { compareMinors, hasV34Members, parseVersion, type Version } from "../membership/index.ts";
 import { applyAlarm } from "./alarms.ts";
@@ -14,7 +14,7 @@ import { costOfPut, costOfTxn, hasOnlyNestedPuts, leaseCostBytes } from "./quota
 import { clampToNumber } from "./range.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
 import { begin, type Steps, Unfinished } from "./steps.ts";
-import { deleteRange, put, putAll, txn } from "./txn.ts";
+import { deleteRange, put, txn } from "./txn.ts";
 import { UnsupportedEntryError } from "./unsupported-entry-error.ts";
 import { authHandlers } from "./users.ts";
 import { applyV2 } from "./v2.ts";
@@ -81,15 +81,7 @@ const clusterChange = {
 /** Frequent kinds come first, as `kindOf` checks them in this order. */
 const handlers = {
   put: { apply: put, costBytes: costOfPut, needs: needsOfPut, touchesData: true },
-  txn: {
-    apply: (state: ReplicatedState, request: etcdserverpb.TxnRequest, entry: AppliedEntry) =>
-      request instanceof PlainPuts && request.keys.length <= state.stepKeys
-        ? putAll(state, request)
-        : txn(state, request, entry),
-    costBytes: costOfTxn,
-    needs: needsOfTxn,
-    touchesData: true,
-  },
+  txn: { apply: txn, costBytes: costOfTxn, needs: needsOfTxn, touchesData: true },
   deleteRange: { apply: deleteRange, needs: needsOfDeleteRange, touchesData: true },
   leaseGrant: { apply: grantLease, costBytes: () => leaseCostBytes, touchesData: true },
   leaseRevoke: {

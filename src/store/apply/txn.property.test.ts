@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdError } from "../../platform/base/index.ts";
 import { fc } from "../../platform/base/testing/fast-check.ts";
-import { etcdserverpb, PlainPuts, readPlainPuts } from "../../wire/protobuf/index.ts";
+import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { openEnd } from "../mvcc/index.ts";
 import { clientError } from "./client-error.ts";
 import { decode } from "./range.ts";
@@ -11,7 +11,7 @@ import type { ReplicatedState } from "./replicated-state.ts";
 import type { OperationResult, TxnResult } from "./results.ts";
 import { Unfinished } from "./steps.ts";
 import { openState } from "./testing/key-space.ts";
-import { putAll, txn } from "./txn.ts";
+import { txn } from "./txn.ts";
 
 type RequestOp = etcdserverpb.RequestOp;
 type TxnRequest = etcdserverpb.TxnRequest;
@@ -234,17 +234,7 @@ function txnOf(write: fc.Arbitrary<RequestOp>): fc.Arbitrary<TxnRequest> {
     };
   }).txn;
 }
-/** As read from the wire, where such a transaction is decoded differently. */
-const plainPuts = fc
-  .uniqueArray(fc.record({ key, value }), { minLength: 1, selector: (pair) => text(pair.key) })
-  .map((pairs) => {
-    const success = pairs.map((pair) => RequestOp.create({ requestPut: PutRequest.create(pair) }));
-    const bytes = TxnRequest.encode(TxnRequest.create({ success }));
-    const puts = readPlainPuts(bytes, { start: 0, end: bytes.length }, pairs.length);
-    assert.ok(puts !== undefined);
-    return puts;
-  });
-const request = fc.oneof(txnOf(deletion), txnOf(keepingPut), plainPuts);
+const request = fc.oneof(txnOf(deletion), txnOf(keepingPut));
 
 function rejectionOf(run: () => unknown): unknown {
   try {
@@ -276,7 +266,7 @@ test("transactions of any shape respond, write and fail as the API documents", a
       const model = new Model();
       for (const one of requests) {
         const response = rejectionOf(() => {
-          const result = one instanceof PlainPuts ? putAll(state, one) : stepByStep(state, one);
+          const result = stepByStep(state, one);
           assert.equal(result.revision, state.store.currentRevision);
           return told(result);
         });

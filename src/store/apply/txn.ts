@@ -1,5 +1,5 @@
 // The requests that write keys: put, delete and transaction.
-import type { etcdserverpb, PlainPuts } from "../../wire/protobuf/index.ts";
+import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { type ClientPresence, inKeyTxn, type KeyTxn, needsExisting, writePut } from "./key-txn.ts";
 import type { KeySpace } from "./replicated-state.ts";
 import type { DeleteRangeResult, OperationResult, PutResult, TxnResult } from "./results.ts";
@@ -23,26 +23,6 @@ export function put(
   const write = space.store.write();
   writePut(space, write, { key: request.key.toString("latin1"), value, lease });
   return { kind: "put", revision: write.end().revision, previous: undefined };
-}
-
-/** A transaction of plain puts cannot fail. */
-export function putAll(space: KeySpace, puts: PlainPuts): TxnResult {
-  const { lessor, metrics, store } = space;
-  const { keys } = puts;
-  const txn = store.write();
-  for (let n = 0; n < keys.length; n++) {
-    const key = keys[n]!;
-    txn.put(key, puts.value(n), 0n);
-    lessor.attach(0n, key);
-  }
-  if (keys.length > 1) metrics.etcd_mvcc_txn_total.inc();
-  metrics.etcd_mvcc_put_total.inc(keys.length);
-  metrics.etcd_debugging_mvcc_total_put_size_in_bytes.inc(puts.pairBytes);
-  const { revision } = txn;
-  txn.end();
-  const response: PutResult = { kind: "put", revision, previous: undefined };
-  const responses = Array<PutResult>(keys.length).fill(response);
-  return { kind: "txn", revision, succeeded: true, responses };
 }
 
 export function deleteRange(

@@ -15,8 +15,6 @@ export interface MessageCodec<T> extends MessageEncoder<T> {
   decode(bytes: Buffer, start: number, end: number): T;
   /** Stricter than `decode`, for messages with strings. @default decode */
   decodeRequest?(bytes: Buffer, start: number, end: number): T;
-  /** Whether `message`, decoded from `bytes`, no longer has any views of them that are in use. @default false */
-  hasLeft?(message: T, bytes: Buffer): boolean;
 }
 
 /** A method, as described by `wire/protobuf`. */

@@ -1,4 +1,4 @@
-import { etcdError, freeBuffer, smallCallBytes } from "../../platform/base/index.ts";
+import { etcdError, smallCallBytes } from "../../platform/base/index.ts";
 import type { Http2Stream, StreamReceiver } from "../http2/index.ts";
 import { Call, type CallContext, type CallHead, type ServerCall } from "./call.ts";
 import { decodeFailure } from "./decode-failure.ts";
@@ -54,8 +54,6 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver, Messa
   #bytes: Buffer | undefined;
   #start = 0;
   #end = 0;
-  /** The request's buffer contains nothing else. */
-  #isAlone = false;
 
   constructor(
     stream: Http2Stream,
@@ -110,8 +108,6 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver, Messa
     this.#bytes = bytes;
     this.#start = start;
     this.#end = end;
-    // Any chunk of a socket also has a frame's header.
-    this.#isAlone = end - start === bytes.length;
     // The client may delay the end of the body forever.
     this.memory.awaitClient(true);
   }
@@ -159,7 +155,6 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver, Messa
     } catch (error) {
       this.failWith(error);
     }
-    if (this.#isAlone && this.#method.request.hasLeft?.(request, bytes)) freeBuffer(bytes);
   }
 
   #await(response: Promise<Response | LargeMessage>): void {

@@ -7,7 +7,6 @@ export { formatGoError } from "./go-errors.ts";
 export { nestingDepthMax } from "./limits.ts";
 export { decodeEntry, type EntryContent, encodeEntry } from "./log-entry.ts";
 export { decodeInParts, encodeInParts } from "./message-parts.ts";
-export { PlainPuts, readPlainPuts } from "./plain-puts.ts";
 export { ProtobufError, type ProtobufErrorReason } from "./protobuf-error.ts";
 export { Reader } from "./reader.ts";
 export {

@@ -1,76 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fc } from "../../platform/base/testing/fast-check.ts";
 import { etcdserverpb } from "./generated/index.ts";
 import { decodeEntry, encodeEntry } from "./log-entry.ts";
-import { PlainPuts, readPlainPuts } from "./plain-puts.ts";
 import { ProtobufError } from "./protobuf-error.ts";
-import { Reader } from "./reader.ts";
 import { nestTxn } from "./testing/nest-txn.ts";
 
-const { InternalRaftRequest, PutRequest, Request, RequestHeader, RequestOp, TxnRequest } = etcdserverpb;
+const { InternalRaftRequest, PutRequest, Request, RequestOp, TxnRequest } = etcdserverpb;
 
 function decodeRequest(data: Buffer): etcdserverpb.InternalRaftRequest {
   const content = decodeEntry(data);
   assert.equal(content.kind, "v3");
   return content.request;
 }
-
-const value = fc.nat(300).map((length) => Buffer.alloc(length, "v"));
-const success = fc
-  .array(fc.record({ key: fc.nat(9_999).map((n) => Buffer.from(`key-${n}`)), value }), { minLength: 1, maxLength: 100 })
-  .map((pairs) => pairs.map((pair) => RequestOp.create({ requestPut: PutRequest.create(pair) })));
-const id = fc.bigInt({ min: 1n, max: 2n ** 64n - 1n });
-
-test("a transaction of plain puts becomes the same entry as with the codec", () => {
-  fc.assert(
-    fc.property(success, id, (operations, requestId) => {
-      const header = RequestHeader.create({ id: requestId });
-      const txn = TxnRequest.create({ success: operations });
-      const expected = InternalRaftRequest.encode(InternalRaftRequest.create({ header, txn }));
-      const bytes = TxnRequest.encode(txn);
-      const puts = readPlainPuts(bytes, { start: 0, end: bytes.length }, operations.length)!;
-      const entry = encodeEntry(InternalRaftRequest.create({ header, txn: puts }));
-      assert.deepEqual(entry, expected);
-      const decoded = decodeRequest(entry);
-      assert.ok(decoded.txn instanceof PlainPuts);
-      assert.deepEqual(decoded.header, header);
-      assert.deepEqual(InternalRaftRequest.encode(decoded), expected);
-    }),
-  );
-});
-
-test("other entries, including corrupt ones, are encoded and decoded by the codec", () => {
-  const outcome = (run: () => etcdserverpb.InternalRaftRequest): unknown => {
-    try {
-      return InternalRaftRequest.encode(run());
-    } catch (error) {
-      return String(error);
-    }
-  };
-  const entry = success.map((operations) =>
-    InternalRaftRequest.encode(
-      InternalRaftRequest.create({
-        txn: TxnRequest.create({ success: operations }),
-        put: PutRequest.create({ key: Buffer.from("k") }),
-      }),
-    ),
-  );
-  const txnFirst = success.map((operations) =>
-    InternalRaftRequest.encode(InternalRaftRequest.create({ txn: TxnRequest.create({ success: operations }) })),
-  );
-  fc.assert(
-    fc.property(fc.oneof(entry, txnFirst), fc.nat(), fc.nat(255), fc.nat(3), (whole, at, byte, cut) => {
-      const data = whole.subarray(0, whole.length - cut);
-      data[at % data.length] = byte;
-      assert.deepEqual(
-        outcome(() => decodeRequest(data)),
-        outcome(() => new Reader(data).message(InternalRaftRequest, "committed")),
-      );
-    }),
-    { numRuns: 500 },
-  );
-});
 
 const key = Buffer.from("k");
 const putOf = (unknown: Buffer) => InternalRaftRequest.create({ put: PutRequest.create({ key, unknown }) });

@@ -3,10 +3,8 @@
 // InternalRaftRequest.
 import type { AnyMessage } from "./codec.ts";
 import { etcdserverpb } from "./generated/index.ts";
-import { PlainPuts, readPlainPuts } from "./plain-puts.ts";
 import { ProtobufError } from "./protobuf-error.ts";
 import { Reader } from "./reader.ts";
-import { sizeDelimited, writeVarint } from "./varint.ts";
 
 type InternalRaftRequest = etcdserverpb.InternalRaftRequest;
 const { InternalRaftRequest, Request } = etcdserverpb;
@@ -15,16 +13,13 @@ export type EntryContent =
   | { readonly kind: "v3"; readonly request: InternalRaftRequest }
   | { readonly kind: "v2"; readonly request: etcdserverpb.Request };
 
-/** Field 6, a message. It comes first, as only the header (100) is present besides it. */
-const txnTag = 0x32;
-
 /**
  * Decodes a committed entry. Accepts everything that an upstream member can propose.
  * @throws {ProtobufError} if the data is neither kind of request; such an entry must not be skipped
  */
 export function decodeEntry(data: Buffer): EntryContent {
   try {
-    const request = decodePlainPuts(data) ?? new Reader(data).message(InternalRaftRequest, "committed");
+    const request = new Reader(data).message(InternalRaftRequest, "committed");
     return { kind: "v3", request };
   } catch (error) {
     if (!(error instanceof ProtobufError)) throw error;
@@ -51,7 +46,6 @@ function decodeV2(data: Buffer): etcdserverpb.Request | undefined {
  * @throws {ProtobufError} if some member could not decode the request
  */
 export function encodeEntry(request: InternalRaftRequest): Buffer {
-  if (request.txn instanceof PlainPuts) return encodePlainPuts(request, request.txn);
   const data = InternalRaftRequest.encode(request);
   if (isFlatAndKnown(request)) return data;
   const reader = new Reader(data);
@@ -73,34 +67,4 @@ function isFlat(operation: etcdserverpb.RequestOp): boolean {
 
 function isKnown(message: AnyMessage | undefined): boolean {
   return message !== undefined && message.unknown === undefined;
-}
-
-/** Copies the bytes that the client sent. */
-function encodePlainPuts({ header }: InternalRaftRequest, txn: PlainPuts): Buffer {
-  const rest = InternalRaftRequest.create({ header });
-  const length = txn.encodedBytes;
-  const headAndTxn = 1 + sizeDelimited(length);
-  const data = Buffer.allocUnsafe(headAndTxn + InternalRaftRequest.size(rest));
-  data[0] = txnTag;
-  txn.moveTo(data, writeVarint(length, data, 1));
-  InternalRaftRequest.write(rest, data, headAndTxn);
-  return data;
-}
-
-function decodePlainPuts(data: Buffer): InternalRaftRequest | undefined {
-  if (data[0] !== txnTag) return undefined;
-  let start = 1;
-  let length = 0;
-  for (let shift = 0; ; shift += 7) {
-    const byte = data[start++];
-    if (byte === undefined || shift > 21) return undefined;
-    length |= (byte & 0x7f) << shift;
-    if (byte < 0x80) break;
-  }
-  const end = start + length;
-  if (end > data.length) return undefined;
-  const txn = readPlainPuts(data, { start, end }, Number.POSITIVE_INFINITY);
-  if (txn === undefined) return undefined;
-  const rest = new Reader(data, end).message(InternalRaftRequest, "committed");
-  return rest.txn === undefined ? { ...rest, txn } : undefined;
 }

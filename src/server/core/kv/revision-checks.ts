@@ -3,7 +3,7 @@
 // apply its writes while the proposer does not. They do check nested ranges, so each range with a revision is proposed
 // in a nested transaction of its own.
 import type { TxnResult } from "../../../store/apply/index.ts";
-import { etcdserverpb, PlainPuts } from "../../../wire/protobuf/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 
 type TxnRequest = etcdserverpb.TxnRequest;
 type RequestOp = etcdserverpb.RequestOp;
@@ -25,7 +25,6 @@ export function withRevisionChecks(
   request: TxnRequest,
   propose: (request: TxnRequest) => Promise<TxnResult>,
 ): Promise<TxnResult> {
-  if (request instanceof PlainPuts) return propose(request);
   const { compare, success, failure } = request;
   if (!success.some(hasRevision) && !failure.some(hasRevision)) return propose(request);
   const nested = TxnRequest.create({ compare, success: success.map(nest), failure: failure.map(nest) });

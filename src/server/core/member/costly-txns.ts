@@ -1,6 +1,6 @@
 import { type Cancellable, EtcdError, Semaphore } from "../../../platform/base/index.ts";
 import { allTxns } from "../../../store/apply/index.ts";
-import { type etcdserverpb, PlainPuts } from "../../../wire/protobuf/index.ts";
+import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
 
 /** A transaction is costly if applying it reads more values than this, besides those of single-key comparisons. */
 const cheapValuesMax = 32;
@@ -42,7 +42,6 @@ export class CostlyTxns {
   }
 
   #isCostly(txn: etcdserverpb.TxnRequest): boolean {
-    if (txn instanceof PlainPuts) return false;
     let values = 0;
     for (const { compare, success, failure } of allTxns(txn)) {
       for (const range of compare) {

@@ -33,7 +33,7 @@ import {
 } from "../../../store/membership/index.ts";
 import type { HeldHistory, KeyState, KeyValueHash, Reading } from "../../../store/mvcc/index.ts";
 import type { WatchHub, WatchSink, WatchStream } from "../../../store/watch/index.ts";
-import { etcdserverpb, PlainPuts } from "../../../wire/protobuf/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { PeerHash, PeerQueries } from "../../peer/index.ts";
 import type { LeaderClient } from "../consensus/leader-client.ts";
 import type { LeaderWatch } from "../consensus/leader-watch.ts";
@@ -448,6 +448,5 @@ function rethrowForClient(error: unknown): never {
 }
 
 function isReadOnly(request: etcdserverpb.TxnRequest): boolean {
-  if (request instanceof PlainPuts) return false;
   return [...request.success, ...request.failure].every((op) => op.requestRange !== undefined);
 }
