@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { EtcdError } from "../../src/platform/base/index.ts";
 import type { SeededRandom } from "../../src/platform/base/testing/seeded-random.ts";
 import { byTier, testSeeds } from "../../src/platform/base/testing/test-run.ts";
-import { type Member, pairOf } from "../../src/server/core/index.ts";
+import { decodePayload, type Member } from "../../src/server/core/index.ts";
 import { etcdserverpb } from "../../src/wire/protobuf/index.ts";
 import { afterOperation, emptyKeySpace, type KeySpaceState, type Operation, requestOf } from "./key-space-model.ts";
 import { beginLife, type Life, Machine, passTimeUntil, settle } from "./member-life.ts";
@@ -70,7 +70,7 @@ class History {
 async function readState(member: Member): Promise<KeySpaceState> {
   const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
   const found = await member.range(RangeRequest.create(everything));
-  const pairs = found.payloads.map(pairOf).map((pair) => ({
+  const pairs = found.payloads.map(decodePayload).map((pair) => ({
     key: pair.key.toString(),
     value: pair.value.toString(),
     created: pair.createRevision,
@@ -120,7 +120,7 @@ async function checkPast(member: Member, past: ReadonlyMap<number, KeySpaceState
     const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
     const found = await member.range(RangeRequest.create({ ...everything, revision: BigInt(revision) }));
     assert.deepEqual(
-      found.payloads.map((payload) => pairOf(payload).modRevision),
+      found.payloads.map((payload) => decodePayload(payload).modRevision),
       sorted(state).pairs.map(({ modified }) => modified),
       `revision ${revision}`,
     );

@@ -49,10 +49,10 @@ function examineAlarms(facts: ClusterFacts, ofHashes: readonly Finding[]): Findi
   if (alarms.length === 0) return [finding("alarms-none", about)];
   const revision = Math.max(...servers.map(({ status }) => status?.header?.revision ?? 0));
   return alarms.map(({ memberId: id, alarm }) => {
-    const who = { memberId: id.toString(16), member: id === 0n ? null : nameMember(facts, id) };
-    if (alarm === AlarmType.NOSPACE) return finding("alarm-nospace", about, { ...who, revision });
+    const raisedBy = { memberId: id.toString(16), member: id === 0n ? null : nameMember(facts, id) };
+    if (alarm === AlarmType.NOSPACE) return finding("alarm-nospace", about, { ...raisedBy, revision });
     const unchecked = listUnchecked(facts, ofHashes);
-    return finding("alarm-corrupt", about, { ...who, ...(unchecked && { unchecked }) });
+    return finding("alarm-corrupt", about, { ...raisedBy, ...(unchecked && { unchecked }) });
   });
 }
 

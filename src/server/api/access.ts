@@ -1,12 +1,12 @@
 // The permission that a method needs while authentication is enabled.
-import type { Need } from "../../store/auth/index.ts";
+import type { RequiredPermission } from "../../store/auth/index.ts";
 import type { MethodDescriptor, services } from "../../wire/protobuf/index.ts";
 
 /**
  * "per request": the permission depends on the request, so the handler passes the caller to the member, which checks
  * it. A caller without a user may do nothing.
  */
-type Access = "open" | "per request" | Extract<Need["to"], "enter" | "administer">;
+type Access = "open" | "per request" | Extract<RequiredPermission["to"], "enter" | "administer">;
 
 type Methods<Service extends keyof typeof services> = {
   readonly [Name in keyof (typeof services)[Service]]: Access;
@@ -77,7 +77,7 @@ const access: { readonly [Service in keyof typeof services]: Methods<Service> } 
   "grpc.health.v1.Health": { Check: "open", List: "open", Watch: "open" },
 };
 
-const needs = new Map<string, Need | undefined>();
+const needs = new Map<string, RequiredPermission | undefined>();
 for (const [service, methods] of Object.entries(access)) {
   for (const [name, to] of Object.entries(methods)) {
     const isDecidedLater = to === "open" || to === "per request";
@@ -86,6 +86,6 @@ for (const [service, methods] of Object.entries(access)) {
 }
 
 /** undefined if the method is open or its handler checks permissions. */
-export function requiredPermission({ path }: Pick<MethodDescriptor, "path">): Need | undefined {
+export function requiredPermission({ path }: Pick<MethodDescriptor, "path">): RequiredPermission | undefined {
   return needs.get(path);
 }

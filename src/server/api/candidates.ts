@@ -1,5 +1,5 @@
 import { etcdserverpb, type mvccpb } from "../../wire/protobuf/index.ts";
-import { type Member, pairOf } from "../core/index.ts";
+import { decodePayload, type Member } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
 import { type Caller, onCancelled } from "./method.ts";
 
@@ -91,7 +91,7 @@ async function findPredecessor(
   });
   const [last] = (await member.range(request, caller.who)).payloads;
   if (last === undefined) return undefined;
-  const { key, createRevision } = pairOf(last);
+  const { key, createRevision } = decodePayload(last);
   return { key: key.toString("latin1"), createRevision };
 }
 

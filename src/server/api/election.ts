@@ -1,6 +1,6 @@
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, v3electionpb } from "../../wire/protobuf/index.ts";
-import { type Member, pairOf, type RangeResult } from "../core/index.ts";
+import { decodePayload, type Member, type RangeResult } from "../core/index.ts";
 import {
   candidateKey,
   createdAt,
@@ -37,7 +37,7 @@ export async function campaign(
   let previous: Buffer | undefined;
   const leader = () => LeaderKey.create({ name: request.name, key, rev: BigInt(revision), lease });
   if (!entered.succeeded) {
-    const own = pairOf((entered.responses[0] as RangeResult).payloads[0]!);
+    const own = decodePayload((entered.responses[0] as RangeResult).payloads[0]!);
     revision = own.createRevision;
     previous = own.value;
   }
@@ -118,5 +118,5 @@ export async function leader(
   const result = await member.range(oldestCandidate(request.name), who);
   const oldest = result.payloads[0];
   if (oldest === undefined) throw etcdError("ElectionNoLeader");
-  return LeaderResponse.create({ header: member.header(result.revision), kv: pairOf(oldest) });
+  return LeaderResponse.create({ header: member.header(result.revision), kv: decodePayload(oldest) });
 }

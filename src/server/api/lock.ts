@@ -1,6 +1,6 @@
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, v3lockpb } from "../../wire/protobuf/index.ts";
-import { type Member, pairOf, type RangeResult } from "../core/index.ts";
+import { decodePayload, type Member, type RangeResult } from "../core/index.ts";
 import {
   candidateKey,
   createdAt,
@@ -67,5 +67,5 @@ export async function unlock(
 
 function firstKeyValue(result: RangeResult) {
   const first = result.payloads[0];
-  return first === undefined ? undefined : pairOf(first);
+  return first === undefined ? undefined : decodePayload(first);
 }

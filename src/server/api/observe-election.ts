@@ -1,6 +1,6 @@
 import { type Clock, smallCallBytes } from "../../platform/base/index.ts";
 import { type mvccpb, v3electionpb } from "../../wire/protobuf/index.ts";
-import { type Member, pairOf } from "../core/index.ts";
+import { decodePayload, type Member } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
 import { candidatePrefix, oldestCandidate } from "./candidates.ts";
 import type { Caller } from "./method.ts";
@@ -62,7 +62,7 @@ class ElectionObserver {
         if (!key.startsWith(this.#prefix)) continue;
         this.#changedAt = revision;
         if (key !== this.#leader) continue;
-        if (kind === "put") this.#show(pairOf(payload), revision);
+        if (kind === "put") this.#show(decodePayload(payload), revision);
         else this.#leader = undefined;
       }
       // As in etcd, a failed search ends nothing: the next change starts another one.
@@ -85,7 +85,7 @@ class ElectionObserver {
         if (this.#changedAt > found.revision) continue;
         const oldest = found.payloads[0];
         if (oldest === undefined) return;
-        const kv = pairOf(oldest);
+        const kv = decodePayload(oldest);
         this.#leader = kv.key.toString("latin1");
         this.#show(kv, found.revision);
         return;

@@ -1,6 +1,6 @@
 export {
   type DeleteRangeResult,
-  decode as pairOf,
+  decodePayload,
   hasFilter,
   type OperationResult,
   type PutResult,

@@ -5,7 +5,7 @@ import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { MemoryDisk } from "../../platform/base/testing/memory-disk.ts";
 import { SeededRandom } from "../../platform/base/testing/seeded-random.ts";
 import { Metrics } from "../../platform/host/index.ts";
-import { decode } from "../../store/apply/index.ts";
+import { decodePayload } from "../../store/apply/index.ts";
 import { silentLogger } from "../../store/apply/testing/key-space.ts";
 import { createMemoryDisk } from "../../store/backend/testing/memory-backend.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
@@ -94,7 +94,7 @@ class Cluster {
   async get(member: Member, key: string): Promise<string | undefined> {
     const range = Promise.resolve(member.range(RangeRequest.create({ key: Buffer.from(key) })));
     const { payloads } = await this.passTimeUntil(range);
-    return payloads[0] && decode(payloads[0]).value.toString();
+    return payloads[0] && decodePayload(payloads[0]).value.toString();
   }
 }
 

@@ -4,7 +4,7 @@ import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import type { Found, Payload, Store } from "../mvcc/index.ts";
 import type { KeyTxn } from "./key-txn.ts";
-import { decode, keyRangeQuery } from "./range.ts";
+import { decodePayload, keyRangeQuery } from "./range.ts";
 import { ReadBudget } from "./read-budget.ts";
 import type { KeySpace } from "./replicated-state.ts";
 import type { Steps } from "./steps.ts";
@@ -58,7 +58,7 @@ export function checkComparedKeys(
 }
 
 function holdsForAll(compare: Compare, payloads: readonly Payload[]): boolean {
-  return payloads.every((payload) => holds(compare, decode(payload)));
+  return payloads.every((payload) => holds(compare, decodePayload(payload)));
 }
 
 export function holdsForNone(compare: Compare): boolean {

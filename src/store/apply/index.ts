@@ -3,11 +3,11 @@ export { checkComparedKeys, compareInSteps } from "./compare.ts";
 export { DeferredReads, keptBytesDefault, sizeOfField } from "./deferred-reads.ts";
 export { sortInSteps } from "./item-steps.ts";
 export type { LeaseGranted } from "./leases.ts";
-export { needOfRange, needsOfTxn } from "./needs.ts";
+export { permissionForRange, permissionsForTxn } from "./permissions.ts";
 export { Quota } from "./quota.ts";
 export {
   clampToNumber,
-  decode,
+  decodePayload,
   hasFilter,
   limitOf,
   rangeQuery,
@@ -22,9 +22,9 @@ export {
   isKnownToAll,
   kindOf,
   mayPropose,
-  needsOf,
   type RequestKind,
   type ResultOf,
+  requiredPermissions,
 } from "./requests.ts";
 export type {
   DeleteRangeResult,

@@ -2,7 +2,7 @@ import { assert, etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { type Found, type KeyState, type Payload, type RangeQuery, singleKey, type WriteTxn } from "../mvcc/index.ts";
 import { DeferredReads, sizeOfField } from "./deferred-reads.ts";
-import { decode, keyRangeQuery, rangeQuery, shapeRange } from "./range.ts";
+import { decodePayload, keyRangeQuery, rangeQuery, shapeRange } from "./range.ts";
 import { ReadBudget } from "./read-budget.ts";
 import type { KeySpace } from "./replicated-state.ts";
 import type { DeleteRangeResult, OperationResult, PutResult, RangeResult } from "./results.ts";
@@ -173,7 +173,7 @@ export class KeyTxn {
     if (needsExisting(request)) {
       const [payload] = (yield* whenLoaded(() => this.#write.range(query))).payloads;
       assert(payload !== undefined, "puts are checked before anything is written");
-      const existing = decode(payload);
+      const existing = decodePayload(payload);
       this.#work += Math.floor(existing.value.length / valueBytesPerKey);
       if (request.ignoreValue) value = existing.value;
       if (request.ignoreLease) lease = existing.lease;

@@ -7,7 +7,7 @@ import { type Key, openEnd } from "../mvcc/index.ts";
 import { compareInSteps, holds, holdsForNone } from "./compare.ts";
 import { compareKeys, sortInSteps } from "./item-steps.ts";
 import type { KeyTxn } from "./key-txn.ts";
-import { decode, keyRangeQuery } from "./range.ts";
+import { decodePayload, keyRangeQuery } from "./range.ts";
 import type { Steps } from "./steps.ts";
 import { allTxns } from "./txn-tree.ts";
 
@@ -96,7 +96,7 @@ function* testKeys({ key, end }: { key: Key; readonly end: Key }, { txn, active,
     let count = 0;
     yield* txn.scan({ key, end, limit, revision: 0, countOnly: false }, (payloads) => {
       if (payloads.length === 0) return true;
-      const keyValues = payloads.map(decode);
+      const keyValues = payloads.map(decodePayload);
       for (const compare of active) {
         const isHolding = keyValues.every((keyValue) => holds(compare, keyValue));
         results.set(compare, isHolding);

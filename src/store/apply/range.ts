@@ -75,7 +75,7 @@ export function buildFilter(request: RangeRequest): ((payload: Payload) => boole
   const within = (value: number, min: bigint, max: bigint): boolean =>
     (min === 0n || value >= min) && (max === 0n || value <= max);
   return (payload) => {
-    const pair = decode(payload);
+    const pair = decodePayload(payload);
     return (
       within(pair.modRevision, request.minModRevision, request.maxModRevision) &&
       within(pair.createRevision, request.minCreateRevision, request.maxCreateRevision)
@@ -106,7 +106,7 @@ export function resolveOrder(request: RangeRequest): "as found" | "backwards" | 
 }
 
 function sortItem(payload: Payload, { by }: Sorting): SortItem {
-  return { payload, by: by(decode(payload)) };
+  return { payload, by: by(decodePayload(payload)) };
 }
 
 const sortedBy: Readonly<Record<number, Sorting["by"]>> = {
@@ -120,6 +120,6 @@ function ascending({ by: a }: Pick<SortItem, "by">, { by: b }: Pick<SortItem, "b
   return typeof a === "number" ? a - (b as number) : Buffer.compare(a, b as Buffer);
 }
 
-export function decode(payload: Payload): mvccpb.KeyValue {
+export function decodePayload(payload: Payload): mvccpb.KeyValue {
   return mvccpb.KeyValue.decode(payload.bytes, payload.start, payload.end);
 }

@@ -3,13 +3,13 @@
 
 import { etcdError } from "../../platform/base/index.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
-import type { Need } from "../auth/index.ts";
+import type { RequiredPermission } from "../auth/index.ts";
 import { compareMinors, hasV34Members, parseVersion, type Version } from "../membership/index.ts";
 import { applyAlarm } from "./alarms.ts";
 import { clientError } from "./client-error.ts";
 import type { ClientPresence } from "./key-txn.ts";
 import { grantLease, revokeLease } from "./leases.ts";
-import { needOfLease, needsOfDeleteRange, needsOfPut, needsOfTxn } from "./needs.ts";
+import { permissionForLease, permissionsForDeleteRange, permissionsForPut, permissionsForTxn } from "./permissions.ts";
 import { costOfPut, costOfTxn, hasOnlyNestedPuts, leaseCostBytes } from "./quota.ts";
 import { clampToNumber } from "./range.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
@@ -49,7 +49,7 @@ interface RequestHandlerEntry<Request, Result> {
    * Permissions that its user needs while authentication is enabled. Without it, the proposer was checked before, if
    * necessary.
    */
-  needs?(request: Request, lessor: ReplicatedState["lessor"]): readonly Need[];
+  permissions?(request: Request, lessor: ReplicatedState["lessor"]): readonly RequiredPermission[];
   /** It reads or writes data that may differ between members: it is rejected while the CORRUPT alarm is raised. */
   readonly touchesData: boolean;
   /**
@@ -80,13 +80,15 @@ const clusterChange = {
 
 /** Frequent kinds come first, as `kindOf` checks them in this order. */
 const handlers = {
-  put: { apply: put, costBytes: costOfPut, needs: needsOfPut, touchesData: true },
-  txn: { apply: txn, costBytes: costOfTxn, needs: needsOfTxn, touchesData: true },
-  deleteRange: { apply: deleteRange, needs: needsOfDeleteRange, touchesData: true },
+  put: { apply: put, costBytes: costOfPut, permissions: permissionsForPut, touchesData: true },
+  txn: { apply: txn, costBytes: costOfTxn, permissions: permissionsForTxn, touchesData: true },
+  deleteRange: { apply: deleteRange, permissions: permissionsForDeleteRange, touchesData: true },
   leaseGrant: { apply: grantLease, costBytes: () => leaseCostBytes, touchesData: true },
   leaseRevoke: {
     apply: revokeLease,
-    needs: ({ id }: etcdserverpb.LeaseRevokeRequest, lessor: ReplicatedState["lessor"]) => [needOfLease(id, lessor)],
+    permissions: ({ id }: etcdserverpb.LeaseRevokeRequest, lessor: ReplicatedState["lessor"]) => [
+      permissionForLease(id, lessor),
+    ],
     touchesData: true,
   },
   leaseCheckpoint: {
@@ -172,7 +174,7 @@ export function applyRequest(
   }
   const handler = findHandler(kind);
   const costBytes = handler.costBytes?.(request[kind]) ?? 0;
-  if (state.auth.isEnabled) checkNeeds(state, request);
+  if (state.auth.isEnabled) checkPermissions(state, request);
   if (!state.alarms.isEmpty) checkAlarms(state, request, { touchesData: handler.touchesData, costBytes });
   const overQuota = state.quota.hasRoomFor(costBytes) ? undefined : noSpaceAfter(state);
   let result: unknown;
@@ -207,17 +209,20 @@ function noSpaceAfter({ store }: ReplicatedState): () => never {
 }
 
 /** Permissions that the request's user needs while authentication is enabled. */
-export function needsOf(request: Partial<InternalRaftRequest>, lessor: ReplicatedState["lessor"]): readonly Need[] {
+export function requiredPermissions(
+  request: Partial<InternalRaftRequest>,
+  lessor: ReplicatedState["lessor"],
+): readonly RequiredPermission[] {
   const kind = kindOf(request);
-  return kind === undefined ? [] : (findHandler(kind).needs?.(request[kind], lessor) ?? []);
+  return kind === undefined ? [] : (findHandler(kind).permissions?.(request[kind], lessor) ?? []);
 }
 
 /**
  * Checked again at the request's position in the log, as its user's permissions may have changed since it was proposed.
  */
-function checkNeeds({ auth, lessor }: ReplicatedState, request: InternalRaftRequest): void {
+function checkPermissions({ auth, lessor }: ReplicatedState, request: InternalRaftRequest): void {
   const { username: user = "", authRevision: revision = 0 } = request.header ?? {};
-  for (const need of needsOf(request, lessor)) auth.check({ user, revision }, need);
+  for (const permission of requiredPermissions(request, lessor)) auth.check({ user, revision }, permission);
 }
 
 /** An alarm of any member applies to all. */

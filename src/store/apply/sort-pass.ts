@@ -4,7 +4,7 @@ import { etcdError } from "../../platform/base/index.ts";
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Key, Payload } from "../mvcc/index.ts";
 import { compareKeys, sortedRunItems, sortInSteps } from "./item-steps.ts";
-import { decode, type Sorting } from "./range.ts";
+import { decodePayload, type Sorting } from "./range.ts";
 import { toShown } from "./range-steps.ts";
 import type { ResponseRoom } from "./results.ts";
 import type { Steps } from "./steps.ts";
@@ -105,7 +105,7 @@ export class SortPass {
 
   #toSortedKey(payload: Payload): SortedKey {
     const { request, order } = this.#options;
-    const keyValue = decode(payload);
+    const keyValue = decodePayload(payload);
     const { start, end } = toShown(request, [payload])[0]!;
     const by = order === "backwards" ? 0 : order.by(keyValue);
     return { key: keyValue.key.toString("latin1"), by, bytes: end - start };

@@ -6,7 +6,7 @@ import { fc } from "../../platform/base/testing/fast-check.ts";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import { openEnd } from "../mvcc/index.ts";
 import { clientError } from "./client-error.ts";
-import { decode } from "./range.ts";
+import { decodePayload } from "./range.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
 import type { OperationResult, TxnResult } from "./results.ts";
 import { Unfinished } from "./steps.ts";
@@ -163,8 +163,8 @@ function holdsFor(compare: etcdserverpb.Compare, pair: Pair): boolean {
 
 /** A result of the appliance in the model's terms. */
 function told(result: OperationResult): unknown {
-  const pairOf = (payload: Parameters<typeof decode>[0]): Pair => {
-    const { key, value, createRevision, modRevision, version } = decode(payload);
+  const pairOf = (payload: Parameters<typeof decodePayload>[0]): Pair => {
+    const { key, value, createRevision, modRevision, version } = decodePayload(payload);
     const revisions = { created: createRevision, modified: modRevision, version };
     return { key: text(key), value: text(value), ...revisions };
   };

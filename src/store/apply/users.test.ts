@@ -36,8 +36,8 @@ const b = Buffer.from("b");
 /** Authentication is enabled; `ann` may write b and read nothing, `eve` may read b and write nothing. */
 async function start() {
   const state = await openState();
-  const applyFor = (who: Identity, fields: Fields): unknown => {
-    const header = RequestHeader.create({ username: who.user, authRevision: who.revision });
+  const applyFor = (identity: Identity, fields: Fields): unknown => {
+    const header = RequestHeader.create({ username: identity.user, authRevision: identity.revision });
     return finish(
       applyRequest(state, InternalRaftRequest.create({ ...fields, header }), { index: 17, hasClient: true }),
     );

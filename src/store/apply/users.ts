@@ -2,7 +2,7 @@
 
 import { etcdError } from "../../platform/base/index.ts";
 import { type AnyMessage, etcdserverpb } from "../../wire/protobuf/index.ts";
-import type { Need } from "../auth/index.ts";
+import type { RequiredPermission } from "../auth/index.ts";
 import { hasV34Members } from "../membership/index.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
 import { begin, type Steps, type Unfinished } from "./steps.ts";
@@ -17,13 +17,13 @@ interface Named extends AnyMessage {
   readonly role?: string;
 }
 
-const administer = (): readonly Need[] => [{ to: "administer" }];
+const administer = (): readonly RequiredPermission[] => [{ to: "administer" }];
 
 /** @param done - upstream etcd's log message */
 function change<Request extends Named>(done: string, make: (state: ReplicatedState, request: Request) => void) {
   return {
     touchesData: false,
-    needs: administer,
+    permissions: administer,
     apply(state: ReplicatedState, request: Request): void {
       make(state, request);
       log(done, state, request);
@@ -42,7 +42,7 @@ function changeInSteps<Request extends Named>(
   };
   return {
     touchesData: false,
-    needs: administer,
+    permissions: administer,
     apply: (state: ReplicatedState, request: Request): Unfinished<void> | void => begin(steps(state, request)),
   };
 }

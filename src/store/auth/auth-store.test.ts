@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { authpb, etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
-import { type AuthStore, anonymous, loadAuthStore, type Need } from "./auth-store.ts";
+import { type AuthStore, anonymous, loadAuthStore, type RequiredPermission } from "./auth-store.ts";
 
 const { Permission, PermissionType, UserAddOptions } = authpb;
 const { AuthRoleGrantPermissionRequest, AuthUserAddRequest } = etcdserverpb;
@@ -44,7 +44,8 @@ async function startEnabled() {
   addUser(auth, "ann", "reader");
   addUser(auth, "root", "root");
   auth.enable();
-  const rejection = (user: string, need: Need) => auth.findRejection({ user, revision: auth.revision }, need);
+  const rejection = (user: string, permission: RequiredPermission) =>
+    auth.findRejection({ user, revision: auth.revision }, permission);
   return { ...deps, findRejection: rejection };
 }
 
@@ -206,9 +207,9 @@ test("users, roles and revision survive a restart", async () => {
   assert.deepEqual([after.isEnabled, after.revision], [true, auth.revision]);
   assert.deepEqual(after.userNames(), ["ann", "root"]);
   assert.deepEqual(after.roleNames(), ["reader"]);
-  const who = { user: "ann", revision: after.revision };
-  assert.equal(after.findRejection(who, { to: "read", key: "a", end: "d" }), undefined);
-  assert.equal(after.findRejection(who, { to: "read", key: "d", end: "" }), "PermissionDenied");
+  const identity = { user: "ann", revision: after.revision };
+  assert.equal(after.findRejection(identity, { to: "read", key: "a", end: "d" }), undefined);
+  assert.equal(after.findRejection(identity, { to: "read", key: "d", end: "" }), "PermissionDenied");
 });
 
 test("a role with very many permissions is changed, checked and stored like others", async () => {
@@ -248,9 +249,9 @@ test("a role with very many permissions is changed, checked and stored like othe
     assert.throws(() => after.revokePermission({ role: "large", ...range }), refused("PermissionNotGranted"));
   }
   assert.equal(after.permissionsOf("large").length, 2_000);
-  const who = { user: "ann", revision: after.revision };
-  assert.equal(after.findRejection(who, { to: "read", key: keyOf(1), end: "" }), undefined);
-  assert.equal(after.findRejection(who, { to: "read", key: keyOf(2), end: "" }), "PermissionDenied");
+  const identity = { user: "ann", revision: after.revision };
+  assert.equal(after.findRejection(identity, { to: "read", key: keyOf(1), end: "" }), undefined);
+  assert.equal(after.findRejection(identity, { to: "read", key: keyOf(2), end: "" }), "PermissionDenied");
 });
 
 test("while a role is being removed from very many users, no user has it", async () => {

@@ -33,8 +33,8 @@ export interface Identity {
 
 export const anonymous: Identity = { user: "", revision: 0 };
 
-/** The permission that a request needs. */
-export type Need =
+/** What a user must be allowed to do for a request. The permissions that roles grant are `authpb.Permission`s. */
+export type RequiredPermission =
   | ({ readonly to: "read" | "write" } & KeyRange)
   /** For each of the keys: those of a lease. */
   | { readonly to: "read all" | "write all"; readonly keys: OrderedKeys }
@@ -90,53 +90,53 @@ export class AuthStore {
   }
 
   /** Makes every permission decision. @returns the error to reject the request with; undefined if it is allowed */
-  findRejection(who: Identity, need: Need): EtcdErrorKind | undefined {
+  findRejection(identity: Identity, permission: RequiredPermission): EtcdErrorKind | undefined {
     if (!this.#isEnabled) return undefined;
-    const rejection = this.#checkAsUpstream(who, need);
-    const isExpired = who.expiresWithRevision === true && who.revision < this.#revision;
+    const rejection = this.#checkAsUpstream(identity, permission);
+    const isExpired = identity.expiresWithRevision === true && identity.revision < this.#revision;
     // Clients log in again after either error.
     return isExpired && rejection !== "AuthOldRevision" ? "InvalidAuthToken" : rejection;
   }
 
-  #checkAsUpstream(who: Identity, need: Need): EtcdErrorKind | undefined {
-    switch (need.to) {
+  #checkAsUpstream(identity: Identity, permission: RequiredPermission): EtcdErrorKind | undefined {
+    switch (permission.to) {
       case "read":
       case "write":
-        return this.#checkKeys(who, (ranges) => ranges[need.to].covers(need));
+        return this.#checkKeys(identity, (ranges) => ranges[permission.to].covers(permission));
       case "read all":
       case "write all": {
-        const isNone = need.keys.from("") === undefined;
-        if (isNone || this.#checkRoot(who) === undefined) return undefined;
-        const to = need.to === "read all" ? "read" : "write";
-        return this.#checkKeys(who, (ranges) => ranges[to].coversAll(need.keys));
+        const isNone = permission.keys.from("") === undefined;
+        if (isNone || this.#checkRoot(identity) === undefined) return undefined;
+        const to = permission.to === "read all" ? "read" : "write";
+        return this.#checkKeys(identity, (ranges) => ranges[to].coversAll(permission.keys));
       }
       case "see user":
-        return need.name === who.user ? undefined : this.#checkRoot(who);
+        return permission.name === identity.user ? undefined : this.#checkRoot(identity);
       case "see role": {
-        const isOwn = this.#accounts.user(who.user)?.roles.includes(need.name);
-        return isOwn ? undefined : this.#checkRoot(who);
+        const isOwn = this.#accounts.user(identity.user)?.roles.includes(permission.name);
+        return isOwn ? undefined : this.#checkRoot(identity);
       }
       case "administer":
-        return this.#checkRoot(who);
+        return this.#checkRoot(identity);
       case "enter":
-        return who.revision === 0 ? "UserEmpty" : undefined;
+        return identity.revision === 0 ? "UserEmpty" : undefined;
     }
   }
 
   /** @throws {EtcdError} if permission is denied */
-  check(who: Identity, need: Need): void {
-    const rejection = this.findRejection(who, need);
+  check(identity: Identity, permission: RequiredPermission): void {
+    const rejection = this.findRejection(identity, permission);
     if (rejection !== undefined) throw etcdError(rejection);
   }
 
-  #checkKeys(who: Identity, isCovered: (ranges: Ranges) => boolean): EtcdErrorKind | undefined {
-    const { revision } = who;
+  #checkKeys(identity: Identity, isCovered: (ranges: Ranges) => boolean): EtcdErrorKind | undefined {
+    const { revision } = identity;
     if (revision === 0) return "UserEmpty";
     if (revision < this.#revision) return "AuthOldRevision";
-    const user = this.#accounts.user(who.user);
+    const user = this.#accounts.user(identity.user);
     if (user === undefined) return "PermissionDenied";
     if (isRoot(user)) return undefined;
-    return isCovered(this.#rangesOf(who.user, user)) ? undefined : "PermissionDenied";
+    return isCovered(this.#rangesOf(identity.user, user)) ? undefined : "PermissionDenied";
   }
 
   /** As in upstream etcd, changes since the login do not matter for root. */

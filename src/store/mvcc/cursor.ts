@@ -43,7 +43,8 @@ export class StoreCursor implements Cursor {
   async #step(key: string, bounds: Pick<StepBounds, "recordsMax" | "bytesMax">): Promise<readonly Payload[]> {
     const { view } = this.#parts;
     const { cache } = view.history;
-    // A single key's range is not continued: its end would move with it.
+    // An empty end means "only the start key". Each step has a new start key, so such a range needs an explicit end, or
+    // a later step would read a key that was not requested.
     const end = this.#query.end === "" ? `${this.#query.key}\0` : this.#query.end;
     const query = { ...this.#query, key, end };
     const releases: (() => void)[] = [];

@@ -43,7 +43,7 @@ test("a response in pieces has the same bytes as from the codec", () => {
     fc.property(
       fc.array(changeCase, { maxLength: 5 }),
       fc.tuple(identity, revision, watchIds, flags),
-      (cases, [who, headerRevision, watchId, { prevKv, isFragment }]) => {
+      (cases, [identity, headerRevision, watchId, { prevKv, isFragment }]) => {
         const events: mvccpb.Event[] = [];
         const fields: Buffer[] = [];
         for (const { kind, key, value, main, create, version, lease, previous } of cases) {
@@ -74,12 +74,12 @@ test("a response in pieces has the same bytes as from the codec", () => {
           );
         }
         const pieces = eventsResponse({
-          headerField: new ResponseHeaders(() => who).field(headerRevision),
+          headerField: new ResponseHeaders(() => identity).field(headerRevision),
           idField: encodeWatchIdField(watchId),
           events: fields,
           isFragment,
         });
-        const header = ResponseHeader.create({ ...who, revision: headerRevision });
+        const header = ResponseHeader.create({ ...identity, revision: headerRevision });
         const expected = WatchResponse.create({ header, watchId, fragment: isFragment, events });
         assert.deepEqual(Buffer.concat(pieces), WatchResponse.encode(expected));
       },

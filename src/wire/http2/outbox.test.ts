@@ -90,7 +90,7 @@ test("written callbacks run when the socket has written the bytes, not if it fai
 
 test("connections that share a slab never see each other's bytes, and flushed bytes do not change", () => {
   const action = fc.record({
-    who: fc.nat(2),
+    lineIndex: fc.nat(2),
     kind: fc.constantFrom("reserve", "append", "flush", "clear"),
     length: fc.oneof(fc.nat(50), fc.nat(20_000), fc.constant(70_000)),
     byte: fc.nat(255),
@@ -100,8 +100,8 @@ test("connections that share a slab never see each other's bytes, and flushed by
       const slab = new Slab();
       const lines = [lineOf(slab), lineOf(slab), lineOf(slab)];
       const flushed: Buffer[][] = [[], [], []];
-      for (const { who, kind, length, byte } of actions) {
-        const line = lines[who]!;
+      for (const { lineIndex, kind, length, byte } of actions) {
+        const line = lines[lineIndex]!;
         const bytes = Buffer.alloc(length, byte);
         if (kind === "reserve") say(line, bytes);
         else if (kind === "append") {
@@ -110,14 +110,14 @@ test("connections that share a slab never see each other's bytes, and flushed by
         } else {
           if (kind === "flush") {
             line.outbox.flush(line.socket);
-            flushed[who]?.push(...line.expected);
+            flushed[lineIndex]?.push(...line.expected);
           } else line.outbox.clear();
           line.expected.length = 0;
           assert.equal(line.outbox.pendingBytes, 0);
         }
       }
-      for (const [who, line] of lines.entries()) {
-        assert.equal(Buffer.concat(line.written).equals(Buffer.concat(flushed[who]!)), true);
+      for (const [lineIndex, line] of lines.entries()) {
+        assert.equal(Buffer.concat(line.written).equals(Buffer.concat(flushed[lineIndex]!)), true);
       }
     }),
   );

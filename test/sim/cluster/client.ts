@@ -1,5 +1,5 @@
 import type { EtcdErrorKind, Random } from "../../../src/platform/base/index.ts";
-import { pairOf as decode, type Member, type OperationResult } from "../../../src/server/core/index.ts";
+import { decodePayload as decode, type Member, type OperationResult } from "../../../src/server/core/index.ts";
 import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { deleteOf, pairOf, putOf, rangeOf, txnOf } from "../../support/history/messages.ts";
 import type { Outcome, Request } from "../../support/history/records.ts";

@@ -1,5 +1,5 @@
 import type { Member } from "../../../src/server/core/index.ts";
-import { pairOf } from "../../../src/server/core/index.ts";
+import { decodePayload } from "../../../src/server/core/index.ts";
 import type { Change, RevisionRecord } from "../../support/history/records.ts";
 import { SimulationFailure } from "./failure.ts";
 
@@ -31,7 +31,7 @@ export class StateChecker {
 
   applied(who: string, { revision, changes }: Written): void {
     const found = changes.map(({ kind, key, payload }): Change => {
-      const value = kind === "put" ? pairOf(payload).value.toString("latin1") : undefined;
+      const value = kind === "put" ? decodePayload(payload).value.toString("latin1") : undefined;
       return { key, value };
     });
     const known = this.#revisions[revision - firstRevision - 1];

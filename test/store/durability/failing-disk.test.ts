@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EtcdError } from "../../../src/platform/base/index.ts";
-import { type Member, pairOf } from "../../../src/server/core/index.ts";
+import { decodePayload, type Member } from "../../../src/server/core/index.ts";
 import { etcdserverpb } from "../../../src/wire/protobuf/index.ts";
 import { beginLife, type Death, type Life, Machine, passTimeUntil, settle } from "../../sim/member-life.ts";
 
@@ -41,7 +41,7 @@ async function putMany(life: Life, prefix: string): Promise<string[]> {
 async function keysOf(member: Member): Promise<Set<string>> {
   const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
   const { payloads } = await member.range(RangeRequest.create(everything));
-  return new Set(payloads.map((payload) => pairOf(payload).key.toString()));
+  return new Set(payloads.map((payload) => decodePayload(payload).key.toString()));
 }
 
 /** The next start on a working disk finds every acknowledged write, and the member accepts new ones. */

@@ -54,13 +54,13 @@ export class KeyValue {
   }
 
   readonly forward: Forward = (path, message, call) =>
-    this.#serve(message, this.#callOf(path, call, Number.POSITIVE_INFINITY)) as Promise<Buffer>;
+    this.#serve(message, this.#buildCall(path, call, Number.POSITIVE_INFINITY)) as Promise<Buffer>;
 
   /** With ordering, the revision of every response is needed. */
   readonly pass: Pass = (path, message, call) =>
-    this.#deps.isOrdered ? this.forward(path, message, call) : this.#serve(message, this.#callOf(path, call, 0));
+    this.#deps.isOrdered ? this.forward(path, message, call) : this.#serve(message, this.#buildCall(path, call, 0));
 
-  #callOf(path: string, call: ServerCall, wholeBytesMax: number): KeyCall {
+  #buildCall(path: string, call: ServerCall, wholeBytesMax: number): KeyCall {
     return { ...buildCallOptions(call, this.#deps.clock.monotonicMs()), path, memory: call.memory, wholeBytesMax };
   }
 
@@ -69,18 +69,18 @@ export class KeyValue {
     const send = () => receive(this.#deps.cluster, message, options);
     if (path === Range.path) return this.#range(message, options);
     if (!changing.has(path)) return send();
-    this.#changes(path, message);
+    this.#invalidate(path, message);
     try {
       return await send();
     } finally {
-      this.#changes(path, message);
+      this.#invalidate(path, message);
     }
   }
 
   async #range(message: Buffer, options: KeyCall): Promise<Buffer | LargeMessage> {
     const send = (wholeBytesMax = options.wholeBytesMax) =>
       receive(this.#deps.cluster, message, { ...options, wholeBytesMax });
-    const request = decoded(message, RangeRequest.decode);
+    const request = tryDecode(message, RangeRequest.decode);
     if (request === undefined) return send();
     if (!request.serializable) return send();
     // Members check read permissions, so responses to authenticated users are not cached.
@@ -98,7 +98,7 @@ export class KeyValue {
       if (id !== undefined) metrics.missed();
       return response;
     }
-    if (this.#isOutdated(response)) return this.#newer(request, options);
+    if (this.#isOutdated(response)) return this.#retryLinearizable(request, options);
     if (id !== undefined) {
       metrics.missed();
       this.#cache.add(id, { ...request, response, changes });
@@ -108,7 +108,7 @@ export class KeyValue {
   }
 
   /** Retries as a linearizable read, because the member is behind a revision that was already seen. */
-  #newer(request: etcdserverpb.RangeRequest, options: ClientCall): Promise<Buffer> {
+  #retryLinearizable(request: etcdserverpb.RangeRequest, options: ClientCall): Promise<Buffer> {
     const message = RangeRequest.encode({ ...request, serializable: false });
     return receiveWhole(this.#deps.cluster, message, options);
   }
@@ -118,7 +118,7 @@ export class KeyValue {
   }
 
   /** To be called before and after a request that changes keys, as a read may overlap it. */
-  #changes(path: string, message: Buffer): void {
+  #invalidate(path: string, message: Buffer): void {
     this.#cache.noteChange();
     if (this.#cache.size === 0) return;
     const changed = changedBy(path, message);
@@ -150,15 +150,15 @@ type Change = "all" | readonly { readonly key: Buffer; readonly rangeEnd: Buffer
 
 function changedBy(path: string, message: Buffer): Change {
   if (path === Put.path) {
-    const put = decoded(message, Put.request.decode);
+    const put = tryDecode(message, Put.request.decode);
     return put === undefined ? "all" : [{ key: put.key, rangeEnd: none }];
   }
   if (path === DeleteRange.path) {
-    const deletion = decoded(message, DeleteRange.request.decode);
+    const deletion = tryDecode(message, DeleteRange.request.decode);
     return deletion === undefined ? "all" : [deletion];
   }
   if (path !== Txn.path) return "all";
-  const txn = decoded(message, Txn.request.decode);
+  const txn = tryDecode(message, Txn.request.decode);
   return txn === undefined ? "all" : changesIn(txn);
 }
 
@@ -170,8 +170,8 @@ function changesIn({ success, failure }: TxnRequest): Exclude<Change, "all"> {
   ]);
 }
 
-/** undefined for a message that the cluster will reject */
-export function decoded<Message>(bytes: Buffer, decode: (bytes: Buffer) => Message): Message | undefined {
+/** Returns undefined for a malformed message. The proxy forwards it, so that the client gets the error of a member. */
+export function tryDecode<Message>(bytes: Buffer, decode: (bytes: Buffer) => Message): Message | undefined {
   try {
     return decode(bytes);
   } catch (error) {

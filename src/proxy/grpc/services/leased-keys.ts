@@ -5,7 +5,7 @@ import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/inde
 import { proxyLimits } from "../limits.ts";
 import { Namespace } from "../namespace/namespace.ts";
 import type { Forward } from "./forwarding.ts";
-import { decoded } from "./key-value.ts";
+import { tryDecode } from "./key-value.ts";
 import { type OwnedKeys, revocation } from "./owned-keys.ts";
 
 const { Range, Put, DeleteRange, Txn } = services["etcdserverpb.KV"];
@@ -32,7 +32,7 @@ export function withOwnershipCheck(prefix: string, deps: LeasedKeysDeps): Forwar
   const { forward, owned } = deps;
   return async (path, message, call) => {
     if (path === Range.path) {
-      const request = decoded(message, Range.request.decode);
+      const request = tryDecode(message, Range.request.decode);
       const known = request && (await owned.serveRead(request, call));
       return known ?? forward(path, message, call);
     }
@@ -60,9 +60,9 @@ export function withOwnershipCheck(prefix: string, deps: LeasedKeysDeps): Forwar
 /** undefined: it writes nothing, or the cluster will reject it */
 function operationOf(path: string, message: Buffer): RequestOp | undefined {
   const fields = {
-    ...(path === Put.path && { requestPut: decoded(message, Put.request.decode) }),
-    ...(path === DeleteRange.path && { requestDeleteRange: decoded(message, DeleteRange.request.decode) }),
-    ...(path === Txn.path && { requestTxn: decoded(message, TxnRequest.decode) }),
+    ...(path === Put.path && { requestPut: tryDecode(message, Put.request.decode) }),
+    ...(path === DeleteRange.path && { requestDeleteRange: tryDecode(message, DeleteRange.request.decode) }),
+    ...(path === Txn.path && { requestTxn: tryDecode(message, TxnRequest.decode) }),
   };
   const operation = RequestOp.create(fields);
   return writesOf([operation]).length === 0 ? undefined : operation;

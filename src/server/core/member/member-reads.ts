@@ -2,13 +2,13 @@ import { type Clock, etcdError } from "../../../platform/base/index.ts";
 import type { Metrics } from "../../../platform/host/index.ts";
 import {
   clientError,
-  needOfRange,
-  needsOfTxn,
+  permissionForRange,
+  permissionsForTxn,
   type RangeResult,
   rangeQuery,
   type TxnResult,
 } from "../../../store/apply/index.ts";
-import type { Identity, Need } from "../../../store/auth/index.ts";
+import type { Identity, RequiredPermission } from "../../../store/auth/index.ts";
 import type { Found } from "../../../store/mvcc/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
@@ -69,7 +69,7 @@ export class MemberReads {
     client: ReadClient | undefined,
   ): RangeResult | Promise<RangeResult> {
     if (!this.#deps.state.auth.isEnabled) return this.#read(request, client);
-    return this.#readFor(who, [needOfRange(request)], () => this.#read(request, client));
+    return this.#readFor(who, [permissionForRange(request)], () => this.#read(request, client));
   }
 
   /**
@@ -78,7 +78,7 @@ export class MemberReads {
    */
   #readFor<Result>(
     who: Identity,
-    needs: readonly Need[],
+    needs: readonly RequiredPermission[],
     read: () => Result | Promise<Result>,
   ): Result | Promise<Result> {
     const { state } = this.#deps;
@@ -118,7 +118,7 @@ export class MemberReads {
   async rangeParts(request: etcdserverpb.RangeRequest, who: Identity, client: ReadClient): Promise<RangeParts> {
     const { barrier, state } = this.#deps;
     if (!request.serializable) await barrier.wait();
-    const checkAccess = (): void => state.auth.check(who, needOfRange(request));
+    const checkAccess = (): void => state.auth.check(who, permissionForRange(request));
     checkAccess();
     state.metrics.etcd_mvcc_range_total.inc();
     return RangeParts.open({ store: state.store, largeReads: this.large, client, checkAccess }, request);
@@ -144,7 +144,7 @@ export class MemberReads {
     if (!isSerializable(request)) await this.#deps.barrier.wait();
     const { auth, lessor } = this.#deps.state;
     if (!auth.isEnabled) return this.#readTxn(request, client);
-    return this.#readFor(who, needsOfTxn(request, lessor), () => this.#readTxn(request, client));
+    return this.#readFor(who, permissionsForTxn(request, lessor), () => this.#readTxn(request, client));
   }
 
   #readTxn(request: etcdserverpb.TxnRequest, client: ReadClient | undefined): Promise<TxnResult> {

@@ -1,11 +1,11 @@
 import { type Cancellable, etcdError, type Logger, type Random } from "../../../platform/base/index.ts";
-import { needsOf, type RequestKind } from "../../../store/apply/index.ts";
+import { type RequestKind, requiredPermissions } from "../../../store/apply/index.ts";
 import {
   type AuthStore,
   anonymous,
   type Identity,
-  type Need,
   parseSimpleToken,
+  type RequiredPermission,
   validateAuthChange,
 } from "../../../store/auth/index.ts";
 import { hasV34Members, isVersionDecided } from "../../../store/membership/index.ts";
@@ -152,7 +152,7 @@ export class MemberUsers {
   }
 
   /** While authentication is enabled. @throws {EtcdError} why it is rejected */
-  check(who: Identity, need: Need): void {
+  check(who: Identity, need: RequiredPermission): void {
     this.#deps.state.auth.check(who, need);
   }
 
@@ -236,10 +236,10 @@ export class MemberUsers {
    */
   confirm(who: Identity, fields: Partial<etcdserverpb.InternalRaftRequest>): void | Promise<void> {
     const { state, barrier } = this.#deps;
-    const isRejected = (need: Need): boolean => state.auth.findRejection(who, need) !== undefined;
-    if (!state.auth.isEnabled || !needsOf(fields, state.lessor).some(isRejected)) return;
+    const isRejected = (need: RequiredPermission): boolean => state.auth.findRejection(who, need) !== undefined;
+    if (!state.auth.isEnabled || !requiredPermissions(fields, state.lessor).some(isRejected)) return;
     return Promise.resolve(barrier.wait()).then(() => {
-      for (const need of needsOf(fields, state.lessor)) state.auth.check(who, need);
+      for (const need of requiredPermissions(fields, state.lessor)) state.auth.check(who, need);
     });
   }
 
@@ -261,7 +261,11 @@ export class MemberUsers {
   }
 
   /** A linearizable read of users and roles, if the caller has the permission `need`. */
-  async readAuthorized<Response>(who: Identity, need: Need, read: (auth: AuthStore) => Response): Promise<Response> {
+  async readAuthorized<Response>(
+    who: Identity,
+    need: RequiredPermission,
+    read: (auth: AuthStore) => Response,
+  ): Promise<Response> {
     const { state, barrier } = this.#deps;
     await barrier.wait();
     state.auth.check(who, need);
