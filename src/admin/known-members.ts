@@ -2,19 +2,12 @@
 // last resort. Needs neither a quorum nor a user.
 
 import { includesUrl } from "../platform/address/index.ts";
-import { formatHexId } from "../platform/base/index.ts";
+import { type ClusterMember, formatHexId } from "../platform/base/index.ts";
 import type { Settings } from "../platform/config/index.ts";
 import { readMovedPeers, readRecordedMembers } from "../platform/host/index.ts";
-import {
-  getPeerTls,
-  type ListedMember,
-  localPeerUrls,
-  type PeerState,
-  queryPeerMembers,
-  queryPeerState,
-} from "./peer-queries.ts";
+import { getPeerTls, localPeerUrls, type PeerState, queryPeerMembers, queryPeerState } from "./peer-queries.ts";
 
-interface KnownMember extends Omit<ListedMember, "id"> {
+interface KnownMember extends Omit<ClusterMember, "id"> {
   /** Undefined if the list is from the settings, which have no client URLs either. */
   readonly id: bigint | undefined;
 }
@@ -35,7 +28,7 @@ export interface KnownMembers {
 
 interface Report {
   readonly peerUrl: string;
-  readonly members: readonly ListedMember[];
+  readonly members: readonly ClusterMember[];
   /** Undefined for upstream etcd. */
   readonly state: PeerState | undefined;
 }

@@ -2,6 +2,7 @@
 // certificate of this machine's member is enough.
 
 import { formatHostPort, isWildcard } from "../platform/address/index.ts";
+import type { ClusterMember } from "../platform/base/index.ts";
 import type { Settings } from "../platform/config/index.ts";
 import { fetchPage, type Page } from "./fetch-page.ts";
 
@@ -38,17 +39,8 @@ export function localPeerUrls({ listenPeerUrls }: Settings, address?: string): r
   return [...new Set(places)];
 }
 
-export interface ListedMember {
-  readonly id: bigint;
-  /** Empty until the member has started. */
-  readonly name: string;
-  readonly peerUrls: readonly string[];
-  readonly clientUrls: readonly string[];
-  readonly isLearner: boolean;
-}
-
 /** The member list according to the member at `peerUrl`. @throws {Error} */
-export async function queryPeerMembers(tls: PeerTls | undefined, peerUrl: string): Promise<readonly ListedMember[]> {
+export async function queryPeerMembers(tls: PeerTls | undefined, peerUrl: string): Promise<readonly ClusterMember[]> {
   const { status, text } = await queryPeer(tls, peerUrl, "/members");
   if (status !== 200) throw new Error(`${peerUrl} returned status ${status}`);
   return (await import("../store/membership/index.ts")).decodeMembers(text);

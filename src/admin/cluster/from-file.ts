@@ -2,12 +2,13 @@
 // member.
 
 import { includesUrl } from "../../platform/address/index.ts";
+import type { ClusterMember } from "../../platform/base/index.ts";
 import { pathExists } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { ConfValues } from "../init/edit-conf.ts";
 import { buildInitialCluster } from "../init/join-cluster.ts";
 import type { JoinPlan } from "../init/plan.ts";
-import { type ListedMember, queryPeerMembers } from "../peer-queries.ts";
+import { queryPeerMembers } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import type { Reporter } from "../reporter.ts";
 import { finishSetup } from "./finish-setup.ts";
@@ -129,7 +130,7 @@ async function joinWhenAdded(
 }
 
 /** @throws {Error} the last failure */
-async function membersAtAny(peerUrls: readonly string[], plan: JoinPlan): Promise<readonly ListedMember[]> {
+async function membersAtAny(peerUrls: readonly string[], plan: JoinPlan): Promise<readonly ClusterMember[]> {
   let last = new Error("the join file lists no member");
   for (const peerUrl of peerUrls) {
     try {

@@ -6,20 +6,14 @@ import { stat } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { includesUrl, isThisMachine } from "../../platform/address/index.ts";
+import type { ClusterMember } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { actAs, isRoot, type MovedPeers, movedPeersPath, replaceFile } from "../../platform/host/index.ts";
 import { readMemberSettings } from "../certs/host-settings.ts";
 import { recordChange } from "../durable-changes.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
-import {
-  getPeerTls,
-  type ListedMember,
-  localPeerUrls,
-  type PeerTls,
-  queryPeerMembers,
-  queryPeerState,
-} from "../peer-queries.ts";
+import { getPeerTls, localPeerUrls, type PeerTls, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
 import { pollUntil } from "../poll.ts";
 import { formatPeerUrl, type JoinFile, tlsOfMember, toJoinPlan } from "./join-file.ts";
 import { addressSettings, changeSettings, startLocalMember } from "./local-member.ts";
@@ -72,7 +66,7 @@ function remoteInstructions(options: JoinFileOptions, others: readonly JoinFile[
 }
 
 /** The member list according to this machine's member, running or stopped. @throws {AdminError} */
-async function recordedMembers(settings: Settings, hosts: readonly Host[]): Promise<readonly ListedMember[]> {
+async function recordedMembers(settings: Settings, hosts: readonly Host[]): Promise<readonly ClusterMember[]> {
   const tls = getPeerTls(settings);
   const address = hosts.find(({ name }) => name === settings.name)?.address;
   const { DataInUseError, stoppedMembers } = await import("../../store/datadir/index.ts");
@@ -97,7 +91,7 @@ async function recordedMembers(settings: Settings, hosts: readonly Host[]): Prom
 }
 
 /** One file for each member in the list. @throws {AdminError} if the list is invalid */
-function filesFor(members: readonly ListedMember[], hosts: readonly Host[]): readonly JoinFile[] {
+function filesFor(members: readonly ClusterMember[], hosts: readonly Host[]): readonly JoinFile[] {
   const moves = buildMoves(members, hosts);
   const cycleBreakers = findCycleBreakers(moves);
   const moved: MovedPeers = Object.fromEntries(
@@ -129,7 +123,7 @@ async function checkNoQuorum(settings: Settings, own: JoinFile): Promise<void> {
   }
 }
 
-function stayingNotes(members: readonly ListedMember[], hosts: readonly Host[]): string[] {
+function stayingNotes(members: readonly ClusterMember[], hosts: readonly Host[]): string[] {
   const staying = members.filter(({ name }) => !hosts.some((host) => host.name === name));
   if (staying.length === 0) return [];
   return [`these members keep their addresses: ${staying.map(({ name }) => name).join(", ")}`];
@@ -195,9 +189,9 @@ function waitForQuorum(file: JoinFile, tls: PeerTls | undefined, timeoutMs: numb
       if (state === "silent") throw new Error(`${file.name} does not respond at ${peerUrl}`);
       if (state === "unknown" || state.leader === "0") throw new Error("there is no leader yet");
       const members = await queryPeerMembers(tls, peerUrl);
-      const isAt = ({ id, peerUrls }: ListedMember, place: "from" | "via" | "to") =>
+      const isAt = ({ id, peerUrls }: ClusterMember, place: "from" | "via" | "to") =>
         moved.get(id.toString(16))?.[place]?.join() === peerUrls.join();
-      const isLeft = (member: ListedMember) => isAt(member, "from") || isAt(member, "via");
+      const isLeft = (member: ClusterMember) => isAt(member, "from") || isAt(member, "via");
       if (members.some((member) => isLeft(member) && !isAt(member, "to"))) {
         throw new Error("the cluster has not recorded the addresses yet");
       }

@@ -1,11 +1,11 @@
 // Assigns the new addresses, for `etcdctl cluster move` with and without --offline.
 
+import type { ClusterMember } from "../../platform/base/index.ts";
 import { invalidArgument } from "../error.ts";
 import type { Host } from "../init/plan.ts";
-import type { ListedMember } from "../peer-queries.ts";
 import { formatPeerUrl, type JoinFile, movedFile, urlAt } from "./join-file.ts";
 
-export interface Move<MemberReport extends ListedMember> {
+export interface Move<MemberReport extends ClusterMember> {
   readonly member: MemberReport;
   readonly file: JoinFile;
   /** Its new peer URLs. */
@@ -15,7 +15,7 @@ export interface Move<MemberReport extends ListedMember> {
 }
 
 /** The moves in list order. @throws {AdminError} if the list is invalid */
-export function buildMoves<MemberReport extends ListedMember>(
+export function buildMoves<MemberReport extends ClusterMember>(
   members: readonly MemberReport[],
   hosts: readonly Host[],
 ): readonly Move<MemberReport>[] {
@@ -49,7 +49,7 @@ interface Order<One> {
   readonly circular: readonly One[];
 }
 
-export function orderMoves<One extends Move<ListedMember>>(moves: readonly One[]): Order<One> {
+export function orderMoves<One extends Move<ClusterMember>>(moves: readonly One[]): Order<One> {
   const ordered: One[] = [];
   let waiting = moves;
   for (;;) {
@@ -63,7 +63,7 @@ export function orderMoves<One extends Move<ListedMember>>(moves: readonly One[]
 }
 
 /** One member of each cycle. Once it releases its address, the others can move. */
-export function findCycleBreakers<One extends Move<ListedMember>>(moves: readonly One[]): readonly One[] {
+export function findCycleBreakers<One extends Move<ClusterMember>>(moves: readonly One[]): readonly One[] {
   const [first, ...others] = orderMoves(moves).circular;
   return first === undefined ? [] : [first, ...findCycleBreakers(others)];
 }

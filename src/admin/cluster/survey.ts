@@ -3,10 +3,10 @@
 // vote requests contain it.
 
 import { setTimeout as pause } from "node:timers/promises";
+import type { ClusterMember } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import {
   getPeerTls,
-  type ListedMember,
   localPeerUrls,
   type PeerState,
   type PeerTls,
@@ -24,7 +24,7 @@ export interface LogEnd {
   readonly index: number;
 }
 
-export interface Survivor extends ListedMember {
+export interface Survivor extends ClusterMember {
   /** "m1 (10.0.0.1)" */
   readonly shown: string;
   readonly host: string;
@@ -90,7 +90,7 @@ function fromPeerState(state: PeerState): Found {
   return { has: toLogEnd(state), upstreamVersion: undefined };
 }
 
-async function probeMember({ id, peerUrls }: ListedMember, tls: PeerTls): Promise<Found> {
+async function probeMember({ id, peerUrls }: ClusterMember, tls: PeerTls): Promise<Found> {
   let found: Found = { has: "lost", upstreamVersion: undefined };
   for (const peerUrl of peerUrls) {
     const state = await queryPeerState(tls, peerUrl);

@@ -1,12 +1,12 @@
 // `restore --like`: finds the member that was restored first, and downloads its store. Only its peer port is used, as
 // it serves no clients until it has a quorum.
 import { httpGetStream, resolveClientSettings } from "../../client/light/index.ts";
-import { etcdVersion, formatHexId } from "../../platform/base/index.ts";
+import { type ClusterMember, etcdVersion, formatHexId } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import type { Account } from "../../platform/host/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
 import type { KnownMembers } from "../known-members.ts";
-import { getPeerTls, type ListedMember, type PeerState, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
+import { getPeerTls, type PeerState, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
 import { saveSnapshotFile } from "../snapshot-file.ts";
 
 /** The member reads its whole store before the first byte. */
@@ -20,9 +20,9 @@ export interface Model {
   /** Hex. */
   readonly clusterId: string;
   readonly restored: NonNullable<PeerState["restored"]>;
-  readonly members: readonly ListedMember[];
+  readonly members: readonly ClusterMember[];
   /** This machine's entry among them. */
-  readonly own: ListedMember;
+  readonly own: ClusterMember;
 }
 
 interface Knowledge {
@@ -73,8 +73,8 @@ async function* listPeerUrls(like: string, { settings, known }: Knowledge): Asyn
 /** @throws {AdminError} */
 function findOwn(
   { name, initialAdvertisePeerUrls }: Settings,
-  { like, members }: { readonly like: string; readonly members: readonly ListedMember[] },
-): ListedMember {
+  { like, members }: { readonly like: string; readonly members: readonly ClusterMember[] },
+): ClusterMember {
   const urls = initialAdvertisePeerUrls.map(({ href }) => href).sort();
   const own = members.find((member) => member.name === name && member.peerUrls.toSorted().join() === urls.join());
   if (own !== undefined) return own;

@@ -1,7 +1,7 @@
 // Plans the restore of this machine's member. Nothing here changes it.
 import { basename } from "node:path";
 import type { ClientOptions } from "../../client/light/index.ts";
-import { formatHexId } from "../../platform/base/index.ts";
+import { formatHexId, type ListedMember } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { isOperationalError } from "../backup/operation.ts";
 import type { ChosenPoint, RestoreTarget } from "../backup/recorded.ts";
@@ -12,7 +12,7 @@ import { type BackupLookup, findPoint } from "./find-point.ts";
 import type { Model } from "./like-member.ts";
 import { MemberData, type RestoreNote } from "./member-data.ts";
 import { LocalMember } from "./query-members.ts";
-import { formatMembers, type RestoredMember } from "./restored-members.ts";
+import { formatMembers } from "./restored-members.ts";
 
 /** Enough for several attempts at restoring the largest cluster. */
 const replacedIdsMax = 64;
@@ -32,7 +32,7 @@ interface PlanOptions {
   readonly memberFile: string;
   readonly settings: Settings;
   /** Of the restored cluster. */
-  readonly members: readonly RestoredMember[];
+  readonly members: readonly ListedMember[];
   /** Of the cluster that is replaced. */
   readonly known: KnownMembers;
   /** The member of `--like`. */

@@ -1,12 +1,12 @@
 // The queries that a restore sends to this machine's member and to its peers.
 import { setTimeout as pause } from "node:timers/promises";
 import type { ClientOptions } from "../../client/light/index.ts";
+import type { ListedMember } from "../../platform/base/index.ts";
 import type { Settings } from "../../platform/config/index.ts";
 import { AdminError } from "../error.ts";
 import { fetchPage } from "../fetch-page.ts";
 import { getPeerTls, localPeerUrls, type PeerState, queryPeer, queryPeerState } from "../peer-queries.ts";
 import type { Service } from "../service.ts";
-import type { RestoredMember } from "./restored-members.ts";
 
 const requestTimeoutMs = 3_000;
 const pauseMs = 200;
@@ -16,7 +16,7 @@ const othersEveryMs = 3_000;
 
 interface Waiting {
   /** Of the restored cluster. */
-  readonly members: readonly RestoredMember[];
+  readonly members: readonly ListedMember[];
   /** Called once for each member that runs with different data. */
   onForeignMember(name: string): void;
   readonly service: Pick<Service, "isFailed">;
@@ -65,7 +65,7 @@ export class LocalMember {
   }
 
   /** Members at these peer addresses that belong to another cluster. */
-  async #findForeignMembers(members: readonly RestoredMember[]): Promise<string[]> {
+  async #findForeignMembers(members: readonly ListedMember[]): Promise<string[]> {
     const { name: own } = this.#settings;
     const found = await Promise.all(
       members.map(async ({ name, peerUrls }) => {
@@ -103,7 +103,7 @@ interface RestoredOther {
  */
 export async function findRestoredOthers(
   settings: Settings,
-  { members, replacedIds }: { readonly members: readonly RestoredMember[]; readonly replacedIds: readonly string[] },
+  { members, replacedIds }: { readonly members: readonly ListedMember[]; readonly replacedIds: readonly string[] },
 ): Promise<readonly RestoredOther[]> {
   const tls = getPeerTls(settings);
   const others = members.filter(({ name }) => name !== settings.name);

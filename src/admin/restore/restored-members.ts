@@ -1,18 +1,14 @@
 // The members of a restored cluster: which they are, and their entry in the settings.
 import { readFile } from "node:fs/promises";
 import { isSameUrlList } from "../../platform/address/index.ts";
+import type { ListedMember } from "../../platform/base/index.ts";
 import { parseInitialCluster, type Settings } from "../../platform/config/index.ts";
 import { changeSettings } from "../cluster/local-member.ts";
 import { invalidArgument } from "../error.ts";
 import { describeMembersSource, type KnownMembers } from "../known-members.ts";
 
-export interface RestoredMember {
-  readonly name: string;
-  readonly peerUrls: readonly string[];
-}
-
 /** The same text for the same members, in the form of `--initial-cluster`. */
-export function formatMembers(members: readonly RestoredMember[]): string {
+export function formatMembers(members: readonly ListedMember[]): string {
   return members
     .flatMap(({ name, peerUrls }) => (name === "" ? [] : peerUrls.map((url) => `${name}=${url}`)))
     .sort()
@@ -20,7 +16,7 @@ export function formatMembers(members: readonly RestoredMember[]): string {
 }
 
 /** @throws {AdminError} */
-export function parseMembers(text: string): RestoredMember[] {
+export function parseMembers(text: string): ListedMember[] {
   try {
     return toRestored(parseInitialCluster(text));
   } catch (error) {
@@ -28,7 +24,7 @@ export function parseMembers(text: string): RestoredMember[] {
   }
 }
 
-function toRestored(members: Settings["initialCluster"]): RestoredMember[] {
+function toRestored(members: Settings["initialCluster"]): ListedMember[] {
   return members.map(({ name, peerUrls }) => ({ name, peerUrls: peerUrls.map(({ href }) => href) }));
 }
 
@@ -36,7 +32,7 @@ function toRestored(members: Settings["initialCluster"]): RestoredMember[] {
  * The current voters that have started: a learner, or a machine that never joined, must not count for the quorum.
  * @throws {AdminError} if this machine's member is not one of them
  */
-export function selectMembers(settings: Settings, { members, source }: KnownMembers): RestoredMember[] {
+export function selectMembers(settings: Settings, { members, source }: KnownMembers): ListedMember[] {
   const voters = members.filter(({ isLearner, name }) => !isLearner && name !== "");
   const peerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   const own = formatMembers([{ name: settings.name, peerUrls }]);
@@ -55,7 +51,7 @@ function isLocal(source: KnownMembers["source"]): boolean {
   return source.kind !== "member" || source.isLocal;
 }
 
-export function isConfigured({ initialCluster }: Settings, members: readonly RestoredMember[]): boolean {
+export function isConfigured({ initialCluster }: Settings, members: readonly ListedMember[]): boolean {
   return formatMembers(toRestored(initialCluster)) === formatMembers(members);
 }
 
@@ -66,7 +62,7 @@ export function isConfigured({ initialCluster }: Settings, members: readonly Res
  */
 export async function writeMembers(
   file: string,
-  { settings, members }: { readonly settings: Settings; readonly members: readonly RestoredMember[] },
+  { settings, members }: { readonly settings: Settings; readonly members: readonly ListedMember[] },
 ): Promise<Buffer | undefined> {
   if (isConfigured(settings, members) || settings.initialCluster.length === 0) return undefined;
   const text = await readFile(file, "utf8");

@@ -1,5 +1,5 @@
-import { type CallOptions, prefixEnd, prefixRange, readInParts, type UnaryCaller } from "../../client/light/index.ts";
-import { goJsonString, humanBytes } from "../../platform/base/index.ts";
+import { type CallOptions, prefixRange, readInParts, type UnaryCaller } from "../../client/light/index.ts";
+import { goJsonString, humanBytes, prefixEnd } from "../../platform/base/index.ts";
 import { badArguments, type CliInvocation, ProgressLine, unsupported } from "../../platform/cli/index.ts";
 import type { mvccpb } from "../../wire/protobuf/index.ts";
 import { withConnection } from "./connection.ts";

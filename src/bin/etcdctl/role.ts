@@ -1,4 +1,5 @@
-import { type KeyRange, prefixEnd, prefixRange } from "../../client/light/index.ts";
+import { type KeyRange, prefixRange } from "../../client/light/index.ts";
+import { prefixEnd } from "../../platform/base/index.ts";
 import {
   badArguments,
   type CliInvocation,

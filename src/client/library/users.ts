@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
+import { prefixEnd } from "../../platform/base/index.ts";
 import { authpb, etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { prefixEnd } from "../light/index.ts";
 import type { Auth, Permission, Roles, Users } from "./admin-types.ts";
 import { toWireRange } from "./bytes.ts";
 import type { Calls } from "./calls.ts";

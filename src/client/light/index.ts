@@ -24,7 +24,7 @@ export { dialFailure } from "./dial-failure.ts";
 export { findEndpointProxy, startTls } from "./dial-socket.ts";
 export { type Endpoint, formatAuthority, parseEndpoint } from "./endpoint.ts";
 export { httpGet, httpGetStream } from "./http-get.ts";
-export { type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";
+export { type KeyRange, prefixRange } from "./key-range.ts";
 export { LightClient } from "./light-client.ts";
 export { readInParts } from "./read-in-parts.ts";
 export { isRepeatable } from "./retry-rules.ts";

@@ -4,17 +4,8 @@
 //   # initial-cluster-token "etcd-cluster"    the member's setting, as JSON; absent in files of earlier releases
 //   # members [{"id":"8e9e05c52164694d",...}] all members, as JSON; absent in files of earlier releases
 //   http://10.0.0.2:2380                      one line for each peer URL of the other members
-import { formatHexId, parseHexId } from "../base/index.ts";
+import { type ClusterMember, formatHexId, parseHexId } from "../base/index.ts";
 import { openTrusted } from "./trusted-path.ts";
-
-export interface RecordedMember {
-  readonly id: bigint;
-  /** Empty until the member has started. */
-  readonly name: string;
-  readonly peerUrls: readonly string[];
-  readonly clientUrls: readonly string[];
-  readonly isLearner: boolean;
-}
 
 const membersPrefix = "# members ";
 
@@ -22,7 +13,7 @@ export function peersFilePath(dataDir: string): string {
   return `${dataDir.replace(/\/+$/, "")}.peers`;
 }
 
-export function formatMembersLine(members: readonly RecordedMember[]): string {
+export function formatMembersLine(members: readonly ClusterMember[]): string {
   const listed = members.map(({ id, name, peerUrls, clientUrls, isLearner }) => {
     return { id: formatHexId(id), name, peerUrls, clientUrls, isLearner };
   });
@@ -30,12 +21,12 @@ export function formatMembersLine(members: readonly RecordedMember[]): string {
 }
 
 /** Undefined if the file is missing, unreadable or damaged, or is from an earlier release. */
-export async function readRecordedMembers(dataDir: string): Promise<readonly RecordedMember[] | undefined> {
+export async function readRecordedMembers(dataDir: string): Promise<readonly ClusterMember[] | undefined> {
   try {
     const file = await openTrusted(peersFilePath(dataDir));
     const lines = (await file.readFile("utf8").finally(() => file.close())).split("\n");
     const json = lines.find((line) => line.startsWith(membersPrefix))?.slice(membersPrefix.length) ?? "";
-    const listed = JSON.parse(json) as (Omit<RecordedMember, "id"> & { readonly id: string })[];
+    const listed = JSON.parse(json) as (Omit<ClusterMember, "id"> & { readonly id: string })[];
     return listed.map(({ id, name, peerUrls, clientUrls, isLearner }) => {
       return { id: parseHexId(id) ?? 0n, name, peerUrls: [...peerUrls], clientUrls: [...clientUrls], isLearner };
     });

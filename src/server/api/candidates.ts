@@ -1,3 +1,4 @@
+import { prefixEnd } from "../../platform/base/index.ts";
 import { etcdserverpb, type mvccpb } from "../../wire/protobuf/index.ts";
 import { decodePayload, type Member } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
@@ -20,13 +21,6 @@ export function candidatePrefix(name: Buffer): Buffer {
 }
 
 const slash = Buffer.from("/");
-
-/** The first key after all keys with this prefix, which is never all 0xff as it ends with a slash. */
-function prefixEnd(prefix: Buffer): Buffer {
-  const end = Buffer.from(prefix);
-  end[end.length - 1]! += 1;
-  return end;
-}
 
 /** Requests the oldest candidate, also as part of a transaction. */
 export function oldestCandidate(name: Buffer): etcdserverpb.RangeRequest {

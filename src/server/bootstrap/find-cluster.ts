@@ -1,5 +1,7 @@
 // How a member without data finds its cluster: in --initial-cluster, in the DNS or at a discovery service; and whether
 // that cluster is new or already runs. A member with data knows its cluster.
+
+import type { ListedMember } from "../../platform/base/index.ts";
 import {
   bootstrapError,
   type InitialMember,
@@ -11,7 +13,6 @@ import { initialMembers, type Sha1 } from "../../store/membership/index.ts";
 import { BootstrapError, describeError } from "./bootstrap-error.ts";
 import { type DiscoveryService, discoverCluster } from "./discover-cluster.ts";
 import { type JoinDeps, type Joined, joinExisting, otherUrls } from "./join-existing.ts";
-import type { ListedMember } from "./match-members.ts";
 import { openDiscovery } from "./open-discovery.ts";
 import { hasOtherToken } from "./other-token.ts";
 import type { RunningCluster } from "./peer-queries.ts";

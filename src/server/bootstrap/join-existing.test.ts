@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { ListedMember } from "../../platform/base/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
 import { joinExisting } from "./join-existing.ts";
-import type { ListedMember } from "./match-members.ts";
 import { type FakeDepsOptions, fakeDeps, memberOf } from "./testing/fake-deps.ts";
 
 const members = [

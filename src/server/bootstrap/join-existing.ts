@@ -1,9 +1,9 @@
 // --initial-cluster-state existing: a member without data takes the place that `member add` has created for it.
-import { type Clock, formatHexId, type Logger } from "../../platform/base/index.ts";
+import { type Clock, formatHexId, type ListedMember, type Logger } from "../../platform/base/index.ts";
 import { etcdVersion, type LookupHost } from "../../platform/config/index.ts";
 import { type ClusterMember, compareMinors, parseVersion } from "../../store/membership/index.ts";
 import { BootstrapError } from "./bootstrap-error.ts";
-import { type ListedMember, matchMembers } from "./match-members.ts";
+import { matchMembers } from "./match-members.ts";
 import { type BootstrapQueries, queryAll, type RunningCluster } from "./peer-queries.ts";
 import { AddressBook } from "./same-urls.ts";
 

@@ -1,14 +1,8 @@
 import { isSameUrlList } from "../../platform/address/index.ts";
-import { formatHexId } from "../../platform/base/index.ts";
+import { formatHexId, type ListedMember } from "../../platform/base/index.ts";
 import type { ClusterMember } from "../../store/membership/index.ts";
 import { BootstrapError, describeError } from "./bootstrap-error.ts";
 import type { AddressBook } from "./same-urls.ts";
-
-/** An entry of --initial-cluster, with its URLs as written. */
-export interface ListedMember {
-  readonly name: string;
-  readonly peerUrls: readonly string[];
-}
 
 /**
  * Matches each listed member with one of the running cluster, by peer URLs: first those written identically, then the

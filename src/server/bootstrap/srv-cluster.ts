@@ -4,9 +4,8 @@
 //   _etcd-server._tcp.d        http peer URLs                                      _etcd-server-n._tcp.d
 
 import { includesUrl } from "../../platform/address/index.ts";
-import type { Logger } from "../../platform/base/index.ts";
+import type { ListedMember, Logger } from "../../platform/base/index.ts";
 import { BootstrapError, describeError } from "./bootstrap-error.ts";
-import type { ListedMember } from "./match-members.ts";
 import { AddressBook, type AddressBookDeps } from "./same-urls.ts";
 
 /** One DNS record: a host, perhaps with a final dot, and a port. */

@@ -1,8 +1,9 @@
 // A configuration change as raftpb.ConfChange. Its context is the member as JSON (see member-json.ts); absent for a
 // removal; for a promotion `{"id":<id>,"peerURLs":null,"isPromote":true}`, with the type of an added voter. An added
 // learner also has `"maxLearners":<n>`, which upstream members ignore.
+
+import type { ClusterMember } from "../../platform/base/index.ts";
 import { raftpb } from "../../wire/protobuf/index.ts";
-import type { ClusterMember } from "./member.ts";
 import {
   encodeMember,
   MembershipFormatError,

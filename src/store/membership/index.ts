@@ -1,3 +1,4 @@
+export type { ClusterMember } from "../../platform/base/index.ts";
 export {
   attributesRequest,
   decodeClusterRequest,
@@ -24,7 +25,6 @@ export {
 export { initialMembers } from "./initial-members.ts";
 export { isLearnerReady } from "./learner-readiness.ts";
 export { descendFrom, encodeLineage, findLineage, type Lineage, lineageKey } from "./lineage.ts";
-export type { ClusterMember } from "./member.ts";
 export { computeClusterId, computeMemberId, type Sha1 } from "./member-id.ts";
 export { decodeMembers, encodeMembers, MembershipFormatError } from "./member-json.ts";
 export type { ClusterChange, ConfigurationChange, Downgrade } from "./membership-change.ts";

@@ -1,18 +1,13 @@
-import { byId, type ClusterMember } from "./member.ts";
+import type { ClusterMember, ListedMember } from "../../platform/base/index.ts";
+import { byId } from "./member.ts";
 import { computeMemberId, type Sha1 } from "./member-id.ts";
-
-/** One entry of --initial-cluster: all URLs given for a name. */
-interface InitialMember {
-  readonly name: string;
-  readonly peerUrls: readonly string[];
-}
 
 /**
  * The members of a new cluster, in order of their IDs, as all of them write them to their logs.
  * The caller has checked the URLs, that names differ and that no URL occurs twice.
  */
 export function initialMembers(
-  initialCluster: readonly InitialMember[],
+  initialCluster: readonly ListedMember[],
   { token, sha1 }: { readonly token: string; readonly sha1: Sha1 },
 ): ClusterMember[] {
   return initialCluster

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClusterMember } from "./member.ts";
+import type { ClusterMember } from "../../platform/base/index.ts";
 import { decodeMember, decodeMembers, encodeMember, encodeMembers, MembershipFormatError } from "./member-json.ts";
 
 // The fixtures are responses of etcd 3.4.23 at /members.

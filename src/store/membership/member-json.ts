@@ -5,9 +5,9 @@
 //
 // id is a number of up to 64 bits; isLearner, name and clientURLs are omitted when false or empty. peerURLs may be
 // null.
-import { goJsonString, goJsonStrings } from "../../platform/base/index.ts";
+import { type ClusterMember, goJsonString, goJsonStrings } from "../../platform/base/index.ts";
 import { parseExactJson } from "./exact-json.ts";
-import { byId, type ClusterMember } from "./member.ts";
+import { byId } from "./member.ts";
 
 /** JSON from disk or from a peer is not in etcd's format. */
 export class MembershipFormatError extends Error {

@@ -1,14 +1,4 @@
-/** A cluster member, as stored by every member. */
-export interface ClusterMember {
-  /** Unsigned, 64 bits, never 0. */
-  readonly id: bigint;
-  /** Empty until the member has started and published its attributes. */
-  readonly name: string;
-  readonly peerUrls: readonly string[];
-  readonly clientUrls: readonly string[];
-  readonly isLearner: boolean;
-}
-
+import type { ClusterMember } from "../../platform/base/index.ts";
 export function byId(a: ClusterMember, b: ClusterMember): number {
   return a.id < b.id ? -1 : a.id > b.id ? 1 : 0;
 }

@@ -1,4 +1,4 @@
-import type { ClusterMember } from "./member.ts";
+import type { ClusterMember } from "../../platform/base/index.ts";
 import type { Attributes } from "./member-json.ts";
 
 /** Changes of members and their voting rights: through raft, one at a time. */

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EtcdError } from "../../platform/base/index.ts";
+import { type ClusterMember, EtcdError } from "../../platform/base/index.ts";
 import type { Backend, Bucket } from "../backend/index.ts";
 import { createMemoryBackend } from "../backend/testing/memory-backend.ts";
-import type { ClusterMember } from "./member.ts";
 import type { ConfigurationChange } from "./membership-change.ts";
 import { loadMembership, type MembershipStore } from "./membership-store.ts";
 

@@ -5,9 +5,9 @@
 //   cluster           clusterVersion     3.5.0
 //   cluster           downgrade          {"target-version":"3.4.0","enabled":true}
 
-import { formatHexId, goJsonString } from "../../platform/base/index.ts";
+import { type ClusterMember, formatHexId, goJsonString } from "../../platform/base/index.ts";
 import type { Backend } from "../backend/index.ts";
-import { byId, type ClusterMember } from "./member.ts";
+import { byId } from "./member.ts";
 import { decodeMember, encodeMember, parseBoolean, parseObject, parseString } from "./member-json.ts";
 import type { ClusterChange, ConfigurationChange, Downgrade } from "./membership-change.ts";
 import { learnersMaxDefault, type MembershipView, validateChange } from "./validate-change.ts";

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EtcdError } from "../../platform/base/index.ts";
-import type { ClusterMember } from "./member.ts";
+import { type ClusterMember, EtcdError } from "../../platform/base/index.ts";
 import { checkAddition, checkPromotion, checkRemoval, type ReachableMembers } from "./strict-reconfig.ts";
 
 /** One letter per member, from ID 1 on: `s` started voter, `u` unstarted voter, `l` started learner. */

@@ -1,7 +1,7 @@
 // --strict-reconfig-check: before a change is proposed, whether the cluster would still work after it. Depends on the
 // current view of the member that receives the request, unlike validate-change.ts.
-import { etcdError } from "../../platform/base/index.ts";
-import { type ClusterMember, isStarted } from "./member.ts";
+import { type ClusterMember, etcdError } from "../../platform/base/index.ts";
+import { isStarted } from "./member.ts";
 
 /** Voters count as connected when this member has reached them for this long (etcd: HealthInterval). */
 export const healthIntervalMs = 5_000;

@@ -1,6 +1,6 @@
 // Reads the v2 tree (layout in v2-state.ts) from a snapshot made by a 3.4 or 3.5 member.
-import { formatHexId } from "../../platform/base/index.ts";
-import { byId, type ClusterMember } from "./member.ts";
+import { type ClusterMember, formatHexId } from "../../platform/base/index.ts";
+import { byId } from "./member.ts";
 import { type JsonObject, MembershipFormatError, parseMember, parseObject } from "./member-json.ts";
 import { isVersion } from "./version.ts";
 

@@ -7,8 +7,8 @@
 //   /1                                   the keys of clients: see src/store/v2store
 //
 // Each node is {"Path","CreatedIndex","ModifiedIndex","ExpireTime","Value","Children"}; Children is null for a file.
-import { formatHexId, goJsonString } from "../../platform/base/index.ts";
-import { type ClusterMember, isStarted } from "./member.ts";
+import { type ClusterMember, formatHexId, goJsonString } from "../../platform/base/index.ts";
+import { isStarted } from "./member.ts";
 import { encodeAttributes, encodeRaftAttributes } from "./member-json.ts";
 
 /** Size of the tree's event history. etcd writes into the list it reads, so all entries must exist. */

@@ -1,5 +1,4 @@
-import { etcdError } from "../../platform/base/index.ts";
-import type { ClusterMember } from "./member.ts";
+import { type ClusterMember, etcdError } from "../../platform/base/index.ts";
 import type { ConfigurationChange } from "./membership-change.ts";
 
 /** Maximum number of learners in a cluster (etcd 3.5; --max-learners in 3.6). */

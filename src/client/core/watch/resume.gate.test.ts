@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestServer } from "../../../../test/support/server.ts";
 import { requireUpstream } from "../../../../test/support/upstream.ts";
+import { prefixEnd } from "../../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
-import { prefixEnd } from "../../light/index.ts";
 import { Client } from "../client.ts";
 import { CuttingProxy } from "../testing/cutting-proxy.ts";
 

@@ -1,10 +1,11 @@
+import type { ListedMember } from "../../../platform/base/index.ts";
 import type { RequestedRecovery } from "../../../platform/host/index.ts";
 import type { ClusterMember } from "../../../store/membership/index.ts";
 
 /** The options of a member; see the settings of the same names. Sizes are bytes, times milliseconds. */
 export interface MemberOptions {
   readonly name: string;
-  readonly initialCluster: readonly InitialMember[];
+  readonly initialCluster: readonly ListedMember[];
   readonly initialClusterToken: string;
   /** The running cluster, for a member without data that joins it. Otherwise the member starts a new cluster. */
   readonly join?: JoinedCluster;
@@ -67,11 +68,6 @@ export interface MemberOptions {
   readonly corruptCheckMs: number;
   readonly compactHashCheckMs: number;
   readonly version: string;
-}
-
-interface InitialMember {
-  readonly name: string;
-  readonly peerUrls: readonly string[];
 }
 
 /** A running cluster as its members see it, including the joining member. */

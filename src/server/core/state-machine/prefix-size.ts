@@ -1,8 +1,8 @@
+import { prefixEnd } from "../../../platform/base/index.ts";
 import {
   type Change,
   type Cursor,
   decodeKeyValue,
-  openEnd,
   type Payload,
   type Store,
   type WriteResult,
@@ -69,7 +69,8 @@ export class PrefixSize {
 
   get #query() {
     const key = this.#prefix === "" ? "\0" : this.#prefix;
-    return { key, end: prefixEnd(this.#prefix), revision: 0, limit: 0, countOnly: false };
+    const end = prefixEnd(Buffer.from(this.#prefix, "latin1")).toString("latin1");
+    return { key, end, revision: 0, limit: 0, countOnly: false };
   }
 
   #recount(): void {
@@ -137,14 +138,6 @@ export class PrefixSize {
       })
       .catch(() => undefined);
   }
-}
-
-/** The end of the range with all keys below the prefix. */
-function prefixEnd(prefix: string): string {
-  const significant = prefix.replace(/\xff+$/, "");
-  if (significant === "") return openEnd;
-  const last = significant.charCodeAt(significant.length - 1);
-  return significant.slice(0, -1) + String.fromCharCode(last + 1);
 }
 
 function bytesOf(payload: Payload): number {
