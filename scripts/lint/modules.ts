@@ -227,6 +227,7 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "consensus",
     "membership",
     "state-machine",
+    "watches",
     "leases",
     "users",
     "v2",

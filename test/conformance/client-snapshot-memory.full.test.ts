@@ -93,7 +93,7 @@ async function serve(t: TestContext, storeBytes: number, live: LiveBytes): Promi
     return { prepare: () => snapshot.prepare(), chunks: counted, close: () => snapshot.close() };
   };
   const server = createGrpcServer({ clock, logger: silent, maxReceiveBytes: 1_000 });
-  const member = { storageVersion: "3.7.0", snapshots: { open } };
+  const member = { status: { storageVersion: "3.7.0" }, snapshots: { open } };
   const method = snapshotMethod({ member, clock, logger: silent });
   server.addService(grpcMethods([method], openGate()));
   const listener = createServer((socket) => server.accept(socket)).listen(0, "127.0.0.1");

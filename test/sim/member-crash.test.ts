@@ -41,14 +41,14 @@ function randomOperation(random: SeededRandom, state: KeySpaceState): Operation 
 /** Resolves with the revision in the response, or undefined if it has none of its own. */
 async function perform(member: Member, operation: Operation): Promise<number | undefined> {
   const request = requestOf(operation);
-  if (request.put !== undefined) return (await member.put(request.put)).revision;
+  if (request.put !== undefined) return (await member.kv.put(request.put)).revision;
   if (request.deleteRange !== undefined) {
-    return (await member.deleteRange(request.deleteRange)).revision;
+    return (await member.kv.deleteRange(request.deleteRange)).revision;
   }
-  if (request.txn !== undefined) return (await member.txn(request.txn)).revision;
+  if (request.txn !== undefined) return (await member.kv.txn(request.txn)).revision;
   if (request.revoke !== undefined) return member.leases.revoke(request.revoke);
   if (request.grant !== undefined) await member.leases.grant(request.grant);
-  else await member.compact(request.compact!);
+  else await member.kv.compact(request.compact!);
   return undefined;
 }
 
@@ -69,7 +69,7 @@ class History {
 
 async function readState(member: Member): Promise<KeySpaceState> {
   const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
-  const found = await member.range(RangeRequest.create(everything));
+  const found = await member.kv.range(RangeRequest.create(everything));
   const pairs = found.payloads.map(decodePayload).map((pair) => ({
     key: pair.key.toString(),
     value: pair.value.toString(),
@@ -80,7 +80,7 @@ async function readState(member: Member): Promise<KeySpaceState> {
   }));
   return {
     revision: found.revision,
-    compacted: (await member.hashKv(0n)).compactRevision,
+    compacted: (await member.storage.hashKv(0n)).compactRevision,
     pairs: new Map(pairs.map((pair) => [pair.key, pair])),
     leases: new Set(member.leases.list()),
   };
@@ -118,7 +118,7 @@ async function checkPast(member: Member, past: ReadonlyMap<number, KeySpaceState
   for (const [revision, state] of past) {
     if (revision < now.compacted || revision > now.revision) continue;
     const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
-    const found = await member.range(RangeRequest.create({ ...everything, revision: BigInt(revision) }));
+    const found = await member.kv.range(RangeRequest.create({ ...everything, revision: BigInt(revision) }));
     assert.deepEqual(
       found.payloads.map((payload) => decodePayload(payload).modRevision),
       sorted(state).pairs.map(({ modified }) => modified),

@@ -170,7 +170,7 @@ class Life {
   }
 
   async state(): Promise<{ readonly hash: number; readonly revision: number }> {
-    const hashing = this.#running.member.hashKv(0n);
+    const hashing = this.#running.member.storage.hashKv(0n);
     const { hash, hashRevision } = await passTimeUntil(this.clock, hashing);
     return { hash, revision: hashRevision };
   }

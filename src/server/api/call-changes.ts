@@ -1,18 +1,18 @@
-import type { Member } from "../core/index.ts";
+import type { MemberKv } from "../core/index.ts";
 import type { Caller } from "./method.ts";
 
-type Listener = Parameters<Member["onChanges"]>[0];
+type Listener = Parameters<MemberKv["onChanges"]>[0];
 
 /**
- * `Member.onChanges` for a call. Listeners run while an entry is applied, where an exception stops the member; this
+ * `MemberKv.onChanges` for a call. Listeners run while an entry is applied, where an exception stops the member; this
  * one's aborts the call.
  * @returns a function that unsubscribes
  */
 export function onChangesFor(
-  { member, caller }: { readonly member: Pick<Member, "onChanges">; readonly caller: Pick<Caller, "abort"> },
+  { kv, caller }: { readonly kv: Pick<MemberKv, "onChanges">; readonly caller: Pick<Caller, "abort"> },
   listener: Listener,
 ): () => void {
-  return member.onChanges((revision, written) => {
+  return kv.onChanges((revision, written) => {
     try {
       listener(revision, written);
     } catch (error) {

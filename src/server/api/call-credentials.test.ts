@@ -35,7 +35,7 @@ test("a client without a token is the user named in its certificate, except behi
   await member.users.change({ authEnable: AuthEnableRequest.create() }, anonymous);
   const gate = new Gate({ member, metrics: new Metrics().etcd });
   const put = async (call: ReturnType<typeof callOf>) =>
-    member.put(PutRequest.create({ key: Buffer.from("a") }), gate.identify(call));
+    member.kv.put(PutRequest.create({ key: Buffer.from("a") }), gate.identify(call));
   await put(callOf("root"));
   await assert.rejects(put(callOf("ann")), { kind: "PermissionDenied" });
   await assert.rejects(put(callOf(undefined)), { kind: "UserEmpty" });

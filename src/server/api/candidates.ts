@@ -83,7 +83,7 @@ async function findPredecessor(
     maxCreateRevision: BigInt(revision - 1),
     keysOnly: true,
   });
-  const [last] = (await member.range(request, caller.who)).payloads;
+  const [last] = (await member.kv.range(request, caller.who)).payloads;
   if (last === undefined) return undefined;
   const { key, createRevision } = decodePayload(last);
   return { key: key.toString("latin1"), createRevision };
@@ -95,12 +95,12 @@ async function waitForDelete(
   { key, createRevision, caller }: Predecessor & { readonly caller: Caller },
 ): Promise<void> {
   const isGone = (): boolean => {
-    const state = member.keyState(key);
+    const state = member.kv.keyState(key);
     return state !== "changing" && state?.createRevision !== createRevision;
   };
   if (isGone()) return;
   const { promise, resolve, reject } = Promise.withResolvers<void>();
-  const stopListening = onChangesFor({ member, caller }, (_revision, written) => {
+  const stopListening = onChangesFor({ kv: member.kv, caller }, (_revision, written) => {
     const isListed = written !== undefined && written.span === undefined;
     const mayBeGone = !isListed || written.changes.some((change) => change.key === key);
     if (mayBeGone && isGone()) resolve();

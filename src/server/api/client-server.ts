@@ -66,7 +66,7 @@ interface ClientServer {
 
 export function createClientServer(options: ClientServerOptions): ClientServer {
   const { clock, budget, turns, logger, member, receiveBytesMax, onInternalError } = options;
-  member.observeLoad(() => budget.isShort || turns.isOverloaded);
+  member.leadership.observeLoad(() => budget.isShort || turns.isOverloaded);
   const slow = createSlowCallLog(options);
   const gate = new Gate({ member, metrics: options.metrics.etcd });
   const revision = (): number => member.header().revision;
@@ -79,7 +79,7 @@ export function createClientServer(options: ClientServerOptions): ClientServer {
     onInternalError,
     maxReceiveBytes: receiveBytesMax,
     hooks,
-    findErrorCode: (error: EtcdError) => findErrorCode(error, member.clusterVersion),
+    findErrorCode: (error: EtcdError) => findErrorCode(error, member.status.clusterVersion),
   };
   const endpoints = options.http(
     jsonGateway({

@@ -45,22 +45,22 @@ test("a waiter whose predecessor is removed by a large delete waits until the de
   const { leader: first } = await run(member, "one");
   // The first step deletes the candidate's key, the next ones delete these.
   for (const key of ["election~1", "election~2", "election~3"]) {
-    await member.put(PutRequest.create({ key: Buffer.from(key) }));
+    await member.kv.put(PutRequest.create({ key: Buffer.from(key) }));
   }
   const range = { key: name, rangeEnd: Buffer.from("f") };
   let isDeleted = false;
-  const deleted = member.deleteRange(DeleteRangeRequest.create(range)).then(() => {
+  const deleted = member.kv.deleteRange(DeleteRangeRequest.create(range)).then(() => {
     isDeleted = true;
   });
   const key = first!.key.toString("latin1");
-  while (member.keyState(key) !== "changing") {
+  while (member.kv.keyState(key) !== "changing") {
     await new Promise((resolve) => setImmediate(resolve));
   }
   assert.equal(isDeleted, false);
   await waitForPredecessors(member, { name, revision: 1_000, caller: openCall() });
-  assert.equal(member.keyState(key), undefined, "not before the last step");
+  assert.equal(member.kv.keyState(key), undefined, "not before the last step");
   await deleted;
-  assert.equal((await member.range(RangeRequest.create(range))).count, 0);
+  assert.equal((await member.kv.range(RangeRequest.create(range))).count, 0);
 });
 
 test("a campaign that its client cancels leaves no candidate behind", async (t) => {
@@ -192,10 +192,10 @@ test("an exception in a call's listener aborts the call, and the write is applie
   const member = await startMember(t);
   const caller = openCall();
   const bug = new Error("a bug");
-  onChangesFor({ member, caller }, () => {
+  onChangesFor({ kv: member.kv, caller }, () => {
     throw bug;
   });
-  assert.equal((await member.put(PutRequest.create({ key: name }))).revision, 2);
+  assert.equal((await member.kv.put(PutRequest.create({ key: name }))).revision, 2);
   assert.deepEqual(caller.aborted, [bug]);
 });
 

@@ -24,7 +24,7 @@ export async function campaign(
   const { who } = caller;
   const lease = await member.leases.forSession(request.lease, who);
   const key = candidateKey(request.name, lease);
-  const entered = await member.txn(
+  const entered = await member.kv.txn(
     TxnRequest.create({
       compare: [createdAt(key, 0)],
       success: [putOperation(key, { value: request.value, lease })],
@@ -74,7 +74,7 @@ interface Candidate {
 }
 
 async function proclaimAs(member: Member, { leader, caller }: Candidate, value: Buffer): Promise<number> {
-  const result = await member.txn(
+  const result = await member.kv.txn(
     TxnRequest.create({
       compare: [createdAt(leader.key, Number(leader.rev))],
       success: [putOperation(leader.key, { value, lease: leader.lease })],
@@ -99,7 +99,7 @@ export async function resign(
 
 async function resignAs(member: Member, { leader, caller }: Candidate): Promise<number> {
   const requestDeleteRange = DeleteRangeRequest.create({ key: leader.key });
-  const result = await member.txn(
+  const result = await member.kv.txn(
     TxnRequest.create({
       compare: [createdAt(leader.key, Number(leader.rev))],
       success: [RequestOp.create({ requestDeleteRange })],
@@ -115,7 +115,7 @@ export async function leader(
   request: v3electionpb.LeaderRequest,
   { who }: Pick<Caller, "who">,
 ): Promise<v3electionpb.LeaderResponse> {
-  const result = await member.range(oldestCandidate(request.name), who);
+  const result = await member.kv.range(oldestCandidate(request.name), who);
   const oldest = result.payloads[0];
   if (oldest === undefined) throw etcdError("ElectionNoLeader");
   return LeaderResponse.create({ header: member.header(result.revision), kv: decodePayload(oldest) });

@@ -13,8 +13,12 @@ import { type Method, serverStreaming, streaming, unary } from "./method.ts";
 import { openCall } from "./testing/caller.ts";
 import { callOnce, statusOf } from "./testing/raw-call.ts";
 
-const voter = { isLearner: false, raft: { leader: 7n }, users: { isAuthEnabled: false } } as unknown as Member;
-const learner = { ...voter, isLearner: true } as Member;
+const voter = {
+  status: { isLearner: false },
+  raft: { leader: 7n },
+  users: { isAuthEnabled: false },
+} as unknown as Member;
+const learner = { ...voter, status: { isLearner: true } } as Member;
 const gateOf = (member: Member): Gate => new Gate({ member, metrics: new Metrics().etcd });
 
 /** The paths that a learner or a voter serves. */
@@ -76,7 +80,11 @@ const put = services["etcdserverpb.KV"].Put;
 const watch = services["etcdserverpb.Watch"].Watch;
 
 test("a client that requires a leader is rejected while there is none, and others are served", () => {
-  const gate = gateOf({ ...voter, raft: { leader: 0n }, earlyElection: { isRunning: false } } as Member);
+  const gate = gateOf({
+    ...voter,
+    raft: { leader: 0n },
+    leadership: { earlyElection: { isRunning: false } },
+  } as Member);
   for (const shape of [put, watch]) {
     const rejection = (hasleader: string) => gate.findRejection(shape, openCall({ hasleader }).metadata);
     assert.equal(rejection("true")?.message, "etcdserver: no leader");
@@ -110,8 +118,12 @@ for (const hasLeader of [true, false]) {
     ];
     const outcome = Promise.withResolvers<boolean>();
     const earlyElection = { isRunning: true, hold: () => outcome.promise };
-    const onLeaderLoss = () => () => undefined;
-    const gate = gateOf({ ...voter, raft: { leader: 0n }, earlyElection, onLeaderLoss } as unknown as Member);
+    const onLoss = () => () => undefined;
+    const gate = gateOf({
+      ...voter,
+      raft: { leader: 0n },
+      leadership: { earlyElection, loss: { onLoss } },
+    } as unknown as Member);
     const headers: HeaderPair[] = [["hasleader", "true"]];
     const clients = kinds.map((method) => callOnce(() => method, Buffer.alloc(0), { gate, headers }).client);
     for (const client of clients) await client.settled();
@@ -126,12 +138,12 @@ for (const hasLeader of [true, false]) {
 /** Streams of such clients, and the listeners for a lost leader. */
 function stream(hasleader: string) {
   const losses = new Set<() => void>();
-  const onLeaderLoss = (listener: () => void) => {
+  const onLoss = (listener: () => void) => {
     losses.add(listener);
     return () => void losses.delete(listener);
   };
   const call = openCall({ hasleader });
-  gateOf({ ...voter, onLeaderLoss } as unknown as Member).abortOnLeaderLoss(call);
+  gateOf({ ...voter, leadership: { loss: { onLoss } } } as unknown as Member).abortOnLeaderLoss(call);
   return { losses, call };
 }
 

@@ -26,7 +26,7 @@ const servedByLearners: ReadonlySet<string> = new Set([Range.path, Status.path, 
 const clientVersionsMax = 100;
 
 interface GateDeps {
-  readonly member: Pick<Member, "isLearner" | "raft" | "earlyElection" | "onLeaderLoss"> & {
+  readonly member: Pick<Member, "status" | "raft" | "leadership"> & {
     readonly users: Pick<Member["users"], "isAuthEnabled" | "identify" | "whenKnown" | "check">;
   };
   readonly metrics: Pick<EtcdMetrics, "etcd_server_client_requests_total">;
@@ -43,12 +43,14 @@ export class Gate {
   /** @returns why the call is rejected; undefined if it may proceed */
   findRejection(method: Method["shape"], metadata: Caller["metadata"]): EtcdError | undefined {
     const { member } = this.#deps;
-    if (member.isLearner && !servedByLearners.has(method.path)) {
+    if (member.status.isLearner && !servedByLearners.has(method.path)) {
       return etcdError("NotSupportedForLearner");
     }
     const kind = method.requestStream || method.responseStream ? "stream" : "unary";
     this.#count(kind, metadata.get("client-api-version") ?? "unknown");
-    return this.#lacksLeader(metadata) && !member.earlyElection.isRunning ? etcdError("NoLeader") : undefined;
+    return this.#lacksLeader(metadata) && !member.leadership.earlyElection.isRunning
+      ? etcdError("NoLeader")
+      : undefined;
   }
 
   #lacksLeader(metadata: Caller["metadata"]): boolean {
@@ -61,7 +63,7 @@ export class Gate {
    */
   abortOnLeaderLoss(caller: Pick<Caller, "metadata" | "abort" | "onOver">): void {
     if (!requiresLeader(caller.metadata)) return;
-    caller.onOver(this.#deps.member.onLeaderLoss(() => caller.abort(etcdError("NoLeader"))));
+    caller.onOver(this.#deps.member.leadership.loss.onLoss(() => caller.abort(etcdError("NoLeader"))));
   }
 
   /**
@@ -70,7 +72,7 @@ export class Gate {
    */
   whenReady(call: Pick<ServerCall, "metadata">): Promise<unknown> | undefined {
     if (!this.#lacksLeader(call.metadata)) return this.#whenKnown(call);
-    return this.#deps.member.earlyElection.hold().then((hasLeader) => {
+    return this.#deps.member.leadership.earlyElection.hold().then((hasLeader) => {
       if (!hasLeader) throw etcdError("NoLeader");
       return this.#whenKnown(call);
     });
@@ -112,7 +114,7 @@ function requiresLeader(metadata: Caller["metadata"]): boolean {
 
 /** @throws {EtcdError} NotSupportedForLearner, for a linearizable read */
 export function checkRangeOnLearner(
-  { isLearner }: Pick<Member, "isLearner">,
+  { isLearner }: Pick<Member["status"], "isLearner">,
   { serializable }: etcdserverpb.RangeRequest,
 ): void {
   if (isLearner && !serializable) throw etcdError("NotSupportedForLearner");

@@ -212,13 +212,13 @@ test("a response read in pieces of any size is the same", async () => {
     nestedTxn,
   );
   const pieces = fc.array(fc.integer({ min: 1, max: 100_000 }), { minLength: 1 });
-  const member = { pace: createPacer(new ManualClock()) };
+  const kv = { pace: createPacer(new ManualClock()) };
   await fc.assert(
     fc.asyncProperty(results, head, pieces, async (result, { stamp }, sizes) => {
       const { encoder, codec } = kinds[result.kind] as (typeof kinds)["txn"];
       const response = { header: stamp(result.revision), result: result as TxnResult };
       const whole = encodeResponse(encoder, response);
-      const source = new ResponseSource(response, { length: whole.length, member, onClose() {} });
+      const source = new ResponseSource(response, { length: whole.length, kv, onClose() {} });
       const pulled = codec.decode(await readSource(source, sizes));
       assert.deepEqual(codec.encode(pulled), whole);
     }),

@@ -50,7 +50,7 @@ export function kvService(
       return whole;
     }
     let onSent: (() => void) | undefined;
-    const message = new LargeMessage(new ResponseSource(whole, { length, member, onClose: () => onSent?.() }));
+    const message = new LargeMessage(new ResponseSource(whole, { length, kv: member.kv, onClose: () => onSent?.() }));
     const begin = (): LargeMessage => {
       onSent = slow.startResponse({ path, remoteAddress, bytes: length });
       return message;
@@ -63,9 +63,9 @@ export function kvService(
   };
   return [
     unary(range, (request, caller) => {
-      checkRangeOnLearner(member, request);
+      checkRangeOnLearner(member.status, request);
       checkRange(request);
-      const result = member.range(request, caller.who, caller);
+      const result = member.kv.range(request, caller.who, caller);
       return result instanceof Promise
         ? result.then((late) => buildResponse(range, late, caller))
         : buildResponse(range, result, caller);
@@ -74,7 +74,7 @@ export function kvService(
     unary(put, async (request, caller) => {
       checkPut(request);
       try {
-        const result = recorded(caller, await member.put(request, caller.who, caller));
+        const result = recorded(caller, await member.kv.put(request, caller.who, caller));
         return buildResponse(put, result, caller);
       } catch (error) {
         return recordFailed(caller, error);
@@ -83,7 +83,7 @@ export function kvService(
     unary(deleteRange, async (request, caller) => {
       checkDeleteRange(request);
       try {
-        const result = recorded(caller, await member.deleteRange(request, caller.who, caller));
+        const result = recorded(caller, await member.kv.deleteRange(request, caller.who, caller));
         return buildResponse(deleteRange, result, caller);
       } catch (error) {
         return recordFailed(caller, error);
@@ -93,14 +93,14 @@ export function kvService(
       if (request === "too many operations") throw etcdError("TooManyOps");
       checkTxn(request, member.limits.txnOperationsMax);
       try {
-        const result = recorded(caller, await member.txn(request, caller.who, caller));
+        const result = recorded(caller, await member.kv.txn(request, caller.who, caller));
         return buildResponse(txn, result, caller);
       } catch (error) {
         return recordFailed(caller, error);
       }
     }),
     unary(shapes.Compact, async (request) => {
-      await member.compact(request);
+      await member.kv.compact(request);
       return CompactionResponse.create({ header: member.header() });
     }),
   ];

@@ -1,11 +1,11 @@
 import { assert } from "../../platform/base/index.ts";
 import { LargeMessage } from "../../wire/grpc/index.ts";
-import type { LargeOutput, LargeRevision, Member } from "../core/index.ts";
+import type { LargeOutput, LargeRevision, MemberKv } from "../core/index.ts";
 import type { Caller, Responses } from "./method.ts";
 import { nextSlice, SliceSource } from "./slice-source.ts";
 
 interface SenderDeps {
-  readonly member: Pick<Member, "pace">;
+  readonly kv: Pick<MemberKv, "pace">;
   readonly responses: Pick<Responses<unknown>, "sendEncoded" | "sendLarge" | "onceWritten">;
   readonly caller: Pick<Caller, "onOver" | "memory">;
 }
@@ -33,14 +33,14 @@ export class LargeRevisionSender {
 
   /** Reads each response when the one before has left the process. @throws {EtcdError | BackendError} */
   async send(large: LargeRevision): Promise<void> {
-    const { member, responses, caller } = this.#deps;
+    const { kv, responses, caller } = this.#deps;
     this.#large = large;
     let reservedBytes = 0;
     try {
       const { keptBytes } = large;
       await caller.memory.grow(keptBytes);
       reservedBytes = keptBytes;
-      const reader = member.pace(large.read(), large.held);
+      const reader = kv.pace(large.read(), large.held);
       while (!this.#isOver && (await sendNext(reader, responses)) && !this.#isOver) {
         this.#written = Promise.withResolvers();
         responses.onceWritten(this.#written.resolve);

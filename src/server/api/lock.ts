@@ -28,7 +28,7 @@ export async function lock(
   const lease = await member.leases.forSession(request.lease, who);
   const key = candidateKey(request.name, lease);
   const owner = RequestOp.create({ requestRange: oldestCandidate(request.name) });
-  const entered = await member.txn(
+  const entered = await member.kv.txn(
     TxnRequest.create({
       compare: [createdAt(key, 0)],
       success: [putOperation(key, { value: noValue, lease }), owner],
@@ -45,10 +45,10 @@ export async function lock(
   try {
     await waitForPredecessors(member, { name: request.name, revision, caller });
   } catch (error) {
-    recorded(caller, await member.deleteRange(DeleteRangeRequest.create({ key }), who));
+    recorded(caller, await member.kv.deleteRange(DeleteRangeRequest.create({ key }), who));
     throw error;
   }
-  const still = await member.range(RangeRequest.create({ key }), who);
+  const still = await member.kv.range(RangeRequest.create({ key }), who);
   if (still.payloads.length === 0) throw etcdError("LockSessionExpired");
   return v3lockpb.LockResponse.create({ header: member.header(still.revision), key });
 }
@@ -61,7 +61,7 @@ export async function unlock(
 ): Promise<v3lockpb.UnlockResponse> {
   if (request.key.length === 0) throw etcdError("EmptyKey");
   const deletion = DeleteRangeRequest.create({ key: request.key });
-  const deleted = recorded(caller, await member.deleteRange(deletion, caller.who));
+  const deleted = recorded(caller, await member.kv.deleteRange(deletion, caller.who));
   return v3lockpb.UnlockResponse.create({ header: member.header(deleted.revision) });
 }
 

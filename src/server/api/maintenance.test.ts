@@ -21,7 +21,7 @@ test("hashes run one at a time, and those whose clients have left are not comput
   const first = Promise.withResolvers<number>();
   let begun = 0;
   const member = {
-    hash: async () => (begun++ === 0 ? first.promise : 7),
+    storage: { hash: async () => (begun++ === 0 ? first.promise : 7) },
     header: () => undefined,
   } as unknown as Member;
   const method = maintenanceService(member, "").find(({ shape }) => shape.path.endsWith("/Hash"))!;

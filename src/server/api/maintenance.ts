@@ -34,15 +34,15 @@ export function maintenanceService(member: Member, version: string): readonly Me
     }),
     unary(shapes.Status, (request) => status(member, { ...request, version })),
     unary(shapes.Defragment, async () => {
-      await defragmentations.run("store", () => member.defragment());
+      await defragmentations.run("store", () => member.storage.defragment());
       return DefragmentResponse.create();
     }),
     unary(shapes.Hash, async (_request, caller) => {
-      const hash = await hashes.run(() => member.hash(), caller);
+      const hash = await hashes.run(() => member.storage.hash(), caller);
       return HashResponse.create({ header: member.header(), hash });
     }),
     unary(shapes.HashKV, async ({ revision }, caller) => {
-      const { currentRevision, ...hashed } = await hashes.run(() => member.hashKv(revision), caller);
+      const { currentRevision, ...hashed } = await hashes.run(() => member.storage.hashKv(revision), caller);
       return HashKVResponse.create({ header: member.header(currentRevision), ...hashed });
     }),
     unary(shapes.MoveLeader, async ({ targetId }) => {
@@ -73,21 +73,21 @@ function status(
   member: Member,
   { version, withAppliance }: etcdserverpb.StatusRequest & { readonly version: string },
 ): etcdserverpb.StatusResponse {
-  const { raft, downgrade } = member;
+  const { raft } = member;
   return StatusResponse.create({
     header: member.header(),
     version,
-    dbSize: member.sizeBytes,
-    dbSizeInUse: member.sizeInUseBytes,
-    dbSizeQuota: member.quotaBytes,
+    dbSize: member.storage.sizeBytes,
+    dbSizeInUse: member.storage.sizeInUseBytes,
+    dbSizeQuota: member.storage.quotaBytes,
     leader: raft.leader,
     raftIndex: raft.committedIndex,
     raftTerm: raft.term,
     raftAppliedIndex: raft.appliedIndex,
-    isLearner: member.isLearner,
+    isLearner: member.status.isLearner,
     errors: statusErrors(member),
-    storageVersion: member.storageVersion ?? "",
-    downgradeInfo: DowngradeInfo.create(downgrade),
+    storageVersion: member.status.storageVersion ?? "",
+    downgradeInfo: DowngradeInfo.create(member.status.downgrade),
     appliance: withAppliance
       ? ApplianceBuild.create({ version: applianceVersion, commit: applianceCommit })
       : undefined,

@@ -53,7 +53,7 @@ class ElectionObserver {
 
   /** @returns a function that stops the observer */
   start(): () => void {
-    return onChangesFor({ member: this.#member, caller: this.#observation.caller }, (revision, written) => {
+    return onChangesFor({ kv: this.#member.kv, caller: this.#observation.caller }, (revision, written) => {
       if (written === undefined || written.span !== undefined) {
         this.#changedAt = revision;
         this.#leader = undefined;
@@ -79,7 +79,7 @@ class ElectionObserver {
     const { request, caller } = this.#observation;
     try {
       for (;;) {
-        const found = await this.#member.range(oldestCandidate(request.name), caller.who);
+        const found = await this.#member.kv.range(oldestCandidate(request.name), caller.who);
         if (caller.isCancelled) return;
         // The result lacks changes since the range was read.
         if (this.#changedAt > found.revision) continue;

@@ -34,7 +34,7 @@ function ask(parts: number, fields: Partial<etcdserverpb.RangeRequest> = {}) {
     caller.onClosed(() => void seen.releases++);
     return range;
   };
-  const member = { rangeParts } as unknown as Parameters<typeof rangeStreamMethod>[0]["member"];
+  const member = { kv: { rangeParts }, users: {} } as unknown as Parameters<typeof rangeStreamMethod>[0]["member"];
   const identity = Buffer.alloc(0);
   const stamp = (revision: number) => ({ identity, revision, raftTerm: 3 });
   const request = RangeRequest.encode(RangeRequest.create({ key: Buffer.from("k"), ...fields }));

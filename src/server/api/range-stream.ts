@@ -9,10 +9,10 @@ import { partsAheadMax } from "./limits.ts";
 import { type Caller, type Method, type Responses, serverStreaming } from "./method.ts";
 
 const shape = services["etcdserverpb.KV"].RangeStream;
-type Parts = Pick<Awaited<ReturnType<Member["rangeParts"]>>, "next">;
+type Parts = Pick<Awaited<ReturnType<Member["kv"]["rangeParts"]>>, "next">;
 
 interface RangeStreamDeps {
-  readonly member: Pick<Member, "rangeParts">;
+  readonly member: Pick<Member, "kv" | "users">;
   stamp(revision: number): HeaderStamp;
 }
 
@@ -21,7 +21,7 @@ export function rangeStreamMethod({ member, stamp }: RangeStreamDeps): Method {
     checkRangeStream(request);
     // For the part that is being read. The stream counts those that are queued.
     await caller.memory.grow(heldStepBytes);
-    const parts = await member.rangeParts(request, caller.who, caller);
+    const parts = await member.kv.rangeParts(request, caller.who, caller);
     const pace = new FlowControl(caller);
     while (!(await sendNext(parts, { responses, pace, stamp })));
   });

@@ -4,7 +4,7 @@
 // the first has everything but the key-values, the others have the key-values.
 
 import type { MessageEncoder } from "../../wire/grpc/index.ts";
-import type { Member, OperationResult, Payload, StoredPayloads, TxnResult } from "../core/index.ts";
+import type { MemberKv, OperationResult, Payload, StoredPayloads, TxnResult } from "../core/index.ts";
 import {
   deleteRangeResponse,
   innerHeader,
@@ -33,7 +33,7 @@ type Parts = Generator<Buffer | StoredPart, void>;
 interface SourceOptions {
   /** Encoded size of the response. */
   readonly length: number;
-  readonly member: Pick<Member, "pace">;
+  readonly kv: Pick<MemberKv, "pace">;
   /** Called once, when the response was read or is no longer wanted. */
   onClose(): void;
 }
@@ -43,21 +43,21 @@ export class ResponseSource extends SliceSource {
   /** The response's header. */
   readonly response: Pick<Response<unknown>, "header">;
 
-  constructor(response: Response<OperationResult>, { length, member, onClose }: SourceOptions) {
-    super({ length, onClose, next: readParts([...partsOf(response)].reverse(), member) });
+  constructor(response: Response<OperationResult>, { length, kv, onClose }: SourceOptions) {
+    super({ length, onClose, next: readParts([...partsOf(response)].reverse(), kv) });
     this.response = { header: response.header };
   }
 }
 
 /** @param parts - last first */
-function readParts(parts: (Buffer | StoredPart)[], member: SourceOptions["member"]): () => Buffer | Promise<Buffer> {
+function readParts(parts: (Buffer | StoredPart)[], kv: SourceOptions["kv"]): () => Buffer | Promise<Buffer> {
   let leftCount = 0;
   let nextStored: () => Buffer | Promise<Buffer>;
   return () => {
     if (leftCount > 0) return nextStored();
     const part = parts.pop()!;
     if (Buffer.isBuffer(part)) return part;
-    const reader = member.pace(part.stored.read(), part.stored.held);
+    const reader = kv.pace(part.stored.read(), part.stored.held);
     leftCount = part.stored.count;
     nextStored = () =>
       nextSlice(reader, (payloads) => {

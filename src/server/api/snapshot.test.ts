@@ -41,7 +41,7 @@ class FakeSnapshot implements ClientSnapshot {
 }
 
 function ask(snapshot: ClientSnapshot | undefined) {
-  const member = { storageVersion: "3.7.0", snapshots: { open: () => snapshot } };
+  const member = { status: { storageVersion: "3.7.0" }, snapshots: { open: () => snapshot } };
   return callOnce((clock) => snapshotMethod({ member, clock, logger: silent }));
 }
 

@@ -21,7 +21,10 @@ interface Call {
 }
 
 interface SnapshotDeps {
-  readonly member: Pick<Member, "storageVersion"> & { readonly snapshots: Pick<Member["snapshots"], "open"> };
+  readonly member: {
+    readonly status: Pick<Member["status"], "storageVersion">;
+    readonly snapshots: Pick<Member["snapshots"], "open">;
+  };
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -58,7 +61,7 @@ class SnapshotStreamer {
   readonly #hash: Hash = createHash("sha256");
 
   constructor(call: Call, { member, clock, logger }: SnapshotDeps) {
-    this.#storageVersion = member.storageVersion ?? "";
+    this.#storageVersion = member.status.storageVersion ?? "";
     this.#call = call;
     this.#clock = clock;
     this.#logger = logger;

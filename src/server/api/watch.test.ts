@@ -18,7 +18,7 @@ const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 test("a watch stream that fails on an invalid request releases its watchers", async () => {
   let closes = 0;
-  const member = { openWatchStream: () => ({ close: () => closes++ }) } as unknown as Member;
+  const member = { watches: { openStream: () => ({ close: () => closes++ }) } } as unknown as Member;
   const methods = grpcMethods(
     watchService(member, { clock: new ManualClock(), metrics: new Metrics().etcd }),
     openGate(),
@@ -43,9 +43,13 @@ async function watchLargeDelete(fragment: boolean) {
   const createRequest = WatchCreateRequest.create({ ...range, prevKv: true, fragment });
   const { client, clock } = callOnce(
     (clock) => {
-      const openWatchStream: Member["openWatchStream"] = (sink) =>
+      const openStream: Member["watches"]["openStream"] = (sink) =>
         fixture.hub.openStream(sink, { progressIntervalMs: 1 });
-      const member = { openWatchStream, pace: createPacer(clock), users: { check() {} } } as unknown as Member;
+      const member = {
+        watches: { openStream },
+        kv: { pace: createPacer(clock) },
+        users: { check() {} },
+      } as unknown as Member;
       return watchService(member, { clock, metrics: new Metrics().etcd })[0]!;
     },
     WatchRequest.encode(WatchRequest.create({ createRequest })),
@@ -84,8 +88,8 @@ async function watchWithoutRoom() {
   const fixture = await createWatchFixture();
   const { clock, call: hold } = testBudget(1_000_000);
   const other = hold("other", 750_000);
-  const openWatchStream: Member["openWatchStream"] = (sink) => fixture.hub.openStream(sink, { progressIntervalMs: 1 });
-  const member = { openWatchStream, users: { check() {} } } as unknown as Member;
+  const openStream: Member["watches"]["openStream"] = (sink) => fixture.hub.openStream(sink, { progressIntervalMs: 1 });
+  const member = { watches: { openStream }, users: { check() {} } } as unknown as Member;
   const methods = grpcMethods(watchService(member, { clock, metrics: new Metrics().etcd }), openGate());
   const head = { metadata: new Metadata([]), timeoutMs: undefined, peer: openCall().peer, memory: hold("watch") };
   const call = new LocalCalls(methods, { clock, logger }).begin(services["etcdserverpb.Watch"].Watch.path, head)!;

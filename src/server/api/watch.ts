@@ -23,7 +23,7 @@ export function watchService(member: Member, { clock, metrics, limits }: WatchDe
   const controlSeconds = metrics.etcd_debugging_server_watch_send_loop_control_stream_duration_seconds;
   return [
     streaming(services["etcdserverpb.Watch"].Watch, (exchange, caller) => {
-      const sender = new LargeRevisionSender({ member, responses: exchange, caller });
+      const sender = new LargeRevisionSender({ kv: member.kv, responses: exchange, caller });
       const fail = (error: unknown): void => caller.abort(toResumable(error));
       /** A create request that waits for room. */
       let waiting: etcdserverpb.WatchRequest | undefined;
@@ -35,7 +35,7 @@ export function watchService(member: Member, { clock, metrics, limits }: WatchDe
         stream.drained();
       };
       const room = new StreamRoom({ memory: caller.memory, clock, onReady: resume, onFailure: fail });
-      const stream = member.openWatchStream({
+      const stream = member.watches.openStream({
         memory: caller.memory,
         hasRoomFor: (bytes) => bytes <= smallCallBytes || room.has(bytes),
         send(pieces) {

@@ -12,7 +12,8 @@ export {
 export { isNewer, isVersionDecided } from "../../store/membership/index.ts";
 export { heldStepBytes, type Payload } from "../../store/mvcc/index.ts";
 export { type LargeOutput, type LargeRevision, sizeOfWatcher, watchedRange } from "../../store/watch/index.ts";
-export { Member } from "./member/member.ts";
+export type { Member } from "./member/member.ts";
+export type { MemberKv } from "./member/member-kv.ts";
 export type { ClusterMember } from "./membership/cluster.ts";
 export type { Credentials } from "./options/credentials.ts";
 export { clientSnapshotsMax, grpcOverheadBytes } from "./options/limits.ts";

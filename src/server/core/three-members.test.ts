@@ -88,11 +88,11 @@ class Cluster {
 
   put(member: Member, key: string, value: string): Promise<unknown> {
     const request = PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
-    return this.passTimeUntil(member.put(request));
+    return this.passTimeUntil(member.kv.put(request));
   }
 
   async get(member: Member, key: string): Promise<string | undefined> {
-    const range = Promise.resolve(member.range(RangeRequest.create({ key: Buffer.from(key) })));
+    const range = Promise.resolve(member.kv.range(RangeRequest.create({ key: Buffer.from(key) })));
     const { payloads } = await this.passTimeUntil(range);
     return payloads[0] && decodePayload(payloads[0]).value.toString();
   }
@@ -160,12 +160,12 @@ test("a leader whose disk stalls transfers leadership before an election timeout
     await clock.advance(5);
   }
   assert.ok(clock.monotonicMs() - startMs < options.electionTimeoutMs, "nobody had to time out");
-  assert.match(slow.slowness ?? "", /a WAL write has been pending for \d+ ms/);
+  assert.match(slow.status.slowness ?? "", /a WAL write has been pending for \d+ ms/);
   await cluster.put(cluster.leader, "meanwhile", "1");
   stall.resolve(undefined);
   await write;
   await clock.advance(recoveryMs + 1_000);
-  assert.equal(slow.slowness, undefined);
+  assert.equal(slow.status.slowness, undefined);
   await cluster.passTimeUntil(cluster.leader.moveLeader(slow.id));
   assert.equal(cluster.leader, slow);
   assert.equal(await cluster.get(slow, "meanwhile"), "1");

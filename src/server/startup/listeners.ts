@@ -287,20 +287,20 @@ function endpointSource({
   const { etcd } = metrics;
   return {
     serverVersion: etcdVersion,
-    clusterVersion: () => member.clusterVersion,
-    storageVersion: () => member.storageVersion ?? "unknown",
+    clusterVersion: () => member.status.clusterVersion,
+    storageVersion: () => member.status.storageVersion ?? "unknown",
     metrics: async () => (await metrics.scrape()).text,
     clusterReport: () => reportCluster(member, conditions.list()),
     conditions: () => conditions.report(),
-    dataCondition: () => member.dataCondition,
+    dataCondition: () => member.status.dataCondition,
     debugVars: () => debugVars(member),
     health: {
       activeAlarms: () => member.alarms.active(),
       hasLeader: () => member.raft.leader !== 0n,
-      isLearner: () => member.isLearner,
-      diskTrouble: () => member.diskTrouble,
-      slowness: () => member.slowness,
-      checkRead: (options) => member.checkRead(options),
+      isLearner: () => member.status.isLearner,
+      diskTrouble: () => member.status.diskTrouble,
+      slowness: () => member.status.slowness,
+      checkRead: (options) => member.kv.checkRead(options),
       healthAnswered(healthy) {
         if (healthy) etcd.etcd_server_health_success.inc();
         else etcd.etcd_server_health_failures.inc();

@@ -20,7 +20,7 @@ function lineOf({
     failure,
   }));
   const raft = { leader, isLeader: leader === 1n, appliedIndex: 7 };
-  const member = { id: 1n, peers, raft, sizeBytes: 0, header: () => ({ revision: 3 }) };
+  const member = { id: 1n, raft, status: { peers }, storage: { sizeBytes: 0 }, header: () => ({ revision: 3 }) };
   const tls = { listInvalidCertificates: () => invalid };
   const line = statusLine({
     member: member as unknown as StatusSource["member"],

@@ -8,7 +8,7 @@ import type { MemberConditions } from "./conditions/member-conditions.ts";
 const intervalMs = 1_000;
 
 export interface StatusSource {
-  readonly member: Pick<Member, "id" | "header" | "peers" | "raft" | "sizeBytes">;
+  readonly member: Pick<Member, "id" | "header" | "raft" | "status" | "storage">;
   readonly conditions: Pick<MemberConditions, "list">;
   readonly tls: Pick<MemberTls, "listInvalidCertificates">;
   /** Whether clients are served. */
@@ -41,7 +41,7 @@ export function statusLine({ member, conditions, tls, isReady }: StatusSource): 
   const describe = (wanted: Severity): string[] =>
     found.filter(({ severity }) => severity === wanted).map(({ text }) => `${wanted.toUpperCase()}: ${text}`);
   const problems = [...tls.listInvalidCertificates(), ...describe("problem")];
-  const size = (member.sizeBytes / (1024 * 1024)).toFixed(1);
+  const size = (member.storage.sizeBytes / (1024 * 1024)).toFixed(1);
   const facts = [
     ...describe("warning"),
     `revision ${member.header().revision}`,
@@ -55,7 +55,7 @@ export function statusLine({ member, conditions, tls, isReady }: StatusSource): 
 }
 
 function describeNoLeader(member: StatusSource["member"]): string {
-  const voters = member.peers.filter(({ isLearner }) => !isLearner);
+  const voters = member.status.peers.filter(({ isLearner }) => !isLearner);
   const missing = voters.filter(({ id, isReachable }) => id !== member.id && !isReachable);
   if (2 * (voters.length - missing.length) > voters.length) return "no leader, waiting for an election";
   const reasons = missing.map(({ id, failure }) => `${findName(member, id)} (${explain(failure)})`);
@@ -72,7 +72,7 @@ function explain(failure = "no response yet"): string {
 }
 
 /** A member has no name before its first start. */
-function findName({ peers }: StatusSource["member"], id: bigint): string {
-  const peer = peers.find((one) => one.id === id);
+function findName({ status }: StatusSource["member"], id: bigint): string {
+  const peer = status.peers.find((one) => one.id === id);
   return peer?.name || peer?.peerUrls[0] || formatHexId(id);
 }

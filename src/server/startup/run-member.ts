@@ -278,7 +278,7 @@ async function serve(
   isReady = true;
   notify.ready(statusLine(status));
   savePeersFile = maintainPeersFile(settings, { member, clock, logger });
-  isAlive = () => member.isAlive;
+  isAlive = () => member.status.isAlive;
   notify.startWatchdog(isAlive);
   tuneV8();
 }

@@ -105,13 +105,13 @@ function outcomeOf(response: Response<Outcome>): Outcome {
 async function ask(member: Member, request: Request): Promise<Outcome> {
   switch (request.kind) {
     case "put":
-      return resultOf(await member.put(putOf(request)));
+      return resultOf(await member.kv.put(putOf(request)));
     case "delete":
-      return resultOf(await member.deleteRange(deleteOf(request)));
+      return resultOf(await member.kv.deleteRange(deleteOf(request)));
     case "range":
-      return resultOf(await member.range(rangeOf(request)));
+      return resultOf(await member.kv.range(rangeOf(request)));
     case "txn": {
-      const { succeeded, revision, responses } = await member.txn(txnOf(request));
+      const { succeeded, revision, responses } = await member.kv.txn(txnOf(request));
       const parts = responses.map(resultOf);
       const deleted = parts.reduce((sum, part) => sum + (part.deleted ?? 0), 0);
       const pairs = parts.flatMap((part) => part.pairs ?? []);
@@ -127,7 +127,7 @@ async function ask(member: Member, request: Request): Promise<Outcome> {
     case "revoke":
       return { kind: "ok", revision: await member.leases.revoke(request.lease) };
     case "compact":
-      await member.compact(CompactionRequest.create({ revision: BigInt(request.revision) }));
+      await member.kv.compact(CompactionRequest.create({ revision: BigInt(request.revision) }));
       return { kind: "ok", revision: 0 };
   }
 }

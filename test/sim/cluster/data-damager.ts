@@ -83,12 +83,14 @@ export class DataDamager {
     const sinceMs = loop.nowMs;
     const isRepaired = ({ running, cleanScrubsAtMs }: Machine): boolean =>
       running?.isReady() === true &&
-      running.member.dataCondition.state === "intact" &&
+      running.member.status.dataCondition.state === "intact" &&
       cleanScrubsAtMs.filter((ms) => ms > sinceMs).length >= 2;
     while (!machines.every(isRepaired)) {
       await loop.sleep(500);
       if (loop.nowMs < sinceMs + repairMsMax) continue;
-      const states = machines.map(({ name, running }) => `${name}: ${JSON.stringify(running?.member.dataCondition)}`);
+      const states = machines.map(
+        ({ name, running }) => `${name}: ${JSON.stringify(running?.member.status.dataCondition)}`,
+      );
       throw new SimulationFailure("every member is repaired", states.join("; "));
     }
     for (const { disks, running } of machines) {

@@ -8,7 +8,7 @@ export async function hashOf(machine: Machine, state: StateChecker): Promise<num
   if (running === undefined) return undefined;
   const { member, life } = running;
   try {
-    const response = await member.hashKv(0n);
+    const response = await member.storage.hashKv(0n);
     if (life.isOver) return undefined;
     state.hashed(name, response);
     return response.compactRevision;

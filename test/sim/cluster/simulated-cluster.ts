@@ -279,7 +279,7 @@ export class SimulatedCluster {
   }
 
   #started(machine: Machine, { member, life }: Running): void {
-    member.onChanges((_revision, written) => {
+    member.kv.onChanges((_revision, written) => {
       if (life.isOver) return;
       if (written !== undefined) {
         this.#guard(() => this.#state.applied(machine.name, written));

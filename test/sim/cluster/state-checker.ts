@@ -3,7 +3,7 @@ import { decodePayload } from "../../../src/server/core/index.ts";
 import type { Change, RevisionRecord } from "../../support/history/records.ts";
 import { SimulationFailure } from "./failure.ts";
 
-type Written = NonNullable<Parameters<Parameters<Member["onChanges"]>[0]>[1]>;
+type Written = NonNullable<Parameters<Parameters<Member["kv"]["onChanges"]>[0]>[1]>;
 
 /** The changes that members apply: the same for all of them, which makes them the cluster's true history. */
 export class StateChecker {

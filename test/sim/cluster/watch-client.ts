@@ -17,7 +17,7 @@ interface WatchRange {
   readonly end: string;
 }
 
-type Stream = ReturnType<Member["openWatchStream"]>;
+type Stream = ReturnType<Member["watches"]["openStream"]>;
 type Connected = { readonly machine: Machine; readonly isAlive: () => boolean; readonly stream: Stream };
 
 /** Watches a range at any available member, and resumes after its last revision when a member is gone. */
@@ -121,7 +121,7 @@ export class WatchClient {
         // The state was replaced, or the member has stopped.
         readLargeResponses(large).then(deliver, () => isCurrent() && this.#disconnect());
       };
-      const stream = member.openWatchStream({ send, sendLarge });
+      const stream = member.watches.openStream({ send, sendLarge });
       this.#connected = { machine, isAlive: () => !life.isOver, stream };
       stream.create(this.#request());
     });

@@ -11,7 +11,7 @@ export const rangesWithoutLimit: Mutant = {
 
 export const rangesWithoutClient: Mutant = {
   name: "the ranges of a transaction run on every member, and during replay",
-  file: "src/server/core/state-machine/entry-applier.ts",
+  file: "src/server/core/consensus/entry-applier.ts",
   find: "hasClient: proposal !== undefined",
   replace: "hasClient: true",
   simulation: "replicas",

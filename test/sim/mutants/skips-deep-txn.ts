@@ -2,7 +2,7 @@ import type { Mutant } from "./mutant.ts";
 
 export const skipsDeepTxn: Mutant = {
   name: "members skip a transaction that is nested too deeply for their decoder",
-  file: "src/server/core/state-machine/entry-applier.ts",
+  file: "src/server/core/consensus/entry-applier.ts",
   find: "    return decodeEntry(entry.data);",
   replace: "try { return decodeEntry(entry.data); } catch {}",
   also: [

@@ -7,9 +7,9 @@ import type { Entry } from "../../../src/raft/index.ts";
 import { deleteRangeResponse, putResponse, type Response, txnResponse } from "../../../src/server/api/kv-encoding.ts";
 import { ResponseSource } from "../../../src/server/api/response-source.ts";
 import { readSource } from "../../../src/server/api/testing/read-source.ts";
+import { EntryApplier } from "../../../src/server/core/consensus/entry-applier.ts";
 import { type Proposal, Proposals } from "../../../src/server/core/consensus/proposals.ts";
 import { LargeReads } from "../../../src/server/core/kv/large-reads.ts";
-import { EntryApplier } from "../../../src/server/core/state-machine/entry-applier.ts";
 import { LiveState } from "../../../src/server/core/state-machine/live-state.ts";
 import { loadState, type StateOptions } from "../../../src/server/core/state-machine/load-state.ts";
 import { bytesOf, confState, stateOptions } from "../../../src/server/core/testing/random-state.ts";
@@ -219,13 +219,12 @@ function rejection(error: unknown): Outcome {
 }
 
 /** Through the encoded response, as a client sees it. */
-async function toOutcome(result: OperationResult | undefined, member: LargeReads): Promise<Outcome> {
+async function toOutcome(result: OperationResult | undefined, kv: LargeReads): Promise<Outcome> {
   const header = { identity: Buffer.alloc(0), revision: result?.revision ?? 0, raftTerm: 0 };
   const encode = <Result extends OperationResult>(
     encoder: MessageEncoder<Response<Result>>,
     response: Response<Result>,
-  ): Promise<Buffer> =>
-    readSource(new ResponseSource(response, { length: encoder.size(response), member, onClose() {} }));
+  ): Promise<Buffer> => readSource(new ResponseSource(response, { length: encoder.size(response), kv, onClose() {} }));
   const { DeleteRangeResponse, PutResponse, TxnResponse } = etcdserverpb;
   switch (result?.kind) {
     case "put": {

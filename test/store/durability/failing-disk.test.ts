@@ -19,7 +19,7 @@ const isAlive = (life: Life | Death): life is Life => "member" in life;
 /** Resolves with whether it was acknowledged; false if the member dies. */
 async function put(life: Life, key: string): Promise<boolean> {
   const request = PutRequest.create({ key: Buffer.from(key), value: Buffer.alloc(100, key) });
-  const response = life.member.put(request).then(
+  const response = life.member.kv.put(request).then(
     () => true,
     (error: unknown) => {
       assert.ok(error instanceof EtcdError, String(error));
@@ -40,7 +40,7 @@ async function putMany(life: Life, prefix: string): Promise<string[]> {
 
 async function keysOf(member: Member): Promise<Set<string>> {
   const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
-  const { payloads } = await member.range(RangeRequest.create(everything));
+  const { payloads } = await member.kv.range(RangeRequest.create(everything));
   return new Set(payloads.map((payload) => decodePayload(payload).key.toString()));
 }
 

@@ -4,14 +4,14 @@ import type { Member } from "../../core/index.ts";
 
 /** What proxies poll. It is read locally, so a member without a quorum responds too. */
 export async function reportCluster(member: Member, conditions: readonly Finding[]): Promise<ClusterReport> {
-  const { restoredAtMs, origin, ancestors } = await member.lineage();
+  const { restoredAtMs, origin, ancestors } = await member.status.lineage();
   const members = await member.members.list({ linearizable: false });
   const { raft, users } = member;
   return {
     clusterId: member.clusterId,
     memberId: member.id,
     leader: raft.leader,
-    isLearner: member.isLearner,
+    isLearner: member.status.isLearner,
     impairment: rateImpairment(conditions),
     committed: raft.committedIndex,
     applied: raft.appliedIndex,

@@ -14,7 +14,11 @@ const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
 /** Lets everything pass, like a voter with a leader. */
 export function openGate(): Gate {
-  const member = { isLearner: false, raft: { leader: 7n }, users: { isAuthEnabled: false } } as unknown as Member;
+  const member = {
+    status: { isLearner: false },
+    raft: { leader: 7n },
+    users: { isAuthEnabled: false },
+  } as unknown as Member;
   return new Gate({ member, metrics: new Metrics().etcd });
 }
 

@@ -2,7 +2,7 @@ import type { Member } from "../../core/index.ts";
 import type { PrefixLimits } from "./limits-table.ts";
 import { checkLimit } from "./user-load.ts";
 
-type PrefixSize = ReturnType<Member["sizeBelow"]>;
+type PrefixSize = ReturnType<Member["kv"]["sizeBelow"]>;
 
 /** What one admitted put adds to the prefix. */
 interface Growth {

@@ -32,7 +32,7 @@ function setUp(limits: Partial<Limits>, stored: ReadonlyMap<string, number> = ne
       return { keys: sizes.length, bytes: sum(sizes) };
     },
   });
-  const member = { users: { isAuthEnabled: true }, sizeBelow } as unknown as ConstructorParameters<
+  const member = { users: { isAuthEnabled: true }, kv: { sizeBelow } } as unknown as ConstructorParameters<
     typeof UserLimits
   >[0]["member"];
   const table = { default: { ...none, ...limits }, users: new Map() };
@@ -136,7 +136,7 @@ test("a full prefix accepts no further keys or bytes, but replacements of the sa
 });
 
 test("without authentication, the gateway header does not bypass the limits of a certificate's CN", async () => {
-  const member = { users: { isAuthEnabled: false }, sizeBelow: () => assert.fail() };
+  const member = { users: { isAuthEnabled: false }, kv: { sizeBelow: () => assert.fail() } };
   const users = new Map([["ann", { ...none, requestsPerSecond: 1 }]]);
   const limits = new UserLimits({ member, clock: new ManualClock() }, { default: none, users });
   const marked = openCall({ "grpcgateway-accept": "" });

@@ -43,7 +43,10 @@ const unlimited: Limits = {
 const usersMin = 1_000;
 
 interface LimitDeps {
-  readonly member: Pick<Member, "sizeBelow"> & { readonly users: Pick<Member["users"], "isAuthEnabled"> };
+  readonly member: {
+    readonly kv: Pick<Member["kv"], "sizeBelow">;
+    readonly users: Pick<Member["users"], "isAuthEnabled">;
+  };
   readonly clock: Clock;
 }
 
@@ -72,7 +75,7 @@ export class UserLimits {
     for (const { prefixes } of [table.default, ...table.users.values()]) {
       for (const prefix of prefixes.keys()) {
         const quota = before.get(prefix) ?? this.#quotas.get(prefix);
-        this.#quotas.set(prefix, quota ?? new PrefixQuota(prefix, this.#deps.member.sizeBelow(prefix)));
+        this.#quotas.set(prefix, quota ?? new PrefixQuota(prefix, this.#deps.member.kv.sizeBelow(prefix)));
         before.delete(prefix);
       }
     }

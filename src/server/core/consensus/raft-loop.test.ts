@@ -100,11 +100,13 @@ function startLoop(voters: readonly bigint[] = [1n]) {
     sendSnapshot: ({ to }) => steps.push(`send snapshot to ${to}`),
     saveSnapshot: async ({ metadata }) => void steps.push(`save ${metadata.index}`),
     restoreSnapshot: async ({ metadata }) => void steps.push(`restore ${metadata.index}`),
-    commit: (entries) => {
-      for (const { index } of entries) committed.push(index);
-      raft.applied(committed.at(-1)!);
+    applier: {
+      enqueue(entries) {
+        for (const { index } of entries) committed.push(index);
+        raft.applied(committed.at(-1)!);
+      },
     },
-    readAt: nobody,
+    barrier: { confirmed: nobody },
     roleChanged: nobody,
     diskFull: (error) => troubles.push(error === undefined ? "room" : "full"),
     diskFailed: (error) => failures.push(error),

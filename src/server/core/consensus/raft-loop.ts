@@ -1,6 +1,5 @@
 import type { Clock, Logger, MonotonicMs, Timer } from "../../../platform/base/index.ts";
 import {
-  type Entry,
   type Message,
   MessageType,
   type RaftNode,
@@ -10,7 +9,9 @@ import {
 } from "../../../raft/index.ts";
 import type { Wal } from "../../../store/wal/index.ts";
 import { commitBroadcastMaxMs } from "../options/limits.ts";
+import type { EntryApplier } from "./entry-applier.ts";
 import { isNoSpace } from "./full-disk.ts";
+import type { ReadBarrier } from "./read-barrier.ts";
 
 /** The loop's outputs. */
 interface RaftLoopOutputs {
@@ -25,10 +26,10 @@ interface RaftLoopOutputs {
   saveSnapshot(snapshot: Snapshot): Promise<void>;
   /** Replaces the state by a durable snapshot; no later entry is committed before. */
   restoreSnapshot(snapshot: Snapshot): Promise<void>;
-  /** Entries to apply, in order, without gaps or repeats. */
-  commit(entries: readonly Entry[]): void;
-  /** A linearizable read may be served once `index` is applied. */
-  readAt(index: number, context: Buffer): void;
+  /** Receives the committed entries in order, without gaps or repeats. */
+  readonly applier: Pick<EntryApplier, "enqueue">;
+  /** Learns which index must be applied before a linearizable read may be served. */
+  readonly barrier: Pick<ReadBarrier, "confirmed">;
   roleChanged(state: SoftState): void;
   /**
    * The disk is full, or (undefined) has free space again. Nothing is acknowledged meanwhile; earlier entries are safe.
@@ -163,7 +164,7 @@ export class RaftLoop {
     const outputs = this.#outputs;
     if (ready.softState !== undefined) outputs.roleChanged(ready.softState);
     this.#send(ready.messagesBeforeSync);
-    for (const { index, context } of ready.readStates) outputs.readAt(index, context);
+    for (const { index, context } of ready.readStates) outputs.barrier.confirmed(index, context);
     if (ready.hardState !== undefined || ready.entries.length > 0 || ready.snapshot !== undefined) {
       this.#writesBegun++;
       this.#isWriting = true;
@@ -171,7 +172,7 @@ export class RaftLoop {
     } else {
       this.#send(ready.messages);
     }
-    if (ready.committed.length > 0) outputs.commit(ready.committed);
+    if (ready.committed.length > 0) outputs.applier.enqueue(ready.committed);
   }
 
   #send(messages: readonly Message[]): void {

@@ -3,7 +3,6 @@ import { test } from "node:test";
 import { etcdError, type Logger } from "../../../platform/base/index.ts";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { Metrics } from "../../../platform/host/index.ts";
-import type { WatchHub } from "../../../store/watch/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { Member } from "../member/member.ts";
 import { leaseExpiryIntervalMs } from "../options/limits.ts";
@@ -48,19 +47,11 @@ function startUpkeep(options: Partial<MemberOptions> = {}) {
         if (deps.alarmRefusal !== undefined) throw deps.alarmRefusal;
       },
     },
-    compact: async ({ revision }: { revision: bigint }) => void told.push(`compact ${revision}`),
+    kv: { compact: async ({ revision }: { revision: bigint }) => void told.push(`compact ${revision}`) },
     leases: { revokeExpired: async (id: bigint) => void told.push(`revoke ${id}`) },
-  };
-  const hub = {
-    metrics: { streams: 0 },
-    catchUp() {
-      told.push("catch up");
-      return { kind: "idle" };
-    },
   };
   const upkeep = new Maintenance(optionsInTest({ name: "m", initialCluster: [], ...options }), {
     state: { backend, store, lessor } as unknown as LiveState,
-    hub: hub as unknown as WatchHub,
     clock,
     logger,
     metrics,
@@ -126,19 +117,6 @@ test("expired leases are revoked through the log, and counted", async () => {
   expired.push(9n);
   await clock.advance(leaseExpiryIntervalMs);
   assert.equal(told.length, 2);
-});
-
-test("lagging watchers catch up, until the stop", async () => {
-  const { clock, told, failures, upkeep } = startUpkeep();
-  upkeep.watchersLag();
-  await clock.yield();
-  await clock.yield();
-  assert.deepEqual(told, ["catch up"]);
-  upkeep.stop();
-  upkeep.watchersLag();
-  await clock.yield();
-  await clock.yield();
-  assert.deepEqual([told, failures], [["catch up"], []]);
 });
 
 test("a member without space raises an alarm; if it cannot, it logs an error", async () => {

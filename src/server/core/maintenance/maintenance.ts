@@ -1,6 +1,5 @@
 import type { Clock, Logger } from "../../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../../platform/host/index.ts";
-import type { WatchHub } from "../../../store/watch/index.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { RaftView } from "../consensus/raft-view.ts";
 import { LeaseExpirer } from "../leases/lease-expirer.ts";
@@ -10,8 +9,6 @@ import type { LiveState } from "../state-machine/live-state.ts";
 import { type AutoCompactor, startAutoCompactor } from "./auto-compaction.ts";
 import { BackendCommitter } from "./backend-committer.ts";
 import { CompactionRunner } from "./compaction-runner.ts";
-import { WatchMeter } from "./watch-meter.ts";
-import { WatchPump } from "./watch-pump.ts";
 
 const { AlarmType, CompactionRequest } = etcdserverpb;
 
@@ -20,12 +17,11 @@ interface Requests {
   readonly raft: Pick<RaftView, "isLeader" | "term">;
   readonly leases: Pick<MemberLeases, "revokeExpired" | "checkpoint">;
   readonly alarms: { raise(alarm: etcdserverpb.AlarmType): Promise<void> };
-  compact(request: etcdserverpb.CompactionRequest): Promise<void>;
+  readonly kv: { compact(request: etcdserverpb.CompactionRequest): Promise<void> };
 }
 
 interface MaintenanceDeps {
   readonly state: LiveState;
-  readonly hub: WatchHub;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: EtcdMetrics;
@@ -33,23 +29,19 @@ interface MaintenanceDeps {
   failed(error: unknown): void;
 }
 
-/** Background work: committing the store, lagging watchers, expired leases, automatic compaction. */
+/** Background work: committing the store, expired leases, automatic compaction. */
 export class Maintenance {
   readonly #options: MemberOptions;
   readonly #deps: MaintenanceDeps;
   readonly #committer: BackendCommitter;
-  readonly #pump: WatchPump;
   readonly #compactions: CompactionRunner;
   readonly #leases: LeaseExpirer;
   #compactor: AutoCompactor | undefined;
 
   constructor(options: MemberOptions, deps: MaintenanceDeps) {
-    const { state, clock, failed } = deps;
-    const hub = new WatchMeter(deps.hub, deps);
     this.#options = options;
     this.#deps = deps;
     this.#committer = this.#createCommitter();
-    this.#pump = new WatchPump({ hub, state, clock, failed, progressNotifyMs: options.watchProgressNotifyMs });
     this.#compactions = new CompactionRunner(deps);
     this.#leases = this.#createLeaseExpirer();
   }
@@ -63,7 +55,7 @@ export class Maintenance {
       target: {
         currentRevision: () => state.store.currentRevision,
         isLeader: () => member.raft.isLeader,
-        compact: (revision) => member.compact(CompactionRequest.create({ revision: BigInt(revision) })),
+        compact: (revision) => member.kv.compact(CompactionRequest.create({ revision: BigInt(revision) })),
       },
     });
   }
@@ -78,11 +70,6 @@ export class Maintenance {
     this.#compactions.run();
   }
 
-  /** A watcher has fallen behind. */
-  watchersLag(): void {
-    this.#pump.wake();
-  }
-
   /** A request was rejected because the store is full. */
   spaceExhausted(): void {
     const { member, logger } = this.#deps;
@@ -94,7 +81,6 @@ export class Maintenance {
   stop(): void {
     this.#compactor?.stop();
     this.#leases.stop();
-    this.#pump.stop();
   }
 
   /** Call this last: until then there may be something to write. */

@@ -67,10 +67,8 @@ test("a promotion requested by a peer returns the resulting members", async () =
 test("hash and version are those of this member", async () => {
   const { services, begin } = serve();
   begin({
-    clusterVersion: "3.5.0",
-    apparentVersion: "3.5.0",
-    storageVersion: undefined,
-    hashForPeer: async (revision: number) => ({ hash: 5, compactRevision: 1, revision }),
+    status: { clusterVersion: "3.5.0", apparentVersion: "3.5.0", storageVersion: undefined },
+    storage: { hashForPeer: async (revision: number) => ({ hash: 5, compactRevision: 1, revision }) },
   });
   assert.equal(services.clusterVersion(), "3.5.0");
   assert.equal(services.serverVersion(), "3.5.0");

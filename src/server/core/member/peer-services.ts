@@ -17,10 +17,10 @@ export function peerServices({ member, cluster, reportData }: PeerServicesDeps):
   return {
     isRemoved: (id) => cluster.isRemoved(id),
     membersJson: () => encodeMembers(cluster.members()),
-    clusterVersion: () => member().clusterVersion,
-    serverVersion: () => member().apparentVersion,
+    clusterVersion: () => member().status.clusterVersion,
+    serverVersion: () => member().status.apparentVersion,
     downgradeEnabled: () => member().downgrades.isAhead(),
-    storageVersion: () => member().storageVersion ?? "unknown",
+    storageVersion: () => member().status.storageVersion ?? "unknown",
     renewLease: (leaseId) => member().leases.renewForPeer(leaseId),
     leaseTimeToLive: (lease) => member().leases.timeToLiveForPeer(lease),
     promote: async (learnerId, caller = { isMember: false, token: undefined }) => {
@@ -30,7 +30,7 @@ export function peerServices({ member, cluster, reportData }: PeerServicesDeps):
       requireAdministrator(member(), caller);
       return encodeMembers(await member().members.promoteForPeer(learnerId));
     },
-    hashKv: (revision) => member().hashForPeer(revision),
+    hashKv: (revision) => member().storage.hashForPeer(revision),
     state: () => {
       const { id, raft } = member();
       const { leader, lastTerm, lastIndex } = raft;

@@ -5,11 +5,11 @@ import { encodeMembers } from "../../../store/membership/index.ts";
 import type { Store } from "../../../store/mvcc/index.ts";
 import { encodeSnapshot } from "../../../store/wal/index.ts";
 import type { DataQuery, DataReport } from "../../peer/index.ts";
+import type { EntryApplier } from "../consensus/entry-applier.ts";
 import type { ReadBarrier } from "../consensus/read-barrier.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
-import type { EntryApplier } from "../state-machine/entry-applier.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 
 interface DataReportDeps {

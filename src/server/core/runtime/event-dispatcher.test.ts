@@ -56,7 +56,6 @@ function follow({ voters = [1n, 2n, 3n] as readonly bigint[] } = {}) {
     },
     proposals: { leaderGone: (term) => void told.push(`proposals: leader of ${term} gone`) },
     proposer: {
-      lost: ({ id }) => void told.push(`proposal ${id} is lost`),
       retryLeaderless: () => void told.push("propose again"),
     },
     snapshots: {
@@ -67,8 +66,6 @@ function follow({ voters = [1n, 2n, 3n] as readonly bigint[] } = {}) {
     maintenance: {
       applied: (index) => void told.push(`upkeep applied ${index}`),
       compact: () => void told.push("compact"),
-      spaceExhausted: () => void told.push("no space"),
-      watchersLag: () => void told.push("watchers lag"),
     },
     leadership,
     appliedWait: { applied: (index) => void told.push(`waiters applied ${index}`) },

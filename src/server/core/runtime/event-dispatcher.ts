@@ -1,5 +1,6 @@
 import type { Entry, RaftNode, SoftState } from "../../../raft/index.ts";
-import type { Proposal, Proposals } from "../consensus/proposals.ts";
+import type { EntryApplier } from "../consensus/entry-applier.ts";
+import type { Proposals } from "../consensus/proposals.ts";
 import type { Proposer } from "../consensus/proposer.ts";
 import type { RaftLoop } from "../consensus/raft-loop.ts";
 import { isLoneVoter } from "../consensus/raft-view.ts";
@@ -11,7 +12,6 @@ import type { Removal } from "../membership/removal.ts";
 import type { Peers } from "../peers/peers.ts";
 import type { SnapshotManager } from "../snapshots/snapshot-manager.ts";
 import type { AppliedWait } from "../state-machine/applied-wait.ts";
-import type { EntryApplier } from "../state-machine/entry-applier.ts";
 import type { LiveState } from "../state-machine/live-state.ts";
 import type { LoadedState } from "../state-machine/load-state.ts";
 import type { V2Expiry } from "../v2/expiry.ts";
@@ -26,9 +26,9 @@ interface EventDispatcherDeps {
   readonly applier: Pick<EntryApplier, "applied" | "appliedTerm">;
   readonly barrier: Pick<ReadBarrier, "applied" | "leaderChanged">;
   readonly proposals: Pick<Proposals, "leaderGone">;
-  readonly proposer: Pick<Proposer, "lost" | "retryLeaderless">;
+  readonly proposer: Pick<Proposer, "retryLeaderless">;
   readonly snapshots: Pick<SnapshotManager, "applied" | "replaced">;
-  readonly maintenance: Pick<Maintenance, "applied" | "compact" | "spaceExhausted" | "watchersLag">;
+  readonly maintenance: Pick<Maintenance, "applied" | "compact">;
   readonly leadership: Pick<Leadership, "applied" | "changed" | "gone" | "handOver" | "successor">;
   readonly appliedWait: Pick<AppliedWait, "applied">;
   readonly peers: Pick<Peers, "membersChanged" | "retryHeld"> & {
@@ -40,8 +40,8 @@ interface EventDispatcherDeps {
 }
 
 /**
- * Dispatches events between a member's components, and defines the order in which they react. Created before the
- * components so that each can reference it, and connected to them last.
+ * Handles the events that concern several of a member's components, and defines the order in which those react. It is
+ * created before the components so that each can refer to it, and is connected to them last.
  */
 export class EventDispatcher {
   #deps!: EventDispatcherDeps;
@@ -117,26 +117,6 @@ export class EventDispatcher {
     snapshots.applied({ index, term: applier.appliedTerm, confState: raft.confState() });
     if (index >= raft.committedIndex) this.#caughtUp();
     loop.poke();
-  }
-
-  /** A compaction is applied: its revisions must be removed. */
-  compacted(): void {
-    this.#deps.maintenance.compact();
-  }
-
-  /** A request was rejected because the store is full. */
-  spaceExhausted(): void {
-    this.#deps.maintenance.spaceExhausted();
-  }
-
-  /** A watcher has fallen behind. */
-  watchersLag(): void {
-    this.#deps.maintenance.watchersLag();
-  }
-
-  /** Another entry was committed in place of the proposal's. */
-  proposalLost(proposal: Proposal): void {
-    this.#deps.proposer.lost(proposal);
   }
 
   roleChanged(role: SoftState): void {

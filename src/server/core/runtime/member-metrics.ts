@@ -22,7 +22,7 @@ export function registerMemberMetrics(metrics: EtcdMetrics, sources: MemberMetri
   const { raft } = member;
   metrics.etcd_server_has_leader.readFrom(() => (raft.leader === 0n ? 0 : 1));
   metrics.etcd_server_is_leader.readFrom(() => (raft.isLeader ? 1 : 0));
-  metrics.etcd_server_is_learner.readFrom(() => (member.isLearner ? 1 : 0));
+  metrics.etcd_server_is_learner.readFrom(() => (member.status.isLearner ? 1 : 0));
   metrics.etcd_server_proposals_committed_total.readFrom(() => raft.committedIndex);
   metrics.etcd_server_proposals_applied_total.readFrom(() => raft.appliedIndex);
   metrics.etcd_server_proposals_pending.readFrom(() => proposals.count);
@@ -31,8 +31,8 @@ export function registerMemberMetrics(metrics: EtcdMetrics, sources: MemberMetri
   metrics.etcd_debugging_mvcc_keys_total.readFrom(() => state.store.keyCount);
   metrics.etcd_debugging_mvcc_current_revision.readFrom(() => state.store.currentRevision);
   metrics.etcd_debugging_mvcc_compact_revision.readFrom(() => state.store.compactRevision);
-  metrics.etcd_mvcc_db_total_size_in_bytes.readFrom(() => member.sizeBytes);
-  metrics.etcd_mvcc_db_total_size_in_use_in_bytes.readFrom(() => member.sizeInUseBytes);
+  metrics.etcd_mvcc_db_total_size_in_bytes.readFrom(() => member.storage.sizeBytes);
+  metrics.etcd_mvcc_db_total_size_in_use_in_bytes.readFrom(() => member.storage.sizeInUseBytes);
   metrics.etcd_debugging_mvcc_watch_stream_total.readFrom(() => hub.metrics.streams);
   metrics.etcd_debugging_mvcc_watcher_total.readFrom(() => hub.metrics.watchers);
   metrics.etcd_debugging_mvcc_slow_watcher_total.readFrom(() => hub.metrics.slowWatchers);

@@ -4,6 +4,8 @@ import { noMember, type RaftNode } from "../../../raft/index.ts";
 import { mayPropose } from "../../../store/apply/index.ts";
 import { createWatchHub, type WatchHub } from "../../../store/watch/index.ts";
 import type { DataQuery } from "../../peer/index.ts";
+import { ApplyError } from "../consensus/apply-error.ts";
+import { EntryApplier } from "../consensus/entry-applier.ts";
 import { Proposals } from "../consensus/proposals.ts";
 import { Proposer } from "../consensus/proposer.ts";
 import { RaftLoop } from "../consensus/raft-loop.ts";
@@ -15,7 +17,6 @@ import { DiskState } from "../health/disk-state.ts";
 import { RequestTimers } from "../kv/request-timer.ts";
 import { Leadership } from "../leadership/leadership.ts";
 import { Maintenance } from "../maintenance/maintenance.ts";
-import { WatchMeter } from "../maintenance/watch-meter.ts";
 import type { Member } from "../member/member.ts";
 import { peerServices } from "../member/peer-services.ts";
 import { findOldestVersion } from "../membership/member-versions.ts";
@@ -29,11 +30,11 @@ import { DataGuard } from "../repair/data-guard.ts";
 import { reportData } from "../repair/data-report.ts";
 import { SnapshotManager } from "../snapshots/snapshot-manager.ts";
 import { AppliedWait } from "../state-machine/applied-wait.ts";
-import { ApplyError } from "../state-machine/apply-error.ts";
 import { ApplyMeter } from "../state-machine/apply-meter.ts";
-import { EntryApplier } from "../state-machine/entry-applier.ts";
 import { hashForStore } from "../users/member-users.ts";
 import { V2Expiry } from "../v2/expiry.ts";
+import { MemberWatches } from "../watches/member-watches.ts";
+import { closeState } from "./close-state.ts";
 import { ClusterMonitor } from "./cluster-monitor.ts";
 import { createMember } from "./create-member.ts";
 import { EventDispatcher } from "./event-dispatcher.ts";
@@ -68,6 +69,7 @@ export class MemberRuntime {
   readonly #proposals: Proposals;
   readonly #snapshots: SnapshotManager;
   readonly #hub: WatchHub;
+  readonly #watches: MemberWatches;
   readonly #maintenance: Maintenance;
   readonly #leadership: Leadership;
   readonly #member: Member;
@@ -81,7 +83,7 @@ export class MemberRuntime {
   #stopping: Promise<void> | undefined;
   #stopped = false;
 
-  /** Each component is created after those it needs. Events go through `#dispatcher`. */
+  /** Each component is created after those it needs. Events that concern several of them go through `#dispatcher`. */
   constructor(options: MemberOptions, deps: RuntimeDeps) {
     const { clock, log, logger, state, metrics } = deps;
     const { memberId: ownId } = log.identity;
@@ -101,12 +103,13 @@ export class MemberRuntime {
     this.#proposals = new Proposals({
       clock,
       timeoutError: (startedMs) => this.#leadership.timeoutError(startedMs),
-      lost: (proposal) => this.#dispatcher.proposalLost(proposal),
+      lost: (proposal) => this.#proposer.lost(proposal),
     });
     this.#applier = this.#createApplier();
     this.#proposer = this.#createProposer();
     this.#snapshots = this.#createSnapshots();
     this.#hub = this.#createHub();
+    this.#watches = this.#createWatches();
     this.#member = createMember(options, {
       ...deps,
       raft: this.#raft,
@@ -121,13 +124,12 @@ export class MemberRuntime {
       peers: this.#peers,
       oldestVersion: this.#oldestVersion,
       appliedWait: this.#appliedWait,
-      hub: this.#hub,
+      watches: this.#watches,
       disk: this.#disk,
       timeoutMs: this.#timeoutMs,
     });
     this.#maintenance = new Maintenance(options, {
       state,
-      hub: this.#hub,
       clock,
       logger,
       metrics: metrics.etcd,
@@ -173,8 +175,8 @@ export class MemberRuntime {
       sendSnapshot: (message) => this.#snapshots.send(message),
       saveSnapshot: (snapshot) => this.#snapshots.save(snapshot),
       restoreSnapshot: (snapshot) => this.#snapshots.restore(snapshot),
-      commit: (entries) => this.#applier.enqueue(entries),
-      readAt: (index, context) => this.#barrier.confirmed(index, context),
+      applier: this.#applier,
+      barrier: this.#barrier,
       roleChanged: (role) => this.#dispatcher.roleChanged(role),
       diskFull: (error) => this.#disk.full("log", error),
       diskFailed: this.#fail,
@@ -293,8 +295,8 @@ export class MemberRuntime {
       hooks: {
         confChange: (entry, isNew) => this.#dispatcher.confChange(entry, isNew),
         applied: (index) => this.#dispatcher.applied(index),
-        spaceExhausted: () => this.#dispatcher.spaceExhausted(),
-        compacted: () => this.#dispatcher.compacted(),
+        spaceExhausted: () => this.#maintenance.spaceExhausted(),
+        compacted: () => this.#maintenance.compact(),
         failed: this.#fail,
         took: (request, durationMs, rejection) => meter.took(request, durationMs, rejection),
       },
@@ -332,19 +334,28 @@ export class MemberRuntime {
   }
 
   #createHub(): WatchHub {
-    const { state, log, clock, metrics } = this.#deps;
-    const hub = createWatchHub({
+    const { state, log } = this.#deps;
+    return createWatchHub({
       store: state.store,
       identity: () => ({ ...log.identity, raftTerm: this.#raft.term }),
       requestBytesMax: this.#options.requestBytesMax,
-      onLag: () => this.#dispatcher.watchersLag(),
+      onLag: () => this.#watches.wake(),
     });
-    const meter = new WatchMeter(hub, { clock, metrics: metrics.etcd });
-    state.onChanges((_revision, written) => {
-      if (written === undefined) hub.replaceStore(state.store);
-      else meter.notify(written);
+  }
+
+  #createWatches(): MemberWatches {
+    const { state, clock, random, metrics } = this.#deps;
+    const watches = new MemberWatches({
+      hub: this.#hub,
+      state,
+      clock,
+      random,
+      metrics: metrics.etcd,
+      progressNotifyMs: this.#options.watchProgressNotifyMs,
+      failed: this.#fail,
     });
-    return hub;
+    state.onChanges((_revision, written) => watches.notify(written));
+    return watches;
   }
 
   /** Call this before `start`. @throws {Error} if another member has different data */
@@ -390,6 +401,7 @@ export class MemberRuntime {
     this.#ticker.stop();
     this.#removal.stop();
     this.#maintenance.stop();
+    this.#watches.stop();
     this.#monitor.stop();
     this.#v2Expiry.stop();
     this.#leadership.stop();
@@ -402,29 +414,8 @@ export class MemberRuntime {
     await applied;
     await this.#snapshots.stopReceiving();
     this.#maintenance.stopCommits();
-    await this.#closeState();
+    await closeState(this.#deps.state, { disk: this.#disk, snapshots: this.#snapshots });
     await this.#deps.log.wal.close();
-  }
-
-  /** Commits and closes the backend. If the disk is full or has failed, it is only closed: the WAL has all it lacks. */
-  async #closeState(): Promise<void> {
-    const { state } = this.#deps;
-    const isDiskUsable = (): boolean => this.#disk.trouble === undefined;
-    // A commit waits for a full disk until the backend is closed, and the disk can become full during any step below.
-    let closing = isDiskUsable() ? undefined : state.backend.close();
-    state.backend.onDiskFull(() => {
-      closing ??= state.backend.close();
-    });
-    await this.#snapshots.settled();
-    const { backend, store } = state;
-    try {
-      await store.close();
-      if (isDiskUsable()) await backend.commit({ sync: true });
-    } catch (error) {
-      if (closing === undefined) throw error;
-    }
-    await closing;
-    await backend.close();
   }
 
   readonly #oldestVersion = (): Promise<string | undefined> =>

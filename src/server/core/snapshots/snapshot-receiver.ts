@@ -5,7 +5,7 @@ import type { Backend, BackendSuccessor } from "../../../store/backend/index.ts"
 import { SnapshotRejectedError } from "../../../store/snapshot/index.ts";
 import type { SnapshotFiles, Wal } from "../../../store/wal/index.ts";
 import type { ReceivedSnapshotBody } from "../../peer/index.ts";
-import type { EntryApplier } from "../state-machine/entry-applier.ts";
+import type { EntryApplier } from "../consensus/entry-applier.ts";
 import type { LoadedState } from "../state-machine/load-state.ts";
 import { successorOfFiles, successorOfStoreFile } from "./make-successor.ts";
 import type { FileStreamRead } from "./read-file-stream.ts";

@@ -6,10 +6,10 @@ import { type Entry, emptyConfState } from "../../../raft/index.ts";
 import { SimpleTokens } from "../../../store/auth/index.ts";
 import type { Backend } from "../../../store/backend/index.ts";
 import type { MembershipStore } from "../../../store/membership/index.ts";
+import { EntryApplier } from "../consensus/entry-applier.ts";
 import { Proposals } from "../consensus/proposals.ts";
 import { Cluster } from "../membership/cluster.ts";
 import type { MemberIdentity } from "../options/member-deps.ts";
-import { EntryApplier } from "./entry-applier.ts";
 import { LiveState } from "./live-state.ts";
 import { loadState } from "./load-state.ts";
 

@@ -12,12 +12,14 @@ function setUp() {
   const machine = { space: { usedPercent: 10, freeBytes: 1_000 }, installed: applianceVersion };
   const member = {
     id: 1n,
-    peers: [{ id: 1n, name: "m1", clientUrls: [], peerUrls: ["https://private:2380"], isLearner: false }],
     raft: { leader: 1n },
     alarms: { replicated: () => [] },
-    dataCondition: { state: "intact", repairs: [] },
-    diskTrouble: undefined as string | undefined,
-    writingSinceMs: undefined as number | undefined,
+    status: {
+      peers: [{ id: 1n, name: "m1", clientUrls: [], peerUrls: ["https://private:2380"], isLearner: false }],
+      dataCondition: { state: "intact", repairs: [] },
+      diskTrouble: undefined as string | undefined,
+      writingSinceMs: undefined as number | undefined,
+    },
   };
   const sources = { name: "m1", clock, metrics, probes: { list: () => [] }, readMachine: async () => machine };
   const conditions = new MemberConditions({ ...sources, member: member as unknown as Member });
@@ -33,7 +35,7 @@ test("a filling disk is a warning first, and keeps proxies away only when it is 
   const effects = () => [metrics.etcd_server_condition.labels("disk-full").value, rateImpairment(conditions.list())];
   machine.space.usedPercent = 98;
   assert.deepEqual([await codesAfter(4), effects()], [["disk-nearly-full"], [0, 0]]);
-  member.diskTrouble = "ENOSPC: /private/wal";
+  member.status.diskTrouble = "ENOSPC: /private/wal";
   assert.deepEqual([await codesAfter(0), effects()], [["disk-full"], [1, 2]]);
   assert.doesNotMatch(JSON.stringify(conditions.report()), /private/);
 });
@@ -45,6 +47,6 @@ test("a disk is slow after several slow fsyncs or one that hangs, and not for ev
   for (const seconds of [0.4, 0.6]) metrics.etcd_disk_wal_fsync_duration_seconds.observe(seconds);
   assert.deepEqual(await codesAfter(4), ["disk-slow"]);
   assert.deepEqual(await codesAfter(61), []);
-  member.writingSinceMs = clock.monotonicMs();
+  member.status.writingSinceMs = clock.monotonicMs();
   assert.deepEqual(await codesAfter(3), ["disk-slow"]);
 });

@@ -31,10 +31,7 @@ const pendingMsMax = 2_000;
 
 interface ConditionSources {
   readonly name: string;
-  readonly member: Pick<
-    Member,
-    "id" | "alarms" | "dataCondition" | "diskTrouble" | "header" | "peers" | "raft" | "writingSinceMs"
-  >;
+  readonly member: Pick<Member, "id" | "alarms" | "header" | "raft" | "status">;
   readonly clock: Clock;
   readonly metrics: EtcdMetrics;
   readonly probes: Pick<PeerComparison, "list">;
@@ -62,19 +59,19 @@ export class MemberConditions {
     const { installed } = this.#machine;
     const running = applianceVersion;
     return sortBySeverity([
-      ...listDataConditions(name, member.dataCondition),
+      ...listDataConditions(name, member.status.dataCondition),
       ...this.#examineDisk(),
       ...this.#examineAlarms(),
       ...this.#examineNetwork(),
       ...this.#examineCertificates(),
-      ...probes.list(name, member.peers),
+      ...probes.list(name, member.status.peers),
       ...(installed === running ? [] : [createCondition("restart-pending", name, { running, installed })]),
     ]);
   }
 
   report(): ConditionReport {
     const { member } = this.#sources;
-    const members = member.peers.map(({ id, name, clientUrls, isLearner }) => ({
+    const members = member.status.peers.map(({ id, name, clientUrls, isLearner }) => ({
       id: formatHexId(id),
       name,
       clientUrls,
@@ -91,7 +88,7 @@ export class MemberConditions {
       const meanMs = (1_000 * (sum - before.sum)) / (count - before.count);
       this.#fsyncs = { sum, count, meanMs, atMs: clock.monotonicMs() };
     }
-    const missing = member.peers.filter(({ id, isReachable }) => id !== member.id && !isReachable);
+    const missing = member.status.peers.filter(({ id, isReachable }) => id !== member.id && !isReachable);
     this.#missedPolls = new Map(missing.map(({ id }) => [id, (this.#missedPolls.get(id) ?? 0) + 1]));
     this.#machine = await readMachine();
     clock.after(pollIntervalMs, () => void this.#poll());
@@ -99,10 +96,10 @@ export class MemberConditions {
 
   #examineDisk(): Finding[] {
     const { name, member, clock } = this.#sources;
-    if (member.diskTrouble !== undefined) return [createCondition("disk-full", name)];
+    if (member.status.diskTrouble !== undefined) return [createCondition("disk-full", name)];
     const { space } = this.#machine;
     const nowMs = clock.monotonicMs();
-    const pendingMs = nowMs - (member.writingSinceMs ?? nowMs);
+    const pendingMs = nowMs - (member.status.writingSinceMs ?? nowMs);
     const meanMs = nowMs - this.#fsyncs.atMs > fsyncValidMs ? 0 : this.#fsyncs.meanMs;
     const fsyncMs = Math.round(pendingMs > pendingMsMax ? pendingMs : meanMs);
     return [
@@ -115,7 +112,10 @@ export class MemberConditions {
     const { name, member } = this.#sources;
     return member.alarms.replicated().flatMap(({ alarm, memberId: id }) => {
       const memberId = formatHexId(id);
-      const who = { memberId, member: id === 0n ? null : member.peers.find((one) => one.id === id)?.name || memberId };
+      const who = {
+        memberId,
+        member: id === 0n ? null : member.status.peers.find((one) => one.id === id)?.name || memberId,
+      };
       if (alarm === AlarmType.CORRUPT) return [createCondition("alarm-corrupt", name, who)];
       const { revision } = member.header();
       return alarm === AlarmType.NOSPACE ? [createCondition("alarm-nospace", name, { ...who, revision })] : [];
@@ -126,7 +126,7 @@ export class MemberConditions {
     const { name, member } = this.#sources;
     // Only an outside observer can tell an isolated member from a lost quorum.
     if (member.raft.leader === 0n) return [createCondition("server-no-leader", name, { isIsolated: false })];
-    const peers = member.peers
+    const peers = member.status.peers
       .filter((peer) => peer.name !== "" && !peer.isReachable && (this.#missedPolls.get(peer.id) ?? 0) > 1)
       .map((peer) => peer.name);
     return peers.length === 0 ? [] : [createCondition("peers-unreachable", name, { peers: peers.sort() })];

@@ -6,7 +6,9 @@ import { openState } from "../../../store/apply/testing/key-space.ts";
 import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import { largeReadsMax } from "../kv/large-reads.ts";
 import { TestReadClient } from "../testing/read-client.ts";
-import { Member, type MemberComponents } from "./member.ts";
+import { MemberKv } from "./member-kv.ts";
+
+type Deps = ConstructorParameters<typeof MemberKv>[0];
 
 const { DeleteRangeRequest, InternalRaftRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 
@@ -19,9 +21,9 @@ test("a transaction that reads more than the page cache holds succeeds for any c
     applyRequest(state, InternalRaftRequest.create({ put }));
     await state.backend.commit({ sync: true });
   }
-  const member = new Member({ id: 1n, clusterId: 2n, state, clock } as unknown as MemberComponents);
+  const kv = new MemberKv({ state, clock } as unknown as Deps);
   const read = (key: Buffer, rangeEnd = Buffer.alloc(0)) =>
-    member.txn(
+    kv.txn(
       TxnRequest.create({
         success: [RequestOp.create({ requestRange: RangeRequest.create({ key, rangeEnd, serializable: true }) })],
       }),
@@ -42,31 +44,21 @@ test("a read-only transaction waits for the end of a delete in progress", async 
     applyRequest(state, InternalRaftRequest.create({ put }));
   }
   const clock = new ManualClock();
-  const member = new Member({ id: 1n, clusterId: 2n, state, clock } as unknown as MemberComponents);
+  const kv = new MemberKv({ state, clock } as unknown as Deps);
   const range = { key: Buffer.from("a"), rangeEnd: Buffer.from("c") };
   const deleteRange = DeleteRangeRequest.create(range);
   const halfway = applyRequest(state, InternalRaftRequest.create({ deleteRange }));
   assert.ok(halfway instanceof Unfinished);
-  assert.equal(member.keyState("a"), "changing");
+  assert.equal(kv.keyState("a"), "changing");
   const requestRange = RangeRequest.create({ ...range, serializable: true });
-  const response = member.txn(TxnRequest.create({ success: [RequestOp.create({ requestRange })] }));
-  const alone = await member.range(requestRange);
+  const response = kv.txn(TxnRequest.create({ success: [RequestOp.create({ requestRange })] }));
+  const alone = await kv.range(requestRange);
   assert.deepEqual([alone.count, alone.revision], [2, 3]);
   await clock.yield();
   assert.ok(!(halfway.step() instanceof Unfinished));
   const { revision, responses } = await response;
   const [found] = responses;
   assert.deepEqual([revision, found?.kind === "range" && found.count], [4, 0]);
-});
-
-test("an empty store reports the same size as upstream etcd's, and a larger one its own", async () => {
-  const state = await openState();
-  const member = new Member({ id: 1n, clusterId: 2n, state } as unknown as MemberComponents);
-  assert.deepEqual([member.sizeBytes, member.sizeInUseBytes], [20_480, 16_384]);
-  const put = PutRequest.create({ key: Buffer.from("a"), value: Buffer.alloc(30_000) });
-  applyRequest(state, InternalRaftRequest.create({ put }));
-  assert.equal(member.sizeBytes, state.store.sizeBytes);
-  assert.ok(member.sizeInUseBytes > 30_000);
 });
 
 test("queued large reads are dropped when their caller cancels", async () => {
@@ -77,13 +69,13 @@ test("queued large reads are dropped when their caller cancels", async () => {
   }
   const clock = new ManualClock();
   const metrics = { stages: { took() {} } };
-  const member = new Member({ state, clock, metrics } as unknown as MemberComponents);
+  const kv = new MemberKv({ state, clock, metrics } as unknown as Deps);
   const keys = { key: Buffer.from("k"), rangeEnd: Buffer.from("l") };
   const requestRange = RangeRequest.create({ ...keys, serializable: true });
   const txn = TxnRequest.create({ success: [RequestOp.create({ requestRange })] });
-  const running = Array.from({ length: largeReadsMax }, async () => member.range(requestRange));
+  const running = Array.from({ length: largeReadsMax }, async () => kv.range(requestRange));
   const gone = new TestReadClient();
-  const reads = [member.range(requestRange, undefined, gone), member.txn(txn, undefined, gone)];
+  const reads = [kv.range(requestRange, undefined, gone), kv.txn(txn, undefined, gone)];
   gone.close();
   await Promise.all(reads.map((read) => assert.rejects(async () => read, /request canceled/)));
   for (const { count } of await Promise.all(running)) assert.equal(count, 13_000);

@@ -2,17 +2,19 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { SeededRandom } from "../../../platform/base/testing/seeded-random.ts";
+import { Metrics } from "../../../platform/host/index.ts";
 import type { Store } from "../../../store/mvcc/index.ts";
-import type { CatchUpResult } from "../../../store/watch/index.ts";
-import { progressIntervalMs, WatchPump } from "./watch-pump.ts";
+import type { CatchUpResult, WatchHub } from "../../../store/watch/index.ts";
+import { MemberWatches, progressIntervalMs } from "./member-watches.ts";
 
-function startPump(results: CatchUpResult[], catchUp?: () => CatchUpResult, progressNotifyMs = 600_000) {
+function startWatches(results: CatchUpResult[], catchUp?: () => CatchUpResult, progressNotifyMs = 600_000) {
   const clock = new ManualClock();
   let looks = 0;
   let ticks = 0;
   const failures: unknown[] = [];
   const metrics = { streams: 1 };
   const hub = {
+    eventsSent: 0,
     get hasStreams() {
       return metrics.streams > 0;
     },
@@ -24,46 +26,51 @@ function startPump(results: CatchUpResult[], catchUp?: () => CatchUpResult, prog
       ticks++;
     },
   };
-  const pump = new WatchPump({
-    hub,
+  const watches = new MemberWatches({
+    hub: hub as unknown as WatchHub,
+    metrics: new Metrics().etcd,
+    random: new SeededRandom(1),
     state: { store: {} as Store },
     clock,
     progressNotifyMs,
     failed: (error) => failures.push(error),
   });
-  return { clock, pump, metrics, failures, looks: () => looks, ticks: () => ticks };
+  return { clock, watches, metrics, failures, looks: () => looks, ticks: () => ticks };
 }
 
 async function turns(clock: ManualClock): Promise<void> {
   for (let n = 0; n < 5; n++) await clock.yield();
 }
 
-test("after a wake-up the pump runs once, and is idle until the next", async () => {
-  const { clock, pump, looks } = startPump([]);
-  pump.wake();
-  pump.wake();
+test("after a wake-up lagging watchers catch up once, and not after the stop", async () => {
+  const { clock, watches, looks } = startWatches([]);
+  watches.wake();
+  watches.wake();
   await turns(clock);
   assert.equal(looks(), 1);
-  pump.wake();
+  watches.wake();
   await turns(clock);
   assert.equal(looks(), 2);
-  pump.stop();
+  watches.stop();
+  watches.wake();
+  await turns(clock);
+  assert.equal(looks(), 2);
 });
 
 test("a hub that fails is reported", async () => {
   const error = new Error("EIO");
-  const { clock, pump, failures } = startPump([], () => {
+  const { clock, watches, failures } = startWatches([], () => {
     throw error;
   });
-  pump.wake();
+  watches.wake();
   await turns(clock);
   assert.deepEqual(failures, [error]);
-  pump.stop();
+  watches.stop();
 });
 
-test("the hub is ticked while it has streams, until the pump stops", async () => {
-  const { clock, pump, metrics, ticks } = startPump([]);
-  pump.wake();
+test("the hub is ticked while it has streams, until the stop", async () => {
+  const { clock, watches, metrics, ticks } = startWatches([]);
+  watches.wake();
   await turns(clock);
   await clock.advance(1_000);
   assert.equal(ticks(), 10);
@@ -71,21 +78,21 @@ test("the hub is ticked while it has streams, until the pump stops", async () =>
   await clock.advance(1_000);
   assert.deepEqual([ticks(), clock.pendingTimers], [11, 0]);
   metrics.streams = 1;
-  pump.wake();
+  watches.wake();
   await turns(clock);
   await clock.advance(100);
   assert.equal(ticks(), 12);
-  pump.stop();
+  watches.stop();
   assert.equal(clock.pendingTimers, 0);
 });
 
 test("the hub is ticked more often if the progress interval is short", async () => {
-  const { clock, pump, ticks } = startPump([], undefined, 200);
-  pump.wake();
+  const { clock, watches, ticks } = startWatches([], undefined, 200);
+  watches.wake();
   await turns(clock);
   await clock.advance(1_000);
   assert.equal(ticks(), 50);
-  pump.stop();
+  watches.stop();
 });
 
 test("progress notifications are up to a tenth of the interval late", () => {

@@ -10,9 +10,9 @@ import {
 } from "../../../store/apply/index.ts";
 import type { PageLease } from "../../../store/mvcc/index.ts";
 import { decodeEntry, type EntryContent, etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
-import type { Proposal, Proposals } from "../consensus/proposals.ts";
 import { applySliceMs, entrySpillBytes, longEntryMs } from "../options/limits.ts";
 import { ApplyError, describeEntry } from "./apply-error.ts";
+import type { Proposal, Proposals } from "./proposals.ts";
 
 type InternalRaftRequest = etcdserverpb.InternalRaftRequest;
 const { ConfChange } = raftpb;

@@ -6,9 +6,9 @@ import { type Entry, EntryType } from "../../../raft/index.ts";
 import type { DeleteRangeResult, ReplicatedCluster } from "../../../store/apply/index.ts";
 import { type KeySpaceOptions, openState, silentLogger } from "../../../store/apply/testing/key-space.ts";
 import { etcdserverpb, raftpb } from "../../../wire/protobuf/index.ts";
-import { type Proposal, Proposals } from "../consensus/proposals.ts";
 import { entrySpillBytes, longEntryMs } from "../options/limits.ts";
 import { EntryApplier } from "./entry-applier.ts";
+import { type Proposal, Proposals } from "./proposals.ts";
 
 const {
   DeleteRangeRequest,
