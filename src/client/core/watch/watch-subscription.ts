@@ -1,25 +1,15 @@
 import { assert } from "../../../platform/base/index.ts";
-import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import { ClientError, Status } from "../../light/index.ts";
 import { streamLimits } from "../limits.ts";
 import { responseBytes } from "./response-bytes.ts";
-import type { WatchOptions } from "./watch-options.ts";
+import { createRequest, type WatchOptions } from "./watch-options.ts";
+import type { ResumableWatch, WatchState } from "./watch-stream.ts";
 
 type WatchResponse = etcdserverpb.WatchResponse;
 
-/**
- * waiting: to be requested on the next stream or the current one. creating: requested. active: created at the server.
- * paused: cancelled because its reader is slow; resumes at `nextRevision` when everything is read. ended: no more
- * events.
- */
-type WatchState =
-  | { readonly kind: "waiting" }
-  | { readonly kind: "creating" }
-  | { readonly kind: "active"; readonly watchId: bigint }
-  | { readonly kind: "paused" }
-  | { readonly kind: "ended"; readonly error: Error | undefined };
-
 /** One watch of a user: its position, and the responses that its reader has not read yet. */
-export class WatchSubscription {
+export class WatchSubscription implements ResumableWatch {
   readonly options: WatchOptions;
   state: WatchState = { kind: "waiting" };
   /**
@@ -30,7 +20,11 @@ export class WatchSubscription {
   readonly #onDrained: () => void;
   readonly #queue: WatchResponse[] = [];
   #queueBytes = 0;
+  #fragments: WatchResponse[] = [];
+  #fragmentBytes = 0;
   #wasCreated = false;
+  /** The reader gets this error after the queued responses. */
+  #error: Error | undefined;
   #reader: (() => void) | undefined;
 
   /** `onDrained`: the reader has read everything. */
@@ -45,12 +39,39 @@ export class WatchSubscription {
     return this.#queueBytes > watchQueueBytes || this.#queue.length >= watchQueueResponses;
   }
 
+  createRequest(): etcdserverpb.WatchRequest {
+    return createRequest(this.options, this.nextRevision);
+  }
+
+  /**
+   * Joins a response that the server sends in fragments, so that a revision is delivered completely or not at all.
+   * @returns the complete response, or undefined while more fragments follow
+   * @throws {ClientError} if it grows too large
+   */
+  joinFragments(response: WatchResponse): WatchResponse | undefined {
+    if (!response.fragment && this.#fragments.length === 0) return response;
+    this.#fragmentBytes += responseBytes(response);
+    if (this.#fragmentBytes > streamLimits.joinedBytes) {
+      const message = `fragments of one response have more than ${streamLimits.joinedBytes} bytes`;
+      throw new ClientError({ code: Status.resourceExhausted, message });
+    }
+    this.#fragments.push(response);
+    if (response.fragment) return undefined;
+    const events = this.#fragments.flatMap((fragment) => fragment.events);
+    this.dropFragments();
+    return etcdserverpb.WatchResponse.create({ ...response, events });
+  }
+
+  dropFragments(): void {
+    this.#fragments = [];
+    this.#fragmentBytes = 0;
+  }
+
   /**
    * The server has created it. The revision in that response is the last one that does not concern a watch "from now
    * on".
    */
   created(response: WatchResponse): void {
-    this.state = { kind: "active", watchId: response.watchId };
     if (this.nextRevision === 0) this.nextRevision = (response.header?.revision ?? 0) + 1;
     if (!this.#wasCreated && this.options.createdNotify === true) this.#push(response);
     this.#wasCreated = true;
@@ -73,7 +94,8 @@ export class WatchSubscription {
 
   end(error: Error | undefined): void {
     if (this.state.kind === "ended") return;
-    this.state = { kind: "ended", error };
+    this.state = { kind: "ended" };
+    this.#error = error;
     this.#reader?.();
   }
 
@@ -82,7 +104,7 @@ export class WatchSubscription {
     assert(this.#reader === undefined, "a watch has one reader");
     while (this.#queue.length === 0) {
       if (this.state.kind === "ended") {
-        if (this.state.error !== undefined) throw this.state.error;
+        if (this.#error !== undefined) throw this.#error;
         return undefined;
       }
       await new Promise<void>((resolve) => {

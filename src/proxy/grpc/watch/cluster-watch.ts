@@ -1,8 +1,10 @@
+import type { ResumableWatch, WatchState } from "../../../client/core/index.ts";
 import type { MonotonicMs, Reservation } from "../../../platform/base/index.ts";
-import type { etcdserverpb } from "../../../wire/protobuf/index.ts";
+import { etcdserverpb } from "../../../wire/protobuf/index.ts";
 import type { Delivery } from "./delivery.ts";
 import type { Fragments } from "./fragments.ts";
 
+const { WatchCreateRequest, WatchRequest } = etcdserverpb;
 type WatchResponse = etcdserverpb.WatchResponse;
 
 /** The range and options of a watch. Watches with the same ID get the same events. */
@@ -37,20 +39,13 @@ export interface Watcher {
 }
 
 /**
- * waiting: to be requested on the next stream. creating: requested. active: confirmed. ended: without watchers.
- */
-type State =
-  | { readonly kind: "waiting" | "creating" | "ended" }
-  | { readonly kind: "active"; readonly watchId: bigint };
-
-/**
  * One watch at the cluster, and the clients' watchers that get its events. Until it is active it has only the first
  * one.
  */
-export class ClusterWatch {
+export class ClusterWatch implements ResumableWatch {
   readonly range: WatchedRange;
   readonly watchers: Set<Watcher>;
-  state: State = { kind: "waiting" };
+  state: WatchState = { kind: "waiting" };
   /** The response that is arriving in fragments. */
   fragments: Fragments | undefined;
   /** Where it resumes on another stream; 0 until the cluster has confirmed a watch from now on. */
@@ -68,10 +63,16 @@ export class ClusterWatch {
     this.nextRevision = first.nextRevision;
   }
 
+  createRequest(): etcdserverpb.WatchRequest {
+    const { key, rangeEnd, filters, prevKv } = this.range;
+    const startRevision = BigInt(this.nextRevision);
+    const fields = { key, rangeEnd, filters, prevKv, startRevision, progressNotify: true, fragment: true };
+    return WatchRequest.create({ createRequest: WatchCreateRequest.create(fields) });
+  }
+
   /** @param historyMs - how long history may take to begin or continue */
   accepted(response: WatchResponse, { nowMs, historyMs }: { nowMs: MonotonicMs; historyMs: number }) {
     const current = response.header?.revision ?? 0;
-    this.state = { kind: "active", watchId: response.watchId };
     this.#acceptedAt = current;
     if (this.nextRevision === 0) this.nextRevision = current + 1;
     else if (this.nextRevision <= current) this.#historyUntilMs = nowMs + historyMs;

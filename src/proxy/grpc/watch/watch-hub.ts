@@ -2,22 +2,21 @@
 // the client requested it. Watches on the same range are merged once one has caught up with the other. When the stream
 // breaks, watches resume on another member at the revision after the last one delivered.
 
-import { type ClientStream, isHalting, isStaleToken, StreamLoop } from "../../../client/core/index.ts";
+import { isHalting, isStaleToken, StreamLoop, type WatchCall, WatchStream } from "../../../client/core/index.ts";
 import type { ClientDeps, ClientError } from "../../../client/light/index.ts";
-import { assert, type Clock, etcdErrors, Queue, type Timer } from "../../../platform/base/index.ts";
+import { assert, type Clock, etcdErrors, type Timer } from "../../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
-import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
+import { type etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster, Hold } from "../cluster/cluster.ts";
 import type { Caller } from "../cluster/credentials.ts";
 import { proxyLimits } from "../limits.ts";
-import { ClusterWatch, type WatchedRange, type Watcher } from "./cluster-watch.ts";
+import { ClusterWatch, type Watcher } from "./cluster-watch.ts";
 import { Delivery, noWatchId } from "./delivery.ts";
 import { Fragments } from "./fragments.ts";
 
-const { WatchCancelRequest, WatchCreateRequest, WatchProgressRequest, WatchRequest } = etcdserverpb;
 const { Watch } = services["etcdserverpb.Watch"];
 type WatchResponse = etcdserverpb.WatchResponse;
-type Stream = ClientStream<etcdserverpb.WatchRequest, WatchResponse>;
+type OpenStream = WatchStream<ClusterWatch>;
 
 export interface HubDeps {
   readonly cluster: Cluster;
@@ -50,15 +49,6 @@ interface RangeWatches {
   main: ClusterWatch | undefined;
 }
 
-interface OpenStream {
-  readonly stream: Stream;
-  /** Requested and not confirmed yet: the cluster confirms in the order of the requests. */
-  readonly creating: Queue<ClusterWatch>;
-  readonly active: Map<bigint, ClusterWatch>;
-  /** The stream is cancelled as soon as the token is renewed. */
-  isTokenStale: boolean;
-}
-
 const tooLargeText = "etcdproxy: the events of one revision exceed the memory of this proxy";
 const pauseMs = { first: 1, factor: 1.25, max: 100 } as const;
 
@@ -69,8 +59,10 @@ export class WatchHub {
   readonly #ranges = new Map<string, RangeWatches>();
   /** In the order in which their watches are requested. */
   readonly #watches = new Set<ClusterWatch>();
-  readonly #loop: StreamLoop<Stream>;
+  readonly #loop: StreamLoop<WatchCall>;
   readonly #progressRequesters = new Set<Progress>();
+  /** Streams whose token is being renewed. They are cancelled when the new token has arrived. */
+  readonly #staleStreams = new WeakSet<OpenStream>();
   #hold: Hold | undefined;
   #open: OpenStream | undefined;
   #pauseMs: number = pauseMs.first;
@@ -110,7 +102,7 @@ export class WatchHub {
     const range = this.#ranges.get(id) ?? { all: new Set(), main: undefined };
     this.#ranges.set(id, range);
     range.all.add(watch);
-    if (this.#loop.isRunning) this.#create(watch);
+    if (this.#loop.isRunning) this.#open?.create(watch);
     else this.#loop.begin();
   }
 
@@ -126,14 +118,14 @@ export class WatchHub {
   /** Requests the revision up to which all watches of the stream have their events. */
   requestProgress(requester: Progress): void {
     this.#progressRequesters.add(requester);
-    this.#sendProgressRequest();
+    this.#open?.requestProgress();
   }
 
   forget(requester: Progress): void {
     this.#progressRequesters.delete(requester);
   }
 
-  async #openStream(signal: AbortSignal): Promise<Stream> {
+  async #openStream(signal: AbortSignal): Promise<WatchCall> {
     this.#hold?.release();
     const hold = this.#deps.cluster.hold();
     this.#hold = hold;
@@ -148,22 +140,18 @@ export class WatchHub {
   }
 
   /** Resolves when the stream ends. @throws {ClientError} if it broke */
-  async #serve(stream: Stream): Promise<void> {
-    const open = { stream, creating: new Queue<ClusterWatch>(), active: new Map(), isTokenStale: false };
+  async #serve(call: WatchCall): Promise<void> {
+    const open: OpenStream = new WatchStream(call);
     const hold = this.#hold;
     this.#open = open;
     try {
-      for (const watch of this.#watches) this.#create(watch);
-      this.#sendProgressRequest();
-      for await (const response of stream.responses()) this.#onResponse(open, response);
+      for (const watch of this.#watches) open.create(watch);
+      if (this.#progressRequesters.size > 0) open.requestProgress();
+      for await (const response of call.responses()) this.#onResponse(open, response);
     } finally {
-      stream.cancel();
+      open.close();
       hold?.release();
       if (this.#open === open) this.#open = undefined;
-      for (const watch of [...open.creating, ...open.active.values()]) {
-        watch.dropFragments();
-        if (watch.state.kind !== "ended") watch.state = { kind: "waiting" };
-      }
     }
   }
 
@@ -209,20 +197,15 @@ export class WatchHub {
   }
 
   #onCreated(open: OpenStream, response: WatchResponse): void {
-    const watch = open.creating.shift();
-    assert(watch !== undefined, "the cluster confirms only requested watches");
-    if (response.canceled || response.watchId < 0n) {
-      if (!isStaleToken(response.cancelReason) || !this.#renewsToken(open)) {
-        this.#onRejected(watch, response);
-      } else if (watch.state.kind === "creating") watch.state = { kind: "waiting" };
+    const creation = open.onCreated(response);
+    assert(creation !== undefined, "the cluster confirms only requested watches");
+    const { watch, outcome } = creation;
+    if (outcome === "rejected") {
+      if (!isStaleToken(response.cancelReason) || !this.#renewsToken(open)) this.#onRejected(watch, response);
       return;
     }
     this.#isTokenNew = false;
-    if (watch.state.kind !== "creating") {
-      cancel(open, response.watchId);
-      return;
-    }
-    open.active.set(response.watchId, watch);
+    if (outcome === "abandoned") return;
     watch.accepted(response, this.#now());
     this.#pauseMs = pauseMs.first;
     this.#leaderless = 0;
@@ -236,11 +219,11 @@ export class WatchHub {
   /** The token belongs to the stream: all watches resume on another one. False: a new one would not help. */
   #renewsToken(open: OpenStream): boolean {
     const { cluster } = this.#deps;
-    if (open.isTokenStale) return true;
+    if (this.#staleStreams.has(open)) return true;
     if (this.#isTokenNew || !cluster.hasUser || this.#hold === undefined) return false;
     this.#isTokenNew = true;
-    open.isTokenStale = true;
-    void cluster.renewToken(this.#hold).then(() => open.stream.cancel());
+    this.#staleStreams.add(open);
+    void cluster.renewToken(this.#hold).then(() => open.cancel());
     return true;
   }
 
@@ -262,8 +245,7 @@ export class WatchHub {
   }
 
   #onCanceled(open: OpenStream, watch: ClusterWatch, response: WatchResponse): void {
-    open.active.delete(response.watchId);
-    watch.state = { kind: "waiting" };
+    open.onCanceled(response);
     for (const watcher of [...watch.watchers]) {
       this.remove(watcher);
       // Some watchers of this watch may be ahead of the compaction.
@@ -312,22 +294,9 @@ export class WatchHub {
     for (const requester of requesters) requester.onStreamProgress(response);
   }
 
-  #create(watch: ClusterWatch): void {
-    const open = this.#open;
-    if (open === undefined || watch.state.kind !== "waiting") return;
-    watch.state = { kind: "creating" };
-    open.creating.push(watch);
-    open.stream.send(createRequest(watch.range, watch.nextRevision));
-  }
-
   #end(watch: ClusterWatch): void {
-    const { state } = watch;
+    this.#open?.remove(watch);
     watch.state = { kind: "ended" };
-    watch.dropFragments();
-    if (state.kind === "active" && this.#open !== undefined) {
-      this.#open.active.delete(state.watchId);
-      cancel(this.#open, state.watchId);
-    }
     this.#watches.delete(watch);
     const range = this.#ranges.get(watch.range.id);
     range?.all.delete(watch);
@@ -340,7 +309,7 @@ export class WatchHub {
   #stopIfIdle(): void {
     if (this.#watches.size > 0) return;
     this.#loop.stop();
-    this.#open?.stream.cancel();
+    this.#open?.cancel();
     this.#open = undefined;
     this.#hold?.release();
     this.#joining?.cancel();
@@ -386,33 +355,7 @@ export class WatchHub {
     });
   }
 
-  #sendProgressRequest(): void {
-    if (this.#open === undefined || this.#progressRequesters.size === 0) return;
-    const progressRequest = WatchProgressRequest.create();
-    this.#open.stream.send(WatchRequest.create({ progressRequest }));
-  }
-
   #now(): { readonly nowMs: number; readonly historyMs: number } {
     return { nowMs: this.#deps.clock.monotonicMs(), historyMs: proxyLimits.historyPauseMs };
   }
-}
-
-function createRequest(range: WatchedRange, nextRevision: number): etcdserverpb.WatchRequest {
-  const { key, rangeEnd, filters, prevKv } = range;
-  return WatchRequest.create({
-    createRequest: WatchCreateRequest.create({
-      key,
-      rangeEnd,
-      filters,
-      prevKv,
-      startRevision: BigInt(nextRevision),
-      progressNotify: true,
-      fragment: true,
-    }),
-  });
-}
-
-function cancel({ stream }: OpenStream, watchId: bigint): void {
-  const cancelRequest = WatchCancelRequest.create({ watchId });
-  stream.send(WatchRequest.create({ cancelRequest }));
 }
