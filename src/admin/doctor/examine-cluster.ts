@@ -1,10 +1,17 @@
 // Findings about the members together. Pure functions.
-import type { Finding } from "../../platform/base/index.ts";
+import { type Finding, isDataProblem } from "../../platform/base/index.ts";
 import { findRelease } from "../server-metrics.ts";
 import { finding } from "./catalog.ts";
 import { examineData } from "./examine-data.ts";
-import { examineQuorum } from "./examine-quorum.ts";
-import { type ClusterFacts, hasCondition, type ServerFacts } from "./facts.ts";
+import {
+  type ClusterFacts,
+  hasCondition,
+  hasLeader,
+  hasQuorum,
+  isMember,
+  isRunning,
+  type ServerFacts,
+} from "./facts.ts";
 
 const aboutCluster = "cluster";
 
@@ -97,4 +104,28 @@ function examineClocks({ servers }: ClusterFacts): Finding[] {
   // On the machine with the wrong clock, all the others seem wrong.
   if (outliers.length > 0 && !outliers.includes(furthest)) return [];
   return [finding("clock-skew", aboutCluster, { endpoint: furthest.endpoint, aheadMs: furthest.clockAheadMs })];
+}
+
+/** One confirmed read proves a quorum. Its loss is reported only if no running member has a leader. */
+function examineQuorum(facts: ClusterFacts): Finding {
+  const { members = [], servers } = facts;
+  if (hasQuorum(facts)) {
+    const leaders = new Set(servers.flatMap(({ status }) => status?.leader || []));
+    if (leaders.size > 1) return finding("leader-mismatch", aboutCluster);
+    return finding("quorum-ok", aboutCluster, { isUnanimous: servers.every((server) => hasLeader(server)) });
+  }
+  const running = servers.filter((server) => isRunning(server) && !server.isProxy);
+  const reason = (running[0] ?? servers[0])?.readFailure ?? "no endpoint";
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const silent = voters.filter((member) => !running.some((server) => isMember(server, member)));
+  // A member that is out of service has no leader, even if the others have one.
+  const inService = running.filter(({ status, conditions }) => status !== undefined || !conditions.some(isDataProblem));
+  if (silent.length === voters.length || inService.length === 0 || inService.some((one) => hasLeader(one) !== false)) {
+    return finding("quorum-unknown", aboutCluster, { reason });
+  }
+  return finding("quorum-lost", aboutCluster, {
+    reason,
+    silent: silent.map(({ name, id }) => name || id.toString(16)).sort(),
+    isMajorityRunning: 2 * silent.length < voters.length,
+  });
 }

@@ -15,7 +15,6 @@ import { clampToNumber } from "./range.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
 import { begin, type Steps, Unfinished } from "./steps.ts";
 import { deleteRange, put, txn } from "./txn.ts";
-import { UnsupportedEntryError } from "./unsupported-entry-error.ts";
 import { authHandlers } from "./users.ts";
 import { applyV2 } from "./v2.ts";
 
@@ -236,4 +235,20 @@ function checkAlarms(
   const { txn } = request;
   if (txn !== undefined && hasV34Members(cluster.version) && hasOnlyNestedPuts(txn)) return;
   throw etcdError("NoSpace");
+}
+
+/**
+ * The log has a request that this program cannot apply: if it continued, its data would differ from that of other
+ * members.
+ */
+class UnsupportedEntryError extends Error {
+  override readonly name = "UnsupportedEntryError";
+  readonly code = "unsupported-entry";
+
+  /** `kind` is the request's name in InternalRaftRequest. */
+  constructor(kind: string) {
+    super(
+      `Cannot apply a request of kind ${kind}, which this version does not support; this member cannot run in a cluster that uses it`,
+    );
+  }
 }

@@ -10,7 +10,12 @@ import { type Backend, type Bucket, storedBuckets } from "../backend/index.ts";
 import { createRevisionImporter } from "../mvcc/index.ts";
 import { SnapshotRejectedError } from "./errors.ts";
 import { indexKey, ownMetaKeys, readMeta, v2PositionKey } from "./file-meta.ts";
-import { importBatchBytes } from "./limits.ts";
+
+/**
+ * Size of the batch an import collects while another is written: some 20,000 leases, which block the event loop for
+ * some 20 ms when they are passed to the backend.
+ */
+const importBatchBytes = 2 * 1024 * 1024;
 
 export interface StoreImport {
   readonly file: BoltFile;

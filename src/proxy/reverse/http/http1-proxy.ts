@@ -1,6 +1,6 @@
 import { type IncomingMessage, Server, type ServerResponse, STATUS_CODES } from "node:http";
 import { type Duplex, Readable, Writable } from "node:stream";
-import type { Reservation } from "../../../platform/base/index.ts";
+import { Holding, type Reservation } from "../../../platform/base/index.ts";
 import {
   type HttpResponse,
   isWebsocket,
@@ -11,8 +11,8 @@ import {
   writeLine,
 } from "../../../wire/http/index.ts";
 import { findAccount, type OnInternalError } from "../../../wire/http2/index.ts";
+import { httpLimits } from "../limits.ts";
 import type { ClientSession } from "../members/member-pool.ts";
-import { chargedPipe, pipeToClient } from "./charged-pipe.ts";
 import { pairsOf } from "./forwarded-headers.ts";
 import type { PlainProxy } from "./plain-proxy.ts";
 import { isJsonStream } from "./request-kinds.ts";
@@ -174,4 +174,19 @@ function sendOwn(outgoing: ServerResponse, { status, headers, body }: HttpRespon
   const text = typeof body === "string" || Buffer.isBuffer(body) ? body : "";
   outgoing.writeHead(status, { ...headers, "Content-Length": Buffer.byteLength(text) });
   outgoing.end(text);
+}
+
+/** Pipes, and charges the buffers on both sides while they are full. */
+function chargedPipe(source: Readable, sink: Writable, memory: Reservation): void {
+  const holding = new Holding(memory);
+  source.on("pause", () => holding.set(sink.writableLength + httpLimits.pausedSourceBytes));
+  source.on("resume", () => holding.set(0));
+  source.pipe(sink);
+}
+
+/** Like `chargedPipe`. A client that does not read may also be dropped when others wait for memory. */
+function pipeToClient(source: Readable, client: Writable, memory: Reservation): void {
+  source.on("pause", () => memory.awaitClient(true));
+  source.on("resume", () => memory.awaitClient(false));
+  chargedPipe(source, client, memory);
 }

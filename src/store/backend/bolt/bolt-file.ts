@@ -1,10 +1,10 @@
 import { Blocks, type BoltSource } from "./blocks.ts";
 import type { BoltPair } from "./bucket.ts";
-import type { LeafElement } from "./elements.ts";
 import { BoltError } from "./errors.ts";
 import { bucketHeaderBytes, metaBytes, pageHeaderBytes, readUint64 } from "./format.ts";
 import { bucketsMax, chunkBytes, pageBytesMax, pageBytesMin } from "./limits.ts";
 import { type Meta, readMeta } from "./meta.ts";
+import type { LeafElement } from "./pages.ts";
 import { type BoltPage, corrupt, inlinePage, Pages } from "./pages.ts";
 import { findInTree, lastInTree, treeLeaves } from "./tree.ts";
 

@@ -1,6 +1,13 @@
-import { type BranchElement, branchElements, type LeafElement, leafElements } from "./elements.ts";
 import { treeDepthMax } from "./limits.ts";
-import { type BoltPage, corrupt, type Pages } from "./pages.ts";
+import {
+  type BoltPage,
+  type BranchElement,
+  branchElements,
+  corrupt,
+  type LeafElement,
+  leafElements,
+  type Pages,
+} from "./pages.ts";
 
 /** Limits for the keys of a page under a branch: from <= key < to. */
 interface Bounds {
