@@ -12,7 +12,7 @@ export const paths = {
   watch: "/etcdserverpb.Watch/Watch",
 } as const;
 
-const value = Buffer.alloc(256, "v");
+const value = randomBytes(256);
 const smallValue = Buffer.alloc(20, "v");
 /** Cannot be compressed. */
 const largeValue = randomBytes(10_000);

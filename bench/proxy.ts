@@ -9,10 +9,11 @@ import { join } from "node:path";
 import { reservePort } from "../src/platform/base/testing/reserve-port.ts";
 import { etcdserverpb } from "../src/wire/protobuf/index.ts";
 import { runH2load } from "./h2load.ts";
-import { runLoad } from "./load/closed-loop.ts";
+import { runLoad, type SendRequests } from "./load/closed-loop.ts";
 import { H2Client } from "./load/h2-client.ts";
+import { scatteredPuts } from "./load/key-order.ts";
 import { type Measured, measureUsage } from "./measured.ts";
-import { paths, putMessage, rangeMessage } from "./messages.ts";
+import { paths, rangeMessage } from "./messages.ts";
 import type { Row } from "./row.ts";
 import { programOf, Server, type ServerKind } from "./servers.ts";
 import { noUsage, processUsage, type Usage } from "./usage.ts";
@@ -115,12 +116,12 @@ async function withProxy(
   }
 }
 
-function requests(load: { readonly path: string; readonly message: Buffer }): Row["run"] {
+function requests(send: SendRequests): Row["run"] {
   return (kind) =>
     withProxy(kind, async (proxy) => {
-      const all = { ports: [proxy.port], connections: 10, concurrency: 100, ...load };
-      await runH2load({ ...all, requests: 20_000 });
-      return measureUsage(proxy, () => runH2load({ ...all, requests: 100_000 }));
+      const all = { ports: [proxy.port], connections: 10, concurrency: 100 };
+      await send({ ...all, requests: 20_000 });
+      return measureUsage(proxy, () => send({ ...all, requests: 100_000 }));
     });
 }
 
@@ -167,18 +168,18 @@ function idle(clients: number): Row["run"] {
 
 export const rows: readonly Row[] = [
   {
-    name: "proxy: puts 256 B, 100 concurrent (h2load)",
+    name: "proxy: puts 256 B, 100 concurrent",
     unit: "req/s",
     better: "more",
     target: 3,
-    run: requests({ path: paths.put, message: putMessage(1) }),
+    run: requests((load) => runLoad({ ...load, ...scatteredPuts })),
   },
   {
     name: "proxy: linearizable ranges, 1 key, 100 concurrent (h2load)",
     unit: "req/s",
     better: "more",
     target: 3,
-    run: requests({ path: paths.range, message: rangeMessage(1) }),
+    run: requests((load) => runH2load({ ...load, path: paths.range, message: rangeMessage(1) })),
   },
   {
     name: "proxy: what it adds to the median of ranges in sequence",

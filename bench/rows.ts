@@ -1,7 +1,7 @@
 // Measurements of a single member.
 import { runH2load } from "./h2load.ts";
 import { runLoad } from "./load/closed-loop.ts";
-import { ordered } from "./load/key-order.ts";
+import { ordered, scatteredPuts } from "./load/key-order.ts";
 import { watchFanOut } from "./load/watch-fan-out.ts";
 import { type Measured, measureUsage } from "./measured.ts";
 import { listMessage, paths, putMessage, rangeMessage, txnMessage } from "./messages.ts";
@@ -64,9 +64,7 @@ export const rows: readonly Row[] = [
     unit,
     better,
     target: 2,
-    run: onServer((server) =>
-      loopRow(server, { path: paths.put, message: ordered(100_000, putMessage), requests: 200_000, concurrency: 100 }),
-    ),
+    run: onServer((server) => loopRow(server, { ...scatteredPuts, requests: 200_000, concurrency: 100 })),
   },
   {
     name: "puts 256 B, 1 client in sequence",

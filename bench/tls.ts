@@ -1,4 +1,5 @@
 // Benchmarks of one member with TLS. Both kinds have the same certificates.
+
 import { execFile, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,8 +7,10 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { runH2load } from "./h2load.ts";
+import { runLoad, type SendRequests } from "./load/closed-loop.ts";
+import { scatteredPuts } from "./load/key-order.ts";
 import { type Measured, measureUsage } from "./measured.ts";
-import { paths, putMessage, rangeMessage } from "./messages.ts";
+import { paths, rangeMessage } from "./messages.ts";
 import type { Row } from "./row.ts";
 import { Server, type ServerKind } from "./servers.ts";
 
@@ -88,11 +91,11 @@ export function withTlsServer(
   return withTlsCluster({ ...setup, members: 1 }, ([server], files) => run(server!, files));
 }
 
-function requestsOver(load: { readonly path: string; readonly message: Buffer }): Row["run"] {
+function requestsOver(send: SendRequests): Row["run"] {
   return (kind) =>
     withTlsServer({ kind }, (server) => {
       const all = { ports: [server.securePort], isTls: true, connections: 10, concurrency: 100 };
-      const run = (requests: number) => runH2load({ ...all, ...load, requests });
+      const run = (requests: number) => send({ ...all, requests });
       return run(20_000).then(() => measureUsage(server, () => run(200_000)));
     });
 }
@@ -145,18 +148,18 @@ function newConnections(keys: KeyKind, protocol: "gRPC" | "HTTP/1.1"): Row {
 
 export const rows: readonly Row[] = [
   {
-    name: "TLS: puts 256 B, 100 concurrent (h2load)",
+    name: "TLS: puts 256 B, 100 concurrent",
     unit: "req/s",
     better: "more",
     target: 1.5,
-    run: requestsOver({ path: paths.put, message: putMessage(1) }),
+    run: requestsOver((load) => runLoad({ ...load, ...scatteredPuts })),
   },
   {
     name: "TLS: linearizable ranges, 1 key, 100 concurrent (h2load)",
     unit: "req/s",
     better: "more",
     target: 2,
-    run: requestsOver({ path: paths.range, message: rangeMessage(1) }),
+    run: requestsOver((load) => runH2load({ ...load, path: paths.range, message: rangeMessage(1) })),
   },
   newConnections("ECDSA P-256", "gRPC"),
   newConnections("ECDSA P-256", "HTTP/1.1"),

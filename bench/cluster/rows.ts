@@ -1,8 +1,8 @@
 // Measurements of three members. Connections are distributed evenly over all of them, as upstream etcd's own benchmark
 // does with several endpoints, except in rows that say that they go to the leader.
 import { runH2load } from "../h2load.ts";
-import { runLoad } from "../load/closed-loop.ts";
-import { ordered } from "../load/key-order.ts";
+import { type Load, runLoad } from "../load/closed-loop.ts";
+import { ordered, scatteredPuts } from "../load/key-order.ts";
 import { type Measured, measureUsage } from "../measured.ts";
 import { largePutMessage, paths, putMessage, rangeMessage } from "../messages.ts";
 import { type Row, sharedRun } from "../row.ts";
@@ -90,18 +90,9 @@ async function h2loadRow(cluster: Cluster, load: H2loadRow): Promise<Measured> {
   return measureUsage(cluster, () => runH2load({ ports: cluster.ports, ...load }));
 }
 
-/** h2load counts a gRPC error as a success: the revision shows whether every put was executed. */
-async function h2loadPuts(
-  cluster: Cluster,
-  load: Omit<H2loadRow, "path" | "message"> & { readonly ports: readonly number[] },
-): Promise<Measured> {
+async function measurePuts(cluster: Cluster, load: Omit<Load, "path" | "message">): Promise<Measured> {
   await warmUp(cluster);
-  const before = await cluster.revision();
-  const put = { path: paths.put, message: putMessage(1) };
-  const measured = await measureUsage(cluster, () => runH2load({ ...put, ...load }));
-  const done = (await cluster.revision()) - before;
-  if (done !== load.requests) throw new Error(`${done} of ${load.requests} puts were done`);
-  return measured;
+  return measureUsage(cluster, () => runLoad({ ...scatteredPuts, ...load }));
 }
 
 const unit = "req/s";
@@ -126,21 +117,12 @@ export const clusterRows: readonly Row[] = [
     run: ofReads((figures) => figures.stalePercent),
   },
   {
-    name: "cluster: puts 256 B, 99 concurrent (h2load)",
+    name: "cluster: puts 256 B, 999 concurrent",
     unit,
     better,
     target: 1.5,
     run: onCluster((cluster) =>
-      h2loadPuts(cluster, { ports: cluster.ports, requests: 99_000, connections: 9, concurrency: 99 }),
-    ),
-  },
-  {
-    name: "cluster: puts 256 B, 999 concurrent (h2load)",
-    unit,
-    better,
-    target: 1.5,
-    run: onCluster((cluster) =>
-      h2loadPuts(cluster, { ports: cluster.ports, requests: 149_850, connections: 27, concurrency: 999 }),
+      measurePuts(cluster, { ports: cluster.ports, requests: 149_850, connections: 27, concurrency: 999 }),
     ),
   },
   {
@@ -148,22 +130,19 @@ export const clusterRows: readonly Row[] = [
     unit,
     better,
     target: 1.5,
-    run: onCluster(async (cluster) => {
-      await warmUp(cluster);
-      const load = { path: paths.put, message: ordered(100_000, putMessage) };
-      const size = { requests: 100_000, connections: 12, concurrency: 96 };
-      return measureUsage(cluster, () => runLoad({ ports: cluster.ports, ...load, ...size }));
-    }),
+    run: onCluster((cluster) =>
+      measurePuts(cluster, { ports: cluster.ports, requests: 100_000, connections: 12, concurrency: 96 }),
+    ),
   },
   {
-    name: "cluster: puts 256 B, 100 concurrent to the leader (h2load)",
+    name: "cluster: puts 256 B, 100 concurrent to the leader",
     unit,
     better,
     target: 1.5,
     run: onCluster(async (cluster) => {
       const ports = [(await cluster.leader()).port];
       const size = { requests: 100_000, connections: 10, concurrency: 100 };
-      return h2loadPuts(cluster, { ports, ...size });
+      return measurePuts(cluster, { ports, ...size });
     }),
   },
   {

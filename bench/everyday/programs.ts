@@ -12,7 +12,18 @@ function programRows(name: string, { run, target }: { run: "runKubernetes" | "ru
   });
   const row = { better: "less", target, rounds: 1 } as const;
   return [
-    { ...row, name: `${name}: CPU`, unit: "s", run: ofRun((used) => ({ ...used, value: used.cpuSeconds })) },
+    {
+      ...row,
+      name: `${name}: CPU of starts`,
+      unit: "s",
+      run: ofRun((used) => ({ ...used, value: used.startSeconds })),
+    },
+    {
+      ...row,
+      name: `${name}: CPU in operation`,
+      unit: "s",
+      run: ofRun((used) => ({ ...used, value: used.cpuSeconds - used.startSeconds })),
+    },
     { ...row, name: `${name}: RSS`, unit: "MB", run: ofRun((used) => ({ ...used, value: used.rssBytes / 1e6 })) },
   ];
 }

@@ -1,11 +1,10 @@
 // Puts, lists and logins on one member.
 import { randomBytes } from "node:crypto";
-import { fetchStatus } from "../cluster/cluster.ts";
 import { runH2load } from "../h2load.ts";
 import { openClients, runLoad, runLoadOn } from "../load/closed-loop.ts";
-import { ordered } from "../load/key-order.ts";
+import { ordered, scatteredPuts } from "../load/key-order.ts";
 import { type Measured, measureUsage } from "../measured.ts";
-import { listMessage, paths, putMessage, putOfValue } from "../messages.ts";
+import { listMessage, paths, putOfValue } from "../messages.ts";
 import type { Row } from "../row.ts";
 import { onServer, type Server } from "../servers.ts";
 import { withTlsServer } from "../tls.ts";
@@ -20,20 +19,6 @@ interface PutLoad {
 /** A new process compiles its code first: this share of the measured requests is sent before them. */
 const warmUpShare = 0.4;
 
-function putsByH2load({ bytes, requests, concurrency }: PutLoad): Row["run"] {
-  return onServer(async (server) => {
-    const message = putOfValue(1, randomBytes(bytes));
-    const load = { ports: [server.port], path: paths.put, message, connections: 10, concurrency };
-    await runH2load({ ...load, requests: requests * warmUpShare });
-    const measured = await measureUsage(server, () => runH2load({ ...load, requests }));
-    // h2load does not see the status of gRPC.
-    const stored = (await fetchStatus(server)).header!.revision - 1;
-    if (stored !== requests + requests * warmUpShare) throw new Error(`The ${server.kind} server rejected puts`);
-    return measured;
-  });
-}
-
-/** Not by h2load, which sends the same message every time. */
 function putsToDistinctKeys({ bytes, requests, concurrency }: PutLoad): Row["run"] {
   return onServer(async (server) => {
     const value = randomBytes(bytes);
@@ -45,13 +30,12 @@ function putsToDistinctKeys({ bytes, requests, concurrency }: PutLoad): Row["run
   });
 }
 
-/** Not by h2load, whose handshakes would be measured too. */
+/** The connections are opened first, so their handshakes are not measured. */
 async function putsOnManyConnections(server: Server, { isTls }: { readonly isTls: boolean }): Promise<Measured> {
   const [connections, requests] = [1_000, 25_000];
   const ports = [isTls ? server.securePort : server.port];
   const clients = await openClients({ ports, path: paths.put, connections, isTls });
-  const message = putMessage(1);
-  const load = { message: () => message, concurrency: connections };
+  const load = { message: scatteredPuts.message, concurrency: connections };
   try {
     await runLoadOn(clients, { ...load, requests: requests * warmUpShare });
     return await measureUsage(server, () => runLoadOn(clients, { ...load, requests }));
@@ -89,7 +73,7 @@ export const rows: readonly Row[] = [
     ...rate,
     name: "puts 256 B, 100 concurrent on 10 connections",
     target: 2,
-    run: putsByH2load({ bytes: 256, requests: 50_000, concurrency: 100 }),
+    run: putsToDistinctKeys({ bytes: 256, requests: 50_000, concurrency: 100 }),
   },
   {
     ...rate,

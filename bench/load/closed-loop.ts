@@ -25,6 +25,9 @@ export interface LoadResult {
   readonly failed: number;
 }
 
+/** A load generator whose messages are already chosen. */
+export type SendRequests = (load: Omit<Load, "path" | "message">) => Promise<LoadResult>;
+
 export function openClients(options: Connections): Promise<H2Client[]> {
   const { ports, connections } = options;
   return Promise.all(Array.from({ length: connections }, (_, n) => H2Client.open(ports[n % ports.length]!, options)));

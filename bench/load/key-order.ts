@@ -1,4 +1,5 @@
 // The order in which keys are written: random, as in real programs, or sorted with `--ascending`.
+import { paths, putMessage } from "../messages.ts";
 import { options } from "../options.ts";
 
 const orders = new Map<string, Uint32Array>();
@@ -22,6 +23,9 @@ export function keyOrder(count: number, pass = 0): Uint32Array {
 export function ordered(count: number, message: (key: number) => Buffer): (n: number) => Buffer {
   return (n) => message(keyOrder(count)[n % count]!);
 }
+
+/** Puts of 256 B to 100,000 keys. h2load cannot send them, as it repeats one message. */
+export const scatteredPuts = { path: paths.put, message: ordered(100_000, putMessage) };
 
 /** Fisher-Yates shuffle, with the generator mulberry32. */
 function shuffle(numbers: Uint32Array, seed: number): void {

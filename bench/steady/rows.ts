@@ -36,6 +36,7 @@ const figures: Readonly<Record<Medium, readonly Figure[]>> = {
     p99,
     p999,
     slowest,
+    { name: "CPU time", unit: "s", target: 1, value: (f) => f.usage.cpuSeconds },
     { ...megabytes, name: "bytes written", value: (f) => f.writtenBytes / 1e6 },
     {
       ...megabytes,

@@ -17,6 +17,8 @@ export interface Topology {
   readonly route: (typeof routes)[number];
   /** How all members differ from those of tests. */
   readonly member?: Pick<MemberSpec, "args" | "dataParent" | "peerScheme">;
+  /** Called when the members are healthy, before the program starts. */
+  readonly onCluster?: (cluster: Cluster) => void;
 }
 
 export interface SetupOptions extends Topology {
@@ -43,6 +45,7 @@ export class EtcdSetup {
     const { kind, route, tls, proxyTls, args } = options;
     const member = { ...options.member, kind, tls, args: [...args, ...(options.member?.args ?? [])] };
     return Cluster.with({ members: [member, member, member] }, async (cluster) => {
+      options.onCluster?.(cluster);
       if (route === "directly") return work(new EtcdSetup(cluster, { proxy: undefined, tls }));
       // Upstream members do not show the others to a proxy without a user.
       const seeds = cluster.members.filter(({ isUpstream }, n) => isUpstream || n === 0);
