@@ -15,6 +15,7 @@ export interface RecoveryMarker {
   readonly expiresAtMs: number;
 }
 
+type StoredMarker = RecoveryMarker | "damaged";
 type LastEntry = Pick<RecoveryMarker, "lastTerm" | "lastIndex">;
 
 export function recoveryMarkerPath(dataDir: string): string {
@@ -38,23 +39,24 @@ export class RequestedRecovery {
     this.#deps = deps;
     this.#directory = join(dataDir, "member");
     this.#requested = recoveryMarkerPath(dataDir);
-    this.#claimed = `${this.#requested}ING`;
+    this.#claimed = join(this.#directory, "RECOVERING");
   }
 
   /** Whether this start has to force a new cluster. Deletes a marker that no longer applies. */
   async claim(log: LastEntry): Promise<boolean> {
     const { clock, logger, disk } = this.#deps;
-    const isAtEnd = (marker: Partial<RecoveryMarker>): boolean =>
-      marker.lastTerm === log.lastTerm && marker.lastIndex === log.lastIndex;
+    const isAtEnd = (marker: StoredMarker): boolean =>
+      marker !== "damaged" && marker.lastTerm === log.lastTerm && marker.lastIndex === log.lastIndex;
     const claimed = await readMarker(this.#claimed);
     // Only the interrupted start can have changed the log.
     if (claimed !== undefined && !isAtEnd(claimed)) return true;
     const requested = await readMarker(this.#requested);
     const marker = requested ?? claimed;
     if (marker === undefined) return false;
-    const isExpired = !(clock.wallMs() <= Number(marker.expiresAtMs));
+    const isExpired = marker !== "damaged" && clock.wallMs() > marker.expiresAtMs;
     if (isExpired || !isAtEnd(marker)) {
-      const reason = isExpired ? "it has expired" : "the cluster has had a leader since";
+      const outdated = isExpired ? "it has expired" : "the cluster has had a leader since";
+      const reason = marker === "damaged" ? "the file is damaged" : outdated;
       logger.warn("ignoring the request of etcdctl cluster recover", { path: this.#requested, reason });
       await this.finish();
       return false;
@@ -71,12 +73,13 @@ export class RequestedRecovery {
   }
 }
 
-/** undefined if there is none; empty if it is damaged. */
-async function readMarker(path: string): Promise<Partial<RecoveryMarker> | undefined> {
+/** @returns undefined if the file does not exist */
+async function readMarker(path: string): Promise<StoredMarker | undefined> {
   try {
-    return { ...JSON.parse(await readFile(path, "utf8")) };
+    const marker: RecoveryMarker = { ...JSON.parse(await readFile(path, "utf8")) };
+    return [marker.lastTerm, marker.lastIndex, marker.expiresAtMs].every(Number.isFinite) ? marker : "damaged";
   } catch (error) {
-    if (error instanceof SyntaxError) return {};
+    if (error instanceof SyntaxError) return "damaged";
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;
   }

@@ -87,7 +87,7 @@ export const clusteringSettings = {
     default: "5s",
     group: "clustering",
     aliases: [{ flag: "experimental-downgrade-check-time" }],
-    help: "Interval between downgrade status checks",
+    help: "Accepted for compatibility, without effect: the leader checks a downgrade every 4 s",
   }),
   enableV2: setting({
     flag: "enable-v2",
