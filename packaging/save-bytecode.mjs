@@ -1,24 +1,16 @@
 // Loaded before a program (`APPLIANCE_NODE_OPTIONS=--import=<this file> etcd`), it saves V8's bytecode of all functions
 // that the program has run, for its next starts: see start-program.cjs. Further runs add what they need. Without
 // arguments, etcd starts a member without data until it serves. Nobody can connect to it, and nothing is left behind.
+import { subscribe } from "node:diagnostics_channel";
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
-import v8 from "node:v8";
-import vm from "node:vm";
 
-const { Script } = vm;
-const { setFlagsFromString } = v8;
 const isBrief = process.argv.length === 2;
 /** File name to script, until it is saved. */
 const unsaved = new Map();
 
-vm.Script = class extends Script {
-  constructor(code, options) {
-    super(code, options);
-    unsaved.set(options.filename, this);
-  }
-};
+subscribe("etcd:script", ({ filename, script }) => unsaved.set(filename, script));
 
 function save() {
   for (const [filename, script] of unsaved) write(filename, script.createCachedData());
@@ -39,14 +31,11 @@ function write(filename, bytecode) {
 
 process.on("exit", save);
 
-// A member that serves and has loaded its code sets these flags. V8 would reject bytecode that is cached under them.
-v8.setFlagsFromString = (flag) => {
-  if (flag.startsWith("--invocation-count")) {
-    save();
-    if (isBrief) process.exit();
-  }
-  setFlagsFromString(flag);
-};
+// A member may be killed, or change V8's flags under load. V8 would reject bytecode that is saved under other flags.
+subscribe("etcd:ready", () => {
+  save();
+  if (isBrief) process.exit();
+});
 
 if (isBrief) {
   const directory = mkdtempSync(join(tmpdir(), "etcd-bytecode-"));

@@ -2,15 +2,10 @@
 // what runs while a file is loaded; compiling the functions that are called later would take a third of a start. So
 // save-bytecode.mjs saves that of a whole run.
 const { isAscii } = require("node:buffer");
+const { channel } = require("node:diagnostics_channel");
 const { readFileSync } = require("node:fs");
 const { join, parse } = require("node:path");
 const vm = require("node:vm");
-
-// A launcher may give V8 an initial heap size, which V8 reads only once. It rejects bytecode made under other flags,
-// Node's own included.
-if (process.execArgv.some((flag) => flag.startsWith("--initial-heap-size"))) {
-  require("node:v8").setFlagsFromString("--initial-heap-size=0");
-}
 
 const { name } = parse(__filename);
 const filename = join(__dirname, `${name}.code`);
@@ -32,4 +27,5 @@ const script = new vm.Script(`(function (${parameters}) {${code}\n})`, {
   cachedData: savedBytecode(),
   importModuleDynamically: vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
 });
+channel("etcd:script").publish({ filename, script });
 script.runInThisContext()(exports, require, module, filename, __dirname);

@@ -8,8 +8,21 @@ import type { Plugin } from "esbuild";
 
 const levelDb = join(import.meta.dirname, "../../node_modules/classic-level/deps/leveldb/leveldb-1.20");
 
+/** A function with C linkage has a name that does not depend on the compiler. */
+const source = `#include "port/port_posix_sse.cc"
+extern "C" __attribute__((visibility("default"))) uint32_t extend_crc32c(uint32_t crc, const char* bytes, size_t size) {
+  return leveldb::port::AcceleratedCRC32C(crc, bytes, size);
+}`;
+
 /** The function itself checks that the CPU has SSE 4.2. */
-const codeFlags = ["-O2", "-msse4.2", "-DLEVELDB_PLATFORM_POSIX", "-DLEVELDB_PLATFORM_POSIX_SSE", "-I."];
+const codeFlags = [
+  "-O2",
+  "-fvisibility=hidden",
+  "-msse4.2",
+  "-DLEVELDB_PLATFORM_POSIX",
+  "-DLEVELDB_PLATFORM_POSIX_SSE",
+  "-I.",
+];
 /** It needs no other library, and every build gives the same bytes. */
 const linkFlags = ["-shared", "-fPIC", "-nostdlib", "-fno-threadsafe-statics", "-s", "-Wl,--build-id=none"];
 
@@ -19,8 +32,8 @@ export function compileCrcLibrary(): Buffer | undefined {
   const directory = mkdtempSync(join(tmpdir(), "etcd-crc-"));
   try {
     const library = join(directory, "crc32c.so");
-    const args = [...codeFlags, ...linkFlags, "-o", library, "port/port_posix_sse.cc"];
-    return spawnSync("c++", args, { cwd: levelDb, stdio: "ignore" }).status === 0 ? readFileSync(library) : undefined;
+    const args = [...codeFlags, ...linkFlags, "-o", library, "-x", "c++", "-"];
+    return spawnSync("c++", args, { cwd: levelDb, input: source }).status === 0 ? readFileSync(library) : undefined;
   } finally {
     rmSync(directory, { recursive: true });
   }

@@ -8,20 +8,12 @@ import { nodeVariables, savedVariablePrefix } from "../../src/platform/base/inde
 export const nodeFlags: readonly string[] = ["--disable-warning=ExperimentalWarning", "--max-semi-space-size=8"];
 
 /**
- * V8 collects its whole heap when that exceeds a limit, which is low at first. A higher one saves CPU time while many
- * keys are written, but twice as much may pile up in unused buffers. etcdctl does without: the flag costs a tenth of a
- * short command's time.
- */
-export const initialHeapFlag = "--initial-heap-size=32";
-
-/**
  * The launcher looks for lib/etcd beside its own directory, and a copy of it falls back to `home`. Only a link or a
  * moved tree costs further processes. Threads: WAL I/O, the backend and DNS lookups share Node's pool, whose four
  * threads are too few when one waits for a slow disk.
  * @param home absolute path of lib/etcd where it is installed
  */
 export function launcher(program: string, home: string): string {
-  const flags = program === "etcdctl" ? nodeFlags : [...nodeFlags, initialHeapFlag];
   return `#!/bin/sh
 self=$0
 [ -h "$self" ] && self=$(command -p readlink -f -- "$self")
@@ -42,6 +34,6 @@ done
 export UV_THREADPOOL_SIZE="\${UV_THREADPOOL_SIZE:-8}"
 export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-2}"
 export NODE_COMPILE_CACHE="$lib/compile-cache" NODE_COMPILE_CACHE_PORTABLE=1
-exec "$lib/node" ${flags.join(" ")} -- "$lib/${program}.js" "$@"
+exec "$lib/node" ${nodeFlags.join(" ")} -- "$lib/${program}.js" "$@"
 `;
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { writeFile } from "node:fs/promises";
+import { stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
@@ -9,19 +9,13 @@ import { ownCommand } from "../../test/support/own-command.ts";
 import { temporaryDirectory } from "../../test/support/temporary-directory.ts";
 
 /** Reports whether V8 accepts a program's cached bytecode, and which modules of Node are loaded late. */
-const observer = `import vm from "node:vm";
+const observer = `import { subscribe } from "node:diagnostics_channel";
 const { getBuiltinModule } = process;
 process.getBuiltinModule = (name) => {
   console.error("loads", name);
   return getBuiltinModule(name);
 };
-const { Script } = vm;
-vm.Script = class extends Script {
-  constructor(code, options) {
-    super(code, options);
-    console.error("bytecode of", options.cachedData?.length, "bytes, rejected:", this.cachedDataRejected);
-  }
-};`;
+subscribe("etcd:script", ({ script }) => console.error("bytecode rejected:", script.cachedDataRejected));`;
 
 test("a member's first start uses the bytecode of a whole start, and loads no TLS without need", async (t) => {
   const built = process.env.APPLIANCE_TEST_BUILD;
@@ -37,10 +31,10 @@ test("a member's first start uses the bytecode of a whole start, and loads no TL
   t.after(() => member.kill());
   const serves = await member.log.shows(/ready to serve client requests/, { withinMs: 60_000 });
   assert.ok(serves, member.log.tail);
-  const match = /bytecode of (\d+) bytes, rejected: false/.exec(member.log.text);
-  assert.ok(match !== null, member.log.text);
+  assert.match(member.log.text, /bytecode rejected: false/);
+  const { size } = await stat(join(built, `lib/etcd/compile-cache/etcd-${process.version}`));
   // That of etcd --version alone has less than a fifth of it.
-  assert.ok(Number(match[1]) > 1_500_000, match[0]);
+  assert.ok(size > 1_500_000, `${size} bytes`);
   assert.match(member.log.text, /^loads node:sqlite$/m);
   assert.doesNotMatch(member.log.text, /^loads node:(https|tls)$/m);
 });

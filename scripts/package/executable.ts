@@ -2,7 +2,7 @@
 import { cp, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { bundleFiles } from "../build/bundle-programs.ts";
-import { initialHeapFlag, nodeFlags } from "../build/launcher.ts";
+import { nodeFlags } from "../build/launcher.ts";
 import { bytecodeSaver, warmUp, warmUpMember } from "../build/warm-up.ts";
 import { type Architecture, root } from "./identity.ts";
 import { checkPageAlignment, extendLastSegment } from "./page-alignment.ts";
@@ -41,7 +41,7 @@ export async function buildExecutable(options: ExecutableOptions): Promise<strin
     disableExperimentalSEAWarning: true,
     // Node would open its debugger on SIGUSR1, which upstream ignores. Without "--" it would read --env-file from the
     // program's arguments.
-    execArgv: [...nodeFlags, initialHeapFlag, "--disable-sigusr1", "--"],
+    execArgv: [...nodeFlags, "--disable-sigusr1", "--"],
     execArgvExtension: "none",
     assets: Object.fromEntries(paths.sort().map((path) => [relative(files, path), path])),
   };

@@ -1,6 +1,8 @@
 // The main file of the single executable in the tarball, which is etcd, etcdctl or etcdutl depending on its name. See
 // docs/decisions/0009-build-layout.md.
+
 import { writeFileSync } from "node:fs";
+import { getAssetKeys, getRawAsset } from "node:sea";
 import { chooseProgram } from "./executable/choose-program.ts";
 import { EmbeddedModules } from "./executable/embedded-modules.ts";
 import { leaveNodeVariables, tuneRuntime } from "./executable/prepare-process.ts";
@@ -21,8 +23,6 @@ function main(): void {
     writeFileSync("/proc/self/comm", chosen.processName);
   } catch {}
   tuneRuntime();
-  // Not before V8's flags are reset.
-  const { getAssetKeys, getRawAsset } = process.getBuiltinModule("node:sea");
   const names = new Set(getAssetKeys());
   const read = (name: string): Buffer | undefined => (names.has(name) ? Buffer.from(getRawAsset(name)) : undefined);
   new EmbeddedModules(read).load(`${chosen.program}.code`);

@@ -26,7 +26,6 @@ import {
   SocketStore,
   SystemdNotify,
   surviveUncaughtErrors,
-  tuneV8,
 } from "../../platform/host/index.ts";
 import {
   ClusterProxy,
@@ -109,7 +108,6 @@ async function serve(
     env: process.env,
   });
   surviveUncaughtErrors(deps.onInternalError);
-  tuneV8();
   limitGarbage();
   const readyTimer = reportStatus(settings, { proxy, notify, clock, logger });
   onStopSignals({

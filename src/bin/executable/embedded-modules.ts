@@ -1,5 +1,8 @@
 // `require` for the files inside the single executable. They have the names that they have in lib/etcd of a build.
+
 import { isAscii } from "node:buffer";
+import { channel } from "node:diagnostics_channel";
+import { Script } from "node:vm";
 import { loadAddon } from "./load-addon.ts";
 
 interface Module {
@@ -43,8 +46,8 @@ export class EmbeddedModules {
     const code = bytes.toString(isAscii(bytes) ? "latin1" : "utf8");
     const cachedData = this.#read(`compile-cache/${name.replace(/\.code$/, "")}-${process.version}`);
     const source = `(function (exports, require, module, __filename, __dirname) {${code}\n})`;
-    // Not imported: until V8's flags are reset, Node's modules are compiled from their source.
-    const { Script } = process.getBuiltinModule("node:vm");
-    return new Script(source, { filename: name, cachedData }).runInThisContext();
+    const script = new Script(source, { filename: name, cachedData });
+    channel("etcd:script").publish({ filename: name, script });
+    return script.runInThisContext();
   }
 }

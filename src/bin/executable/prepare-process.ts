@@ -17,17 +17,16 @@ export function leaveNodeVariables(): void {
 /** glibc's M_ARENA_MAX. */
 const arenaMaxParameter = -8;
 
-/** v8::V8::SetFlagsFromString(const char*). Loading node:v8 for it would cost a tenth of a short command's time. */
-const setV8Flags = "_ZN2v82V818SetFlagsFromStringEPKc";
-
 /** Call it before the first asynchronous file operation, which starts the thread pool. */
 export function tuneRuntime(): void {
-  const { functions } = process.getBuiltinModule("node:ffi").dlopen(null, {
-    mallopt: { arguments: ["i32", "i32"], return: "i32" },
-    [setV8Flags]: { arguments: ["buffer"], return: "void" },
-  });
-  // V8 has read it, and rejects bytecode that was made under other flags, Node's own included.
-  functions[setV8Flags](Buffer.from("--initial-heap-size=0\0"));
-  if (!process.env.MALLOC_ARENA_MAX) functions.mallopt(arenaMaxParameter, 2);
   process.env.UV_THREADPOOL_SIZE ||= "8";
+  if (process.env.MALLOC_ARENA_MAX) return;
+  try {
+    const libc = process.getBuiltinModule("node:ffi").dlopen(null, {
+      mallopt: { arguments: ["i32", "i32"], return: "i32" },
+    });
+    libc.functions.mallopt(arenaMaxParameter, 2);
+  } catch {
+    // With glibc's default of one arena for each thread, the process only uses more memory.
+  }
 }

@@ -96,17 +96,14 @@ export function limitGarbage(): void {
 }
 
 export function v8Heap(): Heap {
-  const gc = withFlag("--expose-gc", "--no-expose-gc", () => runInNewContext("gc") as NodeJS.GCFunction);
+  const gc = exposeCollector();
   const trim = mallocTrim();
   return {
     usedBytes() {
       const { used_heap_size: objects, external_memory: buffers } = getHeapStatistics();
       return objects + buffers;
     },
-    collect(type) {
-      // Otherwise another thread frees the buffers later, and they still count as used.
-      withFlag("--no-concurrent-array-buffer-sweeping", "--concurrent-array-buffer-sweeping", () => gc({ type }));
-    },
+    collect: (type) => gc?.({ type }),
     trim: () => trim?.(),
   };
 }
@@ -123,10 +120,11 @@ function mallocTrim(): (() => void) | undefined {
   }
 }
 
-/** Cached bytecode is valid only under the original flags. */
-function withFlag<Result>(flag: string, original: string, run: () => Result): Result {
-  setFlagsFromString(flag);
-  const result = run();
-  setFlagsFromString(original);
-  return result;
+/** Returns V8's `gc` function, or undefined if V8 ignores the flag. */
+function exposeCollector(): NodeJS.GCFunction | undefined {
+  // The flag affects only new contexts. It is reset because V8 rejects bytecode that was cached under other flags.
+  setFlagsFromString("--expose-gc");
+  const gc = runInNewContext("globalThis.gc");
+  setFlagsFromString("--no-expose-gc");
+  return gc;
 }

@@ -4,8 +4,6 @@ import { accelerateCrc32c } from "../base/index.ts";
 import { createMemoryFile } from "../base/memfd.ts";
 import { crcLibraryBase64 } from "./crc-library.ts";
 
-/** leveldb::port::AcceleratedCRC32C(uint32_t, const char*, size_t): 0 on a CPU without the instruction. */
-const symbol = "_ZN7leveldb4port17AcceleratedCRC32CEjPKcm";
 /** The check value of RFC 3720. */
 const sample = { bytes: Buffer.from("123456789"), crc: 0xe3069283 };
 
@@ -18,9 +16,10 @@ export function useHardwareCrc(library: Buffer = Buffer.from(crcLibraryBase64, "
   try {
     const ffi = process.getBuiltinModule("node:ffi");
     const path = createMemoryFile("crc32c.so", library);
-    const loaded = ffi.dlopen(path, { [symbol]: { arguments: ["u32", "buffer", "u64"], return: "u32" } });
+    const loaded = ffi.dlopen(path, { extend_crc32c: { arguments: ["u32", "buffer", "u64"], return: "u32" } });
     const update = (previous: number, bytes: Uint8Array): number =>
-      loaded.functions[symbol](previous, bytes, BigInt(bytes.length));
+      loaded.functions.extend_crc32c(previous, bytes, BigInt(bytes.length));
+    // On a CPU without the instruction, the function returns 0.
     if (update(0, sample.bytes) !== sample.crc) return false;
     accelerateCrc32c(update);
     return true;

@@ -42,5 +42,4 @@ export { SocketStore } from "./socket-store.ts";
 export * from "./stage-times.ts";
 export * from "./staged-file.ts";
 export { isRoot, openTrusted, readTrusted, rejectUntrustedLinks, resolveTrusted } from "./trusted-path.ts";
-export { tuneV8 } from "./tune-v8.ts";
 export { withoutFsync } from "./unsynced-disk.ts";

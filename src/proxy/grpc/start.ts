@@ -19,7 +19,6 @@ import {
   runUntilStopped,
   SystemdNotify,
   surviveUncaughtErrors,
-  tuneV8,
 } from "../../platform/host/index.ts";
 import { createGrpcServer, type GrpcServer } from "../../wire/grpc/index.ts";
 import { http1Server, http2Handler, profileEndpoints } from "../../wire/http/index.ts";
@@ -153,7 +152,6 @@ async function serve(flags: FlagValues, deps: Deps): Promise<void> {
   const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
   const address = listeners[0]!.url.replace(/^http:\/\//, "");
   logger.info("started gRPC proxy", { address, endpoints: cluster.endpoints });
-  tuneV8();
   limitGarbage();
   notify.ready(`serving ${address} for ${cluster.endpoints.join(", ")}`);
   const registration = group.prefix === "" ? undefined : new Registration(group, memberDeps);

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { channel } from "node:diagnostics_channel";
 import { join } from "node:path";
 import { applianceCommit, applianceVersion, type Clock, type Logger } from "../../platform/base/index.ts";
 import {
@@ -32,7 +33,6 @@ import {
   SocketStore,
   SystemdNotify,
   stallCheckMsMax,
-  tuneV8,
   useHardwareCrc,
   withoutFsync,
 } from "../../platform/host/index.ts";
@@ -280,7 +280,8 @@ async function serve(
   savePeersFile = maintainPeersFile(settings, { member, clock, logger });
   isAlive = () => member.status.isAlive;
   notify.startWatchdog(isAlive);
-  tuneV8();
+  // packaging/save-bytecode.mjs waits for this, as all code of a start has run by now.
+  channel("etcd:ready").publish(undefined);
 }
 
 /** Before the TLS files are read, as it replaces certificates that expired while the member was down. */
