@@ -81,3 +81,9 @@ test("tidy rejects two exported types with the same name in a member", () => {
   assert.equal(sharesName("src/server/core/peers/link.ts"), true);
   assert.equal(sharesName("src/admin/link.ts"), false);
 });
+
+test("tidy rejects a log caller that names another file", () => {
+  const check = (text: string) => tidy([{ path: "src/server/startup/run-member.ts", text }]);
+  assert.match(check('log.logger("bin/run-member.ts");').join(), /logs as bin\/run-member.ts/);
+  assert.deepEqual(check('log.logger("server/startup/run-member.ts");'), []);
+});

@@ -151,6 +151,13 @@ function checkTypeNames(files: readonly SourceFile[]): string[] {
   return errors;
 }
 
+/** The log field `caller` names a source file in a string, which would go stale unnoticed when code moves. */
+function checkLogCallers({ path, text }: SourceFile): string[] {
+  return [...text.matchAll(/(?:\.logger\(|caller: )"([^"]+\.ts)"/g)]
+    .filter(([, caller]) => `src/${caller}` !== path)
+    .map(([, caller]) => `${path}: logs as ${caller}; expected its own path below src`);
+}
+
 /** All violations of the rules in these files, one sentence each. */
 export function tidy(files: readonly SourceFile[]): string[] {
   const errors = checkTypeNames(files);
@@ -164,6 +171,7 @@ export function tidy(files: readonly SourceFile[]): string[] {
     }
     for (const check of [checkDependencies, checkEntryPoints, checkLayers]) errors.push(...check(file, module));
     if (isTest(file.path)) continue;
+    errors.push(...checkLogCallers(file));
     if (injectedModules.has(module)) errors.push(...checkLines(file, impurities));
     if (pureModules.has(module)) errors.push(...checkLines(file, [nodeImport]));
   }
