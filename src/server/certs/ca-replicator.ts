@@ -18,15 +18,23 @@ interface ReplicatorDeps {
   readonly dial: PeerDialer;
 }
 
+type SendState =
+  /** It is not known which copy the member has, because none was sent yet or the last request failed. */
+  | { readonly kind: "unknown"; readonly nextMs: number }
+  | { readonly kind: "sending" }
+  /** The member has received the copy with this digest. */
+  | { readonly kind: "sent"; readonly digest: string; readonly nextMs: number };
+
 interface Progress {
-  /** The copy that the member got last; undefined after a failure. */
-  digest: string | undefined;
-  /** Infinite while a request is in progress. */
-  nextMs: number;
-  rejection?: string;
+  state: SendState;
+  /** The member's last rejection, which is remembered so that it is logged only once. */
+  rejection?: string | undefined;
 }
 
-/** The response to a copy. It stops a revoked sender that the receiver has admitted, as release 1.0 may. */
+/**
+ * The receiver of a copy responds with the machines that it knows to be revoked. A receiver of release 1.0 may accept a
+ * connection from a revoked machine. That machine then learns from the response that it is revoked, and stops.
+ */
 export interface MergeResponse {
   readonly revokedMachines: Readonly<Record<string, string>>;
 }
@@ -43,25 +51,29 @@ export class CaReplicator {
   poll(peers: readonly Peer[]): void {
     const { ca, clock } = this.#deps;
     if (ca.last === undefined) return;
-    this.#progress = new Map(peers.map(({ id }) => [id, this.#progress.get(id) ?? { digest: undefined, nextMs: 0 }]));
+    const initial: SendState = { kind: "unknown", nextMs: 0 };
+    this.#progress = new Map(peers.map(({ id }) => [id, this.#progress.get(id) ?? { state: initial }]));
     for (const peer of peers) {
       const progress = this.#progress.get(peer.id)!;
-      const isChanged = (progress.digest ?? ca.digest) !== ca.digest && Number.isFinite(progress.nextMs);
-      if (isChanged || clock.monotonicMs() >= progress.nextMs) void this.#send(peer, progress);
+      const { state } = progress;
+      if (state.kind === "sending") continue;
+      const isChanged = state.kind === "sent" && state.digest !== ca.digest;
+      if (isChanged || clock.monotonicMs() >= state.nextMs) void this.#send(peer, progress);
     }
   }
 
   async #send(peer: Peer, progress: Progress): Promise<void> {
     const { ca, clock, logger } = this.#deps;
     const [digest, { state }] = [ca.digest, ca.last!];
-    progress.nextMs = Number.POSITIVE_INFINITY;
+    progress.state = { kind: "sending" };
     try {
       const response = await sendSharedCa(this.#deps, peer, { digest, format: () => JSON.stringify(state) });
       if (response !== undefined) {
         const { revokedMachines } = JSON.parse(response) as MergeResponse;
         await ca.use((own) => own.merge({ ...own.state, revokedMachines }));
       }
-      Object.assign(progress, { digest, nextMs: clock.monotonicMs() + compareIntervalMs, rejection: undefined });
+      progress.state = { kind: "sent", digest, nextMs: clock.monotonicMs() + compareIntervalMs };
+      progress.rejection = undefined;
     } catch (error) {
       const { message } = error as Error;
       // The transport reports members that are down.
@@ -69,7 +81,7 @@ export class CaReplicator {
         logger.warn("cannot share the CA with a member", { member: peer.name, error: message });
         progress.rejection = message;
       }
-      Object.assign(progress, { digest: undefined, nextMs: clock.monotonicMs() + resendMs });
+      progress.state = { kind: "unknown", nextMs: clock.monotonicMs() + resendMs };
     }
   }
 }
