@@ -9,12 +9,17 @@ import {
   type Resolved,
   type Settings,
 } from "../../platform/config/index.ts";
-import { initialMembers, type Sha1 } from "../../store/membership/index.ts";
+import {
+  type ClusterMember,
+  computeClusterId,
+  computeMemberId,
+  initialMembers,
+  type Sha1,
+} from "../../store/membership/index.ts";
 import { BootstrapError, describeError } from "./bootstrap-error.ts";
 import { type DiscoveryService, discoverCluster } from "./discover-cluster.ts";
 import { type JoinDeps, type Joined, joinExisting, otherUrls } from "./join-existing.ts";
 import { openDiscovery } from "./open-discovery.ts";
-import { hasOtherToken } from "./other-token.ts";
 import type { RunningCluster } from "./peer-queries.ts";
 import { rejectBootstrapped } from "./reject-bootstrapped.ts";
 import { type LookupSrv, srvCluster } from "./srv-cluster.ts";
@@ -132,4 +137,26 @@ function parseFound(text: string): readonly InitialMember[] {
 
 function asListed({ name, peerUrls }: InitialMember): ListedMember {
   return { name, peerUrls: peerUrls.map(({ href }) => href) };
+}
+
+interface PlannedCluster {
+  readonly members: readonly ClusterMember[];
+  readonly token: string;
+}
+
+/**
+ * Whether a running cluster is to be replaced by the planned one, which has a new token, rather than being this
+ * member's own. A cluster does not store its token, but its ID and those of its first members derive from it.
+ */
+function hasOtherToken(
+  running: RunningCluster,
+  { members, token }: PlannedCluster,
+  { sha1, isTokenChanged }: { readonly sha1: Sha1; readonly isTokenChanged?: boolean | undefined },
+): boolean {
+  const plannedIds = members.map(({ id }) => id);
+  if (running.clusterId === computeClusterId(plannedIds, sha1)) return false;
+  if (running.members.some(({ id, peerUrls }) => id === computeMemberId({ peerUrls, token }, sha1))) return false;
+  // A restored cluster, or one whose first members are gone, shows no token either. If the peers file does not settle
+  // it, only a member that cannot serve alone may start: the running cluster rejects it, and it has no quorum.
+  return isTokenChanged ?? members.length > 1;
 }

@@ -1,7 +1,5 @@
-import { createHash } from "node:crypto";
 import { channel } from "node:diagnostics_channel";
-import { join } from "node:path";
-import { applianceCommit, applianceVersion, type Clock, type Logger } from "../../platform/base/index.ts";
+import { applianceCommit, applianceVersion, type Clock } from "../../platform/base/index.ts";
 import {
   ignoredLineWarnings,
   listFeatures,
@@ -11,13 +9,7 @@ import {
   type UnitEnvironment,
 } from "../../platform/config/index.ts";
 import {
-  dataDirLockName,
-  dataNames,
   exitWithSignal,
-  finishImport,
-  hostDisk,
-  isImportUnfinished,
-  isReplacementUnfinished,
   type Log,
   limitGarbage,
   listPinned,
@@ -25,43 +17,25 @@ import {
   Metrics,
   onReloadSignal,
   onStopSignals,
-  prepareDataDir,
-  RealRandom,
-  RequestedRecovery,
-  rejectUntrustedLinks,
-  resumeReplacement,
   SocketStore,
   SystemdNotify,
   stallCheckMsMax,
   useHardwareCrc,
-  withoutFsync,
 } from "../../platform/host/index.ts";
-import type { Profiler } from "../../wire/pprof/index.ts";
-import { type FoundCluster, FullClusterError } from "../bootstrap/index.ts";
-import type { MemberCerts } from "../certs/index.ts";
-import { type DataFault, type Member, RepairNeededError, type RunningMember, startMember } from "../core/index.ts";
+import { FullClusterError } from "../bootstrap/index.ts";
+import { type DataFault, type Member, RepairNeededError } from "../core/index.ts";
 import { watchLimitsFile } from "../limits-file/index.ts";
-import {
-  describeStart,
-  findOtherMember,
-  type MemberTls,
-  openMemberTls,
-  startServer,
-  storeDir,
-} from "../service/index.ts";
-import type { Tracing } from "../tracing/index.ts";
+import { describeStart, findOtherMember, openMemberTls, startServer } from "../service/index.ts";
+import { checkDataDir } from "./check-data-dir.ts";
 import { readMachineFacts } from "./conditions/machine-facts.ts";
 import { MemberConditions } from "./conditions/member-conditions.ts";
 import { listTraits, PeerComparison } from "./conditions/peer-comparison.ts";
-import { connectPeers } from "./connect-peers.ts";
-import type { MemberConsoleDeps } from "./console/member-api.ts";
 import { findClusterFor } from "./find-cluster.ts";
 import { Listeners } from "./listeners.ts";
-import { memberOptions } from "./member-options.ts";
 import { MovedMembers } from "./moved-members.ts";
 import { openAuditLog } from "./open-audit-log.ts";
-import { openCredentials } from "./open-credentials.ts";
-import { openRepair } from "./open-repair.ts";
+import { openMember } from "./open-member.ts";
+import { loadConsole, openCerts, openTraces, startProfiler } from "./optional-features.ts";
 import { maintainPeersFile } from "./peers-file.ts";
 import { reportStatus, statusLine } from "./report-status.ts";
 import { requireLogins, rootPasswordVariable } from "./require-logins.ts";
@@ -124,13 +98,7 @@ async function serve(
   let isAlive = (): boolean => true;
   // To systemd this is still the process that was ready, so it expects pings.
   if (fault !== undefined) notify.startWatchdog(() => isAlive());
-  const metrics = new Metrics({ extensive: settings.metrics === "extensive" });
-  metrics.etcd.etcd_server_go_version.labels(process.version).set(1);
-  metrics.etcd.etcd_server_appliance_version.labels(applianceVersion).set(1);
-  metrics.etcd.etcd_server_appliance_build_info.labels(applianceVersion, applianceCommit).set(1);
-  for (const { name, stage, isEnabled } of listFeatures(settings)) {
-    metrics.etcd.etcd_server_feature_enabled.labels(name, stage).set(isEnabled ? 1 : 0);
-  }
+  const metrics = createMetrics(settings);
   const audit = openAuditLog(settings, { log, clock, metrics });
   const limits =
     settings.limitsFile === ""
@@ -284,104 +252,16 @@ async function serve(
   channel("etcd:ready").publish(undefined);
 }
 
-/** Before the TLS files are read, as it replaces certificates that expired while the member was down. */
-async function openCerts(settings: Settings, deps: { readonly clock: Clock; readonly logger: Logger }) {
-  return settings.autoRenewCerts ? (await import("../certs/index.ts")).MemberCerts.open(settings, deps) : undefined;
-}
-
-/** Loads the console's code only if the console is enabled. @throws {Error} if the page is missing */
-async function loadConsole(deps: MemberConsoleDeps) {
-  const { openConsole } = await import("./console/open-console.ts");
-  return openConsole(deps);
-}
-
-/**
- * Whether the data directory holds no member yet.
- * @throws {Error} if it holds anything other than a member of the appliance
- */
-async function checkDataDir(
-  settings: Settings,
-  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
-): Promise<boolean> {
-  const { dataDir, walDir } = settings;
-  if (walDir !== "") await rejectUntrustedLinks(walDir);
-  if ((await isReplacementUnfinished(dataDir)) || (await isImportUnfinished(dataDir))) {
-    await rejectUntrustedLinks(dataDir, dataNames);
-    const lock = await lockDataDir(dataDir, { clock, log: logger });
-    try {
-      if (await resumeReplacement(settings)) logger.info("finished replacing the data", { "data-dir": dataDir });
-      if (await finishImport(dataDir, walDir)) {
-        logger.info("finished importing the data of upstream etcd", { "data-dir": dataDir });
-      }
-    } finally {
-      lock.release();
-    }
+/** Creates the metrics, and sets those that never change. */
+function createMetrics(settings: Settings): Metrics {
+  const metrics = new Metrics({ extensive: settings.metrics === "extensive" });
+  metrics.etcd.etcd_server_go_version.labels(process.version).set(1);
+  metrics.etcd.etcd_server_appliance_version.labels(applianceVersion).set(1);
+  metrics.etcd.etcd_server_appliance_build_info.labels(applianceVersion, applianceCommit).set(1);
+  for (const { name, stage, isEnabled } of listFeatures(settings)) {
+    metrics.etcd.etcd_server_feature_enabled.labels(name, stage).set(isEnabled ? 1 : 0);
   }
-  const report = await prepareDataDir(dataDir, { lockName: dataDirLockName, applianceStore: storeDir });
-  if (report.looseMode !== undefined) {
-    logger.warn("data directory is open to other users; expected mode 700", { path: dataDir, mode: report.looseMode });
-  }
-  if (report.foreignNames.length > 0) {
-    logger.warn("found invalid file under data directory", { "data-dir": dataDir, filenames: report.foreignNames });
-  }
-  if (report.holds === "proxy") throw new Error(`Cannot start: ${dataDir} holds a proxy`);
-  if (report.holds === "upstream") {
-    const { importUpstreamData } = await import("./import-upstream-data.ts");
-    await importUpstreamData(settings, { clock, logger });
-  }
-  if (report.holds === "empty") {
-    if (report.notice !== undefined) throw new Error(`Cannot start: ${report.notice}`);
-    return true;
-  }
-  logger.info("server has been already initialized", { "data-dir": dataDir });
-  return false;
-}
-
-async function openMember(
-  settings: Settings,
-  deps: {
-    readonly clock: Clock;
-    readonly log: Log;
-    readonly metrics: Metrics;
-    readonly listeners: Listeners;
-    readonly tls: MemberTls;
-    readonly certs: MemberCerts | undefined;
-    readonly probes: PeerComparison;
-    readonly moved: MovedMembers | undefined;
-    readonly found: FoundCluster | undefined;
-    readonly notify: SystemdNotify;
-    readonly fault: DataFault | undefined;
-    fatal(error: unknown): never;
-  },
-): Promise<RunningMember> {
-  const { dataDir, walDir } = settings;
-  const store = join(dataDir, storeDir);
-  const logger = deps.log.logger("server");
-  const credentials = await openCredentials(settings, { clock: deps.clock, logger });
-  const syncedDisk = hostDisk({ hasCachedReads: true });
-  const disk = settings.unsafeNoFsync ? withoutFsync(syncedDisk) : syncedDisk;
-  const wal = walDir === "" ? join(dataDir, "member", "wal") : walDir;
-  const dirs = { wal, snap: join(dataDir, "member", "snap"), store };
-  const repair = await openRepair(settings, { ...deps, dirs, disk, logger });
-  const backend = await repair.openBackend();
-  logger.debug("opened backend db", { path: store });
-  const request = new RequestedRecovery(dataDir, { clock: deps.clock, logger, disk });
-  const recovery = { request, peerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href) };
-  return startMember(
-    { ...memberOptions(settings, deps.found), recovery },
-    {
-      ...deps,
-      random: new RealRandom(),
-      disk,
-      logger,
-      backend,
-      repair,
-      connect: connectPeers(settings, deps),
-      sha1: (bytes) => createHash("sha1").update(bytes).digest(),
-      credentials,
-    },
-    dirs,
-  );
+  return metrics;
 }
 
 /** The fields about the member in journal entries. */
@@ -392,27 +272,4 @@ function describeMember(log: Log, member: Member): void {
     term: member.raft.term,
     revision: Number(member.header().revision),
   }));
-}
-
-/** At log level debug, upstream etcd serves profiles too. */
-async function startProfiler({ enablePprof, logLevel }: Settings, clock: Clock): Promise<Profiler | undefined> {
-  if (!enablePprof && logLevel !== "debug") return undefined;
-  const { Profiler } = await import("../../wire/pprof/index.ts");
-  return Profiler.start(clock);
-}
-
-async function openTraces(
-  settings: Settings,
-  deps: { readonly clock: Clock; readonly logger: Logger },
-): Promise<Tracing | undefined> {
-  if (!settings.enableDistributedTracing) return undefined;
-  const { startTracing } = await import("../tracing/index.ts");
-  return startTracing({
-    address: settings.distributedTracingAddress,
-    serviceName: settings.distributedTracingServiceName,
-    instanceId: settings.distributedTracingInstanceId,
-    samplesPerMillion: settings.distributedTracingSamplesPerMillion,
-    random: new RealRandom(),
-    ...deps,
-  });
 }

@@ -56,7 +56,7 @@ export class StallDetector {
     this.#stallMs = deps.electionTimeoutMs / 2;
   }
 
-  /** See `Member.observeLoad`. */
+  /** While clients overload the member, a blocked event loop is no reason to transfer the leadership. */
   observeLoad(isOverloaded: () => boolean): void {
     this.#isOverloaded = isOverloaded;
   }

@@ -1,4 +1,10 @@
-import { isUnreadable, type ReadOnlyDisk } from "../../../platform/base/index.ts";
+import {
+  type Clock,
+  type Disk,
+  isUnreadable,
+  type ReadOnlyDisk,
+  type ReadOnlyFile,
+} from "../../../platform/base/index.ts";
 import { WalCorruptionError } from "../../../store/wal/index.ts";
 import type { OpenedLog } from "../consensus/opened-log.ts";
 import type { SnapshotManager } from "../snapshots/snapshot-manager.ts";
@@ -6,7 +12,6 @@ import type { LiveState } from "../state-machine/live-state.ts";
 import { describeDamage } from "./data-fault.ts";
 import { firstCheckMsMax, scrubBytesPerInterval } from "./limits.ts";
 import type { Repair } from "./repair.ts";
-import { scrubDisk } from "./scrub-disk.ts";
 
 export interface ScrubberDeps {
   readonly repair: Repair;
@@ -94,4 +99,40 @@ export class Scrubber {
       return index === (await files.newestIndex()) ? describeDamage(error) : undefined;
     }
   }
+}
+
+interface ScrubPace {
+  readonly clock: Clock;
+  readonly bytesPerMs: number;
+  isStopped(): boolean;
+}
+
+/**
+ * A view of the disk for scrubbing. It reads at a limited rate, and past the kernel's cache, which would hide damage
+ * on the medium until the next boot.
+ */
+function scrubDisk(disk: Disk, { clock, bytesPerMs, isStopped }: ScrubPace): ReadOnlyDisk {
+  const open = async (path: string): Promise<ReadOnlyFile> => {
+    const file = await disk.open(path, "uncached");
+    const read = async (into: Buffer, position: number): Promise<number> => {
+      const count = await file.read(into, position);
+      await new Promise<void>((resolve) => clock.after(count / bytesPerMs, resolve));
+      if (isStopped()) throw new Error("the member has stopped");
+      return count;
+    };
+    return { read, size: () => file.size(), close: () => file.close() };
+  };
+  return {
+    open,
+    readDirectory: (path) => disk.readDirectory(path),
+    async readFile(path) {
+      const file = await open(path);
+      try {
+        const bytes = Buffer.allocUnsafeSlow(await file.size());
+        return bytes.subarray(0, await file.read(bytes, 0));
+      } finally {
+        await file.close();
+      }
+    },
+  };
 }

@@ -79,7 +79,8 @@ export async function openMemberLog(
     storeIndex: backend.consistentIndex.index,
   });
   if (!isBlank(log.persisted)) return log;
-  // A new WAL, or one whose creation was interrupted by a crash: nothing was sent to other members.
+  // The WAL is blank, because it is new or a crash interrupted its creation. In both cases this member has not yet sent
+  // anything to the others, so it can safely start from the beginning.
   await makeNamesDurable(disk, dirs.wal);
   await makeNamesDurable(disk, dirs.snap);
   if (beginsCluster(log.identity, options, sha1)) return beginLog(log, membersOf(options, sha1));

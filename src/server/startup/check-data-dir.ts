@@ -1,0 +1,57 @@
+import type { Clock, Logger } from "../../platform/base/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
+import {
+  dataDirLockName,
+  dataNames,
+  finishImport,
+  isImportUnfinished,
+  isReplacementUnfinished,
+  lockDataDir,
+  prepareDataDir,
+  rejectUntrustedLinks,
+  resumeReplacement,
+} from "../../platform/host/index.ts";
+import { storeDir } from "../service/index.ts";
+
+/**
+ * Makes the data directory usable: finishes an interrupted replacement or import, and imports upstream's data.
+ * @returns whether the directory holds no member yet
+ * @throws {Error} if it holds anything other than a member of the appliance
+ */
+export async function checkDataDir(
+  settings: Settings,
+  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+): Promise<boolean> {
+  const { dataDir, walDir } = settings;
+  if (walDir !== "") await rejectUntrustedLinks(walDir);
+  if ((await isReplacementUnfinished(dataDir)) || (await isImportUnfinished(dataDir))) {
+    await rejectUntrustedLinks(dataDir, dataNames);
+    const lock = await lockDataDir(dataDir, { clock, log: logger });
+    try {
+      if (await resumeReplacement(settings)) logger.info("finished replacing the data", { "data-dir": dataDir });
+      if (await finishImport(dataDir, walDir)) {
+        logger.info("finished importing the data of upstream etcd", { "data-dir": dataDir });
+      }
+    } finally {
+      lock.release();
+    }
+  }
+  const report = await prepareDataDir(dataDir, { lockName: dataDirLockName, applianceStore: storeDir });
+  if (report.looseMode !== undefined) {
+    logger.warn("data directory is open to other users; expected mode 700", { path: dataDir, mode: report.looseMode });
+  }
+  if (report.foreignNames.length > 0) {
+    logger.warn("found invalid file under data directory", { "data-dir": dataDir, filenames: report.foreignNames });
+  }
+  if (report.holds === "proxy") throw new Error(`Cannot start: ${dataDir} holds a proxy`);
+  if (report.holds === "upstream") {
+    const { importUpstreamData } = await import("./import-upstream-data.ts");
+    await importUpstreamData(settings, { clock, logger });
+  }
+  if (report.holds === "empty") {
+    if (report.notice !== undefined) throw new Error(`Cannot start: ${report.notice}`);
+    return true;
+  }
+  logger.info("server has been already initialized", { "data-dir": dataDir });
+  return false;
+}

@@ -1,0 +1,72 @@
+import { createHash } from "node:crypto";
+import { join } from "node:path";
+import type { Clock } from "../../platform/base/index.ts";
+import type { Settings } from "../../platform/config/index.ts";
+import {
+  hostDisk,
+  type Log,
+  type Metrics,
+  RealRandom,
+  RequestedRecovery,
+  type SystemdNotify,
+  withoutFsync,
+} from "../../platform/host/index.ts";
+import type { FoundCluster } from "../bootstrap/index.ts";
+import type { MemberCerts } from "../certs/index.ts";
+import { type DataFault, type RunningMember, startMember } from "../core/index.ts";
+import { type MemberTls, storeDir } from "../service/index.ts";
+import type { PeerComparison } from "./conditions/peer-comparison.ts";
+import { connectPeers } from "./connect-peers.ts";
+import type { Listeners } from "./listeners.ts";
+import { memberOptions } from "./member-options.ts";
+import type { MovedMembers } from "./moved-members.ts";
+import { openCredentials } from "./open-credentials.ts";
+import { openRepair } from "./open-repair.ts";
+
+/** Starts a member on this machine's disk and network. The simulator calls `startMember` with its own instead. */
+export async function openMember(
+  settings: Settings,
+  deps: {
+    readonly clock: Clock;
+    readonly log: Log;
+    readonly metrics: Metrics;
+    readonly listeners: Listeners;
+    readonly tls: MemberTls;
+    readonly certs: MemberCerts | undefined;
+    readonly probes: PeerComparison;
+    readonly moved: MovedMembers | undefined;
+    readonly found: FoundCluster | undefined;
+    readonly notify: SystemdNotify;
+    readonly fault: DataFault | undefined;
+    fatal(error: unknown): never;
+  },
+): Promise<RunningMember> {
+  const { dataDir, walDir } = settings;
+  const store = join(dataDir, storeDir);
+  const logger = deps.log.logger("server");
+  const credentials = await openCredentials(settings, { clock: deps.clock, logger });
+  const syncedDisk = hostDisk({ hasCachedReads: true });
+  const disk = settings.unsafeNoFsync ? withoutFsync(syncedDisk) : syncedDisk;
+  const wal = walDir === "" ? join(dataDir, "member", "wal") : walDir;
+  const dirs = { wal, snap: join(dataDir, "member", "snap"), store };
+  const repair = await openRepair(settings, { ...deps, dirs, disk, logger });
+  const backend = await repair.openBackend();
+  logger.debug("opened backend db", { path: store });
+  const request = new RequestedRecovery(dataDir, { clock: deps.clock, logger, disk });
+  const recovery = { request, peerUrls: settings.initialAdvertisePeerUrls.map(({ href }) => href) };
+  return startMember(
+    { ...memberOptions(settings, deps.found), recovery },
+    {
+      ...deps,
+      random: new RealRandom(),
+      disk,
+      logger,
+      backend,
+      repair,
+      connect: connectPeers(settings, deps),
+      sha1: (bytes) => createHash("sha1").update(bytes).digest(),
+      credentials,
+    },
+    dirs,
+  );
+}
