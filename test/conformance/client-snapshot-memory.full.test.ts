@@ -6,7 +6,7 @@ import { type ClientHttp2Stream, connect } from "node:http2";
 import { type AddressInfo, createServer } from "node:net";
 import { type TestContext, test } from "node:test";
 import { RealClock } from "../../src/platform/host/index.ts";
-import { grpcMethods } from "../../src/server/api/grpc-methods.ts";
+import { guardMethods } from "../../src/server/api/guard-methods.ts";
 import { snapshotMethod } from "../../src/server/api/snapshot.ts";
 import { openGate } from "../../src/server/api/testing/raw-call.ts";
 import { clientSnapshotsMax } from "../../src/server/core/index.ts";
@@ -95,7 +95,7 @@ async function serve(t: TestContext, storeBytes: number, live: LiveBytes): Promi
   const server = createGrpcServer({ clock, logger: silent, maxReceiveBytes: 1_000 });
   const member = { status: { storageVersion: "3.7.0" }, snapshots: { open } };
   const method = snapshotMethod({ member, clock, logger: silent });
-  server.addService(grpcMethods([method], openGate()));
+  server.addService(guardMethods([method], openGate()));
   const listener = createServer((socket) => server.accept(socket)).listen(0, "127.0.0.1");
   await once(listener, "listening");
   t.after(() => listener.close());

@@ -6,8 +6,8 @@ import { authpb, etcdserverpb, services, v3lockpb } from "../../wire/protobuf/in
 import type { OperationResult } from "../core/index.ts";
 import { extractSubject, type Subject } from "./audit-line.ts";
 import { AuditLog } from "./audit-log.ts";
-import { recorded } from "./recorded-write.ts";
-import { openCall, serverCall } from "./testing/caller.ts";
+import { reportWrite } from "./call-writes.ts";
+import { openCall } from "./testing/open-call.ts";
 
 const { DeleteRangeRequest, PutRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const KV = services["etcdserverpb.KV"];
@@ -73,16 +73,14 @@ test("a line contains user, method, keys, outcome and revision, and marks writes
   const audit = new AuditLog({
     output: { write: (line) => lines.push(JSON.parse(line)) },
     clock,
-    gate: { identify: () => ({ user: "ann", revision: 1 }) },
+    identify: () => ({ user: "ann", revision: 1 }),
     revision: () => 7,
   });
-  const call = serverCall();
+  const call = openCall();
   const header = { revision: 7 };
   const ask = async (method: MethodDescriptor, request: unknown, response: unknown) => {
     await audit.wrapUnary(method.path, async () => {
-      const caller = openCall();
-      audit.followWrites(call, caller);
-      recorded(caller, (response as { result: OperationResult }).result);
+      reportWrite(call, (response as { result: OperationResult }).result);
       return response;
     })(request, call);
     audit.onCallEnd(
@@ -124,21 +122,20 @@ test("the line of a call whose client has left waits for the handler, and lists 
   const audit = new AuditLog({
     output: { write: (line) => lines.push(line) },
     clock: new ManualClock(),
-    gate: { identify: () => ({ user: "ann", revision: 1 }) },
+    identify: () => ({ user: "ann", revision: 1 }),
     revision: () => 1,
   });
-  const [call, caller] = [serverCall(), openCall()];
+  const call = openCall();
   const { path } = services["v3lockpb.Lock"].Lock;
   const handler = Promise.withResolvers<never>();
   const running = audit.wrapUnary(path, () => {
-    audit.followWrites(call, caller);
     return handler.promise;
   })(v3lockpb.LockRequest.create({ name: Buffer.from("a\u2028b") }), call);
-  caller.recordWrite(5);
+  reportWrite(call, { kind: "put", revision: 5 } as OperationResult);
   const counts = { receivedBytes: 0, sentBytes: 0, receivedMessages: 1, sentMessages: 0 };
   audit.onCallEnd({ path, remoteAddress: "", code: 1, durationMs: 1, ...counts }, call);
   assert.equal(lines.length, 0);
-  caller.recordWrite(8);
+  reportWrite(call, { kind: "put", revision: 8 } as OperationResult);
   handler.reject(new Error("cancelled"));
   await assert.rejects(running);
   const [line = "", ...more] = lines;

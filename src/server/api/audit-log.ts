@@ -1,8 +1,10 @@
 import { type Clock, EtcdError, statusNames } from "../../platform/base/index.ts";
 import type { LogSink } from "../../platform/host/index.ts";
+import type { Identity } from "../../store/auth/index.ts";
 import {
   type BidiCall,
   type CallReport,
+  interceptStream,
   LargeMessage,
   type RejectedCall,
   type ServerCall,
@@ -10,9 +12,8 @@ import {
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type AuditLine, extractSubject, type Subject, truncateName } from "./audit-line.ts";
 import { commonNameOf } from "./call-credentials.ts";
-import type { Gate } from "./gate.ts";
+import { onWrite } from "./call-writes.ts";
 import { ListSource } from "./long-lists.ts";
-import type { Caller, Exchange } from "./method.ts";
 import { ResponseSource } from "./response-source.ts";
 
 const { WatchResponse } = etcdserverpb;
@@ -32,7 +33,7 @@ export type AuditOutput = Pick<LogSink, "write">;
 interface AuditDeps {
   readonly output: AuditOutput;
   readonly clock: Clock;
-  readonly gate: Pick<Gate, "identify">;
+  identify(call: Client): Identity;
   /** The member's current revision. */
   revision(): number;
 }
@@ -72,6 +73,7 @@ export class AuditLog {
   wrapUnary<Response>(path: string, serve: Serve<Response>): Serve<Response> {
     return (request, call) => {
       const note = this.#startRecord(path, request, call);
+      onWrite(call, (revision) => void note.created.push(revision));
       const noteResponse = (response: Response): Response => {
         note.revision = revisionIn(response);
         return response;
@@ -94,17 +96,11 @@ export class AuditLog {
     };
   }
 
-  /** Remembers the revisions that a call creates. Only within a handler that `wrapUnary` wraps. */
-  followWrites(call: ServerCall, caller: Pick<Caller, "onWrite">): void {
-    const { created } = this.#records.get(call)!;
-    caller.onWrite((revision) => void created.push(revision));
-  }
-
-  /** The same for a streaming method. */
-  exchange(path: string, call: BidiCall<unknown, unknown>): Exchange<unknown, unknown> {
+  /** Wraps a stream of requests, to remember its first one and to write a line for each new watch. */
+  wrapStream(path: string, call: BidiCall<unknown, unknown>): BidiCall<unknown, unknown> {
     /** The request for a watch. Its response is sent before its listener returns. */
     let watchRequest: unknown;
-    return {
+    return interceptStream(call, {
       onMessage: (listener) =>
         call.onMessage((message) => {
           if (!this.#records.has(call)) this.#startRecord(path, path === watchPath ? {} : message, call);
@@ -116,17 +112,7 @@ export class AuditLog {
         if (watchRequest !== undefined) this.#logWatchCreation(call, watchRequest, Buffer.concat(pieces));
         return call.sendEncoded(pieces);
       },
-      send: (message) => call.send(message),
-      sendLarge: (message) => call.sendLarge(message),
-      onEnd: (listener) => call.onEnd(listener),
-      onDrain: (listener) => call.onDrain(listener),
-      onceWritten: (written) => call.onceWritten(written),
-      sendHead: () => call.sendHead(),
-      pause: () => call.pause(),
-      resume: () => call.resume(),
-      end: () => call.end(),
-      fail: (error) => call.fail(error),
-    };
+    });
   }
 
   onCallEnd(report: CallReport, call: ServerCall): void {
@@ -170,7 +156,7 @@ export class AuditLog {
   /** undefined without a user, or if the token is unknown. */
   #userOf(call: Client): string | undefined {
     try {
-      return truncateName(this.#deps.gate.identify(call).user);
+      return truncateName(this.#deps.identify(call).user);
     } catch (error) {
       if (error instanceof EtcdError) return undefined;
       throw error;

@@ -1,8 +1,8 @@
-import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
+import { type ServiceMethod, StatusCode, StatusError, unary } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
+import { identify } from "./call-credentials.ts";
 import type { LongLists } from "./long-lists.ts";
-import { type Method, unary } from "./method.ts";
 
 const {
   AuthDisableResponse,
@@ -29,83 +29,94 @@ const shapes = services["etcdserverpb.Auth"];
 const nameBytesMax = 32_768;
 
 /** etcdserverpb.Auth: users, their roles, and what these allow. */
-export function authService(member: Member, lists: LongLists): readonly Method[] {
+export function authService(member: Member, lists: LongLists): readonly ServiceMethod[] {
   const { users } = member;
   const withHeader = () => ({ header: member.header() });
   return [
-    unary(shapes.AuthEnable, async (authEnable, { who }) => {
-      await users.change({ authEnable }, who);
+    unary(shapes.AuthEnable, async (authEnable, call) => {
+      await users.change({ authEnable }, identify(member, call));
       return AuthEnableResponse.create(withHeader());
     }),
-    unary(shapes.AuthDisable, async (authDisable, { who }) => {
-      await users.change({ authDisable }, who);
+    unary(shapes.AuthDisable, async (authDisable, call) => {
+      await users.change({ authDisable }, identify(member, call));
       return AuthDisableResponse.create(withHeader());
     }),
-    unary(shapes.AuthStatus, async (_request, { who }) => {
-      const { isEnabled: enabled, revision: authRevision } = await users.status(who);
+    unary(shapes.AuthStatus, async (_request, call) => {
+      const { isEnabled: enabled, revision: authRevision } = await users.status(identify(member, call));
       return AuthStatusResponse.create({ ...withHeader(), enabled, authRevision });
     }),
-    unary(shapes.Authenticate, async ({ name, password }, caller) => {
-      const token = await users.authenticate(name, password, caller);
+    unary(shapes.Authenticate, async ({ name, password }, call) => {
+      const token = await users.authenticate(name, password, call);
       return AuthenticateResponse.create({ ...withHeader(), token });
     }),
-    unary(shapes.UserAdd, async (request, { who }) => {
+    unary(shapes.UserAdd, async (request, call) => {
+      const identity = identify(member, call);
       checkName(request.name);
-      await users.add(request, who);
+      await users.add(request, identity);
       return AuthUserAddResponse.create(withHeader());
     }),
-    unary(shapes.UserGet, async ({ name }, { who, memory }) => {
-      const items = await users.readAuthorized(who, { to: "see user", name }, (auth) => auth.rolesOf(name));
+    unary(shapes.UserGet, async ({ name }, call) => {
+      const identity = identify(member, call);
+      const items = await users.readAuthorized(identity, { to: "see user", name }, (auth) => auth.rolesOf(name));
       const rest = AuthUserGetResponse.create(withHeader());
-      return lists.respond(AuthUserGetResponse, { items, rest, memory, fields: (roles) => ({ roles }) });
+      return lists.respond(AuthUserGetResponse, { items, rest, memory: call.memory, fields: (roles) => ({ roles }) });
     }),
-    unary(shapes.UserList, async (_request, { who, memory }) => {
-      const items = await users.readAuthorized(who, { to: "administer" }, (auth) => auth.userNames());
+    unary(shapes.UserList, async (_request, call) => {
+      const identity = identify(member, call);
+      const items = await users.readAuthorized(identity, { to: "administer" }, (auth) => auth.userNames());
       const rest = AuthUserListResponse.create(withHeader());
-      return lists.respond(AuthUserListResponse, { items, rest, memory, fields: (names) => ({ users: names }) });
+      return lists.respond(AuthUserListResponse, {
+        items,
+        rest,
+        memory: call.memory,
+        fields: (names) => ({ users: names }),
+      });
     }),
-    unary(shapes.UserDelete, async (authUserDelete, { who }) => {
-      await users.change({ authUserDelete }, who);
+    unary(shapes.UserDelete, async (authUserDelete, call) => {
+      await users.change({ authUserDelete }, identify(member, call));
       return AuthUserDeleteResponse.create(withHeader());
     }),
-    unary(shapes.UserChangePassword, async (request, { who }) => {
-      await users.changePassword(request, who);
+    unary(shapes.UserChangePassword, async (request, call) => {
+      await users.changePassword(request, identify(member, call));
       return AuthUserChangePasswordResponse.create(withHeader());
     }),
-    unary(shapes.UserGrantRole, async (authUserGrantRole, { who }) => {
-      await users.change({ authUserGrantRole }, who);
+    unary(shapes.UserGrantRole, async (authUserGrantRole, call) => {
+      await users.change({ authUserGrantRole }, identify(member, call));
       return AuthUserGrantRoleResponse.create(withHeader());
     }),
-    unary(shapes.UserRevokeRole, async (authUserRevokeRole, { who }) => {
-      await users.change({ authUserRevokeRole }, who);
+    unary(shapes.UserRevokeRole, async (authUserRevokeRole, call) => {
+      await users.change({ authUserRevokeRole }, identify(member, call));
       return AuthUserRevokeRoleResponse.create(withHeader());
     }),
-    unary(shapes.RoleAdd, async (authRoleAdd, { who }) => {
+    unary(shapes.RoleAdd, async (authRoleAdd, call) => {
+      const identity = identify(member, call);
       checkName(authRoleAdd.name);
-      await users.change({ authRoleAdd }, who);
+      await users.change({ authRoleAdd }, identity);
       return AuthRoleAddResponse.create(withHeader());
     }),
-    unary(shapes.RoleGet, async ({ role }, { who, memory }) => {
+    unary(shapes.RoleGet, async ({ role }, call) => {
       const need = { to: "see role", name: role } as const;
-      const items = await users.readAuthorized(who, need, (auth) => auth.permissionsOf(role));
+      const identity = identify(member, call);
+      const items = await users.readAuthorized(identity, need, (auth) => auth.permissionsOf(role));
       const rest = AuthRoleGetResponse.create(withHeader());
-      return lists.respond(AuthRoleGetResponse, { items, rest, memory, fields: (perm) => ({ perm }) });
+      return lists.respond(AuthRoleGetResponse, { items, rest, memory: call.memory, fields: (perm) => ({ perm }) });
     }),
-    unary(shapes.RoleList, async (_request, { who, memory }) => {
-      const items = await users.readAuthorized(who, { to: "administer" }, (auth) => auth.roleNames());
+    unary(shapes.RoleList, async (_request, call) => {
+      const identity = identify(member, call);
+      const items = await users.readAuthorized(identity, { to: "administer" }, (auth) => auth.roleNames());
       const rest = AuthRoleListResponse.create(withHeader());
-      return lists.respond(AuthRoleListResponse, { items, rest, memory, fields: (roles) => ({ roles }) });
+      return lists.respond(AuthRoleListResponse, { items, rest, memory: call.memory, fields: (roles) => ({ roles }) });
     }),
-    unary(shapes.RoleDelete, async (authRoleDelete, { who }) => {
-      await users.change({ authRoleDelete }, who);
+    unary(shapes.RoleDelete, async (authRoleDelete, call) => {
+      await users.change({ authRoleDelete }, identify(member, call));
       return AuthRoleDeleteResponse.create(withHeader());
     }),
-    unary(shapes.RoleGrantPermission, async (authRoleGrantPermission, { who }) => {
-      await users.change({ authRoleGrantPermission }, who);
+    unary(shapes.RoleGrantPermission, async (authRoleGrantPermission, call) => {
+      await users.change({ authRoleGrantPermission }, identify(member, call));
       return AuthRoleGrantPermissionResponse.create(withHeader());
     }),
-    unary(shapes.RoleRevokePermission, async (authRoleRevokePermission, { who }) => {
-      await users.change({ authRoleRevokePermission }, who);
+    unary(shapes.RoleRevokePermission, async (authRoleRevokePermission, call) => {
+      await users.change({ authRoleRevokePermission }, identify(member, call));
       return AuthRoleRevokePermissionResponse.create(withHeader());
     }),
   ];

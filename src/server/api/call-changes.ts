@@ -1,5 +1,5 @@
+import type { ServerCall } from "../../wire/grpc/index.ts";
 import type { MemberKv } from "../core/index.ts";
-import type { Caller } from "./method.ts";
 
 type Listener = Parameters<MemberKv["onChanges"]>[0];
 
@@ -9,14 +9,14 @@ type Listener = Parameters<MemberKv["onChanges"]>[0];
  * @returns a function that unsubscribes
  */
 export function onChangesFor(
-  { kv, caller }: { readonly kv: Pick<MemberKv, "onChanges">; readonly caller: Pick<Caller, "abort"> },
+  { kv, call }: { readonly kv: Pick<MemberKv, "onChanges">; readonly call: Pick<ServerCall, "abort"> },
   listener: Listener,
 ): () => void {
   return kv.onChanges((revision, written) => {
     try {
       listener(revision, written);
     } catch (error) {
-      caller.abort(error);
+      call.abort(error);
     }
   });
 }

@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { beginLife, type Life, Machine, passTimeUntil } from "../../../test/sim/member-life.ts";
-import { Metrics } from "../../platform/host/index.ts";
 import { anonymous } from "../../store/auth/index.ts";
 import { authpb, etcdserverpb } from "../../wire/protobuf/index.ts";
-import { extractCredentials } from "./call-credentials.ts";
-import { Gate } from "./gate.ts";
-import { openCall } from "./testing/caller.ts";
+import { extractCredentials, identify } from "./call-credentials.ts";
+import { openCall } from "./testing/open-call.ts";
 
 const { AuthEnableRequest, AuthUserAddRequest, AuthUserGrantRoleRequest, PutRequest } = etcdserverpb;
 
@@ -33,9 +31,8 @@ test("a client without a token is the user named in its certificate, except behi
   const authUserGrantRole = AuthUserGrantRoleRequest.create({ user: "root", role: "root" });
   await member.users.change({ authUserGrantRole }, anonymous);
   await member.users.change({ authEnable: AuthEnableRequest.create() }, anonymous);
-  const gate = new Gate({ member, metrics: new Metrics().etcd });
   const put = async (call: ReturnType<typeof callOf>) =>
-    member.kv.put(PutRequest.create({ key: Buffer.from("a") }), gate.identify(call));
+    member.kv.put(PutRequest.create({ key: Buffer.from("a") }), identify(member, call));
   await put(callOf("root"));
   await assert.rejects(put(callOf("ann")), { kind: "PermissionDenied" });
   await assert.rejects(put(callOf(undefined)), { kind: "UserEmpty" });

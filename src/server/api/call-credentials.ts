@@ -1,18 +1,20 @@
 // How a client identifies itself in a call: with a token, or with the certificate of its connection.
+import { anonymous, type Identity } from "../../store/auth/index.ts";
+import type { ServerCall } from "../../wire/grpc/index.ts";
 import type { Member } from "../core/index.ts";
-import type { Caller } from "./method.ts";
 
 type CallCredentials = Parameters<Member["users"]["identify"]>[0];
-type Call = Pick<Caller, "metadata" | "peer">;
+export type Authenticator = Pick<Member["users"], "isAuthEnabled" | "identify">;
+type Call = Pick<ServerCall, "metadata" | "peer">;
 
 /** gRPC clients send `token`, clients of the JSON gateway send `authorization`, with or without "Bearer ". */
-export function tokenIn(metadata: Caller["metadata"]): string | undefined {
+export function tokenIn(metadata: ServerCall["metadata"]): string | undefined {
   const token = metadata.get("token") ?? metadata.get("authorization");
   return token?.startsWith("Bearer ") ? token.slice("Bearer ".length) : token;
 }
 
 /** As in Go, the last of several CNs is used. */
-export function commonNameOf(peer: Caller["peer"]): string | undefined {
+export function commonNameOf(peer: ServerCall["peer"]): string | undefined {
   return peer.commonNames[0];
 }
 
@@ -22,4 +24,13 @@ export function extractCredentials({ metadata, peer }: Call): CallCredentials {
     /** A JSON gateway forwards calls over its own connection, so the certificate is not the client's. */
     commonName: () => (metadata.get("grpcgateway-accept") === undefined ? commonNameOf(peer) : undefined),
   };
+}
+
+/**
+ * Returns the user whose permissions apply to a call now. A handler that waits keeps the result. A stream of requests
+ * asks again for each one, because its token may have expired.
+ * @throws {EtcdError} InvalidAuthToken
+ */
+export function identify({ users }: { readonly users: Authenticator }, call: Call): Identity {
+  return users.isAuthEnabled ? users.identify(extractCredentials(call)) : anonymous;
 }

@@ -1,8 +1,9 @@
 import { prefixEnd } from "../../platform/base/index.ts";
+import type { Identity } from "../../store/auth/index.ts";
+import { type CancelReason, type ServerCall, StatusCode, StatusError } from "../../wire/grpc/index.ts";
 import { etcdserverpb, type mvccpb } from "../../wire/protobuf/index.ts";
 import { decodePayload, type Member } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
-import { type Caller, onCancelled } from "./method.ts";
 
 // Locks and elections work alike: each candidate puts a key, named after its lease, under a common prefix. The oldest
 // key (smallest create revision) wins, and the others wait until the keys before theirs are deleted (etcd:
@@ -10,6 +11,15 @@ import { type Caller, onCancelled } from "./method.ts";
 
 const { RangeRequest, RequestOp, PutRequest, Compare } = etcdserverpb;
 const { CompareResult, CompareTarget, SortOrder, SortTarget } = etcdserverpb;
+
+/** A candidate that waits for those before it. */
+interface Waiter {
+  readonly name: Buffer;
+  readonly revision: number;
+  readonly call: ServerCall;
+  /** The identity from the start of the call. It stays valid if the token expires during the wait. */
+  readonly identity: Identity;
+}
 
 /** The key of a candidate: `<name>/<lease in hex>`. A negative ID has a minus sign, as in upstream. */
 export function candidateKey(name: Buffer, lease: bigint): Buffer {
@@ -56,14 +66,11 @@ export function createdAt(key: Buffer, revision: number): etcdserverpb.Compare {
 }
 
 /** Resolves when no candidate older than `revision` is left; rejects if the call ends first. */
-export async function waitForPredecessors(
-  member: Member,
-  { name, revision, caller }: { readonly name: Buffer; readonly revision: number; readonly caller: Caller },
-): Promise<void> {
+export async function waitForPredecessors(member: Member, { name, revision, call, identity }: Waiter): Promise<void> {
   for (;;) {
-    const predecessor = await findPredecessor(member, { name, revision, caller });
+    const predecessor = await findPredecessor(member, { name, revision, call, identity });
     if (predecessor === undefined) return;
-    await waitForDelete(member, { ...predecessor, caller });
+    await waitForDelete(member, { ...predecessor, call });
   }
 }
 
@@ -73,17 +80,14 @@ interface Predecessor {
   readonly createRevision: mvccpb.KeyValue["createRevision"];
 }
 
-async function findPredecessor(
-  member: Member,
-  { name, revision, caller }: { readonly name: Buffer; readonly revision: number; readonly caller: Caller },
-): Promise<Predecessor | undefined> {
+async function findPredecessor(member: Member, { name, revision, identity }: Waiter): Promise<Predecessor | undefined> {
   const request = RangeRequest.create({
     ...oldestCandidate(name),
     sortOrder: SortOrder.DESCEND,
     maxCreateRevision: BigInt(revision - 1),
     keysOnly: true,
   });
-  const [last] = (await member.kv.range(request, caller.who)).payloads;
+  const [last] = (await member.kv.range(request, identity)).payloads;
   if (last === undefined) return undefined;
   const { key, createRevision } = decodePayload(last);
   return { key: key.toString("latin1"), createRevision };
@@ -92,7 +96,7 @@ async function findPredecessor(
 /** Resolves when this key is deleted or recreated. */
 async function waitForDelete(
   member: Member,
-  { key, createRevision, caller }: Predecessor & { readonly caller: Caller },
+  { key, createRevision, call }: Predecessor & { readonly call: ServerCall },
 ): Promise<void> {
   const isGone = (): boolean => {
     const state = member.kv.keyState(key);
@@ -100,17 +104,34 @@ async function waitForDelete(
   };
   if (isGone()) return;
   const { promise, resolve, reject } = Promise.withResolvers<void>();
-  const stopListening = onChangesFor({ kv: member.kv, caller }, (_revision, written) => {
+  const stopListening = onChangesFor({ kv: member.kv, call }, (_revision, written) => {
     const isListed = written !== undefined && written.span === undefined;
     const mayBeGone = !isListed || written.changes.some((change) => change.key === key);
     if (mayBeGone && isGone()) resolve();
   });
   // Rejects at once if the call is already cancelled.
-  const stopWaiting = onCancelled(caller, reject);
+  const stopWaiting = onCancelled(call, reject);
   try {
     await promise;
   } finally {
     stopListening();
     stopWaiting();
   }
+}
+
+/** Runs `listener` with the reason if the caller cancels or times out before `stop` is called. @returns `stop` */
+function onCancelled(call: Pick<ServerCall, "onCancel">, listener: (reason: Error) => void): () => void {
+  let isListening = true;
+  call.onCancel((reason) => {
+    if (isListening) listener(cancellationError(reason));
+  });
+  return () => {
+    isListening = false;
+  };
+}
+
+function cancellationError(reason: CancelReason): Error {
+  return reason === "deadline"
+    ? new StatusError(StatusCode.deadlineExceeded, "context deadline exceeded")
+    : new StatusError(StatusCode.cancelled, "context canceled");
 }

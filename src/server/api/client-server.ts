@@ -8,6 +8,7 @@ import {
   type GrpcServer,
   LocalCalls,
   type ServerCall,
+  type ServiceMethod,
 } from "../../wire/grpc/index.ts";
 import { type HttpEndpoints, type HttpHandler, http1Server, http2Handler, jsonGateway } from "../../wire/http/index.ts";
 import type { KeepaliveOptions, OnInternalError } from "../../wire/http2/index.ts";
@@ -15,18 +16,18 @@ import { methods } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { AuditLog, type AuditOutput } from "./audit-log.ts";
 import { authService } from "./auth.ts";
+import { identify } from "./call-credentials.ts";
 import { callMetrics } from "./call-metrics.ts";
 import { clusterService } from "./cluster.ts";
 import { findErrorCode } from "./error-code.ts";
 import { Gate } from "./gate.ts";
-import { grpcMethods } from "./grpc-methods.ts";
+import { guardMethods } from "./guard-methods.ts";
 import { healthService } from "./health.ts";
 import { kvService } from "./kv.ts";
 import { leaseService } from "./lease.ts";
 import { concurrencyServices } from "./lock-service.ts";
 import { LongLists } from "./long-lists.ts";
 import { maintenanceService } from "./maintenance.ts";
-import type { Method } from "./method.ts";
 import { type SlowCallLog, slowCallLog } from "./slow-calls.ts";
 import { snapshotMethod } from "./snapshot.ts";
 import type { UserLimits } from "./user-limits/user-limits.ts";
@@ -70,8 +71,10 @@ export function createClientServer(options: ClientServerOptions): ClientServer {
   const slow = createSlowCallLog(options);
   const gate = new Gate({ member, metrics: options.metrics.etcd });
   const revision = (): number => member.header().revision;
-  const audit = options.audit && new AuditLog({ output: options.audit, clock, gate, revision });
-  const methods = grpcMethods(allMethods(options, slow), gate, audit);
+  const audit =
+    options.audit &&
+    new AuditLog({ output: options.audit, clock, identify: (call) => identify(member, call), revision });
+  const methods = guardMethods(allMethods(options, slow), gate, audit);
   const hooks = createHooks(options, { slow, audit });
   const calls = {
     clock,
@@ -138,9 +141,9 @@ function createHooks(
 function allMethods(
   { member, version, turns: { clock }, logger, metrics, limits }: ClientServerOptions,
   slow: SlowCallLog,
-): readonly Method[] {
+): readonly ServiceMethod[] {
   const lists = new LongLists(clock);
-  const methods: readonly Method[] = [
+  const methods: readonly ServiceMethod[] = [
     ...kvService(member, { slow }),
     ...watchService(member, { clock, metrics: metrics.etcd, limits }),
     ...leaseService(member, lists),

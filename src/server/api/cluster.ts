@@ -1,7 +1,7 @@
+import { type ServiceMethod, unary } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { ClusterMember, Member } from "../core/index.ts";
 import { tokenIn } from "./call-credentials.ts";
-import { type Method, unary } from "./method.ts";
 
 const {
   MemberAddResponse,
@@ -14,7 +14,7 @@ const {
 const shapes = services["etcdserverpb.Cluster"];
 
 /** etcdserverpb.Cluster: the members. Its headers carry no revision. */
-export function clusterService(member: Member): readonly Method[] {
+export function clusterService(member: Member): readonly ServiceMethod[] {
   const responseFields = (members: readonly ClusterMember[]) => ({
     header: ResponseHeader.create({ clusterId: member.clusterId, memberId: member.id, raftTerm: member.raft.term }),
     members: members.map(toMemberMessage),

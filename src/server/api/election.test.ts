@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { beginLife, type Life, Machine, passTimeUntil, settle } from "../../../test/sim/member-life.ts";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
+import { anonymous } from "../../store/auth/index.ts";
 import { etcdserverpb, v3electionpb, v3lockpb } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
@@ -9,7 +10,7 @@ import { waitForPredecessors } from "./candidates.ts";
 import { campaign, leader, proclaim, resign } from "./election.ts";
 import { lock, unlock } from "./lock.ts";
 import { observe } from "./observe-election.ts";
-import { openCall } from "./testing/caller.ts";
+import { openCall } from "./testing/open-call.ts";
 
 const { DeleteRangeRequest, PutRequest, RangeRequest } = etcdserverpb;
 const { CampaignRequest, LeaderKey, LeaderRequest, ProclaimRequest, ResignRequest } = v3electionpb;
@@ -23,9 +24,9 @@ async function startMember(t: TestContext): Promise<Member> {
   return life.member;
 }
 
-function run(member: Member, value: string, caller = openCall()) {
+function run(member: Member, value: string, call = openCall()) {
   const request = CampaignRequest.create({ name, value: Buffer.from(value) });
-  return campaign(member, request, caller);
+  return campaign(member, request, call);
 }
 
 test("the oldest candidate leads, and the next one when it resigns", async (t) => {
@@ -57,7 +58,7 @@ test("a waiter whose predecessor is removed by a large delete waits until the de
     await new Promise((resolve) => setImmediate(resolve));
   }
   assert.equal(isDeleted, false);
-  await waitForPredecessors(member, { name, revision: 1_000, caller: openCall() });
+  await waitForPredecessors(member, { name, revision: 1_000, call: openCall(), identity: anonymous });
   assert.equal(member.kv.keyState(key), undefined, "not before the last step");
   await deleted;
   assert.equal((await member.kv.range(RangeRequest.create(range))).count, 0);
@@ -95,11 +96,11 @@ test("a leader without a key is rejected before it reaches the log", async (t) =
 test("an observer sees each proclaimed value, and the next leader", async (t) => {
   const member = await startMember(t);
   const seen: string[] = [];
-  const caller = openCall();
+  const call = openCall();
   await observe(member, {
     clock: new ManualClock(),
     request: LeaderRequest.create({ name }),
-    caller,
+    call,
     send: ({ kv }) => {
       seen.push(kv!.value.toString());
       return true;
@@ -116,7 +117,7 @@ test("an observer sees each proclaimed value, and the next leader", async (t) =>
   await second;
   await settle();
   assert.deepEqual(seen, ["one", "a", "b", "c", "two"]);
-  caller.giveUp();
+  call.giveUp();
 });
 
 test("a slow observer gets the latest state once it reads again", async (t) => {
@@ -125,7 +126,7 @@ test("a slow observer gets the latest state once it reads again", async (t) => {
   const drained = await observe(member, {
     clock: new ManualClock(),
     request: LeaderRequest.create({ name }),
-    caller: openCall(),
+    call: openCall(),
     send: ({ kv }) => {
       seen.push(kv!.value.toString());
       return false;
@@ -144,7 +145,7 @@ test("a slow observer gets the latest state once it reads again", async (t) => {
 
 test("a lock passes from its holder to the next waiter, and cancelled waiters are skipped", async (t) => {
   const member = await startMember(t);
-  const take = (caller = openCall()) => lock(member, LockRequest.create({ name }), caller);
+  const take = (call = openCall()) => lock(member, LockRequest.create({ name }), call);
   const first = await take();
   const impatient = openCall();
   const given = assert.rejects(take(impatient), { message: "context canceled" });
@@ -190,13 +191,13 @@ test("a lock whose call is cancelled before it starts to wait leaves nothing beh
 
 test("an exception in a call's listener aborts the call, and the write is applied", async (t) => {
   const member = await startMember(t);
-  const caller = openCall();
+  const call = openCall();
   const bug = new Error("a bug");
-  onChangesFor({ kv: member.kv, caller }, () => {
+  onChangesFor({ kv: member.kv, call }, () => {
     throw bug;
   });
   assert.equal((await member.kv.put(PutRequest.create({ key: name }))).revision, 2);
-  assert.deepEqual(caller.aborted, [bug]);
+  assert.deepEqual(call.aborted, [bug]);
 });
 
 test("the key of a lock with a negative lease ID has a minus sign, as upstream's", async (t) => {

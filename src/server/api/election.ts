@@ -1,6 +1,10 @@
 import { etcdError } from "../../platform/base/index.ts";
+import type { Identity } from "../../store/auth/index.ts";
+import type { ServerCall } from "../../wire/grpc/index.ts";
 import { etcdserverpb, v3electionpb } from "../../wire/protobuf/index.ts";
 import { decodePayload, type Member, type RangeResult } from "../core/index.ts";
+import { identify } from "./call-credentials.ts";
+import { reportWrite } from "./call-writes.ts";
 import {
   candidateKey,
   createdAt,
@@ -9,8 +13,6 @@ import {
   putOperation,
   waitForPredecessors,
 } from "./candidates.ts";
-import type { Caller } from "./method.ts";
-import { recorded } from "./recorded-write.ts";
 
 const { DeleteRangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const { CampaignResponse, LeaderKey, LeaderResponse, ProclaimResponse, ResignResponse } = v3electionpb;
@@ -19,10 +21,10 @@ const { CampaignResponse, LeaderKey, LeaderResponse, ProclaimResponse, ResignRes
 export async function campaign(
   member: Member,
   request: v3electionpb.CampaignRequest,
-  caller: Caller,
+  call: ServerCall,
 ): Promise<v3electionpb.CampaignResponse> {
-  const { who } = caller;
-  const lease = await member.leases.forSession(request.lease, who);
+  const identity = identify(member, call);
+  const lease = await member.leases.forSession(request.lease, identity);
   const key = candidateKey(request.name, lease);
   const entered = await member.kv.txn(
     TxnRequest.create({
@@ -30,9 +32,9 @@ export async function campaign(
       success: [putOperation(key, { value: request.value, lease })],
       failure: [getOperation(key)],
     }),
-    who,
+    identity,
   );
-  let { revision } = recorded(caller, entered);
+  let { revision } = reportWrite(call, entered);
   /** The value that the candidate had already proclaimed. */
   let previous: Buffer | undefined;
   const leader = () => LeaderKey.create({ name: request.name, key, rev: BigInt(revision), lease });
@@ -43,11 +45,11 @@ export async function campaign(
   }
   try {
     if (previous !== undefined && !previous.equals(request.value)) {
-      await proclaimAs(member, { leader: leader(), caller }, request.value);
+      await proclaimAs(member, { leader: leader(), call, identity }, request.value);
     }
-    await waitForPredecessors(member, { name: request.name, revision, caller });
+    await waitForPredecessors(member, { name: request.name, revision, call, identity });
   } catch (error) {
-    await resignAs(member, { leader: leader(), caller });
+    await resignAs(member, { leader: leader(), call, identity });
     throw error;
   }
   return CampaignResponse.create({ header: member.header(entered.revision), leader: leader() });
@@ -57,65 +59,67 @@ export async function campaign(
 export async function proclaim(
   member: Member,
   request: v3electionpb.ProclaimRequest,
-  caller: Candidate["caller"],
+  call: ServerCall,
 ): Promise<v3electionpb.ProclaimResponse> {
   const { leader: given, value } = request;
   if (given === undefined) throw etcdError("ElectionLeaderMissing");
   if (given.key.length === 0) throw etcdError("EmptyKey");
+  const identity = identify(member, call);
   // As in etcd, a leader without a lease gets one here, so that its key does not stay forever.
-  const lease = await member.leases.forSession(given.lease, caller.who);
-  const revision = await proclaimAs(member, { leader: { ...given, lease }, caller }, value);
+  const lease = await member.leases.forSession(given.lease, identity);
+  const revision = await proclaimAs(member, { leader: { ...given, lease }, call, identity }, value);
   return ProclaimResponse.create({ header: member.header(revision) });
 }
 
 interface Candidate {
   readonly leader: v3electionpb.LeaderKey;
-  readonly caller: Pick<Caller, "who" | "recordWrite">;
+  readonly call: ServerCall;
+  readonly identity: Identity;
 }
 
-async function proclaimAs(member: Member, { leader, caller }: Candidate, value: Buffer): Promise<number> {
+async function proclaimAs(member: Member, { leader, call, identity }: Candidate, value: Buffer): Promise<number> {
   const result = await member.kv.txn(
     TxnRequest.create({
       compare: [createdAt(leader.key, Number(leader.rev))],
       success: [putOperation(leader.key, { value, lease: leader.lease })],
     }),
-    caller.who,
+    identity,
   );
   if (!result.succeeded) throw etcdError("ElectionNotLeader");
-  return recorded(caller, result).revision;
+  return reportWrite(call, result).revision;
 }
 
 /** v3electionpb.Election/Resign: releases leadership; not an error if it is already lost. */
 export async function resign(
   member: Member,
   request: v3electionpb.ResignRequest,
-  caller: Candidate["caller"],
+  call: ServerCall,
 ): Promise<v3electionpb.ResignResponse> {
   if (request.leader === undefined) throw etcdError("ElectionLeaderMissing");
   if (request.leader.key.length === 0) throw etcdError("EmptyKey");
-  const revision = await resignAs(member, { leader: request.leader, caller });
+  const revision = await resignAs(member, { leader: request.leader, call, identity: identify(member, call) });
   return ResignResponse.create({ header: member.header(revision) });
 }
 
-async function resignAs(member: Member, { leader, caller }: Candidate): Promise<number> {
+async function resignAs(member: Member, { leader, call, identity }: Candidate): Promise<number> {
   const requestDeleteRange = DeleteRangeRequest.create({ key: leader.key });
   const result = await member.kv.txn(
     TxnRequest.create({
       compare: [createdAt(leader.key, Number(leader.rev))],
       success: [RequestOp.create({ requestDeleteRange })],
     }),
-    caller.who,
+    identity,
   );
-  return recorded(caller, result).revision;
+  return reportWrite(call, result).revision;
 }
 
 /** v3electionpb.Election/Leader: the current leader. */
 export async function leader(
   member: Member,
   request: v3electionpb.LeaderRequest,
-  { who }: Pick<Caller, "who">,
+  call: ServerCall,
 ): Promise<v3electionpb.LeaderResponse> {
-  const result = await member.kv.range(oldestCandidate(request.name), who);
+  const result = await member.kv.range(oldestCandidate(request.name), identify(member, call));
   const oldest = result.payloads[0];
   if (oldest === undefined) throw etcdError("ElectionNoLeader");
   return LeaderResponse.create({ header: member.header(result.revision), kv: decodePayload(oldest) });

@@ -2,15 +2,21 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { Metrics } from "../../platform/host/index.ts";
-import { createGrpcServer, Metadata } from "../../wire/grpc/index.ts";
+import {
+  createGrpcServer,
+  Metadata,
+  type ServiceMethod,
+  serverStreaming,
+  streaming,
+  unary,
+} from "../../wire/grpc/index.ts";
 import type { HeaderPair } from "../../wire/http2/index.ts";
 import { Flag, FrameType, frame, RawClient } from "../../wire/http2/testing/raw-client.ts";
 import { etcdserverpb, methods, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { checkRangeOnLearner, Gate } from "./gate.ts";
-import { grpcMethods } from "./grpc-methods.ts";
-import { type Method, serverStreaming, streaming, unary } from "./method.ts";
-import { openCall } from "./testing/caller.ts";
+import { guardMethods } from "./guard-methods.ts";
+import { openCall } from "./testing/open-call.ts";
 import { callOnce, statusOf } from "./testing/raw-call.ts";
 
 const voter = {
@@ -25,7 +31,9 @@ const gateOf = (member: Member): Gate => new Gate({ member, metrics: new Metrics
 function served(isLearner: boolean): string[] {
   const gate = gateOf(isLearner ? learner : voter);
   const nothing = new Metadata([]);
-  return methods.filter((shape) => gate.findRejection(shape, nothing) === undefined).map(({ path }) => path);
+  return methods
+    .filter(({ path }) => gate.findRejection({ path, kind: "unary" }, nothing) === undefined)
+    .map(({ path }) => path);
 }
 
 test("a learner serves its status, reads of its own data and snapshots, and nothing else", () => {
@@ -53,7 +61,7 @@ test("a learner rejects a streaming client after its first message, so that it l
   const unreachable = streaming(shape, () => assert.fail("served"));
   const logger = { debug() {}, info() {}, warn() {}, error() {} };
   const server = createGrpcServer({ clock: new ManualClock(), logger });
-  server.addService(grpcMethods([unreachable], gateOf(learner)));
+  server.addService(guardMethods([unreachable], gateOf(learner)));
   const client = new RawClient();
   server.accept(client.serverSide);
   client.begin();
@@ -76,8 +84,8 @@ test("a learner rejects a streaming client after its first message, so that it l
   client.hangUp();
 });
 
-const put = services["etcdserverpb.KV"].Put;
-const watch = services["etcdserverpb.Watch"].Watch;
+const put = unary(services["etcdserverpb.KV"].Put, () => assert.fail());
+const watch = streaming(services["etcdserverpb.Watch"].Watch, () => assert.fail());
 
 test("a client that requires a leader is rejected while there is none, and others are served", () => {
   const gate = gateOf({
@@ -85,11 +93,11 @@ test("a client that requires a leader is rejected while there is none, and other
     raft: { leader: 0n },
     leadership: { earlyElection: { isRunning: false } },
   } as Member);
-  for (const shape of [put, watch]) {
-    const rejection = (hasleader: string) => gate.findRejection(shape, openCall({ hasleader }).metadata);
+  for (const method of [put, watch]) {
+    const rejection = (hasleader: string) => gate.findRejection(method, openCall({ hasleader }).metadata);
     assert.equal(rejection("true")?.message, "etcdserver: no leader");
     assert.equal(rejection("false"), undefined);
-    assert.equal(gate.findRejection(shape, openCall().metadata), undefined);
+    assert.equal(gate.findRejection(method, openCall().metadata), undefined);
   }
 });
 
@@ -103,17 +111,17 @@ for (const hasLeader of [true, false]) {
     const { LeaseKeepAlive } = services["etcdserverpb.Lease"];
     let servedCount = 0;
     const kinds = [
-      unary(put, () => {
+      unary(put.shape, () => {
         servedCount++;
         return etcdserverpb.PutResponse.create();
       }),
-      serverStreaming(Snapshot, (_, responses) => {
+      serverStreaming(Snapshot, (_, call) => {
         servedCount++;
-        responses.end();
+        call.end();
       }),
-      streaming(LeaseKeepAlive, (exchange) => {
-        exchange.onMessage(() => servedCount++);
-        exchange.onEnd(() => exchange.end());
+      streaming(LeaseKeepAlive, (call) => {
+        call.onMessage(() => servedCount++);
+        call.onEnd(() => call.end());
       }),
     ];
     const outcome = Promise.withResolvers<boolean>();
@@ -167,8 +175,8 @@ test("other streams go on without a leader", () => {
 test("clients are counted by kind of call and version, up to a maximum number of versions", () => {
   const metrics = new Metrics().etcd;
   const gate = new Gate({ member: voter, metrics });
-  const call = (shape: Method["shape"], headers: Record<string, string>): void => {
-    assert.equal(gate.findRejection(shape, openCall(headers).metadata), undefined);
+  const call = (method: ServiceMethod, headers: Record<string, string>): void => {
+    assert.equal(gate.findRejection(method, openCall(headers).metadata), undefined);
   };
   const counted = (type: string, version: string): number =>
     metrics.etcd_server_client_requests_total.labels(type, version).value;

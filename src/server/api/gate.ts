@@ -6,13 +6,11 @@
 
 import { type EtcdError, etcdError } from "../../platform/base/index.ts";
 import type { Counter, EtcdMetrics } from "../../platform/host/index.ts";
-import { anonymous, type Identity } from "../../store/auth/index.ts";
-import type { ServerCall } from "../../wire/grpc/index.ts";
+import type { ServerCall, ServiceMethod } from "../../wire/grpc/index.ts";
 import { type etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { requiredPermission } from "./access.ts";
-import { extractCredentials, tokenIn } from "./call-credentials.ts";
-import type { Caller, Method } from "./method.ts";
+import { identify, tokenIn } from "./call-credentials.ts";
 
 const { Range } = services["etcdserverpb.KV"];
 const { Snapshot, Status } = services["etcdserverpb.Maintenance"];
@@ -41,19 +39,19 @@ export class Gate {
   }
 
   /** @returns why the call is rejected; undefined if it may proceed */
-  findRejection(method: Method["shape"], metadata: Caller["metadata"]): EtcdError | undefined {
+  findRejection(method: Pick<ServiceMethod, "path" | "kind">, metadata: ServerCall["metadata"]): EtcdError | undefined {
     const { member } = this.#deps;
     if (member.status.isLearner && !servedByLearners.has(method.path)) {
       return etcdError("NotSupportedForLearner");
     }
-    const kind = method.requestStream || method.responseStream ? "stream" : "unary";
+    const kind = method.kind === "unary" ? "unary" : "stream";
     this.#count(kind, metadata.get("client-api-version") ?? "unknown");
     return this.#lacksLeader(metadata) && !member.leadership.earlyElection.isRunning
       ? etcdError("NoLeader")
       : undefined;
   }
 
-  #lacksLeader(metadata: Caller["metadata"]): boolean {
+  #lacksLeader(metadata: ServerCall["metadata"]): boolean {
     return this.#deps.member.raft.leader === 0n && requiresLeader(metadata);
   }
 
@@ -61,9 +59,9 @@ export class Gate {
    * Ends a stream whose client requires a leader when the member has had none for some time, so that the client fails
    * over to another member.
    */
-  abortOnLeaderLoss(caller: Pick<Caller, "metadata" | "abort" | "onOver">): void {
-    if (!requiresLeader(caller.metadata)) return;
-    caller.onOver(this.#deps.member.leadership.loss.onLoss(() => caller.abort(etcdError("NoLeader"))));
+  abortOnLeaderLoss(call: Pick<ServerCall, "metadata" | "abort" | "onOver">): void {
+    if (!requiresLeader(call.metadata)) return;
+    call.onOver(this.#deps.member.leadership.loss.onLoss(() => call.abort(etcdError("NoLeader"))));
   }
 
   /**
@@ -78,22 +76,16 @@ export class Gate {
     });
   }
 
-  #whenKnown({ metadata }: Pick<Caller, "metadata">): Promise<unknown> | undefined {
+  #whenKnown({ metadata }: Pick<ServerCall, "metadata">): Promise<unknown> | undefined {
     const { users } = this.#deps.member;
     return users.isAuthEnabled ? users.whenKnown(tokenIn(metadata)) : undefined;
   }
 
-  /** The user whose permissions apply for a call. @throws {EtcdError} InvalidAuthToken */
-  identify(call: Pick<Caller, "metadata" | "peer">): Identity {
-    const { users } = this.#deps.member;
-    return users.isAuthEnabled ? users.identify(extractCredentials(call)) : anonymous;
-  }
-
   /** @throws {EtcdError} if the caller may not use the method, whatever the request */
-  admit(method: Method["shape"], caller: Pick<Caller, "who">): void {
+  admit(method: ServiceMethod, call: ServerCall): void {
     const { users } = this.#deps.member;
     const need = users.isAuthEnabled ? requiredPermission(method) : undefined;
-    if (need !== undefined) users.check(caller.who, need);
+    if (need !== undefined) users.check(identify({ users }, call), need);
   }
 
   #count(kind: "unary" | "stream", version: string): void {
@@ -108,7 +100,7 @@ export class Gate {
   }
 }
 
-function requiresLeader(metadata: Caller["metadata"]): boolean {
+function requiresLeader(metadata: ServerCall["metadata"]): boolean {
   return metadata.get("hasleader") === "true";
 }
 

@@ -1,6 +1,5 @@
-import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
+import { type ServiceMethod, StatusCode, StatusError, serverStreaming, unary } from "../../wire/grpc/index.ts";
 import { healthpb, services } from "../../wire/protobuf/index.ts";
-import { type Method, serverStreaming, unary } from "./method.ts";
 
 const { HealthCheckResponse, HealthListResponse, HealthListResponseStatusesEntry, ServingStatus } = healthpb;
 const shapes = services["grpc.health.v1.Health"];
@@ -8,7 +7,7 @@ const shapes = services["grpc.health.v1.Health"];
 const served: ReadonlySet<string> = new Set([""]);
 
 /** grpc.health.v1.Health: SERVING as long as the server responds. */
-export function healthService(): readonly Method[] {
+export function healthService(): readonly ServiceMethod[] {
   const serving = HealthCheckResponse.create({ status: ServingStatus.SERVING });
   return [
     unary(shapes.Check, ({ service }) => {
@@ -20,9 +19,9 @@ export function healthService(): readonly Method[] {
       return HealthListResponse.create({ statuses: [entry] });
     }),
     // The state does not change while calls are served: a stopping server ends its streams.
-    serverStreaming(shapes.Watch, ({ service }, responses) => {
+    serverStreaming(shapes.Watch, ({ service }, call) => {
       const unknown = HealthCheckResponse.create({ status: ServingStatus.SERVICE_UNKNOWN });
-      responses.send(served.has(service) ? serving : unknown);
+      call.send(served.has(service) ? serving : unknown);
     }),
   ];
 }

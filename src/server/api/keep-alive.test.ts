@@ -6,10 +6,10 @@ import { ManualClock } from "../../platform/base/testing/manual-clock.ts";
 import { silentLogger } from "../../store/apply/testing/key-space.ts";
 import { LocalCalls, Metadata } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
-import { grpcMethods } from "./grpc-methods.ts";
+import { guardMethods } from "./guard-methods.ts";
 import { keepAliveMethod } from "./keep-alive.ts";
 import { extraRenewalsMax } from "./limits.ts";
-import { openCall } from "./testing/caller.ts";
+import { openCall } from "./testing/open-call.ts";
 import { openGate } from "./testing/raw-call.ts";
 
 const { path, request, response } = services["etcdserverpb.Lease"].LeaseKeepAlive;
@@ -17,9 +17,13 @@ const { path, request, response } = services["etcdserverpb.Lease"].LeaseKeepAliv
 function setUp() {
   const renewals: PromiseWithResolvers<bigint>[] = [];
   const renew = () => renewals[renewals.push(Promise.withResolvers()) - 1]!.promise;
-  const method = keepAliveMethod({ header: () => etcdserverpb.ResponseHeader.create(), leases: { renew } });
+  const method = keepAliveMethod({
+    header: () => etcdserverpb.ResponseHeader.create(),
+    users: { isAuthEnabled: false, identify: () => assert.fail() },
+    leases: { renew },
+  });
   const options = { clock: new ManualClock(), logger: silentLogger, maxReceiveBytes: 1_000 };
-  const calls = new LocalCalls(grpcMethods([method], openGate()), options);
+  const calls = new LocalCalls(guardMethods([method], openGate()), options);
   /** Renews the leases from 1 to `count` on a new stream, and ends its requests. */
   const open = (count: number) => {
     const head = { metadata: new Metadata([]), timeoutMs: undefined, peer: openCall().peer };

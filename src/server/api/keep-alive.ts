@@ -1,14 +1,19 @@
 // Lease.LeaseKeepAlive. A client renews all its leases on one stream, and each renewal takes a round trip to a quorum.
 // One at a time, a hundred of them would take longer than their TTL on an overloaded member. So they overlap, and only
 // their responses keep the order of the requests.
+
+import { type BidiCall, type ServiceMethod, streaming } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
+import { type Authenticator, identify } from "./call-credentials.ts";
 import { extraRenewalsMax } from "./limits.ts";
-import { type Caller, type Exchange, type Method, streaming } from "./method.ts";
 
 type Response = etcdserverpb.LeaseKeepAliveResponse;
-type Renewals = Exchange<etcdserverpb.LeaseKeepAliveRequest, Response>;
-type RenewingMember = Pick<Member, "header"> & { readonly leases: Pick<Member["leases"], "renew"> };
+type Renewals = BidiCall<etcdserverpb.LeaseKeepAliveRequest, Response>;
+type RenewingMember = Pick<Member, "header"> & {
+  readonly users: Authenticator;
+  readonly leases: Pick<Member["leases"], "renew">;
+};
 
 /** The same for all streams of a member. */
 interface SharedState {
@@ -18,16 +23,15 @@ interface SharedState {
 }
 
 /** For an expired lease the response has TTL 0, and the stream continues. */
-export function keepAliveMethod(member: RenewingMember): Method {
+export function keepAliveMethod(member: RenewingMember): ServiceMethod {
   const shared: SharedState = { member, extraCount: 0 };
-  return streaming(services["etcdserverpb.Lease"].LeaseKeepAlive, (exchange, caller) => {
-    new RenewalStream(exchange, { caller, shared });
+  return streaming(services["etcdserverpb.Lease"].LeaseKeepAlive, (call) => {
+    new RenewalStream(call, shared);
   });
 }
 
 class RenewalStream {
-  readonly #exchange: Renewals;
-  readonly #caller: Caller;
+  readonly #call: Renewals;
   readonly #shared: SharedState;
   /** Resolves when all requests so far have their responses. */
   #responded: Promise<void> = Promise.resolve();
@@ -36,16 +40,15 @@ class RenewalStream {
   #isFull = false;
   #isEnded = false;
 
-  constructor(exchange: Renewals, { caller, shared }: { readonly caller: Caller; readonly shared: SharedState }) {
-    this.#exchange = exchange;
-    this.#caller = caller;
+  constructor(call: Renewals, shared: SharedState) {
+    this.#call = call;
     this.#shared = shared;
-    exchange.onMessage(({ id }) => this.#begin(id));
-    exchange.onDrain(() => {
+    call.onMessage(({ id }) => this.#begin(id));
+    call.onDrain(() => {
       this.#isFull = false;
       this.#proceed();
     });
-    exchange.onEnd(() => {
+    call.onEnd(() => {
       this.#isEnded = true;
       this.#proceed();
     });
@@ -56,18 +59,18 @@ class RenewalStream {
     const outcome = Promise.allSettled([this.#renew(id), this.#responded]);
     this.#responded = outcome.then(([renewal]) => {
       if (--this.#pendingCount > 0) this.#shared.extraCount--;
-      if (renewal.status === "rejected") this.#exchange.fail(renewal.reason);
-      else if (!this.#exchange.send(renewal.value)) this.#isFull = true;
+      if (renewal.status === "rejected") this.#call.fail(renewal.reason);
+      else if (!this.#call.send(renewal.value)) this.#isFull = true;
       this.#proceed();
     });
-    if (!this.#hasRoom) this.#exchange.pause();
+    if (!this.#hasRoom) this.#call.pause();
   }
 
   async #renew(id: bigint): Promise<Response> {
     const { member } = this.#shared;
     // As in etcd, the revision is that before the renewal.
     const header = member.header();
-    const ttl = await member.leases.renew(id, this.#caller.who);
+    const ttl = await member.leases.renew(id, identify(member, this.#call));
     return etcdserverpb.LeaseKeepAliveResponse.create({ header, id, ttl });
   }
 
@@ -78,8 +81,8 @@ class RenewalStream {
 
   /** While the stream is paused, further requests wait in its flow-control window. */
   #proceed(): void {
-    if (this.#isEnded && this.#pendingCount === 0) this.#exchange.end();
-    else if (this.#hasRoom) this.#exchange.resume();
-    else this.#exchange.pause();
+    if (this.#isEnded && this.#pendingCount === 0) this.#call.end();
+    else if (this.#hasRoom) this.#call.resume();
+    else this.#call.pause();
   }
 }

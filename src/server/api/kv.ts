@@ -1,7 +1,15 @@
 import { etcdError } from "../../platform/base/index.ts";
-import { LargeMessage, type MessageEncoder } from "../../wire/grpc/index.ts";
+import {
+  LargeMessage,
+  type MessageEncoder,
+  type ServerCall,
+  type ServiceMethod,
+  unary,
+} from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { heldStepBytes, type Member, type OperationResult, type StoredPayloads } from "../core/index.ts";
+import { identify } from "./call-credentials.ts";
+import { reportFailedWrite, reportWrite } from "./call-writes.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./check-kv.ts";
 import { checkRangeOnLearner } from "./gate.ts";
 import {
@@ -12,9 +20,7 @@ import {
   rangeResponse,
   txnResponse,
 } from "./kv-encoding.ts";
-import { type Caller, type Method, unary } from "./method.ts";
 import { rangeStreamMethod } from "./range-stream.ts";
-import { recorded, recordFailed } from "./recorded-write.ts";
 import { largeResponseBytes, listStored, ResponseSource } from "./response-source.ts";
 import type { SlowCallLog } from "./slow-calls.ts";
 import { boundedTxnCodec } from "./txn-request.ts";
@@ -26,7 +32,7 @@ const shapes = services["etcdserverpb.KV"];
 export function kvService(
   member: Member,
   { slow }: { readonly slow: Pick<SlowCallLog, "startResponse"> },
-): readonly Method[] {
+): readonly ServiceMethod[] {
   const range = { ...shapes.Range, response: rangeResponse };
   const put = { ...shapes.Put, response: putResponse };
   const deleteRange = { ...shapes.DeleteRange, response: deleteRangeResponse };
@@ -37,7 +43,7 @@ export function kvService(
   const buildResponse = <Result extends OperationResult>(
     { path, response }: { readonly path: string; readonly response: MessageEncoder<Response<Result>> },
     result: Result,
-    { memory, peer: { remoteAddress } }: Caller,
+    { memory, peer: { remoteAddress } }: ServerCall,
   ): Response<Result> | LargeMessage | Promise<LargeMessage> => {
     const whole = { header: stamp(result.revision), result };
     const { reservedBytes } = result;
@@ -62,41 +68,41 @@ export function kvService(
     });
   };
   return [
-    unary(range, (request, caller) => {
+    unary(range, (request, call) => {
       checkRangeOnLearner(member.status, request);
       checkRange(request);
-      const result = member.kv.range(request, caller.who, caller);
+      const result = member.kv.range(request, identify(member, call), call);
       return result instanceof Promise
-        ? result.then((late) => buildResponse(range, late, caller))
-        : buildResponse(range, result, caller);
+        ? result.then((late) => buildResponse(range, late, call))
+        : buildResponse(range, result, call);
     }),
     rangeStreamMethod({ member, stamp }),
-    unary(put, async (request, caller) => {
+    unary(put, async (request, call) => {
       checkPut(request);
       try {
-        const result = recorded(caller, await member.kv.put(request, caller.who, caller));
-        return buildResponse(put, result, caller);
+        const result = reportWrite(call, await member.kv.put(request, identify(member, call), call));
+        return buildResponse(put, result, call);
       } catch (error) {
-        return recordFailed(caller, error);
+        return reportFailedWrite(call, error);
       }
     }),
-    unary(deleteRange, async (request, caller) => {
+    unary(deleteRange, async (request, call) => {
       checkDeleteRange(request);
       try {
-        const result = recorded(caller, await member.kv.deleteRange(request, caller.who, caller));
-        return buildResponse(deleteRange, result, caller);
+        const result = reportWrite(call, await member.kv.deleteRange(request, identify(member, call), call));
+        return buildResponse(deleteRange, result, call);
       } catch (error) {
-        return recordFailed(caller, error);
+        return reportFailedWrite(call, error);
       }
     }),
-    unary(txn, async (request, caller) => {
+    unary(txn, async (request, call) => {
       if (request === "too many operations") throw etcdError("TooManyOps");
       checkTxn(request, member.limits.txnOperationsMax);
       try {
-        const result = recorded(caller, await member.kv.txn(request, caller.who, caller));
-        return buildResponse(txn, result, caller);
+        const result = reportWrite(call, await member.kv.txn(request, identify(member, call), call));
+        return buildResponse(txn, result, call);
       } catch (error) {
-        return recordFailed(caller, error);
+        return reportFailedWrite(call, error);
       }
     }),
     unary(shapes.Compact, async (request) => {

@@ -1,6 +1,9 @@
 import { etcdError } from "../../platform/base/index.ts";
+import type { ServerCall } from "../../wire/grpc/index.ts";
 import { etcdserverpb, v3lockpb } from "../../wire/protobuf/index.ts";
 import { decodePayload, type Member, type RangeResult } from "../core/index.ts";
+import { identify } from "./call-credentials.ts";
+import { reportWrite } from "./call-writes.ts";
 import {
   candidateKey,
   createdAt,
@@ -9,8 +12,6 @@ import {
   putOperation,
   waitForPredecessors,
 } from "./candidates.ts";
-import type { Caller } from "./method.ts";
-import { recorded } from "./recorded-write.ts";
 
 const { DeleteRangeRequest, RangeRequest, RequestOp, TxnRequest } = etcdserverpb;
 const noValue = Buffer.alloc(0);
@@ -22,10 +23,10 @@ const noValue = Buffer.alloc(0);
 export async function lock(
   member: Member,
   request: v3lockpb.LockRequest,
-  caller: Caller,
+  call: ServerCall,
 ): Promise<v3lockpb.LockResponse> {
-  const { who } = caller;
-  const lease = await member.leases.forSession(request.lease, who);
+  const identity = identify(member, call);
+  const lease = await member.leases.forSession(request.lease, identity);
   const key = candidateKey(request.name, lease);
   const owner = RequestOp.create({ requestRange: oldestCandidate(request.name) });
   const entered = await member.kv.txn(
@@ -34,21 +35,21 @@ export async function lock(
       success: [putOperation(key, { value: noValue, lease }), owner],
       failure: [getOperation(key), owner],
     }),
-    who,
+    identity,
   );
-  const [own, oldest] = recorded(caller, entered).responses;
+  const [own, oldest] = reportWrite(call, entered).responses;
   const revision = entered.succeeded ? entered.revision : firstKeyValue(own as RangeResult)!.createRevision;
   const holder = firstKeyValue(oldest as RangeResult);
   if (holder === undefined || holder.createRevision === revision) {
     return v3lockpb.LockResponse.create({ header: member.header(entered.revision), key });
   }
   try {
-    await waitForPredecessors(member, { name: request.name, revision, caller });
+    await waitForPredecessors(member, { name: request.name, revision, call, identity });
   } catch (error) {
-    recorded(caller, await member.kv.deleteRange(DeleteRangeRequest.create({ key }), who));
+    reportWrite(call, await member.kv.deleteRange(DeleteRangeRequest.create({ key }), identity));
     throw error;
   }
-  const still = await member.kv.range(RangeRequest.create({ key }), who);
+  const still = await member.kv.range(RangeRequest.create({ key }), identity);
   if (still.payloads.length === 0) throw etcdError("LockSessionExpired");
   return v3lockpb.LockResponse.create({ header: member.header(still.revision), key });
 }
@@ -57,11 +58,11 @@ export async function lock(
 export async function unlock(
   member: Member,
   request: v3lockpb.UnlockRequest,
-  caller: Pick<Caller, "who" | "recordWrite">,
+  call: ServerCall,
 ): Promise<v3lockpb.UnlockResponse> {
   if (request.key.length === 0) throw etcdError("EmptyKey");
   const deletion = DeleteRangeRequest.create({ key: request.key });
-  const deleted = recorded(caller, await member.kv.deleteRange(deletion, caller.who));
+  const deleted = reportWrite(call, await member.kv.deleteRange(deletion, identify(member, call)));
   return v3lockpb.UnlockResponse.create({ header: member.header(deleted.revision) });
 }
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { alarmText, maintenanceService } from "./maintenance.ts";
-import { openCall } from "./testing/caller.ts";
+import { openCall } from "./testing/open-call.ts";
 
 const { AlarmMember, AlarmType } = etcdserverpb;
 
@@ -26,9 +26,9 @@ test("hashes run one at a time, and those whose clients have left are not comput
   } as unknown as Member;
   const method = maintenanceService(member, "").find(({ shape }) => shape.path.endsWith("/Hash"))!;
   assert.ok(method.kind === "unary");
-  const callers = [openCall(), openCall(), openCall()];
-  const outcomes = Promise.allSettled(callers.map((caller) => method.handle({}, caller)));
-  callers[1]!.giveUp();
+  const calls = [openCall(), openCall(), openCall()];
+  const outcomes = Promise.allSettled(calls.map((call) => method.handle({}, call)));
+  calls[1]!.giveUp();
   assert.equal(begun, 1);
   first.resolve(7);
   assert.deepEqual([(await outcomes).map(({ status }) => status), begun], [["fulfilled", "rejected", "fulfilled"], 2]);

@@ -1,7 +1,8 @@
 import { applianceCommit, applianceVersion, etcdError, Semaphore, SharedRuns } from "../../platform/base/index.ts";
+import { type ServiceMethod, unary } from "../../wire/grpc/index.ts";
 import { enumName, etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
-import { type Method, unary } from "./method.ts";
+import { identify } from "./call-credentials.ts";
 
 const {
   AlarmAction,
@@ -20,15 +21,15 @@ const { DowngradeAction } = etcdserverpb;
 const shapes = services["etcdserverpb.Maintenance"];
 
 /** etcdserverpb.Maintenance: operations on a single member. */
-export function maintenanceService(member: Member, version: string): readonly Method[] {
+export function maintenanceService(member: Member, version: string): readonly ServiceMethod[] {
   // These read the whole store and cannot be cancelled, and compactions wait for them. So only one of each is under
   // way.
   const hashes = new Semaphore(1);
   const defragmentations = new SharedRuns<"store", void>();
   return [
-    unary(shapes.Alarm, async (request, caller) => {
+    unary(shapes.Alarm, async (request, call) => {
       const to = request.action === AlarmAction.GET ? "enter" : "administer";
-      member.users.check(caller.who, { to });
+      member.users.check(identify(member, call), { to });
       const alarms = await member.alarms.request(request);
       return AlarmResponse.create({ header: member.header(), alarms });
     }),
@@ -37,12 +38,12 @@ export function maintenanceService(member: Member, version: string): readonly Me
       await defragmentations.run("store", () => member.storage.defragment());
       return DefragmentResponse.create();
     }),
-    unary(shapes.Hash, async (_request, caller) => {
-      const hash = await hashes.run(() => member.storage.hash(), caller);
+    unary(shapes.Hash, async (_request, call) => {
+      const hash = await hashes.run(() => member.storage.hash(), call);
       return HashResponse.create({ header: member.header(), hash });
     }),
-    unary(shapes.HashKV, async ({ revision }, caller) => {
-      const { currentRevision, ...hashed } = await hashes.run(() => member.storage.hashKv(revision), caller);
+    unary(shapes.HashKV, async ({ revision }, call) => {
+      const { currentRevision, ...hashed } = await hashes.run(() => member.storage.hashKv(revision), call);
       return HashKVResponse.create({ header: member.header(currentRevision), ...hashed });
     }),
     unary(shapes.MoveLeader, async ({ targetId }) => {

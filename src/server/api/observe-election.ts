@@ -1,16 +1,18 @@
 import { type Clock, smallCallBytes } from "../../platform/base/index.ts";
+import type { Identity } from "../../store/auth/index.ts";
+import type { ServerCall } from "../../wire/grpc/index.ts";
 import { type mvccpb, v3electionpb } from "../../wire/protobuf/index.ts";
 import { decodePayload, type Member } from "../core/index.ts";
 import { onChangesFor } from "./call-changes.ts";
+import { identify } from "./call-credentials.ts";
 import { candidatePrefix, oldestCandidate } from "./candidates.ts";
-import type { Caller } from "./method.ts";
 import { StreamRoom } from "./stream-room.ts";
 
 const { LeaderResponse } = v3electionpb;
 
 interface Observation {
   readonly request: v3electionpb.LeaderRequest;
-  readonly caller: Caller;
+  readonly call: ServerCall;
   readonly clock: Clock;
   /** False if the client is slow. Until it reads again, changes are merged into the latest state. */
   readonly send: (response: v3electionpb.LeaderResponse) => boolean;
@@ -23,7 +25,7 @@ interface Observation {
  */
 export async function observe(member: Member, observation: Observation): Promise<() => void> {
   const observer = new ElectionObserver(member, observation);
-  observation.caller.onOver(observer.start());
+  observation.call.onOver(observer.start());
   await observer.findLeader();
   return () => observer.drained();
 }
@@ -31,6 +33,8 @@ export async function observe(member: Member, observation: Observation): Promise
 class ElectionObserver {
   readonly #member: Member;
   readonly #observation: Observation;
+  /** The identity from the start of the call, so that the stream outlives its token. */
+  readonly #identity: Identity;
   readonly #prefix: string;
   /** The leader's key; undefined while searching for it, and if there is none. */
   #leader: string | undefined;
@@ -45,15 +49,16 @@ class ElectionObserver {
   constructor(member: Member, observation: Observation) {
     this.#member = member;
     this.#observation = observation;
+    this.#identity = identify(member, observation.call);
     this.#prefix = candidatePrefix(observation.request.name).toString("latin1");
-    const { caller, clock } = observation;
-    const onFailure = (error: unknown): void => caller.abort(error);
-    this.#room = new StreamRoom({ memory: caller.memory, clock, onReady: () => this.#catchUp(), onFailure });
+    const { call, clock } = observation;
+    const onFailure = (error: unknown): void => call.abort(error);
+    this.#room = new StreamRoom({ memory: call.memory, clock, onReady: () => this.#catchUp(), onFailure });
   }
 
   /** @returns a function that stops the observer */
   start(): () => void {
-    return onChangesFor({ kv: this.#member.kv, caller: this.#observation.caller }, (revision, written) => {
+    return onChangesFor({ kv: this.#member.kv, call: this.#observation.call }, (revision, written) => {
       if (written === undefined || written.span !== undefined) {
         this.#changedAt = revision;
         this.#leader = undefined;
@@ -76,11 +81,11 @@ class ElectionObserver {
   async findLeader(): Promise<void> {
     if (this.#isSearching) return;
     this.#isSearching = true;
-    const { request, caller } = this.#observation;
+    const { request, call } = this.#observation;
     try {
       for (;;) {
-        const found = await this.#member.kv.range(oldestCandidate(request.name), caller.who);
-        if (caller.isCancelled) return;
+        const found = await this.#member.kv.range(oldestCandidate(request.name), this.#identity);
+        if (call.isCancelled) return;
         // The result lacks changes since the range was read.
         if (this.#changedAt > found.revision) continue;
         const oldest = found.payloads[0];
@@ -101,7 +106,7 @@ class ElectionObserver {
   }
 
   #catchUp(): void {
-    if (this.#isBehind) this.findLeader().catch((error: unknown) => this.#observation.caller.abort(error));
+    if (this.#isBehind) this.findLeader().catch((error: unknown) => this.#observation.call.abort(error));
   }
 
   #show(kv: mvccpb.KeyValue, revision: number): void {

@@ -1,11 +1,11 @@
 // Streamed ranges at the level of frames, on virtual time.
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { ServerCall } from "../../wire/grpc/index.ts";
 import { FrameType, frame, uint32Bytes } from "../../wire/http2/testing/raw-client.ts";
 import { etcdserverpb, mvccpb } from "../../wire/protobuf/index.ts";
 import type { RangeResult } from "../core/index.ts";
 import { partsAheadMax } from "./limits.ts";
-import type { Caller } from "./method.ts";
 import { rangeStreamMethod } from "./range-stream.ts";
 import { callOnce, messagesOf, openWindows, statusOf } from "./testing/raw-call.ts";
 
@@ -30,8 +30,8 @@ function ask(parts: number, fields: Partial<etcdserverpb.RangeRequest> = {}) {
       return { part: partOf(seen.read, isLast), isLast };
     },
   };
-  const rangeParts = async (_request: unknown, _who: unknown, caller: Caller) => {
-    caller.onClosed(() => void seen.releases++);
+  const rangeParts = async (_request: unknown, _identity: unknown, call: ServerCall) => {
+    call.onClosed(() => void seen.releases++);
     return range;
   };
   const member = { kv: { rangeParts }, users: {} } as unknown as Parameters<typeof rangeStreamMethod>[0]["member"];

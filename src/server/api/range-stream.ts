@@ -1,12 +1,13 @@
 // KV.RangeStream: the response of Range in parts, for ranges of any size. Merged in order, the messages are that
 // response.
 import { freeMemory } from "../../platform/base/index.ts";
+import { type ResponseStream, type ServerCall, type ServiceMethod, serverStreaming } from "../../wire/grpc/index.ts";
 import { services } from "../../wire/protobuf/index.ts";
 import { heldStepBytes, type Member } from "../core/index.ts";
+import { identify } from "./call-credentials.ts";
 import { checkRangeStream } from "./check-kv.ts";
 import { type HeaderStamp, rangeStreamResponse } from "./kv-encoding.ts";
 import { partsAheadMax } from "./limits.ts";
-import { type Caller, type Method, type Responses, serverStreaming } from "./method.ts";
 
 const shape = services["etcdserverpb.KV"].RangeStream;
 type Parts = Pick<Awaited<ReturnType<Member["kv"]["rangeParts"]>>, "next">;
@@ -16,25 +17,25 @@ interface RangeStreamDeps {
   stamp(revision: number): HeaderStamp;
 }
 
-export function rangeStreamMethod({ member, stamp }: RangeStreamDeps): Method {
-  return serverStreaming(shape, async (request, responses, caller) => {
+export function rangeStreamMethod({ member, stamp }: RangeStreamDeps): ServiceMethod {
+  return serverStreaming(shape, async (request, call) => {
     checkRangeStream(request);
     // For the part that is being read. The stream counts those that are queued.
-    await caller.memory.grow(heldStepBytes);
-    const parts = await member.kv.rangeParts(request, caller.who, caller);
-    const pace = new FlowControl(caller);
-    while (!(await sendNext(parts, { responses, pace, stamp })));
+    await call.memory.grow(heldStepBytes);
+    const parts = await member.kv.rangeParts(request, identify(member, call), call);
+    const pace = new FlowControl(call);
+    while (!(await sendNext(parts, { call, pace, stamp })));
   });
 }
 
 interface Sending {
-  readonly responses: Responses<unknown>;
+  readonly call: ResponseStream<unknown>;
   readonly pace: FlowControl;
   stamp(revision: number): HeaderStamp;
 }
 
 /** @returns whether this was the last part, or the call is over */
-async function sendNext(parts: Parts, { responses, pace, stamp }: Sending): Promise<boolean> {
+async function sendNext(parts: Parts, { call, pace, stamp }: Sending): Promise<boolean> {
   await pace.ready();
   if (pace.isOver) return true;
   const { part, isLast } = await parts.next();
@@ -42,13 +43,13 @@ async function sendNext(parts: Parts, { responses, pace, stamp }: Sending): Prom
   const response = { header: isLast ? stamp(part.revision) : undefined, result: part };
   const message = Buffer.allocUnsafeSlow(rangeStreamResponse.size(response));
   rangeStreamResponse.writeBefore(response, message, message.length);
-  pace.sent(responses.sendEncoded([message]));
+  pace.sent(call.sendEncoded([message]));
   // Otherwise garbage collection pauses everything for some milliseconds every 16 MB.
-  responses.onceWritten(() => {
+  call.onceWritten(() => {
     freeMemory(message.buffer);
     pace.written();
   });
-  if (isLast) responses.end();
+  if (isLast) call.end();
   return isLast;
 }
 
@@ -59,8 +60,8 @@ class FlowControl {
   #isOver = false;
   #wake: () => void = () => undefined;
 
-  constructor(caller: Caller) {
-    caller.onOver(() => {
+  constructor(call: ServerCall) {
+    call.onOver(() => {
       this.#isOver = true;
       this.#wake();
     });

@@ -8,17 +8,19 @@ import {
   type MonotonicMs,
   type Timer,
 } from "../../platform/base/index.ts";
-import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
+import {
+  type ResponseStream,
+  type ServiceMethod,
+  StatusCode,
+  StatusError,
+  serverStreaming,
+} from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ClientSnapshot, clientSnapshotsMax, type Member } from "../core/index.ts";
 import { snapshotPieceBytes, snapshotStallMs, snapshotWorkBytes } from "./limits.ts";
-import { type Caller, type Method, type Responses, serverStreaming } from "./method.ts";
 
 const { SnapshotResponse } = etcdserverpb;
-interface Call {
-  readonly responses: Responses<etcdserverpb.SnapshotResponse>;
-  readonly caller: Caller;
-}
+type Call = ResponseStream<etcdserverpb.SnapshotResponse>;
 
 interface SnapshotDeps {
   readonly member: {
@@ -33,19 +35,19 @@ interface SnapshotDeps {
  * Maintenance.Snapshot. A client that disconnects, or reads nothing for `snapshotStallMs`, no longer holds a state of
  * the store.
  */
-export function snapshotMethod(deps: SnapshotDeps): Method {
+export function snapshotMethod(deps: SnapshotDeps): ServiceMethod {
   const shape = services["etcdserverpb.Maintenance"].Snapshot;
-  return serverStreaming(shape, async ({ withV2Store: withV2 }, responses, caller) => {
+  return serverStreaming(shape, async ({ withV2Store: withV2 }, call) => {
     const snapshot = deps.member.snapshots.open({ withV2 });
     if (snapshot === undefined) throw tooMany();
-    caller.onOver(() => snapshot.close());
+    call.onOver(() => snapshot.close());
     // A backup does not wait for memory: only a few run at a time, and other clients get less meanwhile.
-    caller.memory.charge(snapshotWorkBytes);
+    call.memory.charge(snapshotWorkBytes);
     try {
-      await new SnapshotStreamer({ responses, caller }, deps).send(snapshot);
+      await new SnapshotStreamer(call, deps).send(snapshot);
     } catch (error) {
       // A caller that has cancelled needs no error.
-      if (!caller.isCancelled) throw error;
+      if (!call.isCancelled) throw error;
     }
   });
 }
@@ -82,9 +84,9 @@ class SnapshotStreamer {
         this.#sendPiece(blob, leftBytes);
       }
       // Otherwise garbage collection pauses everything for some milliseconds every 16 MB.
-      this.#call.responses.onceWritten(() => freeMemory(chunk.buffer));
+      this.#call.onceWritten(() => freeMemory(chunk.buffer));
       await this.#room.waitForRoom();
-      if (this.#call.caller.isCancelled) {
+      if (this.#call.isCancelled) {
         this.#logger.warn("database snapshot transfer was aborted", {
           ...facts,
           "left-bytes": leftBytes,
@@ -95,7 +97,7 @@ class SnapshotStreamer {
     }
     this.#sendSum(totalBytes);
     this.#logger.info("successfully sent database snapshot to client", { ...facts, took: this.#took });
-    this.#call.responses.end();
+    this.#call.end();
   }
 
   get #took(): string {
@@ -113,7 +115,7 @@ class SnapshotStreamer {
 
   #sendPiece(blob: Buffer, remainingBytes: number): void {
     const head = SnapshotResponse.encode(SnapshotResponse.create({ remainingBytes, version: this.#storageVersion }));
-    this.#room.sent(this.#call.responses.sendEncoded([head, blobField(blob.length), blob]));
+    this.#room.sent(this.#call.sendEncoded([head, blobField(blob.length), blob]));
   }
 }
 
@@ -139,8 +141,8 @@ class SendWindow {
       this.#isFull = false;
       this.#waiting?.resolve();
     };
-    call.responses.onDrain(go);
-    call.caller.onOver(go);
+    call.onDrain(go);
+    call.onOver(go);
   }
 
   sent(hasRoom: boolean): void {
@@ -151,7 +153,7 @@ class SendWindow {
   async waitForRoom(): Promise<void> {
     if (!this.#isFull) return;
     this.#waiting = Promise.withResolvers<void>();
-    const timer: Timer = this.#clock.after(snapshotStallMs, () => this.#call.caller.abort(stalled()));
+    const timer: Timer = this.#clock.after(snapshotStallMs, () => this.#call.abort(stalled()));
     await this.#waiting.promise;
     timer.cancel();
   }

@@ -9,8 +9,8 @@ import { FrameType, frame, uint32Bytes } from "../../wire/http2/testing/raw-clie
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import type { Member } from "../core/index.ts";
 import { createPacer } from "../core/testing/pacer.ts";
-import { grpcMethods } from "./grpc-methods.ts";
-import { openCall } from "./testing/caller.ts";
+import { guardMethods } from "./guard-methods.ts";
+import { openCall } from "./testing/open-call.ts";
 import { callOnce, messagesOf, openGate, openWindows } from "./testing/raw-call.ts";
 import { watchService } from "./watch.ts";
 
@@ -19,7 +19,7 @@ const logger = { debug() {}, info() {}, warn() {}, error() {} };
 test("a watch stream that fails on an invalid request releases its watchers", async () => {
   let closes = 0;
   const member = { watches: { openStream: () => ({ close: () => closes++ }) } } as unknown as Member;
-  const methods = grpcMethods(
+  const methods = guardMethods(
     watchService(member, { clock: new ManualClock(), metrics: new Metrics().etcd }),
     openGate(),
   );
@@ -90,7 +90,7 @@ async function watchWithoutRoom() {
   const other = hold("other", 750_000);
   const openStream: Member["watches"]["openStream"] = (sink) => fixture.hub.openStream(sink, { progressIntervalMs: 1 });
   const member = { watches: { openStream }, users: { check() {} } } as unknown as Member;
-  const methods = grpcMethods(watchService(member, { clock, metrics: new Metrics().etcd }), openGate());
+  const methods = guardMethods(watchService(member, { clock, metrics: new Metrics().etcd }), openGate());
   const head = { metadata: new Metadata([]), timeoutMs: undefined, peer: openCall().peer, memory: hold("watch") };
   const call = new LocalCalls(methods, { clock, logger }).begin(services["etcdserverpb.Watch"].Watch.path, head)!;
   const create = (key: string) => {

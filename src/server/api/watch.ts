@@ -1,10 +1,10 @@
 import { type Clock, EtcdError, type EtcdErrorKind, smallCallBytes, statusNames } from "../../platform/base/index.ts";
 import type { EtcdMetrics } from "../../platform/host/index.ts";
-import { StatusCode, StatusError } from "../../wire/grpc/index.ts";
+import { type ServerCall, type ServiceMethod, StatusCode, StatusError, streaming } from "../../wire/grpc/index.ts";
 import { type etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type Member, sizeOfWatcher, watchedRange } from "../core/index.ts";
+import { identify } from "./call-credentials.ts";
 import { LargeRevisionSender } from "./large-revision-sender.ts";
-import { type Caller, type Method, streaming } from "./method.ts";
 import { StreamRoom } from "./stream-room.ts";
 import type { UserLimits } from "./user-limits/user-limits.ts";
 
@@ -19,32 +19,32 @@ interface WatchDeps {
  * it, and no further requests are read until there is room again. The same happens while the memory budget has no room
  * for an event or a watcher. If that lasts, the stream ends in a way that makes its client resume.
  */
-export function watchService(member: Member, { clock, metrics, limits }: WatchDeps): readonly Method[] {
+export function watchService(member: Member, { clock, metrics, limits }: WatchDeps): readonly ServiceMethod[] {
   const controlSeconds = metrics.etcd_debugging_server_watch_send_loop_control_stream_duration_seconds;
   return [
-    streaming(services["etcdserverpb.Watch"].Watch, (exchange, caller) => {
-      const sender = new LargeRevisionSender({ kv: member.kv, responses: exchange, caller });
-      const fail = (error: unknown): void => caller.abort(toResumable(error));
+    streaming(services["etcdserverpb.Watch"].Watch, (call) => {
+      const sender = new LargeRevisionSender({ kv: member.kv, call });
+      const fail = (error: unknown): void => call.abort(toResumable(error));
       /** A create request that waits for room. */
       let waiting: etcdserverpb.WatchRequest | undefined;
       const resume = (): void => {
-        if (sender.isSending || room.isWaiting || caller.isCancelled) return;
+        if (sender.isSending || room.isWaiting || call.isCancelled) return;
         if (waiting !== undefined) serve(waiting);
         if (room.isWaiting) return;
-        exchange.resume();
+        call.resume();
         stream.drained();
       };
-      const room = new StreamRoom({ memory: caller.memory, clock, onReady: resume, onFailure: fail });
+      const room = new StreamRoom({ memory: call.memory, clock, onReady: resume, onFailure: fail });
       const stream = member.watches.openStream({
-        memory: caller.memory,
+        memory: call.memory,
         hasRoomFor: (bytes) => bytes <= smallCallBytes || room.has(bytes),
         send(pieces) {
-          const hasRoom = exchange.sendEncoded(pieces);
-          if (!hasRoom) exchange.pause();
+          const hasRoom = call.sendEncoded(pieces);
+          if (!hasRoom) call.pause();
           return hasRoom;
         },
         sendLarge(large) {
-          exchange.pause();
+          call.pause();
           sender.send(large).then(resume).catch(fail);
         },
       });
@@ -55,24 +55,24 @@ export function watchService(member: Member, { clock, metrics, limits }: WatchDe
         if (createRequest !== undefined) {
           if (!room.has(sizeOfWatcher({ key: createRequest.key, end: createRequest.rangeEnd }))) {
             waiting = request;
-            exchange.pause();
+            call.pause();
             return;
           }
           const rejection =
-            checkWatchPermission(createRequest, { member, caller }) ??
-            formatGoError(limits?.rejectionOfWatch(caller, stream));
+            checkWatchPermission(createRequest, { member, call }) ??
+            formatGoError(limits?.rejectionOfWatch(call, stream));
           if (rejection === undefined) stream.create(createRequest);
           else stream.rejectCreate(rejection);
         } else if (cancelRequest !== undefined) stream.cancel(cancelRequest.watchId);
         else if (progressRequest !== undefined) stream.requestProgress();
         controlSeconds.observe((clock.monotonicMs() - startMs) / 1_000);
       };
-      exchange.sendHead();
-      exchange.onMessage(serve);
-      exchange.onDrain(resume);
-      caller.onOver(() => stream.close());
+      call.sendHead();
+      call.onMessage(serve);
+      call.onDrain(resume);
+      call.onOver(() => stream.close());
       // A client that ends its requests keeps watching until it cancels the call.
-      exchange.onEnd(() => undefined);
+      call.onEnd(() => undefined);
     }),
   ];
 }
@@ -85,12 +85,12 @@ function toResumable(error: unknown): unknown {
 /** Why a watch lacks permission, in the form in which grpc-go prints an error. */
 function checkWatchPermission(
   request: etcdserverpb.WatchCreateRequest,
-  { member, caller }: { readonly member: Member; readonly caller: Caller },
+  { member, call }: { readonly member: Member; readonly call: ServerCall },
 ): string | undefined {
   // Rejected later, whatever the permissions.
   if (request.startRevision < 0n) return undefined;
   try {
-    member.users.check(caller.who, { to: "read", ...watchedRange(request) });
+    member.users.check(identify(member, call), { to: "read", ...watchedRange(request) });
     return undefined;
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;

@@ -1,6 +1,6 @@
 import { assert } from "../../platform/base/index.ts";
 import type { Http2Stream, StreamReceiver } from "../http2/index.ts";
-import { Call, type CallContext, type CallHead, type ServerCall } from "./call.ts";
+import { Call, type CallContext, type CallHead } from "./call.ts";
 import { decodeFailure } from "./decode-failure.ts";
 import { compressMessage, gzipBytesMax } from "./gzip.ts";
 import type { LargeMessage } from "./large-message.ts";
@@ -13,49 +13,8 @@ import {
 } from "./message-codec.ts";
 import { MessageInput, type MessageSink } from "./message-input.ts";
 import { prefixBytes, sendBytesMax, writePrefix } from "./message-prefix.ts";
-import type { ServerMethod } from "./server-method.ts";
+import type { BidiCall, BidiHandler, ResponseStream, ServerStreamHandler, ServiceMethod } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
-
-/**
- * The sending side of a streaming call. Sending after the call has ended does nothing. Sending never throws, because
- * one sender often serves many clients: a message that cannot be sent aborts the call.
- */
-export interface ResponseStream<Response> extends ServerCall {
-  /** Sends the response's head now, for clients that wait for it; otherwise it is sent with the first message. */
-  sendHead(): void;
-  /** False: the client is slower than the handler; wait for `onDrain` before sending much more. */
-  send(message: Response): boolean;
-  /**
-   * Like `send`, for an encoded message. Its pieces now belong to the call and must not change before they are written.
-   */
-  sendEncoded(pieces: readonly Buffer[]): boolean;
-  /** Sends a message in slices. Nothing else may be sent until its source is closed, which happens in any case. */
-  sendLarge(message: LargeMessage): void;
-  /** `written` runs when everything sent so far has left the process; never if the call ends before. */
-  onceWritten(written: () => void): void;
-  /** `listener` runs each time the queue is short again after `send` returned false. */
-  onDrain(listener: () => void): void;
-  /** Ends the call successfully, after everything sent before. */
-  end(): void;
-  /** Ends the call with this status, after everything sent before. */
-  fail(error: unknown): void;
-}
-
-/** Both sides of a streaming call. Listeners are set before the handler returns. */
-export interface BidiCall<Request, Response> extends ResponseStream<Response> {
-  onMessage(listener: (message: Request) => void): void;
-  /** The client has sent its last message. */
-  onEnd(listener: () => void): void;
-  /** Stops delivering messages until `resume`. Flow control then blocks the client. */
-  pause(): void;
-  resume(): void;
-}
-
-type BidiHandler<Request, Response> = (call: BidiCall<Request, Response>) => void;
-type ServerStreamHandler<Request, Response> = (
-  request: Request,
-  call: ResponseStream<Response>,
-) => void | Promise<void>;
 
 /**
  * A method with a stream of requests; also for those with a single response, which the handler sends before `end`. An
@@ -64,10 +23,13 @@ type ServerStreamHandler<Request, Response> = (
 export function streaming<Request, Response>(
   shape: MethodShape<Request, Response>,
   handle: BidiHandler<Request, Response>,
-): ServerMethod {
+): ServiceMethod {
   const writer = new PrefixedWriter(shape.response);
   return {
+    kind: "streaming",
     path: shape.path,
+    shape,
+    handle: handle as BidiHandler<unknown, unknown>,
     begin(stream, head, context) {
       const call = new StreamCall<Request, Response>(stream, head, { context, shape, writer });
       call.guard(() => handle(call));
@@ -80,8 +42,8 @@ export function streaming<Request, Response>(
 export function serverStreaming<Request, Response>(
   shape: MethodShape<Request, Response>,
   handle: ServerStreamHandler<Request, Response>,
-): ServerMethod {
-  return streaming(shape, (call) => {
+): ServiceMethod {
+  const method = streaming(shape, (call) => {
     let request: { message: Request } | undefined;
     call.onMessage((message) => {
       if (request !== undefined) {
@@ -94,6 +56,25 @@ export function serverStreaming<Request, Response>(
       const running = handle(request.message, call);
       if (running instanceof Promise) running.catch((error: unknown) => call.fail(error));
     });
+  });
+  return { ...method, kind: "server streaming", handle: handle as ServerStreamHandler<unknown, unknown> };
+}
+
+/**
+ * Returns a view of a call in which some methods are replaced, for an interceptor that must see the messages of a
+ * stream. The other methods are bound to the call itself, because they use its private fields.
+ */
+export function interceptStream<Stream extends ResponseStream<unknown>>(
+  call: Stream,
+  replaced: Partial<Stream>,
+): Stream {
+  return new Proxy(call, {
+    get(_call, name) {
+      const replacement = replaced[name as keyof Stream];
+      if (replacement !== undefined) return replacement;
+      const value = call[name as keyof Stream];
+      return typeof value === "function" ? value.bind(call) : value;
+    },
   });
 }
 

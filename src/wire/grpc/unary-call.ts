@@ -1,6 +1,6 @@
 import { etcdError, smallCallBytes } from "../../platform/base/index.ts";
 import type { Http2Stream, StreamReceiver } from "../http2/index.ts";
-import { Call, type CallContext, type CallHead, type ServerCall } from "./call.ts";
+import { Call, type CallContext, type CallHead } from "./call.ts";
 import { decodeFailure } from "./decode-failure.ts";
 import { compressMessage, gzipBytesMax } from "./gzip.ts";
 import { LargeMessage } from "./large-message.ts";
@@ -8,23 +8,14 @@ import type { MessageCodec, MessageEncoder, MethodShape } from "./message-codec.
 import { PrefixedWriter } from "./message-codec.ts";
 import { MessageInput, type MessageSink, requestCopies } from "./message-input.ts";
 import { prefixBytes, prefixLength, sendBytesMax, writePrefix } from "./message-prefix.ts";
-import type { ServerMethod } from "./server-method.ts";
+import type { ServiceMethod, UnaryHandler } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
-
-/**
- * Handles one request. A response returned synchronously is sent with the rest of the chunk being read, without a
- * promise. To fail the call, throw `StatusError` or reject with it.
- */
-export type UnaryHandler<Request, Response> = (
-  request: Request,
-  call: ServerCall,
-) => Response | LargeMessage | Promise<Response | LargeMessage>;
 
 /** A method with one request and one response. */
 export function unary<Request, Response>(
   shape: MethodShape<Request, Response>,
   handle: UnaryHandler<Request, Response>,
-): ServerMethod {
+): ServiceMethod {
   const method: UnaryMethod<Request, Response> = {
     request: shape.request,
     response: shape.response,
@@ -32,7 +23,10 @@ export function unary<Request, Response>(
     handle,
   };
   return {
+    kind: "unary",
     path: shape.path,
+    shape,
+    handle: handle as UnaryHandler<unknown, unknown>,
     begin(stream, head, context) {
       return new UnaryCall(stream, head, { context, method });
     },

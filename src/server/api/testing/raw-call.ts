@@ -2,13 +2,12 @@
 
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
 import { Metrics } from "../../../platform/host/index.ts";
-import { createGrpcServer } from "../../../wire/grpc/index.ts";
+import { createGrpcServer, type ServiceMethod } from "../../../wire/grpc/index.ts";
 import type { HeaderPair } from "../../../wire/http2/index.ts";
 import { Flag, FrameType, frame, RawClient, uint32Bytes } from "../../../wire/http2/testing/raw-client.ts";
 import type { Member } from "../../core/index.ts";
 import { Gate } from "../gate.ts";
-import { grpcMethods } from "../grpc-methods.ts";
-import type { Method } from "../method.ts";
+import { guardMethods } from "../guard-methods.ts";
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
@@ -24,7 +23,7 @@ export function openGate(): Gate {
 
 /** Calls the method that `make` returns. */
 export function callOnce(
-  make: (clock: ManualClock) => Method,
+  make: (clock: ManualClock) => ServiceMethod,
   request: Buffer = Buffer.alloc(0),
   { gate = openGate(), headers = [] as readonly HeaderPair[] } = {},
 ) {
@@ -32,7 +31,7 @@ export function callOnce(
   const client = new RawClient();
   const server = createGrpcServer({ clock, logger: silent, maxReceiveBytes: 1000 });
   const method = make(clock);
-  server.addService(grpcMethods([method], gate));
+  server.addService(guardMethods([method], gate));
   server.accept(client.serverSide);
   client.begin();
   client.write(

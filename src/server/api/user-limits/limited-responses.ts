@@ -1,5 +1,4 @@
-import { LargeMessage } from "../../../wire/grpc/index.ts";
-import type { Caller, Method, Responses } from "../method.ts";
+import { interceptStream, LargeMessage, type ResponseStream, type ServiceMethod } from "../../../wire/grpc/index.ts";
 import { largeResponseBytes } from "../response-source.ts";
 import { limitExceeded, type User } from "./user-load.ts";
 
@@ -10,18 +9,14 @@ const nextResponseBytes = 2 * 1024 * 1024;
 
 interface LimitedStream {
   readonly user: User;
-  readonly caller: Caller;
-  readonly shape: Method["shape"];
+  readonly shape: ServiceMethod["shape"];
 }
 
 /**
  * Counts a stream's unread responses as bytes in flight while they exceed `largeResponseBytes`. The handler is told to
  * wait when the next response might not fit. A response that does not fit aborts the call.
  */
-export function limitResponses(
-  responses: Responses<unknown>,
-  { user, caller, shape }: LimitedStream,
-): Responses<unknown> {
+export function limitResponses(call: ResponseStream<unknown>, { user, shape }: LimitedStream): ResponseStream<unknown> {
   const { bytesInFlight: max = Infinity } = user.limits;
   let unreadBytes = 0;
   /** The part of `unreadBytes` that is in the user's load: all or nothing. */
@@ -41,14 +36,14 @@ export function limitResponses(
   const fits = (more: number): boolean => countable(unreadBytes + more) === 0 || loadWith(unreadBytes + more) <= max;
   const send = (bytes: number, sendIt: () => boolean): boolean => {
     if (!fits(bytes)) {
-      caller.abort(limitExceeded(user.name, "bytes-in-flight", max));
+      call.abort(limitExceeded(user.name, "bytes-in-flight", max));
       return true;
     }
     recount(unreadBytes + bytes);
     const hasRoom = sendIt();
     const isNearLimit = !fits(Math.max(bytes, nextResponseBytes));
     isDrainOwed ||= isNearLimit;
-    responses.onceWritten(() => {
+    call.onceWritten(() => {
       recount(unreadBytes - bytes);
       if (unreadBytes > 0 || !isDrainOwed) return;
       isDrainOwed = false;
@@ -56,26 +51,26 @@ export function limitResponses(
     });
     return hasRoom && !isNearLimit;
   };
-  caller.onClosed(() => {
+  call.onClosed(() => {
     isClosed = true;
     recount(0);
   });
-  return {
-    send: (message) => send(shape.response.size(message), () => responses.send(message)),
+  return interceptStream(call, {
+    send: (message) => send(shape.response.size(message), () => call.send(message)),
     sendEncoded: (pieces) =>
       send(
         pieces.reduce((sum, piece) => sum + piece.length, 0),
-        () => responses.sendEncoded(pieces),
+        () => call.sendEncoded(pieces),
       ),
     sendLarge(message) {
       const { source } = message;
       if (!fits(source.length)) {
-        caller.abort(limitExceeded(user.name, "bytes-in-flight", max));
+        call.abort(limitExceeded(user.name, "bytes-in-flight", max));
         source.close?.();
         return;
       }
       recount(unreadBytes + source.length);
-      responses.sendLarge(
+      call.sendLarge(
         new LargeMessage({
           length: source.length,
           pull: (maxBytes) => source.pull(maxBytes),
@@ -89,11 +84,7 @@ export function limitResponses(
     },
     onDrain(listener) {
       onDrain = listener;
-      responses.onDrain(listener);
+      call.onDrain(listener);
     },
-    onceWritten: (written) => responses.onceWritten(written),
-    sendHead: () => responses.sendHead(),
-    end: () => responses.end(),
-    fail: (error) => responses.fail(error),
-  };
+  });
 }

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ManualClock } from "../../../platform/base/testing/manual-clock.ts";
-import { LargeMessage } from "../../../wire/grpc/index.ts";
+import { LargeMessage, type ServerCall, unary } from "../../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../../wire/protobuf/index.ts";
-import { type Caller, unary } from "../method.ts";
-import { openCall } from "../testing/caller.ts";
+import { openCall } from "../testing/open-call.ts";
 import type { Limits, PrefixLimits } from "./limits-table.ts";
 import { UserLimits } from "./user-limits.ts";
 
@@ -32,13 +31,14 @@ function setUp(limits: Partial<Limits>, stored: ReadonlyMap<string, number> = ne
       return { keys: sizes.length, bytes: sum(sizes) };
     },
   });
-  const member = { users: { isAuthEnabled: true }, kv: { sizeBelow } } as unknown as ConstructorParameters<
-    typeof UserLimits
-  >[0]["member"];
+  const member = {
+    users: { isAuthEnabled: true, identify: ({ token }: { token: string }) => ({ user: token }) },
+    kv: { sizeBelow },
+  } as unknown as ConstructorParameters<typeof UserLimits>[0]["member"];
   const table = { default: { ...none, ...limits }, users: new Map() };
   const userLimits = new UserLimits({ member, clock }, table);
-  const callerNamed = (user: string, requestBytes = 10): Caller & { giveUp(): void } =>
-    Object.assign(openCall(), { who: { user, revision: 1 }, requestBytes });
+  const openCallAs = (user: string, receivedBytes = 10): ServerCall & { giveUp(): void } =>
+    Object.assign(openCall({ token: user }), { receivedBytes });
   const ask = async (
     user: string,
     {
@@ -46,19 +46,19 @@ function setUp(limits: Partial<Limits>, stored: ReadonlyMap<string, number> = ne
       request = RangeRequest.create(),
       bytes = 10,
       answer = "answer",
-      caller = callerNamed(user, bytes),
+      call = openCallAs(user, bytes),
     }: Asked = {},
   ): Promise<unknown> => {
     const response = { size: () => 1, writeBefore: () => 0 };
     const method = userLimits.over(unary({ ...(shape as typeof KV.Range), response }, () => answer as never));
     assert.equal(method.kind, "unary");
     try {
-      return await (method.kind === "unary" && method.handle(request, caller));
+      return await (method.kind === "unary" && method.handle(request, call));
     } catch (error) {
       return (error as Error).message;
     }
   };
-  return { clock, userLimits, callerNamed, ask };
+  return { clock, userLimits, openCallAs, ask };
 }
 
 interface Asked {
@@ -66,7 +66,7 @@ interface Asked {
   readonly request?: unknown;
   readonly bytes?: number;
   readonly answer?: unknown;
-  readonly caller?: Caller;
+  readonly call?: ServerCall;
 }
 
 test("requests per second are limited for each user, except for root and for changes of leases", async () => {
@@ -85,30 +85,30 @@ test("requests per second are limited for each user, except for root and for cha
 });
 
 test("bytes are in flight until the request completes and a large response is read", async () => {
-  const { ask, callerNamed } = setUp({ bytesInFlight: 1_000_000 });
+  const { ask, openCallAs } = setUp({ bytesInFlight: 1_000_000 });
   const refused = 'etcdserver: limit of user "ann" exceeded: bytes-in-flight, at most 1000000';
   assert.equal(await ask("ann", { bytes: 1_000_001 }), refused);
   const large = () => new LargeMessage({ length: 600_000, pull: () => undefined });
-  const caller = callerNamed("ann");
-  assert.ok((await ask("ann", { answer: large(), caller })) instanceof LargeMessage);
+  const call = openCallAs("ann");
+  assert.ok((await ask("ann", { answer: large(), call })) instanceof LargeMessage);
   assert.equal(await ask("ann", { answer: large() }), refused);
   assert.equal(await ask("ann", { bytes: 400_001 }), refused);
-  caller.giveUp();
+  call.giveUp();
   assert.ok((await ask("ann", { answer: large() })) instanceof LargeMessage);
 });
 
 test("watches of all open streams of a user are counted", () => {
-  const { userLimits, callerNamed } = setUp({ watches: 3 });
-  const [one, two] = [callerNamed("ann"), callerNamed("ann")];
-  const rejection = (caller: Caller, stream: { readonly size: number }) =>
-    userLimits.rejectionOfWatch(caller, stream)?.message;
+  const { userLimits, openCallAs } = setUp({ watches: 3 });
+  const [one, two] = [openCallAs("ann"), openCallAs("ann")];
+  const rejection = (call: ServerCall, stream: { readonly size: number }) =>
+    userLimits.rejectionOfWatch(call, stream)?.message;
   const first = { size: 0 };
   assert.equal(rejection(one, first), undefined);
   first.size = 2;
   assert.equal(rejection(two, { size: 0 }), undefined);
   first.size = 3;
   assert.match(rejection(two, { size: 0 })!, /"ann" exceeded: watches, at most 3$/);
-  assert.equal(rejection(callerNamed("bob"), { size: 0 }), undefined);
+  assert.equal(rejection(openCallAs("bob"), { size: 0 }), undefined);
   one.giveUp();
   assert.equal(rejection(two, { size: 0 }), undefined);
 });
@@ -136,11 +136,14 @@ test("a full prefix accepts no further keys or bytes, but replacements of the sa
 });
 
 test("without authentication, the gateway header does not bypass the limits of a certificate's CN", async () => {
-  const member = { users: { isAuthEnabled: false }, kv: { sizeBelow: () => assert.fail() } };
+  const member = {
+    users: { isAuthEnabled: false, identify: () => assert.fail() },
+    kv: { sizeBelow: () => assert.fail() },
+  };
   const users = new Map([["ann", { ...none, requestsPerSecond: 1 }]]);
   const limits = new UserLimits({ member, clock: new ManualClock() }, { default: none, users });
   const marked = openCall({ "grpcgateway-accept": "" });
-  const caller = { ...marked, peer: { ...marked.peer, commonNames: ["ann"] } };
-  assert.equal(limits.rejectionOfWatch(caller, { size: 0 }), undefined);
-  assert.match(limits.rejectionOfWatch(caller, { size: 0 })!.message, /"ann" exceeded: requests/);
+  const call = { ...marked, peer: { ...marked.peer, commonNames: ["ann"] } };
+  assert.equal(limits.rejectionOfWatch(call, { size: 0 }), undefined);
+  assert.match(limits.rejectionOfWatch(call, { size: 0 })!.message, /"ann" exceeded: requests/);
 });

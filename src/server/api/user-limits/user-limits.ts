@@ -1,9 +1,16 @@
 import { type Clock, EtcdError } from "../../../platform/base/index.ts";
-import { LargeMessage, StatusError } from "../../../wire/grpc/index.ts";
+import {
+  LargeMessage,
+  type ServerCall,
+  type ServiceMethod,
+  StatusError,
+  serverStreaming,
+  unary,
+} from "../../../wire/grpc/index.ts";
 import { services } from "../../../wire/protobuf/index.ts";
 import type { Member } from "../../core/index.ts";
-import { commonNameOf, extractCredentials } from "../call-credentials.ts";
-import { type Caller, type Method, serverStreaming, unary } from "../method.ts";
+import { type Authenticator, commonNameOf, extractCredentials, identify } from "../call-credentials.ts";
+import { onWrite } from "../call-writes.ts";
 import { putsIn } from "../requested-puts.ts";
 import { largeResponseBytes } from "../response-source.ts";
 import { limitResponses } from "./limited-responses.ts";
@@ -45,7 +52,7 @@ const usersMin = 1_000;
 interface LimitDeps {
   readonly member: {
     readonly kv: Pick<Member["kv"], "sizeBelow">;
-    readonly users: Pick<Member["users"], "isAuthEnabled">;
+    readonly users: Authenticator;
   };
   readonly clock: Clock;
 }
@@ -83,27 +90,23 @@ export class UserLimits {
   }
 
   /** Adds limits to a method. For watches see `rejectionOfWatch`. */
-  over(method: Method): Method {
+  over(method: ServiceMethod): ServiceMethod {
     const { shape } = method;
     if (method.kind === "streaming" || exemptMethods.has(shape.path)) return method;
     if (method.kind === "server streaming") {
-      return serverStreaming(shape, (request, responses, caller) => {
-        const user = this.#userNamed(this.#nameOf(caller));
+      return serverStreaming(shape, (request, call) => {
+        const user = this.#userNamed(this.#nameOf(call));
         countRequest(user);
-        caller.onOver(holdBytes(user, caller.requestBytes));
-        if (shape.path === Observe.path) caller.onOver(holdWatch(user));
+        call.onOver(holdBytes(user, call.receivedBytes));
+        if (shape.path === Observe.path) call.onOver(holdWatch(user));
         const hasLimit = user.limits.bytesInFlight !== undefined;
-        return method.handle(
-          request,
-          hasLimit ? limitResponses(responses, { user, caller, shape }) : responses,
-          caller,
-        );
+        return method.handle(request, hasLimit ? limitResponses(call, { user, shape }) : call);
       });
     }
-    return unary(shape, async (request, caller) => {
-      const user = this.#userNamed(this.#nameOf(caller));
+    return unary(shape, async (request, call) => {
+      const user = this.#userNamed(this.#nameOf(call));
       countRequest(user);
-      const releaseRequest = holdBytes(user, caller.requestBytes);
+      const releaseRequest = holdBytes(user, call.receivedBytes);
       const reservations: (() => void)[] = [];
       const releasePuts = (): void => {
         for (const release of reservations.splice(0)) release();
@@ -112,10 +115,10 @@ export class UserLimits {
         if (user.limits.prefixes.size > 0) {
           await this.#reservePuts(user, { path: shape.path, request, reservations });
           // A lock or a campaign goes on waiting after its key is stored.
-          caller.onWrite(releasePuts);
+          onWrite(call, releasePuts);
         }
-        const response = await method.handle(request, caller);
-        if (user.limits.bytesInFlight !== undefined) holdResponse(user, { shape, response, caller });
+        const response = await method.handle(request, call);
+        if (user.limits.bytesInFlight !== undefined) holdResponse(user, { shape, response, call });
         return response;
       } finally {
         releasePuts();
@@ -125,12 +128,12 @@ export class UserLimits {
   }
 
   /** Checks a request for a new watch on this stream. @returns why it is rejected; undefined if it is allowed */
-  rejectionOfWatch(caller: Caller, stream: { readonly size: number }): StatusError | undefined {
-    const user = this.#userNamed(this.#nameOf(caller));
+  rejectionOfWatch(call: ServerCall, stream: { readonly size: number }): StatusError | undefined {
+    const user = this.#userNamed(this.#nameOf(call));
     const { streams } = user.load;
     if (!streams.has(stream)) {
       streams.add(stream);
-      caller.onOver(() => streams.delete(stream));
+      call.onOver(() => streams.delete(stream));
     }
     try {
       countRequest(user);
@@ -166,15 +169,15 @@ export class UserLimits {
   }
 
   /** Empty without a user. While authentication is disabled, the certificate's CN is used. */
-  #nameOf(caller: Caller): string {
+  #nameOf(call: ServerCall): string {
     if (!this.#deps.member.users.isAuthEnabled) {
       // A gateway or proxy hides the name, and so can any client. That must not bypass the limits that the file gives
       // this name.
-      const name = commonNameOf(caller.peer) ?? "";
-      return this.#table.users.has(name) ? name : (extractCredentials(caller).commonName() ?? "");
+      const name = commonNameOf(call.peer) ?? "";
+      return this.#table.users.has(name) ? name : (extractCredentials(call).commonName() ?? "");
     }
     try {
-      return caller.who.user;
+      return identify(this.#deps.member, call).user;
     } catch (error) {
       // An invalid token: the handler returns this error.
       if (error instanceof EtcdError) return "";
@@ -210,13 +213,13 @@ export class UserLimits {
 /** Counts a large response until the client has read it. It is not encoded yet. @throws {StatusError} */
 function holdResponse(
   user: User,
-  { shape, response, caller }: { shape: Method["shape"]; response: unknown; caller: Caller },
+  { shape, response, call }: { shape: ServiceMethod["shape"]; response: unknown; call: ServerCall },
 ): void {
   const source = response instanceof LargeMessage ? response.source : undefined;
   const bytes = source?.length ?? shape.response.size(response);
   if (bytes <= largeResponseBytes) return;
   try {
-    caller.onClosed(holdBytes(user, bytes));
+    call.onClosed(holdBytes(user, bytes));
   } catch (error) {
     source?.close?.();
     throw error;

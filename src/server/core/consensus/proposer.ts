@@ -44,14 +44,14 @@ export class Proposer {
   }
 
   /**
-   * @param who - the identity whose permissions are checked when the request is applied
+   * @param identity - the user whose permissions are checked when the request is applied
    * @throws {EtcdError} the client's error if the request is not accepted, rejected when applied, or times out.
    */
   request<Requested extends Fields>(
     fields: Requested,
-    who: Identity = anonymous,
+    identity: Identity = anonymous,
   ): Promise<ResultOf<keyof Requested & RequestKind>> {
-    return this.#request(fields, { asLeader: false, who });
+    return this.#request(fields, { asLeader: false, identity });
   }
 
   /**
@@ -61,19 +61,19 @@ export class Proposer {
    */
   requestAsLeader<Requested extends Fields>(
     fields: Requested,
-    who: Identity = anonymous,
+    identity: Identity = anonymous,
   ): Promise<ResultOf<keyof Requested & RequestKind>> {
-    return this.#request(fields, { asLeader: true, who });
+    return this.#request(fields, { asLeader: true, identity });
   }
 
   #request<Requested extends Fields>(
     fields: Requested,
-    { asLeader, who }: Pick<Proposal, "asLeader"> & { readonly who: Identity },
+    { asLeader, identity }: Pick<Proposal, "asLeader"> & { readonly identity: Identity },
   ): Promise<ResultOf<keyof Requested & RequestKind>> {
     const { ids, requestBytesMax } = this.#deps;
     if (!this.#deps.isKnownToAll(fields)) return Promise.reject(etcdError("NotCapable"));
     const id = ids.next();
-    const header = RequestHeader.create({ id, username: who.user, authRevision: who.revision });
+    const header = RequestHeader.create({ id, username: identity.user, authRevision: identity.revision });
     const request = InternalRaftRequest.create({ ...fields, header });
     let data: Buffer;
     try {

@@ -42,7 +42,7 @@ interface LeaseDeps {
   /** Proposes requests that grow the store, or rejects them. */
   write<Fields extends Partial<Pick<etcdserverpb.InternalRaftRequest, "leaseGrant" | "leaseRevoke">>>(
     fields: Fields,
-    who: Identity,
+    identity: Identity,
   ): Promise<ResultOf<keyof Fields & RequestKind>>;
 }
 
@@ -61,13 +61,13 @@ export class MemberLeases {
     this.#revocations = new PendingRevocations(deps.log);
   }
 
-  async grant(request: etcdserverpb.LeaseGrantRequest, who: Identity = anonymous): Promise<LeaseGranted> {
-    this.#deps.state.auth.check(who, { to: "enter" });
+  async grant(request: etcdserverpb.LeaseGrantRequest, identity: Identity = anonymous): Promise<LeaseGranted> {
+    this.#deps.state.auth.check(identity, { to: "enter" });
     const id = request.id === 0n ? this.#freshId() : request.id;
     const ttlMin = BigInt(this.#deps.state.lessor.minTtlSeconds);
     const ttl = request.ttl < ttlMin ? ttlMin : request.ttl;
     const leaseGrant = LeaseGrantRequest.create({ id, ttl });
-    return this.#deps.write({ leaseGrant }, who);
+    return this.#deps.write({ leaseGrant }, identity);
   }
 
   #freshId(): bigint {
@@ -79,17 +79,17 @@ export class MemberLeases {
   }
 
   /** The given lease, or one of 60 s created for a client without one. */
-  async forSession(id: bigint, who?: Identity): Promise<bigint> {
+  async forSession(id: bigint, identity?: Identity): Promise<bigint> {
     if (id !== 0n) return id;
     const request = LeaseGrantRequest.create({ ttl: sessionLeaseTtlSeconds });
-    return (await this.grant(request, who)).id;
+    return (await this.grant(request, identity)).id;
   }
 
   /** Returns the revision at which the lease and its keys were deleted. */
-  async revoke(id: bigint, who: Identity = anonymous): Promise<number> {
-    this.#deps.state.auth.check(who, { to: "enter" });
+  async revoke(id: bigint, identity: Identity = anonymous): Promise<number> {
+    this.#deps.state.auth.check(identity, { to: "enter" });
     const leaseRevoke = LeaseRevokeRequest.create({ id });
-    return this.#deps.write({ leaseRevoke }, who);
+    return this.#deps.write({ leaseRevoke }, identity);
   }
 
   /** Revokes an expired lease, which only the leader can detect. @throws {EtcdError} also NotLeader */
@@ -116,14 +116,14 @@ export class MemberLeases {
   }
 
   /** Like `list`, for a client. The client needs read permission on all attached keys. */
-  async listFor(who: Identity): Promise<bigint[]> {
+  async listFor(identity: Identity): Promise<bigint[]> {
     const { state, clock } = this.#deps;
     const { lessor } = state;
-    state.auth.check(who, { to: "enter" });
+    state.auth.check(identity, { to: "enter" });
     const slicer = new Slicer(clock);
     const leases: LeaseDeadline[] = [];
     for (const lease of lessor.all()) {
-      state.auth.check(who, { to: "read all", keys: lessor.keysOf(lease.id) });
+      state.auth.check(identity, { to: "read all", keys: lessor.keysOf(lease.id) });
       leases.push(lease);
       if (leases.length % leasesPerCheck === 0 && slicer.isDue) await slicer.pause();
     }
@@ -137,10 +137,10 @@ export class MemberLeases {
   }
 
   /** The lease's full TTL in seconds; 0 if it does not exist. Renewing an expired lease waits for its revocation. */
-  async renew(id: bigint, who: Identity = anonymous): Promise<bigint> {
+  async renew(id: bigint, identity: Identity = anonymous): Promise<bigint> {
     const { leaderClient, queries, state } = this.#deps;
-    state.auth.check(who, { to: "enter" });
-    state.auth.check(who, { to: "write all", keys: state.lessor.keysOf(id) });
+    state.auth.check(identity, { to: "enter" });
+    state.auth.check(identity, { to: "write all", keys: state.lessor.keysOf(id) });
     return leaderClient.call({
       what: "renewal of a lease",
       runLocally: () => this.#renewHere(id),
@@ -199,9 +199,9 @@ export class MemberLeases {
   }
 
   /** Also works for a lease granted a moment ago: the leader first applies its log. */
-  async timeToLive(query: LeaseQuery, who: Identity = anonymous): Promise<PeerLease> {
+  async timeToLive(query: LeaseQuery, identity: Identity = anonymous): Promise<PeerLease> {
     const { leaderClient, queries, barrier, state } = this.#deps;
-    state.auth.check(who, { to: "enter" });
+    state.auth.check(identity, { to: "enter" });
     const response = await leaderClient.call({
       what: "time to live of a lease",
       runLocally: async () => {
@@ -212,18 +212,18 @@ export class MemberLeases {
       forwardTo: (member) => queries.leaseTimeToLive(member, query),
       isFinal: () => false,
     });
-    if (query.keys) await this.#checkRead(who, response.keys);
+    if (query.keys) await this.#checkRead(identity, response.keys);
     return response;
   }
 
   /** Checks permissions for the keys in a response, which may be many, in any order. */
-  async #checkRead(who: Identity, keys: readonly string[]): Promise<void> {
+  async #checkRead(identity: Identity, keys: readonly string[]): Promise<void> {
     const { state, clock } = this.#deps;
     const { revision } = state.auth;
-    if (keys.length === 0 || state.auth.findRejection(who, { to: "administer" }) === undefined) return;
+    if (keys.length === 0 || state.auth.findRejection(identity, { to: "administer" }) === undefined) return;
     const slicer = new Slicer(clock);
     for (const key of keys) {
-      state.auth.check(who, { to: "read", key, end: "" });
+      state.auth.check(identity, { to: "read", key, end: "" });
       if (slicer.isDue) await slicer.pause();
     }
     if (revision !== state.auth.revision) throw etcdError("AuthOldRevision");

@@ -71,17 +71,17 @@ export class MemberKv {
     this.#costlyTxns = new CostlyTxns({ countKeys: (range) => this.#count(range), catchUp: () => deps.barrier.wait() });
   }
 
-  put(request: etcdserverpb.PutRequest, who?: Identity, client?: ReadClient): Promise<PutResult> {
-    const applied = this.write({ put: request }, who);
+  put(request: etcdserverpb.PutRequest, identity?: Identity, client?: ReadClient): Promise<PutResult> {
+    const applied = this.write({ put: request }, identity);
     return request.prevKv ? this.#complete(applied, client) : applied;
   }
 
   deleteRange(
     request: etcdserverpb.DeleteRangeRequest,
-    who?: Identity,
+    identity?: Identity,
     client?: ReadClient,
   ): Promise<DeleteRangeResult> {
-    return this.#complete(this.write({ deleteRange: request }, who), client);
+    return this.#complete(this.write({ deleteRange: request }, identity), client);
   }
 
   #complete<Result extends OperationResult>(applied: Promise<Result>, client?: ReadClient): Promise<Result> {
@@ -89,10 +89,10 @@ export class MemberKv {
   }
 
   /** A transaction with only ranges does not need the log. */
-  async txn(request: etcdserverpb.TxnRequest, who: Identity = anonymous, client?: ReadClient): Promise<TxnResult> {
-    if (isReadOnly(request)) return this.#timedReadonlyTxn(request, who, client);
+  async txn(request: etcdserverpb.TxnRequest, identity: Identity = anonymous, client?: ReadClient): Promise<TxnResult> {
+    if (isReadOnly(request)) return this.#timedReadonlyTxn(request, identity, client);
     return withRevisionChecks(request, (txn) => {
-      const applied = this.#costlyTxns.run(txn, () => this.write({ txn }, who), client);
+      const applied = this.#costlyTxns.run(txn, () => this.write({ txn }, identity), client);
       return this.#complete(applied, client);
     });
   }
@@ -107,10 +107,10 @@ export class MemberKv {
   /** Proposes a request. One that would grow a full store raises the alarm instead, and never reaches the log. */
   async write<Fields extends Partial<etcdserverpb.InternalRaftRequest>>(
     fields: Fields,
-    who: Identity = anonymous,
+    identity: Identity = anonymous,
   ): Promise<ResultOf<keyof Fields & RequestKind>> {
     const { state, proposer, users, alarms } = this.#deps;
-    const late = users.confirm(who, fields);
+    const late = users.confirm(identity, fields);
     if (late !== undefined) await late;
     if (fields.txn !== undefined) checkComparedKeys(state, fields.txn);
     if (!state.quota.hasRoomFor(costOf(fields))) {
@@ -118,19 +118,19 @@ export class MemberKv {
       await alarms.raise(etcdserverpb.AlarmType.NOSPACE).catch(() => undefined);
       throw etcdError("NoSpace");
     }
-    return proposer.request(fields, who);
+    return proposer.request(fields, identity);
   }
 
   /** Returns synchronously if possible, and returns a promise only if it must wait. */
   range(
     request: etcdserverpb.RangeRequest,
-    who: Identity = anonymous,
+    identity: Identity = anonymous,
     client?: ReadClient,
   ): RangeResult | Promise<RangeResult> {
     const { barrier, clock } = this.#deps;
     const startedMs = clock.monotonicMs();
     const timer = this.#timers.range;
-    const read = () => timer.measure(startedMs, () => this.#rangeNow(request, who, client));
+    const read = () => timer.measure(startedMs, () => this.#rangeNow(request, identity, client));
     const ready = request.serializable ? undefined : barrier.wait();
     if (ready === undefined) return read();
     return ready.then(read, (error: unknown) => {
@@ -141,11 +141,11 @@ export class MemberKv {
 
   #rangeNow(
     request: etcdserverpb.RangeRequest,
-    who: Identity,
+    identity: Identity,
     client: ReadClient | undefined,
   ): RangeResult | Promise<RangeResult> {
     if (!this.#deps.state.auth.isEnabled) return this.#read(request, client);
-    return this.#readFor(who, [permissionForRange(request)], () => this.#read(request, client));
+    return this.#readFor(identity, [permissionForRange(request)], () => this.#read(request, client));
   }
 
   /**
@@ -153,13 +153,13 @@ export class MemberKv {
    * ready.
    */
   #readFor<Result>(
-    who: Identity,
+    identity: Identity,
     needs: readonly RequiredPermission[],
     read: () => Result | Promise<Result>,
   ): Result | Promise<Result> {
     const { state } = this.#deps;
-    const { revision } = who;
-    for (const need of needs) state.auth.check(who, need);
+    const { revision } = identity;
+    for (const need of needs) state.auth.check(identity, need);
     const isCurrent = (result: Result): Result => {
       if (revision !== state.auth.revision) throw etcdError("AuthOldRevision");
       return result;
@@ -191,10 +191,10 @@ export class MemberKv {
   }
 
   /** The response in parts, for a request that does not filter. */
-  async rangeParts(request: etcdserverpb.RangeRequest, who: Identity, client: ReadClient): Promise<RangeParts> {
+  async rangeParts(request: etcdserverpb.RangeRequest, identity: Identity, client: ReadClient): Promise<RangeParts> {
     const { barrier, state } = this.#deps;
     if (!request.serializable) await barrier.wait();
-    const checkAccess = (): void => state.auth.check(who, permissionForRange(request));
+    const checkAccess = (): void => state.auth.check(identity, permissionForRange(request));
     checkAccess();
     state.metrics.etcd_mvcc_range_total.inc();
     return RangeParts.open({ store: state.store, largeReads: this.#large, client, checkAccess }, request);
@@ -208,22 +208,22 @@ export class MemberKv {
 
   #timedReadonlyTxn(
     request: etcdserverpb.TxnRequest,
-    who: Identity,
+    identity: Identity,
     client: ReadClient | undefined,
   ): TxnResult | Promise<TxnResult> {
     const startedMs = this.#deps.clock.monotonicMs();
-    return this.#timers.readonlyTxn.measure(startedMs, () => this.#readonlyTxn(request, who, client));
+    return this.#timers.readonlyTxn.measure(startedMs, () => this.#readonlyTxn(request, identity, client));
   }
 
   async #readonlyTxn(
     request: etcdserverpb.TxnRequest,
-    who: Identity,
+    identity: Identity,
     client: ReadClient | undefined,
   ): Promise<TxnResult> {
     if (!isSerializable(request)) await this.#deps.barrier.wait();
     const { auth, lessor } = this.#deps.state;
     if (!auth.isEnabled) return this.#readTxn(request, client);
-    return this.#readFor(who, permissionsForTxn(request, lessor), () => this.#readTxn(request, client));
+    return this.#readFor(identity, permissionsForTxn(request, lessor), () => this.#readTxn(request, client));
   }
 
   #readTxn(request: etcdserverpb.TxnRequest, client: ReadClient | undefined): Promise<TxnResult> {

@@ -10,7 +10,7 @@ export interface Passwords {
 /** Self-contained tokens that carry the user's identity, so members need not store them (`--auth-token jwt,...`). */
 interface SignedTokens {
   /** @throws {EtcdError} AuthVerifyOnly, if this member has no key to sign with */
-  sign(who: Identity): string;
+  sign(identity: Identity): string;
   /** undefined if the token was not signed with the key or has expired. */
   verify(token: string): Identity | undefined;
 }

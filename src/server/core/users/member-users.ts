@@ -152,8 +152,8 @@ export class MemberUsers {
   }
 
   /** While authentication is enabled. @throws {EtcdError} why it is rejected */
-  check(who: Identity, need: RequiredPermission): void {
-    this.#deps.state.auth.check(who, need);
+  check(identity: Identity, need: RequiredPermission): void {
+    this.#deps.state.auth.check(identity, need);
   }
 
   #ownerOf(token: string): Identity {
@@ -206,22 +206,22 @@ export class MemberUsers {
     return letters.join("");
   }
 
-  async add(request: etcdserverpb.AuthUserAddRequest, who: Identity): Promise<void> {
-    await this.confirm(who, { authUserAdd: request });
+  async add(request: etcdserverpb.AuthUserAddRequest, identity: Identity): Promise<void> {
+    await this.confirm(identity, { authUserAdd: request });
     const isWanted = !request.options?.noPassword;
     const hashedPassword = isWanted ? await this.#hash(request.password) : "";
     const password = await this.#plaintextPassword(request.password, hashedPassword);
     const authUserAdd = AuthUserAddRequest.create({ ...request, password, hashedPassword });
-    await this.change({ authUserAdd }, who);
+    await this.change({ authUserAdd }, identity);
   }
 
-  async changePassword(request: etcdserverpb.AuthUserChangePasswordRequest, who: Identity): Promise<void> {
-    await this.confirm(who, { authUserChangePassword: request });
+  async changePassword(request: etcdserverpb.AuthUserChangePasswordRequest, identity: Identity): Promise<void> {
+    await this.confirm(identity, { authUserChangePassword: request });
     const { name, password: given } = request;
     const hashedPassword = given === "" ? request.hashedPassword : await this.#hash(given);
     const password = await this.#plaintextPassword(given, hashedPassword);
     const authUserChangePassword = AuthUserChangePasswordRequest.create({ name, password, hashedPassword });
-    await this.change({ authUserChangePassword }, who);
+    await this.change({ authUserChangePassword }, identity);
   }
 
   #hash(password: string): Promise<string> {
@@ -234,41 +234,41 @@ export class MemberUsers {
    * This member may be behind, so it catches up with the leader before it rejects.
    * @throws {EtcdError} why it is rejected
    */
-  confirm(who: Identity, fields: Partial<etcdserverpb.InternalRaftRequest>): void | Promise<void> {
+  confirm(identity: Identity, fields: Partial<etcdserverpb.InternalRaftRequest>): void | Promise<void> {
     const { state, barrier } = this.#deps;
-    const isRejected = (need: RequiredPermission): boolean => state.auth.findRejection(who, need) !== undefined;
+    const isRejected = (need: RequiredPermission): boolean => state.auth.findRejection(identity, need) !== undefined;
     if (!state.auth.isEnabled || !requiredPermissions(fields, state.lessor).some(isRejected)) return;
     return Promise.resolve(barrier.wait()).then(() => {
-      for (const need of requiredPermissions(fields, state.lessor)) state.auth.check(who, need);
+      for (const need of requiredPermissions(fields, state.lessor)) state.auth.check(identity, need);
     });
   }
 
   /** Any other change. */
-  async change(fields: Partial<UserChanges>, who: Identity): Promise<void> {
+  async change(fields: Partial<UserChanges>, identity: Identity): Promise<void> {
     // Applying the entry does not reject an expired JWT, and this member may not have applied the change that made it
     // expire.
-    if (who.expiresWithRevision) await this.#deps.barrier.wait();
-    await this.confirm(who, fields);
+    if (identity.expiresWithRevision) await this.#deps.barrier.wait();
+    await this.confirm(identity, fields);
     const errorKind = validateAuthChange(fields);
     if (errorKind !== undefined) throw etcdError(errorKind);
-    await this.#deps.proposer.request(fields, who);
+    await this.#deps.proposer.request(fields, identity);
   }
 
   /** Whether authentication is enabled, and its revision. Needs no token, but an invalid one is rejected. */
-  async status(_who: Identity): Promise<Pick<AuthStore, "isEnabled" | "revision">> {
+  async status(_identity: Identity): Promise<Pick<AuthStore, "isEnabled" | "revision">> {
     await this.#deps.barrier.wait();
     return this.#deps.state.auth;
   }
 
   /** A linearizable read of users and roles, if the caller has the permission `need`. */
   async readAuthorized<Response>(
-    who: Identity,
+    identity: Identity,
     need: RequiredPermission,
     read: (auth: AuthStore) => Response,
   ): Promise<Response> {
     const { state, barrier } = this.#deps;
     await barrier.wait();
-    state.auth.check(who, need);
+    state.auth.check(identity, need);
     return read(state.auth);
   }
 }
