@@ -102,3 +102,14 @@ test("any input is decoded or rejected as without the count, or has too many ope
     { numRuns: 2_000 },
   );
 });
+
+test("the memory of a decoded transaction counts both branches and nested operations", () => {
+  const sizeOf = (fields: Partial<etcdserverpb.TxnRequest>) =>
+    boundedTxnCodec(128).decodedBytes!(TxnRequest.create(fields));
+  const one = sizeOf({ success: [put] });
+  assert.ok(one > 0);
+  assert.equal(
+    sizeOf({ compare: [Compare.create()], success: puts(2), failure: [nested({ success: puts(3) })] }),
+    7 * one,
+  );
+});

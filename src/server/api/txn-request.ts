@@ -45,7 +45,21 @@ export function boundedTxnCodec(operationsMax: number): MessageCodec<BoundedTxn>
       if (!count.fits({ start, end, depth: 0 }, operationsMax)) return "too many operations";
       return TxnRequest.decode(bytes, start, end);
     },
+    decodedBytes: (message) => (message === "too many operations" ? 0 : operationBytes * countOperations(message)),
   };
+}
+
+/**
+ * The measured size of the objects of a decoded put. It can be many times the size on the wire, so the memory budget
+ * would admit too many transactions if it counted only their bytes.
+ */
+const operationBytes = 360;
+
+function countOperations({ compare, success, failure }: etcdserverpb.TxnRequest): number {
+  let count = compare.length + success.length + failure.length;
+  for (const { requestTxn } of success) if (requestTxn !== undefined) count += countOperations(requestTxn);
+  for (const { requestTxn } of failure) if (requestTxn !== undefined) count += countOperations(requestTxn);
+  return count;
 }
 
 interface Span {

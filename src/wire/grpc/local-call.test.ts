@@ -188,3 +188,22 @@ test("a source that waits is closed when the call is cancelled", async () => {
   await clock.yield();
   assert.equal(source.closes, 1);
 });
+
+test("a unary call is charged for its decoded request before the handler runs", async () => {
+  const shape = rawMethod("/t.T/Heavy");
+  const charged = Promise.withResolvers<number>();
+  const method = unary({ ...shape, request: { ...shape.request, decodedBytes: () => 50_000 } }, (request, call) => {
+    charged.resolve(call.memory.bytes);
+    return request;
+  });
+  const calls = new LocalCalls([method], {
+    clock: new ManualClock(),
+    logger: silent,
+    maxReceiveBytes: 1_000,
+    hooks: {},
+  });
+  const head = { metadata: new Metadata([]), timeoutMs: undefined, peer, memory: unlimitedReservation() };
+  const call = calls.begin(shape.path, head)!;
+  await call.send(Buffer.from("a"), { isLast: true });
+  assert.ok((await charged.promise) >= 50_000);
+});

@@ -15,6 +15,8 @@ export interface MessageCodec<T> extends MessageEncoder<T> {
   decode(bytes: Buffer, start: number, end: number): T;
   /** Stricter than `decode`, for messages with strings. @default decode */
   decodeRequest?(bytes: Buffer, start: number, end: number): T;
+  /** The memory that the objects of a decoded request take. A unary call is charged for it. @default 0 */
+  decodedBytes?(message: T): number;
 }
 
 /** A method, as described by `wire/protobuf`. */

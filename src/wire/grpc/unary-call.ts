@@ -138,6 +138,7 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver, Messa
     try {
       const codec = this.#method.request;
       request = codec.decodeRequest ? codec.decodeRequest(bytes, start, end) : codec.decode(bytes, start, end);
+      if (codec.decodedBytes !== undefined) this.memory.charge(codec.decodedBytes(request));
     } catch (error) {
       this.failWith(decodeFailure("error unmarshalling request:", error));
       return;
