@@ -2,7 +2,7 @@
 // generated from the table, so that none is missing and no default is wrong.
 import { formatNotes } from "../../src/platform/config/help.ts";
 import { type Group, groups, toVariableName } from "../../src/platform/config/table/setting.ts";
-import { rowOf, type SettingName, settingNames } from "../../src/platform/config/table/settings-table.ts";
+import { findRow, type SettingName, settingNames } from "../../src/platform/config/table/settings-table.ts";
 
 const lineCharsMax = 120;
 
@@ -11,11 +11,11 @@ export const tailMark = "## All other settings\n";
 
 /** Variables that have an effect in the file. */
 export function fileVariables(): string[] {
-  return settingNames.filter(isFileSetting).map((name) => toVariableName(rowOf(name).flag));
+  return settingNames.filter(isFileSetting).map((name) => toVariableName(findRow(name).flag));
 }
 
 function isFileSetting(name: SettingName): boolean {
-  const { environment, yaml } = rowOf(name);
+  const { environment, yaml } = findRow(name);
   return environment !== false && yaml !== null;
 }
 
@@ -26,8 +26,8 @@ export function withTail(conf: string): string {
   const written = new Set([...head.matchAll(/^#(ETCD_[A-Z0-9_]+)=/gm)].map((match) => match[1]!));
   const sections = (Object.keys(groups) as Group[]).flatMap((group) => {
     const blocks = settingNames
-      .filter((name) => rowOf(name).group === group && isFileSetting(name))
-      .filter((name) => !written.has(toVariableName(rowOf(name).flag)))
+      .filter((name) => findRow(name).group === group && isFileSetting(name))
+      .filter((name) => !written.has(toVariableName(findRow(name).flag)))
       .map(formatSetting);
     return blocks.length === 0 ? [] : [`### ${groups[group]}`, ...blocks];
   });
@@ -35,7 +35,7 @@ export function withTail(conf: string): string {
 }
 
 function formatSetting(name: SettingName): string {
-  const row = rowOf(name);
+  const row = findRow(name);
   return `${commented(`${formatNotes(row)}.`)}\n#${toVariableName(row.flag)}=${row.default}`;
 }
 

@@ -1,6 +1,6 @@
 import type { Core } from "./core.ts";
 import { hex } from "./core.ts";
-import { votersOf } from "./membership.ts";
+import { listVoters } from "./membership.ts";
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from "./transitions.ts";
 import { type Message, MessageType, noMember } from "./types.ts";
 
@@ -36,7 +36,7 @@ function campaign(core: Core, kind: CampaignKind): void {
   // Counted before it is durable: the requests are sent only after it is, so no other vote can arrive earlier.
   recordVote(core, core.id, true);
   if (core.role.kind !== (preElection ? "preCandidate" : "candidate")) return;
-  for (const to of votersOf(core.membership)) {
+  for (const to of listVoters(core.membership)) {
     if (to === core.id) continue;
     core.send({
       type: preElection ? MessageType.preVote : MessageType.vote,

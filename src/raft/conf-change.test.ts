@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { fc } from "../platform/base/testing/fast-check.ts";
 import { applySimpleChange, changeMembership, enterJoint, leaveJoint } from "./conf-change.ts";
 import { RaftError } from "./errors.ts";
-import { confStateOf, type Membership, membershipFrom } from "./membership.ts";
+import { type Membership, membershipFrom, toConfState } from "./membership.ts";
 import { describeConfState } from "./testing/describe.ts";
 import { type ConfChangeSingle, ConfChangeType, emptyConfState } from "./types.ts";
 
@@ -12,7 +12,7 @@ function membership(voters: bigint[], learners: bigint[] = []): Membership {
 }
 
 function described(state: Membership): string {
-  return describeConfState(confStateOf(state));
+  return describeConfState(toConfState(state));
 }
 
 function single(type: keyof typeof ConfChangeType, nodeId: bigint): ConfChangeSingle {
@@ -62,7 +62,7 @@ test("a configuration survives encoding and decoding", () => {
   fc.assert(
     fc.property(start, changes, (from, list) => {
       const joint = enterJoint(from, list, true);
-      assert.deepEqual(membershipFrom(confStateOf(joint)), joint);
+      assert.deepEqual(membershipFrom(toConfState(joint)), joint);
     }),
   );
 });

@@ -1,7 +1,7 @@
 export { asConfChangeV2, changeMembership } from "./conf-change.ts";
 export { RaftError } from "./errors.ts";
 export { inflightBytesMax } from "./limits.ts";
-export { confStateOf, isMember, membershipFrom } from "./membership.ts";
+export { isMember, membershipFrom, toConfState } from "./membership.ts";
 export type { RaftOptions } from "./options.ts";
 export { emptyHardState, type PersistedState } from "./persisted-state.ts";
 export type { DropReason, ProposeResult } from "./proposals.ts";

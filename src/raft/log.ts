@@ -12,7 +12,7 @@ export function entryBytes(entry: Entry): number {
   return entry.data.length + entryOverheadBytes;
 }
 
-export function bytesOf(
+export function countBytes(
   entries: readonly Entry[],
   { from = 0, to = entries.length }: { readonly from?: number; readonly to?: number } = {},
 ): number {
@@ -73,7 +73,7 @@ export class RaftLog {
     log.#baseIndex = from.base.index;
     log.#baseTerm = from.base.term;
     log.#entries = [...from.entries];
-    log.#bytes = bytesOf(from.entries);
+    log.#bytes = countBytes(from.entries);
     log.#durable = log.lastIndex;
     log.#committed = from.committed;
     log.#applying = from.applied;
@@ -293,7 +293,7 @@ export class RaftLog {
     assert(index <= this.#applied, "only applied entries are compacted");
     if (index <= this.#baseIndex) return;
     const term = this.term(index)!;
-    this.#bytes -= bytesOf(this.#entries, { to: index - this.#baseIndex });
+    this.#bytes -= countBytes(this.#entries, { to: index - this.#baseIndex });
     this.#entries = this.#entries.slice(index - this.#baseIndex);
     this.#baseIndex = index;
     this.#baseTerm = term;
@@ -308,11 +308,11 @@ export class RaftLog {
     assert(this.#baseIndex <= this.#applying, "base <= applying");
     const first = this.#entries[0];
     assert(first === undefined || first.index === this.firstIndex, "the first entry follows base");
-    assert(this.#bytes === bytesOf(this.#entries), "bytes are counted as entries come and go");
+    assert(this.#bytes === countBytes(this.#entries), "bytes are counted as entries come and go");
   }
 
   #truncateFrom(index: number): void {
-    this.#bytes -= bytesOf(this.#entries, { from: index - this.firstIndex });
+    this.#bytes -= countBytes(this.#entries, { from: index - this.firstIndex });
     this.#entries.length = index - this.firstIndex;
     this.#durable = Math.min(this.#durable, index - 1);
   }

@@ -29,12 +29,12 @@ export function isMember(membership: Membership, id: bigint): boolean {
 }
 
 /** Ascending, so that messages are sent in the same order on every run. */
-export function votersOf(membership: Membership): bigint[] {
+export function listVoters(membership: Membership): bigint[] {
   return sorted(new Set([...membership.voters, ...membership.votersOutgoing]));
 }
 
 /** Voters and learners, ascending. */
-export function membersOf(membership: Membership): bigint[] {
+export function listMembers(membership: Membership): bigint[] {
   return sorted(new Set([...membership.voters, ...membership.votersOutgoing, ...membership.learners]));
 }
 
@@ -48,11 +48,11 @@ export function membershipFrom(state: ConfState): Membership {
   };
 }
 
-/** Cache of `confStateOf`: it is called for every applied entry, and memberships change rarely. */
+/** Cache of `toConfState`: it is called for every applied entry, and memberships change rarely. */
 const confStates = new WeakMap<Membership, ConfState>();
 
 /** With ascending identifiers, as etcd writes them. */
-export function confStateOf(membership: Membership): ConfState {
+export function toConfState(membership: Membership): ConfState {
   let state = confStates.get(membership);
   if (state === undefined) {
     state = sortedConfState(membership);

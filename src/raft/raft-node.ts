@@ -4,7 +4,7 @@ import { asConfChangeV2, leavesJoint } from "./conf-change.ts";
 import { Core } from "./core.ts";
 import { forwardTransfer } from "./follower.ts";
 import { followerUnreachable, snapshotSent, tickLeader, transferLeadership } from "./leader.ts";
-import { confStateOf, membershipFrom } from "./membership.ts";
+import { membershipFrom, toConfState } from "./membership.ts";
 import { type RaftOptions, settingsFrom } from "./options.ts";
 import { type PersistedState, restoreLog } from "./persisted-state.ts";
 import { maybeLeaveJoint, normal, type ProposeResult, proposeHere } from "./proposals.ts";
@@ -272,7 +272,7 @@ export class RaftNode {
 
   /** The current configuration: that of the last applied change. */
   confState(): ConfState {
-    return confStateOf(this.#core.membership);
+    return toConfState(this.#core.membership);
   }
 
   /**

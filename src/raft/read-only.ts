@@ -33,7 +33,7 @@ export class ReadOnlyQueue {
 
   /** A context that is already queued keeps its place and its index. */
   add(request: ReadRequest, index: number): void {
-    const key = keyOf(request.context);
+    const key = toKey(request.context);
     if (this.#pending.has(key)) return;
     this.#pending.set(key, { request, index, acknowledged: new Set() });
     this.#lastContext = request.context;
@@ -46,7 +46,7 @@ export class ReadOnlyQueue {
 
   /** Records a member's acknowledgement; returns the reads that a quorum has now confirmed, oldest first. */
   acknowledge(from: bigint, context: Buffer, membership: Membership): ConfirmedRead[] {
-    const key = keyOf(context);
+    const key = toKey(context);
     const read = this.#pending.get(key);
     if (read === undefined) return [];
     read.acknowledged.add(from);
@@ -62,6 +62,6 @@ export class ReadOnlyQueue {
   }
 }
 
-function keyOf(context: Buffer): string {
+function toKey(context: Buffer): string {
   return context.toString("latin1");
 }

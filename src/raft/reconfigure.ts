@@ -1,6 +1,6 @@
 import { asConfChangeV2, changeMembership } from "./conf-change.ts";
 import { type Core, hex, type LeaderState } from "./core.ts";
-import { confStateOf, isMember, type Membership, membersOf } from "./membership.ts";
+import { isMember, listMembers, type Membership, toConfState } from "./membership.ts";
 import { Progress } from "./progress.ts";
 import { maybeCommit } from "./replication.ts";
 import { becomeFollower } from "./transitions.ts";
@@ -9,7 +9,7 @@ import { type ConfChange, type ConfChangeV2, type ConfState, noMember } from "./
 /** Applies a committed change. All members do this when they apply the entry, not when they append it. */
 export function applyConfChange(core: Core, change: ConfChange | ConfChangeV2): ConfState {
   core.membership = changeMembership(core.membership, asConfChangeV2(change));
-  const confState = confStateOf(core.membership);
+  const confState = toConfState(core.membership);
   core.info("switched configuration", {
     voters: confState.voters.map(hex).join(" "),
     votersOutgoing: confState.votersOutgoing.map(hex).join(" "),
@@ -42,7 +42,7 @@ function syncProgress(core: Core, leader: LeaderState, membership: Membership): 
   for (const id of leader.progress.keys()) {
     if (!isMember(membership, id)) leader.progress.delete(id);
   }
-  for (const id of membersOf(membership)) {
+  for (const id of listMembers(membership)) {
     if (leader.progress.has(id)) continue;
     const progress = new Progress(core.log.lastIndex, core.settings);
     progress.recentActive = true;

@@ -1,7 +1,7 @@
 // What a leader sends to its followers, and when entries are committed.
 
 import { type Core, hex, type LeaderState } from "./core.ts";
-import { bytesOf } from "./log.ts";
+import { countBytes } from "./log.ts";
 import type { Progress } from "./progress.ts";
 import { quorumIndex } from "./quorum.ts";
 import { confirmPendingReads } from "./reads.ts";
@@ -64,7 +64,7 @@ export function maybeSendAppend(core: Core, target: AppendTarget): boolean {
   if (!hasEntries && !target.evenIfEmpty) return false;
   const entries = hasEntries ? log.slice(progress.next, log.lastIndex + 1, core.settings.messageBytesMax) : [];
   const lastIndex = prevIndex + entries.length;
-  const sent = hasEntries ? { lastIndex, bytes: bytesOf(entries) } : undefined;
+  const sent = hasEntries ? { lastIndex, bytes: countBytes(entries) } : undefined;
   progress.appendSent(sent, Math.min(log.committed, lastIndex));
   core.send({ type: MessageType.app, to, index: prevIndex, logTerm: prevTerm, entries, commit: log.committed });
   return true;

@@ -45,11 +45,11 @@ export function statusOf(core: Core): RaftStatus {
     committed: log.committed,
     applied: log.applied,
     transferee: role.kind === "leader" ? role.transferee : 0n,
-    followers: followersOf(core),
+    followers: describeFollowers(core),
   };
 }
 
-function followersOf(core: Core): FollowerStatus[] {
+function describeFollowers(core: Core): FollowerStatus[] {
   if (core.role.kind !== "leader") return [];
   const followers: FollowerStatus[] = [];
   for (const [id, progress] of core.role.progress) {

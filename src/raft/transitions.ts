@@ -3,7 +3,7 @@
 import { assert } from "../platform/base/index.ts";
 import type { Core, LeaderState } from "./core.ts";
 import { hex } from "./core.ts";
-import { membersOf } from "./membership.ts";
+import { listMembers } from "./membership.ts";
 import { Progress } from "./progress.ts";
 import { ReadOnlyQueue } from "./read-only.ts";
 import { EntryType, emptyData, noMember } from "./types.ts";
@@ -59,7 +59,7 @@ export function becomeLeader(core: Core): void {
     commitOwed: false,
   };
   const next = core.log.lastIndex + 1;
-  for (const id of membersOf(core.membership)) {
+  for (const id of listMembers(core.membership)) {
     const progress = new Progress(next, core.settings);
     if (id === core.id) {
       progress.maybeUpdate(core.log.durable);

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import type { Finding } from "../../src/platform/base/index.ts";
-import { patience } from "../lifecycle/host.ts";
+import { hangTimeout } from "../lifecycle/host.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import type { FaultSite } from "./fault-site.ts";
 import type { Machine } from "./machine.ts";
@@ -52,7 +52,7 @@ function assertSame(actual: readonly string[], expected: readonly string[], opti
 }
 
 async function until(what: string, check: () => unknown): Promise<void> {
-  await eventually(what, async () => [await check()], patience);
+  await eventually(what, async () => [await check()], hangTimeout);
 }
 
 export async function checkFault(t: TestContext, { site, fault, role }: { site: FaultSite; fault: Fault; role: Role }) {

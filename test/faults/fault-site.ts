@@ -11,7 +11,7 @@ import { LightClient } from "../../src/client/light/index.ts";
 import { applianceVersion, type Finding } from "../../src/platform/base/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { startBrowser } from "../console/page/browser.ts";
-import { type Host, patience } from "../lifecycle/host.ts";
+import { type Host, hangTimeout } from "../lifecycle/host.ts";
 import { appUser, Site } from "../lifecycle/site.ts";
 import { SmallDisk } from "../store/durability/small-disk.ts";
 import { freeAddress } from "../support/addresses.ts";
@@ -211,7 +211,7 @@ export class FaultSite {
 
   async #openConsole(): Promise<void> {
     const served = this.m1.host.begin(["console", "--port=0", ...this.#doctorFlags]);
-    await served.until(/The console is at \S+\n/, patience.withinMs);
+    await served.until(/The console is at \S+\n/, hangTimeout.withinMs);
     const browser = await startBrowser();
     this.#cleanups.push(browser.stop);
     this.#page = await browser.context.newPage();

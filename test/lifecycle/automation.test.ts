@@ -5,7 +5,7 @@ import { appendFileSync, readdirSync, readFileSync, writeFileSync } from "node:f
 import { test } from "node:test";
 import { applianceVersion } from "../../src/platform/base/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
-import { type Host, patience } from "./host.ts";
+import { type Host, hangTimeout } from "./host.ts";
 import { addresses, Site } from "./site.ts";
 
 const json = async (host: Host, ...args: string[]) => JSON.parse(await host.ctl(...args, "-w", "json"));
@@ -74,7 +74,7 @@ test("commands converge, and report whether they have changed anything", async (
     const before = readCrl();
     await converge(m2, "certs", "issue", "client", "ann");
     await converge(m2, "certs", "revoke", "ann");
-    await eventually("the proxy has the CRL", async () => readCrl() !== before || undefined, patience);
+    await eventually("the proxy has the CRL", async () => readCrl() !== before || undefined, hangTimeout);
     appendFileSync(proxy.at("etcd.conf"), "ETCD_MAX_CONCURRENT_STREAMS=500\n");
     await assertUnchanged(proxy, "init", "--from", proxy.at("p1.join"));
     const place = ["--out", proxy.directory, "--client-port", `${proxy.ports.client}`, "--data-dir", proxy.at("data")];
@@ -132,7 +132,7 @@ test("commands converge, and report whether they have changed anything", async (
     await converge(m2, "cluster", "remove", "p1", "--yes");
     assert.deepEqual((await json(m1, "cluster", "proxies")).proxies, []);
     const isCutOff = async () => !(await fetch(`http://localhost:${proxy.ports.client}/health`)).ok || undefined;
-    await eventually("the proxy is cut off", isCutOff, patience);
+    await eventually("the proxy is cut off", isCutOff, hangTimeout);
   });
 
   await t.test("members are removed and revoked, unless that is unsafe", async () => {

@@ -7,7 +7,7 @@ import { lastRecorded } from "../admin/backup/recording.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { EtcdProcess } from "../support/etcd-process.ts";
 import { ServerLog } from "../support/server-log.ts";
-import { type Host, patience } from "./host.ts";
+import { type Host, hangTimeout } from "./host.ts";
 import type { Site } from "./site.ts";
 
 const copyScript = `#!/bin/sh
@@ -75,7 +75,7 @@ export class Backups {
 
   async awaitRecorded(revision: number): Promise<void> {
     const probe = async () => (await lastRecorded(this.directory)) >= revision;
-    await eventually(`revision ${revision} is recorded`, probe, patience);
+    await eventually(`revision ${revision} is recorded`, probe, hangTimeout);
     assert.ok(this.#recorder!.isRunning, this.log.tail);
   }
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { eventually } from "../support/cluster/eventually.ts";
-import { patience } from "./host.ts";
+import { hangTimeout } from "./host.ts";
 import { dayMs, type Site } from "./site.ts";
 
 /** Renewal is due with a third of a year left. */
@@ -36,5 +36,5 @@ export async function awaitCurrentCertificates(site: Site): Promise<void> {
     }
     return true;
   };
-  await eventually("all certificates are current", check, patience);
+  await eventually("all certificates are current", check, hangTimeout);
 }

@@ -8,10 +8,10 @@ import { EtcdProcess } from "../support/etcd-process.ts";
 import { ServerLog } from "../support/server-log.ts";
 
 /** Only detects a hang. */
-export const patience = { withinMs: 90_000, everyMs: 200 };
+export const hangTimeout = { withinMs: 90_000, everyMs: 200 };
 
 /** For a command, which may restart five members. */
-export const commandTimeoutMs = 5 * patience.withinMs;
+export const commandTimeoutMs = 5 * hangTimeout.withinMs;
 
 export interface Ports {
   readonly client: number;
@@ -79,7 +79,7 @@ export class Host {
 
   async tryCtl(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<CommandResult> {
     const command = this.begin(args, env);
-    return command.end(patience.withinMs).finally(() => this.#commands.delete(command));
+    return command.end(hangTimeout.withinMs).finally(() => this.#commands.delete(command));
   }
 
   /** @returns standard output */

@@ -6,7 +6,7 @@ import { readRevocationList } from "../../src/platform/tls/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { copyFiles } from "../support/copy-files.ts";
 import type { Backups } from "./backups.ts";
-import { type Host, patience } from "./host.ts";
+import { type Host, hangTimeout } from "./host.ts";
 import type { Operator } from "./operator.ts";
 import { addresses, type Site } from "./site.ts";
 import type { Writer } from "./writer.ts";
@@ -81,7 +81,7 @@ async function destroy(scene: Scene, hosts: readonly Host[]): Promise<() => Prom
   return async () => {
     if (hosts.includes(backups.host)) await backups.startOn(pick(scene, site.members));
     for (const host of [...site.members, site.proxy]) {
-      await eventually(`${host.name} rejects the lost machines`, () => isRevoked(host), patience);
+      await eventually(`${host.name} rejects the lost machines`, () => isRevoked(host), hangTimeout);
     }
   };
 }
@@ -152,7 +152,7 @@ const commands: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   async restore(scene) {
     const { site, operator, writer, backups } = scene;
     await writer.pause();
-    const revision = await eventually("a mistake is written", () => writer.put("app/mistake"), patience);
+    const revision = await eventually("a mistake is written", () => writer.put("app/mistake"), hangTimeout);
     await backups.awaitRecorded(revision);
     const isLatest = scene.random.below(2) === 0;
     const point = isLatest ? ["--latest"] : ["--revision", String(revision - 1)];
@@ -163,7 +163,7 @@ const commands: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     });
     const from = first.log.end;
     first.start();
-    assert.ok(await first.log.shows(/serving peer traffic/, { ...patience, from }));
+    assert.ok(await first.log.shows(/serving peer traffic/, { ...hangTimeout, from }));
     for (const host of shuffle(scene, site.members).filter((one) => one !== first)) {
       await host.stop();
       await host.ctl("restore", "--like", first.name, "--yes");

@@ -7,7 +7,7 @@ import { eventually } from "../support/cluster/eventually.ts";
 import { copyFiles } from "../support/copy-files.ts";
 import { getText } from "../support/get-text.ts";
 import { awaitCurrentCertificates } from "./certificates.ts";
-import { type Host, patience } from "./host.ts";
+import { type Host, hangTimeout } from "./host.ts";
 import { addresses, appUser, dayMs, Site } from "./site.ts";
 
 const login = ["--user", `${appUser.user}:${appUser.password}`];
@@ -17,7 +17,7 @@ const throughProxy = (proxy: Host) => ["--endpoints", `http://localhost:${proxy.
 async function restartAndWrite(site: Site, key: string): Promise<void> {
   await Promise.all([...site.members, site.proxy].map((host) => host.restart()));
   const put = () => site.proxy.ctl("put", key, "1", ...throughProxy(site.proxy), ...login);
-  await eventually("the proxy serves", put, patience);
+  await eventually("the proxy serves", put, hangTimeout);
   await site.waitUntilHealthy();
 }
 
@@ -48,7 +48,7 @@ test("a cluster with a proxy lives through five years without a command, and out
     copyFileSync(m2.at("pki/m2-admin.pem"), m2.at("pki/m2.key"));
     rmSync(m3.at("pki/authority.json"));
     for (const host of [m1, m2]) host.start();
-    await eventually("they have a quorum", () => m2.ctl("get", "app/rotated"), patience);
+    await eventually("they have a quorum", () => m2.ctl("get", "app/rotated"), hangTimeout);
     // Without the CA and a valid certificate, a machine needs new files.
     await copyFiles(await m1.ctl("certs", "issue", "member", `m3=${m3.address}`), { from: m1, to: [m3] });
     m3.start();
@@ -64,22 +64,22 @@ test("a cluster with a proxy lives through five years without a command, and out
     const before = [m1.certificate("m1.crt")!, site.proxy.certificate("p1-proxy.pem")!];
     assert.match(await m2.ctl("certs", "revoke", "m1", "p1"), /The disk of m1 has the CA's key/);
     const isRejected = async () => (await m1.tryCtl(["get", "a", "--endpoints", m3.clientUrl])).exit !== 0;
-    await eventually("m3 rejects the admin identity of m1", isRejected, patience);
+    await eventually("m3 rejects the admin identity of m1", isRejected, hangTimeout);
     site.advanceClock(300);
     const from = m1.log.end;
     m1.start();
-    assert.ok(await m1.log.shows(/cannot|failed/, { ...patience, from }));
+    assert.ok(await m1.log.shows(/cannot|failed/, { ...hangTimeout, from }));
     await eventually(
       "m2 has renewed",
       async () => m2.certificate("m2.crt")!.validToDate > before[0]!.validToDate,
-      patience,
+      hangTimeout,
     );
     assert.equal(m1.certificate("m1.crt")!.serialNumber, before[0]!.serialNumber);
     assert.equal(site.proxy.certificate("p1-proxy.pem")!.serialNumber, before[1]!.serialNumber);
     // Once its certificates have expired it issues new ones, whose serial numbers no other member knows.
     site.advanceClock(100);
     const hasIssued = async () => m1.certificate("m1.crt")!.serialNumber !== before[0]!.serialNumber;
-    await eventually("m1 has issued itself certificates", hasIssued, patience);
+    await eventually("m1 has issued itself certificates", hasIssued, hangTimeout);
     assert.ok(m1.certificate("m1-admin.pem")!.validToDate.getTime() > site.nowMs);
     assert.ok(await isRejected(), "m3 rejects the new admin identity of m1");
   });
@@ -94,7 +94,7 @@ test("a proxy whose clock is ahead renews once, and is revoked by a CA that does
   writeFileSync(proxy.at("clock"), String(300 * dayMs));
   const from = proxy.log.end;
   proxy.start({ TEST_CLOCK_FILE: proxy.at("clock") });
-  assert.ok(await proxy.log.shows(/already due for renewal/, { ...patience, from }), proxy.log.tail);
+  assert.ok(await proxy.log.shows(/already due for renewal/, { ...hangTimeout, from }), proxy.log.tail);
   // The request that confirms the new certificate would also be the next renewal.
   await awaitCurrentCertificates(site);
   await Promise.all([proxy.stop(), m1.stop()]);
@@ -106,7 +106,7 @@ test("a proxy whose clock is ahead renews once, and is revoked by a CA that does
   m1.start();
   await site.waitUntilHealthy();
   proxy.start();
-  assert.ok(await m1.log.shows(/the machine p1\/\w+ is revoked/, { ...patience, from: 0 }), site.logTails);
+  assert.ok(await m1.log.shows(/the machine p1\/\w+ is revoked/, { ...hangTimeout, from: 0 }), site.logTails);
   assert.notEqual((await proxy.tryCtl(["get", "app/a", ...throughProxy(proxy), ...login])).exit, 0);
 });
 

@@ -7,7 +7,7 @@ import { testSeeds } from "../../src/platform/base/testing/test-run.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { Backups } from "./backups.ts";
 import { awaitCurrentCertificates } from "./certificates.ts";
-import { patience } from "./host.ts";
+import { hangTimeout } from "./host.ts";
 import { chooseStep, type Scene } from "./operations.ts";
 import { Operator } from "./operator.ts";
 import { Site } from "./site.ts";
@@ -42,7 +42,7 @@ async function checkEverything({ site, writer, backups }: Scene): Promise<void> 
     );
     return findings.some(({ code }) => code === "recorder-current");
   };
-  await eventually("doctor finds nothing", isClean, patience);
+  await eventually("doctor finds nothing", isClean, hangTimeout);
 }
 
 async function runSequence(t: TestContext, seed: number): Promise<void> {

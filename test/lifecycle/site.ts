@@ -12,7 +12,7 @@ import { eventually } from "../support/cluster/eventually.ts";
 import { copyFiles } from "../support/copy-files.ts";
 import { fastDataParent } from "../support/etcd-process.ts";
 import { ownCommand } from "../support/own-command.ts";
-import { Host, type Installation, type Ports, patience } from "./host.ts";
+import { Host, hangTimeout, type Installation, type Ports } from "./host.ts";
 
 export const addresses: readonly string[] = [loopbackHost, ...otherLoopbackHosts, spareLoopbackHost];
 export const dayMs = 24 * 3_600_000;
@@ -100,7 +100,7 @@ export class Site implements Installation {
     await member.ctl("cluster", "add-proxy", `${name}=${host.address}`, ...place, ...flags, "--yes");
     await host.ctl("init", "--from", host.at(`${name}.join`), "--yes");
     host.start();
-    assert.ok(await host.log.shows(/ready to forward/, { ...patience, from: 0 }), host.log.tail);
+    assert.ok(await host.log.shows(/ready to forward/, { ...hangTimeout, from: 0 }), host.log.tail);
     return host;
   }
 
@@ -108,7 +108,7 @@ export class Site implements Installation {
     await eventually(
       "all members are healthy",
       () => this.members[0]!.ctl("endpoint", "health", "--cluster"),
-      patience,
+      hangTimeout,
     );
   }
 

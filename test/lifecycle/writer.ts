@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { LightClient } from "../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
 import { eventually } from "../support/cluster/eventually.ts";
-import { type Host, patience } from "./host.ts";
+import { type Host, hangTimeout } from "./host.ts";
 import { appUser } from "./site.ts";
 
 const { Put, Range } = services["etcdserverpb.KV"];
@@ -48,7 +48,7 @@ export class Writer {
       if (this.acknowledged.length > count) return this.#revision;
       throw this.#failure;
     };
-    return eventually("the proxy accepts writes", probe, patience);
+    return eventually("the proxy accepts writes", probe, hangTimeout);
   }
 
   /** @returns its revision */
@@ -60,7 +60,7 @@ export class Writer {
   /** All acknowledged keys are among those that `list` returns. */
   async check(where: string, list: () => Promise<readonly string[]>): Promise<void> {
     const expected = [...this.acknowledged];
-    const found = new Set(await eventually(`${where} lists the keys`, list, patience));
+    const found = new Set(await eventually(`${where} lists the keys`, list, hangTimeout));
     assert.deepEqual(
       expected.filter((key) => !found.has(key)),
       [],

@@ -7,7 +7,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { checkSettings } from "../../src/platform/config/index.ts";
-import { rowOf, settingNames } from "../../src/platform/config/table/settings-table.ts";
+import { findRow, settingNames } from "../../src/platform/config/table/settings-table.ts";
 import { examineConfig } from "../../src/server/check-config/check-config.ts";
 import { freeAddress } from "../support/addresses.ts";
 import { temporaryDirectory } from "../support/temporary-directory.ts";
@@ -36,7 +36,7 @@ const onlyParsed = /^--(version|check-config|proxy|discovery(-srv|-endpoints)?|d
 const stackTrace = /(\n|\\n) {4}at |Node\.js v\d|\(node:\d+\) \w*Warning/;
 
 function listFlags(): string[] {
-  return settingNames.map(rowOf).flatMap(({ flag, kind }) => {
+  return settingNames.map(findRow).flatMap(({ flag, kind }) => {
     const usual = kind.name === "choice" ? kind.allowed.split(/[ ,"]+/) : (valuesByKind[kind.name] ?? numbers);
     return [...usual, ...(valuesByFlag[flag] ?? [])].map((value) => `--${flag}=${value}`);
   });

@@ -7,7 +7,7 @@ import type { Call, Traffic } from "../../bench/steady/traffic.ts";
 import { Client } from "../../src/client/library/index.ts";
 import { ClientError, LightClient } from "../../src/client/light/index.ts";
 import { etcdserverpb, services } from "../../src/wire/protobuf/index.ts";
-import { patience } from "../lifecycle/host.ts";
+import { hangTimeout } from "../lifecycle/host.ts";
 import { appUser } from "../lifecycle/site.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { Ledger } from "./ledger.ts";
@@ -74,7 +74,7 @@ export class Load {
   async verify(): Promise<number> {
     const revision = await this.#fetchRevision();
     for (const { client, ledger } of this.#watchers) {
-      await eventually("the watch catches up", async () => ledger.revision >= revision, patience);
+      await eventually("the watch catches up", async () => ledger.revision >= revision, hangTimeout);
       const pairs = await client.getAll({ prefix: this.#traffic.prefix }).toArray();
       ledger.compare(
         pairs.map(({ key, modRevision, valueBytes }) => ({ key, revision: modRevision, value: valueBytes })),
@@ -111,7 +111,7 @@ export class Load {
         return response;
       } catch (error) {
         const isRetryable = error instanceof ClientError && (error.isTransient || /too many/.test(error.message));
-        if (!isRetryable || performance.now() - startMs > patience.withinMs) throw error;
+        if (!isRetryable || performance.now() - startMs > hangTimeout.withinMs) throw error;
       }
     }
   };

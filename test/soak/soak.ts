@@ -7,7 +7,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { pace } from "../../bench/steady/pace.ts";
 import { processUsage } from "../../bench/usage.ts";
 import { lastRecorded } from "../admin/backup/recording.ts";
-import { type Host, patience } from "../lifecycle/host.ts";
+import { type Host, hangTimeout } from "../lifecycle/host.ts";
 import { appUser, type Site } from "../lifecycle/site.ts";
 import { eventually } from "../support/cluster/eventually.ts";
 import { EtcdProcess } from "../support/etcd-process.ts";
@@ -65,7 +65,7 @@ export async function soak(site: Site, options: SoakOptions): Promise<void> {
   await eventually(
     "all changes are recorded",
     async () => (await lastRecorded(m1.at("backups"))) >= revision,
-    patience,
+    hangTimeout,
   );
   console.log(`No write or event of ${revision} revisions is lost. Medians of each quarter:`);
   assert.deepEqual(reportTrends(samples), [], "these measurements trend upwards");
@@ -163,7 +163,7 @@ async function renewCertificates(site: Site): Promise<void> {
   await eventually(
     "all certificates are renewed",
     async () => !readSerials().some((one) => before.includes(one)),
-    patience,
+    hangTimeout,
   );
 }
 

@@ -8,7 +8,7 @@ import { etcdctl } from "../../../src/bin/etcdctl/commands.ts";
 import { etcdutl } from "../../../src/bin/etcdutl/commands.ts";
 import { commandPath } from "../../../src/platform/cli/command.ts";
 import { toVariableName } from "../../../src/platform/config/table/setting.ts";
-import { flagsOf, rowOf, settingNames } from "../../../src/platform/config/table/settings-table.ts";
+import { findRow, flagsOf, settingNames } from "../../../src/platform/config/table/settings-table.ts";
 import { skipOutsideCi } from "../../../test/support/skip.ts";
 import { pages } from "../contents.ts";
 import { isInstalled } from "../tools.ts";
@@ -19,7 +19,7 @@ const made = pages(1_700_000_000);
 
 test("the pages of etcd have every flag and variable", () => {
   for (const name of settingNames) {
-    const row = rowOf(name);
+    const row = findRow(name);
     for (const flag of flagsOf(name)) assert.ok(made.get("man8/etcd.8")!.includes(escaped(flag)), flag);
     if (row.environment === false) continue;
     assert.ok(made.get("man5/etcd.conf.5")!.includes(bold(toVariableName(row.flag))), row.flag);

@@ -2,9 +2,9 @@
 import { formatNotes } from "../../../src/platform/config/help.ts";
 import { type Group, groups, toVariableName } from "../../../src/platform/config/table/setting.ts";
 import {
+  findRow,
   flagsOf,
   ignoredFlags,
-  rowOf,
   type SettingName,
   settingNames,
 } from "../../../src/platform/config/table/settings-table.ts";
@@ -18,14 +18,14 @@ export interface PageDate {
 
 function formatGroups(itemOf: (name: SettingName) => string): string {
   const parts = (Object.keys(groups) as Group[]).map((group) => {
-    const items = settingNames.filter((name) => rowOf(name).group === group).map(itemOf);
+    const items = settingNames.filter((name) => findRow(name).group === group).map(itemOf);
     return items.join("") === "" ? "" : subsection(groups[group]) + items.join("");
   });
   return parts.join("");
 }
 
 function flagItem(name: SettingName): string {
-  const row = rowOf(name);
+  const row = findRow(name);
   const value = row.kind.isSwitch === true ? "" : `=${italic(row.kind.name)}`;
   const also = flagsOf(name)
     .slice(1)
@@ -40,7 +40,7 @@ function flagItem(name: SettingName): string {
 }
 
 function variableItem(name: SettingName): string {
-  const row = rowOf(name);
+  const row = findRow(name);
   if (row.environment === false) return "";
   const fallback = row.default === "" ? "" : ` Default: ${row.default}.`;
   return item(`${bold(toVariableName(row.flag))}=${italic(row.kind.name)}`, `${formatNotes(row)}.${fallback}`);

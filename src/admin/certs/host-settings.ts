@@ -80,10 +80,10 @@ export function describeHost(settings: Settings, directory: string): HostSetting
   ];
   // With DNS discovery, peers may require the domain as a SAN.
   const domain = settings.discoverySrv === "" ? [] : [settings.discoverySrv];
-  const own: MemberHosts = { name, hosts: withLoopbackHosts([...hostsOf(urls), ...domain]) };
+  const own: MemberHosts = { name, hosts: withLoopbackHosts([...listHosts(urls), ...domain]) };
   const others = initialCluster
     .filter((member) => member.name !== name)
-    .map((member) => ({ name: member.name, hosts: withLoopbackHosts(hostsOf(member.peerUrls)) }));
+    .map((member) => ({ name: member.name, hosts: withLoopbackHosts(listHosts(member.peerUrls)) }));
   return {
     ...own,
     files: configuredFiles(settings, filesIn(directory, name)),
@@ -116,7 +116,7 @@ async function resolveSettings(file: string): Promise<SettingsCheck> {
   return checkSettings({ argv, env: {}, readFile }, environment);
 }
 
-function hostsOf(urls: readonly EtcdUrl[]): string[] {
+function listHosts(urls: readonly EtcdUrl[]): string[] {
   const hosts = urls.flatMap((url) => (url.kind === "tcp" ? [url.host] : []));
   return [...new Set(hosts)].filter((host) => !isWildcard(host));
 }

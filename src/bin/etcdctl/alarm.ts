@@ -55,7 +55,7 @@ function printAlarms(output: Output, message: etcdserverpb.AlarmResponse): void 
       headerFields(text, message.header);
       for (const { memberId, alarm } of message.alarms) {
         text.line(`"MemberID" : ${memberId}`);
-        text.line(`"AlarmType" : ${nameOf(alarm)}`);
+        text.line(`"AlarmType" : ${formatName(alarm)}`);
         text.line();
       }
     },
@@ -65,9 +65,9 @@ function printAlarms(output: Output, message: etcdserverpb.AlarmResponse): void 
 /** Protobuf's text format: zero fields are left out, and each field is followed by a space. */
 function compactText({ memberId, alarm }: etcdserverpb.AlarmMember): string {
   const member = memberId === 0n ? "" : `memberID:${memberId} `;
-  return alarm === AlarmType.NONE ? member : `${member}alarm:${nameOf(alarm)} `;
+  return alarm === AlarmType.NONE ? member : `${member}alarm:${formatName(alarm)} `;
 }
 
-function nameOf(alarm: number): string {
+function formatName(alarm: number): string {
   return enumName(AlarmType, alarm);
 }

@@ -47,7 +47,7 @@ export async function tree(invocation: CliInvocation): Promise<void> {
     if (format === "json") text.raw('{"changed":false,"entries":[');
     for (let found = await scan.next(); found.done !== true; ) {
       const { name, isPrefix } = shownAt(found.value.key, levels, depth);
-      const parts = partsOf(name, levelEnds(name, levels));
+      const parts = splitIntoParts(name, levelEnds(name, levels));
       const paths = parts.map(({ path }) => path);
       const common = paths.findIndex((path, level) => above[level]?.equals(path) !== true);
       for (const [level, { path, text: part }] of parts.entries()) {
@@ -73,7 +73,7 @@ interface Part {
   readonly text: Buffer;
 }
 
-function partsOf(name: Buffer, ends: readonly number[]): Part[] {
+function splitIntoParts(name: Buffer, ends: readonly number[]): Part[] {
   return ends.map((end, level) => ({
     path: name.subarray(0, end),
     text: name.subarray(level === 0 ? 0 : ends[level - 1]!, end),

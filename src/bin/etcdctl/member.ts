@@ -155,16 +155,16 @@ export async function listMembers(invocation: CliInvocation): Promise<void> {
       codec: MemberListResponse,
       message,
       simple(text) {
-        for (const row of rowsOf(message)) text.line(row.join(", "));
+        for (const row of formatRows(message)) text.line(row.join(", "));
       },
       fields: (text) => fieldLines(text, message),
-      table: () => asciiTable(columns, rowsOf(message)),
+      table: () => asciiTable(columns, formatRows(message)),
       json: () => (output.isHex ? jsonWithHexIds(message) : messageJson(MemberListResponse, message)),
     });
   });
 }
 
-function rowsOf({ members }: Response): string[][] {
+function formatRows({ members }: Response): string[][] {
   return members.map(({ id, name, peerUrls, clientUrls, isLearner }) => [
     id.toString(16),
     name === "" ? "unstarted" : "started",

@@ -261,7 +261,7 @@ export function* splitIntoBatches(
   let batch: Operation[] = [];
   let bytes = 0;
   for (const operation of operations) {
-    const size = sizeOf(operation);
+    const size = countBytes(operation);
     if (batch.length > 0 && (batch.length >= operationsMax || bytes + size > bytesMax)) {
       yield batch;
       batch = [];
@@ -273,7 +273,7 @@ export function* splitIntoBatches(
   if (batch.length > 0) yield batch;
 }
 
-function sizeOf({ requestPut, requestDeleteRange }: Operation): number {
+function countBytes({ requestPut, requestDeleteRange }: Operation): number {
   const key = requestPut?.key ?? requestDeleteRange?.key;
   return (key?.length ?? 0) + (requestPut?.value.length ?? 0);
 }

@@ -85,14 +85,14 @@ export function messageJson<T extends AnyMessage>(codec: Codec<T>, message: T): 
 
 /** The members of that object, without its braces. */
 export function messageJsonMembers<T extends AnyMessage>(codec: Codec<T>, message: T): string[] {
-  return membersOf(codec as unknown as AnyCodec, message);
+  return formatFields(codec as unknown as AnyCodec, message);
 }
 
 function objectJson(codec: AnyCodec, message: AnyMessage): string {
-  return `{${membersOf(codec, message).join(",")}}`;
+  return `{${formatFields(codec, message).join(",")}}`;
 }
 
-function membersOf(codec: AnyCodec, message: AnyMessage): string[] {
+function formatFields(codec: AnyCodec, message: AnyMessage): string[] {
   return codec.fields.flatMap((field) => {
     const value = fieldValue(message, field);
     if (isEmpty(value)) return [];

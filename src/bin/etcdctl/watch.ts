@@ -201,7 +201,7 @@ export function parseWatchSpec({ args, argsBeforeDash, flags }: WatchWords, envi
   return {
     program,
     options: {
-      ...keysOf({ key, end, isPrefix }),
+      ...parseKeyRange({ key, end, isPrefix }),
       startRevision: Math.max(0, flags.number("rev")),
       prevKv: flags.bool("prev-kv"),
       progressNotify: flags.bool("progress-notify"),
@@ -216,7 +216,7 @@ interface KeyWords {
   readonly isPrefix: boolean;
 }
 
-function keysOf({ key, end, isPrefix }: KeyWords): Pick<WatchOptions, "key" | "rangeEnd"> {
+function parseKeyRange({ key, end, isPrefix }: KeyWords): Pick<WatchOptions, "key" | "rangeEnd"> {
   const bytes = Buffer.from(key);
   if (isPrefix) return prefixRange(bytes);
   return end === undefined ? { key: bytes } : { key: bytes, rangeEnd: Buffer.from(end) };

@@ -49,7 +49,7 @@ async function restore(path: string, invocation: CliInvocation): Promise<void> {
   const name = flags.text("name");
   const first = firstMembers({
     name,
-    initialCluster: initialClusterOf(flags),
+    initialCluster: chooseInitialCluster(flags),
     token: flags.text("initial-cluster-token"),
     advertisePeerUrls: await resolveAdvertised(flags),
   });
@@ -94,7 +94,7 @@ async function restore(path: string, invocation: CliInvocation): Promise<void> {
 }
 
 /** For a single member the list is its name and its own URLs. */
-function initialClusterOf(flags: CliInvocation["flags"]): string {
+function chooseInitialCluster(flags: CliInvocation["flags"]): string {
   if (flags.isGiven("initial-cluster")) return flags.text("initial-cluster");
   const urls = flags.text("initial-advertise-peer-urls").split(",");
   return urls.map((url) => `${flags.text("name")}=${url}`).join(",");
@@ -103,7 +103,7 @@ function initialClusterOf(flags: CliInvocation["flags"]): string {
 /** The advertised URLs as the initial cluster writes them, which may have names for the same addresses. */
 async function resolveAdvertised(flags: CliInvocation["flags"]): Promise<string> {
   const given = flags.text("initial-advertise-peer-urls");
-  const own = parseFirstMembers(initialClusterOf(flags), "").find(({ name }) => name === flags.text("name"));
+  const own = parseFirstMembers(chooseInitialCluster(flags), "").find(({ name }) => name === flags.text("name"));
   if (own === undefined) return given;
   const isSame = await leadToSameSockets([own.peerUrls, given.split(",")], lookupHost).catch(() => false);
   return isSame ? own.peerUrls.join() : given;

@@ -11,9 +11,9 @@ interface SystemError {
 }
 
 /** If several addresses were tried, the first one's error is used. */
-function systemErrorOf(error: unknown): SystemError | undefined {
+function findSystemError(error: unknown): SystemError | undefined {
   if (error instanceof AggregateError && error.errors.length > 0) {
-    return systemErrorOf(error.errors[0]);
+    return findSystemError(error.errors[0]);
   }
   if (!(error instanceof Error) || !("code" in error)) return undefined;
   const address = "address" in error ? String(error.address) : undefined;
@@ -28,16 +28,16 @@ export function formatDialError(endpoint: Endpoint, error: unknown): string {
 }
 
 function formatCause(endpoint: Endpoint, error: unknown): string {
-  const system = systemErrorOf(error);
+  const system = findSystemError(error);
   const text = formatSystemError(system?.code ?? "");
   if (endpoint.kind === "unix") {
-    return `dial unix ${endpoint.path}: connect: ${text ?? messageOf(error)}`;
+    return `dial unix ${endpoint.path}: connect: ${text ?? describeError(error)}`;
   }
   if (system?.code === "ENOTFOUND") return `dial tcp: lookup ${endpoint.host}: no such host`;
   const address = formatHostPort(system?.address ?? endpoint.host, endpoint.port);
-  return `dial tcp ${address}: ${text === undefined ? messageOf(error) : `connect: ${text}`}`;
+  return `dial tcp ${address}: ${text === undefined ? describeError(error) : `connect: ${text}`}`;
 }
 
-function messageOf(error: unknown): string {
+function describeError(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

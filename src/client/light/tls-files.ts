@@ -79,13 +79,13 @@ export class TlsFiles {
   /** @throws {TlsFileError} */
   constructor(options: TlsOptions) {
     this.#options = options;
-    this.#fingerprint = fingerprintOf(options);
+    this.#fingerprint = fingerprintFiles(options);
     this.#material = readTlsFiles(options);
   }
 
   /** Files may be replaced one after another: the old contents stay in use until the new ones can be read and match. */
   get current(): TlsMaterial {
-    const fingerprint = fingerprintOf(this.#options);
+    const fingerprint = fingerprintFiles(this.#options);
     if (fingerprint === this.#fingerprint) return this.#material;
     try {
       this.#material = readTlsFiles(this.#options);
@@ -97,7 +97,7 @@ export class TlsFiles {
   }
 }
 
-function fingerprintOf({ caFile, certFile, keyFile }: TlsOptions): string {
+function fingerprintFiles({ caFile, certFile, keyFile }: TlsOptions): string {
   const paths = [caFile, certFile, keyFile].filter((path) => path !== undefined);
   return paths.map(readFingerprintSync).join(" ");
 }

@@ -31,10 +31,10 @@ function isSameOrigin({ headers, host }: HttpRequest): boolean {
   const site = headers.get("sec-fetch-site");
   if (site !== undefined) return site === "same-origin" || site === "none";
   const origin = headers.get("origin");
-  return origin === undefined || hostOf(origin) === host.toLowerCase();
+  return origin === undefined || parseHost(origin) === host.toLowerCase();
 }
 
-function hostOf(origin: string): string | undefined {
+function parseHost(origin: string): string | undefined {
   return URL.canParse(origin) ? new URL(origin).host : undefined;
 }
 

@@ -35,7 +35,7 @@ const [t0, t1, t2, t3, t4, t5, t6, t7] = tables as [
 let viewed: Uint8Array = new Uint8Array(0);
 let view = new DataView(viewed.buffer);
 
-function viewOf(bytes: Uint8Array): DataView {
+function toDataView(bytes: Uint8Array): DataView {
   if (bytes !== viewed) {
     viewed = bytes;
     view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -62,7 +62,7 @@ export function crc32c(previous: number, bytes: Uint8Array, start = 0, end = byt
   if (accelerated !== undefined && end - start >= acceleratedBytesMin) {
     return accelerated(previous >>> 0, bytes.subarray(start, end));
   }
-  const words = viewOf(bytes);
+  const words = toDataView(bytes);
   let crc = ~previous;
   let at = start;
   for (const last = end - 8; at <= last; at += 8) {

@@ -42,12 +42,12 @@ function commandLine({ name, short }: Command): string {
 
 function flagLines(flags: readonly Flag[]): string[] {
   const shown = flags.filter(({ hidden }) => !hidden).toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const names = shown.map(nameOf);
+  const names = shown.map(formatName);
   const columns = Math.max(...names.map(({ length }) => length));
   return shown.map((flag, n) => `${names[n]!.padEnd(columns)}   ${flag.help}${defaultOf(flag)}`);
 }
 
-function nameOf(flag: Flag): string {
+function formatName(flag: Flag): string {
   const short = flag.short === undefined ? "      " : `  -${flag.short}, `;
   const type = valueWhenBare(flag) === undefined ? ` ${flag.kind}` : "";
   return `${short}--${flag.name}${type}`;

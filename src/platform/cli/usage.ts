@@ -18,7 +18,7 @@ export function usageText(program: Program, path: readonly Command[]): string {
     section("USAGE", `\t${commandPath(path)}${operands} [flags]\n`),
     isRoot ? section("VERSION", `\t${program.version}\n`) : "",
     listed.length > 0 ? section("API VERSION", `\t${program.apiVersion}\n`) : "",
-    listed.length > 0 ? `\n${section("COMMANDS", listed.map(lineOf).join(""))}` : "",
+    listed.length > 0 ? `\n${section("COMMANDS", listed.map(formatLine).join(""))}` : "",
     command.long === undefined ? "" : section("DESCRIPTION", indented(command.long)),
     section("OPTIONS", flagLines(own)),
     inherited.length > 0 ? section("GLOBAL OPTIONS", flagLines(inherited)) : "",
@@ -60,7 +60,7 @@ function visibleBelow(command: Command, before = ""): Listed[] {
     });
 }
 
-function lineOf({ name, command }: Listed): string {
+function formatLine({ name, command }: Listed): string {
   return `\t${name}\t${command.short}\n`;
 }
 

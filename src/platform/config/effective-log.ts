@@ -3,7 +3,7 @@ import type { Resolved } from "./rules/rule.ts";
 import type { Provenance } from "./settings.ts";
 import { redactValue } from "./settings.ts";
 import { describeSource } from "./source.ts";
-import { rowOf, type SettingName, settingNames } from "./table/settings-table.ts";
+import { findRow, type SettingName, settingNames } from "./table/settings-table.ts";
 
 /** Message of the log line at the start that lists all settings. */
 export const effectiveSettingsMessage = "effective settings";
@@ -18,15 +18,15 @@ export function effectiveSettingsFields(resolved: Resolved): LogFields {
   for (const name of settingNames) {
     const { source } = resolved.provenance[name];
     const value = effectiveText(resolved, name);
-    if (source.kind === "default") byDefault[rowOf(name).flag] = value;
-    else given[rowOf(name).flag] = { value, from: describeSource(source) };
+    if (source.kind === "default") byDefault[findRow(name).flag] = value;
+    else given[findRow(name).flag] = { value, from: describeSource(source) };
   }
   return { given, default: byDefault };
 }
 
 function effectiveText({ settings, provenance }: Resolved, name: SettingName): string {
   if (name === "autoCompactionRetention") return provenance[name].given;
-  return redactValue(name, rowOf(name).kind.format(settings[name]));
+  return redactValue(name, findRow(name).kind.format(settings[name]));
 }
 
 /**

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { rowOf, settingByVariable } from "./table/settings-table.ts";
+import { findRow, settingByVariable } from "./table/settings-table.ts";
 import { runIn } from "./testing/resolve-in-test.ts";
 
 const path = "/etc/etcd/etcd.conf";
@@ -37,7 +37,7 @@ test("a line shows the default unless its comment calls it an example", () => {
   for (const block of text.split("\n\n")) {
     if (/for example/i.test(block)) continue;
     for (const [, variable = "", value = ""] of block.matchAll(commented)) {
-      const { kind, default: fallback } = rowOf(settingByVariable.get(variable)!.name);
+      const { kind, default: fallback } = findRow(settingByVariable.get(variable)!.name);
       assert.equal(kind.format(kind.parse(value)), kind.format(kind.parse(fallback)), variable);
     }
   }

@@ -1,10 +1,10 @@
 import type { Settings } from "./settings.ts";
-import { rowOf, settingNames } from "./table/settings-table.ts";
+import { findRow, settingNames } from "./table/settings-table.ts";
 import { type Feature, featureStages, featureSwitch } from "./values/feature-gates.ts";
 
 /** Whether a feature gate is on: by feature-gates, by the older setting that it replaces, or by default. */
 export function isFeatureEnabled(settings: Settings, feature: Feature): boolean {
-  const older = settingNames.find((name) => rowOf(name).feature === feature);
+  const older = settingNames.find((name) => findRow(name).feature === feature);
   if (older !== undefined) return settings[older] === true;
   return featureSwitch(settings.featureGates, feature) ?? featureStages[feature] === "beta";
 }

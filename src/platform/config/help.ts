@@ -1,6 +1,6 @@
 // The output of `etcd --help`, made from the table. Every name of every setting is in it exactly once with its dashes.
 import { type Group, groups, type Setting, toVariableName } from "./table/setting.ts";
-import { flagsOf, ignoredFlags, rowOf, settingNames } from "./table/settings-table.ts";
+import { findRow, flagsOf, ignoredFlags, settingNames } from "./table/settings-table.ts";
 
 const lineCharsMax = 100;
 const indent = "      ";
@@ -24,8 +24,8 @@ export function helpText(): string {
 }
 
 function formatSection(group: Group): string {
-  const names = settingNames.filter((name) => rowOf(name).group === group);
-  return `${groups[group]}:\n${names.map((name) => formatEntry(rowOf(name), flagsOf(name))).join("")}`;
+  const names = settingNames.filter((name) => findRow(name).group === group);
+  return `${groups[group]}:\n${names.map((name) => formatEntry(findRow(name), flagsOf(name))).join("")}`;
 }
 
 function formatEntry(row: Setting<unknown>, flags: readonly string[]): string {

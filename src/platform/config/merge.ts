@@ -4,7 +4,7 @@ import { ConfigError, quote } from "./config-error.ts";
 import type { ConfigWarning, Given } from "./readers/parsed-source.ts";
 import { type Origin, type Provenance, redactValue } from "./settings.ts";
 import { describeSource } from "./source.ts";
-import { rowOf, type SettingName, type SettingValues, settingNames, settingsTable } from "./table/settings-table.ts";
+import { findRow, type SettingName, type SettingValues, settingNames, settingsTable } from "./table/settings-table.ts";
 import { featureSwitch } from "./values/feature-gates.ts";
 import { ValueError } from "./values/kind.ts";
 
@@ -20,7 +20,7 @@ export interface Merged {
 
 /** @throws {ConfigError} If the text is not a valid value of the setting. */
 export function parseGiven(given: Given): unknown {
-  const { kind, emptyIsDefault, default: fallback } = rowOf(given.setting);
+  const { kind, emptyIsDefault, default: fallback } = findRow(given.setting);
   if (given.text === "" && emptyIsDefault) return kind.parse(fallback);
   try {
     if (given.text.includes("\0")) throw new ValueError("the value contains a NUL character");
@@ -63,7 +63,7 @@ export function merge(givens: readonly Given[]): Merged {
       }
     }
     values[name] = effective(name, winner);
-    provenance[name] = originOf(name, winner);
+    provenance[name] = findOrigin(name, winner);
   }
   assert(
     settingNames.every((name) => name in values),
@@ -77,28 +77,28 @@ function expandFeatureGates(given: ParsedGiven): ParsedGiven[] {
   if (given.setting !== "featureGates") return [];
   const gates = settingsTable.featureGates.kind.parse(given.text);
   return settingNames.flatMap((setting) => {
-    const { feature } = rowOf(setting);
+    const { feature } = findRow(setting);
     const value = feature === undefined ? undefined : featureSwitch(gates, feature);
     return value === undefined ? [] : [{ ...given, setting, text: String(value), value }];
   });
 }
 
 function effective(name: SettingName, winner: ParsedGiven | undefined): unknown {
-  const { kind, default: fallback, zeroMeans } = rowOf(name);
+  const { kind, default: fallback, zeroMeans } = findRow(name);
   const value = winner === undefined ? kind.parse(fallback) : winner.value;
   return value === 0 && zeroMeans !== undefined ? kind.parse(zeroMeans) : value;
 }
 
-function originOf(name: SettingName, winner: ParsedGiven | undefined): Origin {
+function findOrigin(name: SettingName, winner: ParsedGiven | undefined): Origin {
   if (winner === undefined) {
-    const row = rowOf(name);
+    const row = findRow(name);
     return { source: { kind: "default" }, flag: row.flag, given: row.default };
   }
   return { source: winner.source, flag: winner.flag, given: redactValue(name, winner.text) };
 }
 
 function differ(one: ParsedGiven, other: ParsedGiven): boolean {
-  const { kind } = rowOf(one.setting);
+  const { kind } = findRow(one.setting);
   return kind.format(one.value) !== kind.format(other.value);
 }
 
@@ -121,7 +121,7 @@ function overridden(winner: ParsedGiven, other: ParsedGiven): ConfigWarning {
 
 /** For renamed settings, the table has the present name; feature-gates replaces the flags that it covers. */
 function conflictingNames(winner: ParsedGiven, other: ParsedGiven): ConfigError {
-  const row = rowOf(winner.setting);
+  const row = findRow(winner.setting);
   const present = [winner, other].some((given) => given.flag === "feature-gates") ? "feature-gates" : row.flag;
   const [newer, older] = winner.flag === present ? [winner, other] : [other, winner];
   const olderValue = quote(redactValue(older.setting, older.text));

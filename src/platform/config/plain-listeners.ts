@@ -1,6 +1,6 @@
 import { isLoopback } from "../address/index.ts";
 import type { Settings } from "./settings.ts";
-import { rowOf } from "./table/settings-table.ts";
+import { findRow } from "./table/settings-table.ts";
 
 /** Logged once when a member starts with such listeners. */
 export const plainListenersMessage =
@@ -19,6 +19,6 @@ export function plainListeners(
   return (["listenClientUrls", "listenClientHttpUrls", "listenPeerUrls"] as const).flatMap((name) =>
     settings[name]
       .filter((url) => url.scheme === "http" && !isLoopback(url.host))
-      .map(({ href }) => ({ flag: rowOf(name).flag, url: href })),
+      .map(({ href }) => ({ flag: findRow(name).flag, url: href })),
   );
 }

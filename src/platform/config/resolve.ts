@@ -14,7 +14,7 @@ import { validate } from "./rules/validate.ts";
 import type { Provenance, Settings } from "./settings.ts";
 import { describeSource } from "./source.ts";
 import type { Setting } from "./table/setting.ts";
-import { rowOf, settingNames, settingsTable } from "./table/settings-table.ts";
+import { findRow, settingNames, settingsTable } from "./table/settings-table.ts";
 import type { CheckForm } from "./values/check-form.ts";
 import { versionText } from "./version.ts";
 
@@ -157,7 +157,7 @@ function without(givens: readonly Given[], one: Given): Given[] {
 }
 
 function isSecuritySetting({ setting }: Given): boolean {
-  return ["security", "auth"].includes(rowOf(setting).group);
+  return ["security", "auth"].includes(findRow(setting).group);
 }
 
 function findErrors(sources: Sources): readonly ConfigError[] {
@@ -225,7 +225,7 @@ function nestedFileWarnings(file: ParsedSource): ConfigWarning[] {
 function suspiciousValueWarnings({ provenance }: Resolved): ConfigWarning[] {
   return settingNames.flatMap((name) => {
     const { flag, given, source } = provenance[name];
-    const hint = source.kind === "default" ? undefined : describeSuspiciousValue(given, rowOf(name));
+    const hint = source.kind === "default" ? undefined : describeSuspiciousValue(given, findRow(name));
     if (hint === undefined) return [];
     return [{ message: hint, fields: { setting: flag, given, from: describeSource(source) } }];
   });

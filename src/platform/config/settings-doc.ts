@@ -1,7 +1,7 @@
 // docs/reference/settings.md, made from the table.
 import { formatNotes } from "./help.ts";
 import { type Group, groups, toVariableName } from "./table/setting.ts";
-import { flagsOf, ignoredFlags, rowOf, type SettingName, settingNames } from "./table/settings-table.ts";
+import { findRow, flagsOf, ignoredFlags, type SettingName, settingNames } from "./table/settings-table.ts";
 
 const opening = `# Settings
 
@@ -22,13 +22,13 @@ export function settingsMarkdown(): string {
 }
 
 function formatSection(group: Group): string {
-  const rows = settingNames.filter((name) => rowOf(name).group === group).map(formatRow);
+  const rows = settingNames.filter((name) => findRow(name).group === group).map(formatRow);
   const head = "| Flag | Variable | YAML key | Type | Default | Meaning |\n|---|---|---|---|---|---|";
   return `## ${groups[group]}\n\n${head}\n${rows.join("\n")}\n`;
 }
 
 function formatRow(name: SettingName): string {
-  const row = rowOf(name);
+  const row = findRow(name);
   const flags = flagsOf(name);
   const also = flags.slice(1).map((flag) => `\`--${flag}\``);
   const meaning = formatNotes(row) + (also.length > 0 ? `. Also: ${also.join(", ")}` : "");

@@ -1,6 +1,6 @@
 import { redactCredentials } from "../base/index.ts";
 import type { Source } from "./source.ts";
-import { rowOf, type SettingName, type SettingValues } from "./table/settings-table.ts";
+import { findRow, type SettingName, type SettingValues } from "./table/settings-table.ts";
 import type { AutoCompactionRetention } from "./values/auto-compaction.ts";
 
 /**
@@ -24,5 +24,5 @@ export type Provenance = Readonly<Record<SettingName, Origin>>;
 
 /** The text of a setting for logs and messages. */
 export function redactValue(name: SettingName, text: string): string {
-  return rowOf(name).secret === true && text !== "" ? "***" : redactCredentials(text);
+  return findRow(name).secret === true && text !== "" ? "***" : redactCredentials(text);
 }

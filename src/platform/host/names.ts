@@ -11,7 +11,7 @@ export async function pathExists(path: string): Promise<boolean> {
     await stat(path);
     return true;
   } catch (error) {
-    const code = codeOf(error);
+    const code = readErrorCode(error);
     if (code === "ENOENT" || code === "ENOTDIR") return false;
     throw error;
   }
@@ -53,7 +53,7 @@ export async function makeDurableDirectory(
 
 /** A directory that this user may not open was not created by this program, nor were its parents. */
 function isForeign(error: unknown): boolean {
-  const code = codeOf(error);
+  const code = readErrorCode(error);
   return code === "EACCES" || code === "EPERM" || code === "EROFS";
 }
 
@@ -62,11 +62,11 @@ function isForeign(error: unknown): boolean {
  * better than none. A member's WAL does not get this far: it fails if any sync does.
  */
 function isUnsyncable(error: unknown): boolean {
-  const code = codeOf(error);
+  const code = readErrorCode(error);
   return code === "EINVAL" || code === "ENOTSUP";
 }
 
-function codeOf(error: unknown): unknown {
+function readErrorCode(error: unknown): unknown {
   return error instanceof Error && "code" in error ? error.code : undefined;
 }
 

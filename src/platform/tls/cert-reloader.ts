@@ -41,7 +41,7 @@ export class CertReloader {
 
   /** @throws {TlsFileError} If a file cannot be used. */
   static async open(options: CertReloaderOptions): Promise<CertReloader> {
-    const watcher = await FileWatcher.open(pathsOf(options.files), { clock: options.clock, pollIntervalMs });
+    const watcher = await FileWatcher.open(listPaths(options.files), { clock: options.clock, pollIntervalMs });
     const credentials = await readCredentials(options.files, createFileDeps(options));
     return new CertReloader(options, credentials, watcher);
   }
@@ -103,7 +103,7 @@ export class CertReloader {
       return;
     }
     this.#failure = undefined;
-    const paths = [...new Set(pathsOf(files))];
+    const paths = [...new Set(listPaths(files))];
     if (paths.length > 0) logger.info("reloaded the TLS files", { side, files: paths });
     for (const listener of this.#listeners) listener(this.#credentials);
   }
@@ -129,6 +129,6 @@ function createFileDeps({ readFile, clock }: CertReloaderOptions): FileDeps {
   return { readFile, nextTurn: () => clock.yield() };
 }
 
-function pathsOf(files: TlsFiles): string[] {
+function listPaths(files: TlsFiles): string[] {
   return Object.values(files).map(({ path }) => path);
 }

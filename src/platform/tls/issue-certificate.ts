@@ -84,8 +84,8 @@ function fillCertificate(
   certificate.serialNumber = serialNumber();
   certificate.validity.notBefore = request.from;
   certificate.validity.notAfter = request.to;
-  certificate.setSubject(attributesOf(request.subject));
-  certificate.setIssuer(attributesOf(issuer.subject));
+  certificate.setSubject(toAttributes(request.subject));
+  certificate.setIssuer(toAttributes(issuer.subject));
   const altNames = hosts.map((host) => (isIP(host) === 0 ? { type: 2, value: host } : { type: 7, ip: host }));
   certificate.setExtensions([
     { name: "basicConstraints", critical: true, cA: isCa },
@@ -116,7 +116,7 @@ function serialNumber(): string {
 /** X.680, table 1. */
 const utf8StringTag: number = 12;
 
-function attributesOf(parts: SubjectParts): pki.CertificateField[] {
+function toAttributes(parts: SubjectParts): pki.CertificateField[] {
   return parts.map(([shortName, value]) => ({ shortName, value, valueTagClass: utf8StringTag }));
 }
 

@@ -43,7 +43,7 @@ export function issueRevocationList(
     sequence,
     encodeDer(integer, Buffer.from([1])),
     algorithm,
-    subjectOf(certificate),
+    readSubject(certificate),
     time(from),
     time(nextUpdate),
     // An empty list must be left out.
@@ -67,7 +67,7 @@ export function isRevocationListOf(caBundle: readonly X509Certificate[], bytes: 
 }
 
 /** The exact bytes of the name: the sixth part of a TBSCertificate. */
-function subjectOf({ raw }: X509Certificate): Buffer {
+function readSubject({ raw }: X509Certificate): Buffer {
   const { content } = derValueAt(derValueAt(raw, 0).content, 0);
   const { tag, content: name } = [...derValuesIn(content)][5]!;
   return encodeDer(tag, name);

@@ -11,7 +11,7 @@ import {
 } from "../../wire/grpc/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type AuditLine, extractSubject, type Subject, truncateName } from "./audit-line.ts";
-import { commonNameOf } from "./call-credentials.ts";
+import { findCommonName } from "./call-credentials.ts";
 import { onWrite } from "./call-writes.ts";
 import { ListSource } from "./long-lists.ts";
 import { ResponseSource } from "./response-source.ts";
@@ -183,7 +183,7 @@ export class AuditLog {
     const line: AuditLine = {
       time: new Date(clock.wallMs()).toISOString(),
       user,
-      certificate: truncateName(commonNameOf(peer)),
+      certificate: truncateName(findCommonName(peer)),
       remote,
       ...rest,
     };

@@ -14,7 +14,7 @@ export function tokenIn(metadata: ServerCall["metadata"]): string | undefined {
 }
 
 /** As in Go, the last of several CNs is used. */
-export function commonNameOf(peer: ServerCall["peer"]): string | undefined {
+export function findCommonName(peer: ServerCall["peer"]): string | undefined {
   return peer.commonNames[0];
 }
 
@@ -22,7 +22,7 @@ export function extractCredentials({ metadata, peer }: Call): CallCredentials {
   return {
     token: tokenIn(metadata),
     /** A JSON gateway forwards calls over its own connection, so the certificate is not the client's. */
-    commonName: () => (metadata.get("grpcgateway-accept") === undefined ? commonNameOf(peer) : undefined),
+    commonName: () => (metadata.get("grpcgateway-accept") === undefined ? findCommonName(peer) : undefined),
   };
 }
 

@@ -44,10 +44,10 @@ function delimitedTag(field: number): number {
 }
 
 function writeDelimiterBefore(field: number, into: Buffer, { start, end }: Place): number {
-  return writeDelimiterOf(end - start, field, { into, end: start });
+  return writeDelimiter(end - start, field, { into, end: start });
 }
 
-function writeDelimiterOf(bytes: number, field: number, { into, end }: Writing): number {
+function writeDelimiter(bytes: number, field: number, { into, end }: Writing): number {
   const at = writeVarintBefore(bytes, into, end);
   into[at - 1] = delimitedTag(field);
   return at - 1;
@@ -231,7 +231,7 @@ function writeResultBefore(result: OperationResult, into: Buffer, end: number): 
 export function operationHead({ kind }: OperationResult, bytes: number): Buffer {
   const head = Buffer.alloc(20);
   const end = head.length;
-  const inner = writeDelimiterOf(bytes, operationFields[kind], { into: head, end });
-  const outer = writeDelimiterOf(end - inner + bytes, 3, { into: head, end: inner });
+  const inner = writeDelimiter(bytes, operationFields[kind], { into: head, end });
+  const outer = writeDelimiter(end - inner + bytes, 3, { into: head, end: inner });
   return head.subarray(outer);
 }

@@ -48,7 +48,7 @@ export function concurrencyServices(member: Member, clock: Clock): readonly Serv
         const send = call.send.bind(call);
         call.onDrain(await observe(member, { request, call, clock, send }));
       } catch (error) {
-        throw recipeStatusOf(error);
+        throw toRecipeStatus(error);
       }
     }),
   ];
@@ -60,10 +60,10 @@ function asClient<Request, Response>(
 ): (request: Request, call: ServerCall) => Promise<Response> {
   return (request, call) =>
     handle(request, call).catch((error: unknown) => {
-      throw recipeStatusOf(error);
+      throw toRecipeStatus(error);
     });
 }
 
-function recipeStatusOf(error: unknown): unknown {
+function toRecipeStatus(error: unknown): unknown {
   return error instanceof EtcdError ? new StatusError(StatusCode.unknown, error.message) : error;
 }

@@ -13,7 +13,7 @@ interface Ranged {
   readonly rangeEnd: Buffer;
 }
 
-function rangeOf({ key, rangeEnd }: Ranged): KeyRange {
+function toKeyRange({ key, rangeEnd }: Ranged): KeyRange {
   return { key: key.toString("latin1"), end: rangeEnd.toString("latin1") };
 }
 
@@ -30,12 +30,12 @@ function belowName(name: Buffer): KeyRange {
 
 function* rangesOfTxn(request: BoundedTxn): Iterable<KeyRange> {
   if (request === "too many operations") return;
-  yield* request.compare.map(rangeOf);
+  yield* request.compare.map(toKeyRange);
   for (const operation of [...request.success, ...request.failure]) {
     const { requestRange, requestPut, requestDeleteRange, requestTxn } = operation;
-    if (requestRange !== undefined) yield rangeOf(requestRange);
+    if (requestRange !== undefined) yield toKeyRange(requestRange);
     if (requestPut !== undefined) yield single(requestPut.key);
-    if (requestDeleteRange !== undefined) yield rangeOf(requestDeleteRange);
+    if (requestDeleteRange !== undefined) yield toKeyRange(requestDeleteRange);
     if (requestTxn !== undefined) yield* rangesOfTxn(requestTxn);
   }
 }
@@ -53,16 +53,16 @@ export function row<Request, Found>(
 const noKey = Buffer.alloc(0);
 
 const ranges: ReadonlyMap<string, Find<unknown, KeyRange>> = new Map([
-  row(KV.Range, (request) => [rangeOf(request)]),
-  row(KV.RangeStream, (request) => [rangeOf(request)]),
+  row(KV.Range, (request) => [toKeyRange(request)]),
+  row(KV.RangeStream, (request) => [toKeyRange(request)]),
   row(KV.Put, ({ key }) => [single(key)]),
-  row(KV.DeleteRange, (request) => [rangeOf(request)]),
+  row(KV.DeleteRange, (request) => [toKeyRange(request)]),
   row(KV.Txn, rangesOfTxn),
   row(services["etcdserverpb.Watch"].Watch, ({ createRequest }) =>
-    createRequest === undefined ? [] : [rangeOf(createRequest)],
+    createRequest === undefined ? [] : [toKeyRange(createRequest)],
   ),
-  row(Auth.RoleGrantPermission, ({ perm }) => (perm === undefined ? [] : [rangeOf(perm)])),
-  row(Auth.RoleRevokePermission, (request) => [rangeOf(request)]),
+  row(Auth.RoleGrantPermission, ({ perm }) => (perm === undefined ? [] : [toKeyRange(perm)])),
+  row(Auth.RoleRevokePermission, (request) => [toKeyRange(request)]),
   row(Locks.Lock, ({ name }) => [belowName(name)]),
   row(Locks.Unlock, ({ key }) => [single(key)]),
   row(Elections.Campaign, ({ name }) => [belowName(name)]),

@@ -15,7 +15,7 @@ interface RequestedPut {
   readonly bytes: number;
 }
 
-function putOf(key: Buffer, value: Buffer): RequestedPut {
+function describePut(key: Buffer, value: Buffer): RequestedPut {
   return { key: key.toString("latin1"), bytes: key.length + value.length };
 }
 
@@ -26,12 +26,12 @@ let placeholderLease = 0n;
  * The key that a lock or campaign creates. Without a lease the server creates one, so each such request has a new key.
  */
 function candidate(name: Buffer, lease: bigint, value: Buffer): RequestedPut {
-  return putOf(candidateKey(name, lease === 0n ? --placeholderLease : lease), value);
+  return describePut(candidateKey(name, lease === 0n ? --placeholderLease : lease), value);
 }
 
 /** A put that keeps the old value adds nothing. */
 function putsOfPut({ key, value, ignoreValue }: etcdserverpb.PutRequest): readonly RequestedPut[] {
-  return ignoreValue ? [] : [putOf(key, value)];
+  return ignoreValue ? [] : [describePut(key, value)];
 }
 
 /** Includes both branches, as it is not yet known which one runs. */
@@ -48,7 +48,7 @@ const puts: ReadonlyMap<string, (request: unknown) => Iterable<RequestedPut>> = 
   row(KV.Txn, putsOfTxn),
   row(services["v3lockpb.Lock"].Lock, ({ name, lease }) => [candidate(name, lease, noKey)]),
   row(Elections.Campaign, ({ name, lease, value }) => [candidate(name, lease, value)]),
-  row(Elections.Proclaim, ({ leader, value }) => [putOf(leader?.key ?? noKey, value)]),
+  row(Elections.Proclaim, ({ leader, value }) => [describePut(leader?.key ?? noKey, value)]),
 ]);
 
 /** The key-values that a request may write. */

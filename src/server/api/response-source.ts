@@ -44,7 +44,7 @@ export class ResponseSource extends SliceSource {
   readonly response: Pick<Response<unknown>, "header">;
 
   constructor(response: Response<OperationResult>, { length, kv, onClose }: SourceOptions) {
-    super({ length, onClose, next: readParts([...partsOf(response)].reverse(), kv) });
+    super({ length, onClose, next: readParts([...splitIntoParts(response)].reverse(), kv) });
     this.response = { header: response.header };
   }
 }
@@ -74,7 +74,7 @@ export function* listStored(result: OperationResult): Generator<StoredPayloads, 
   else if (result.stored !== undefined) yield result.stored;
 }
 
-function* partsOf({ header, result }: Response<OperationResult>): Parts {
+function* splitIntoParts({ header, result }: Response<OperationResult>): Parts {
   if (result.kind === "txn") return yield* txnParts({ header, result });
   const { revision, stored } = result;
   switch (result.kind) {
@@ -115,7 +115,7 @@ function* txnParts({ header, result }: Response<TxnResult>): Parts {
     if (bytes > sliceBytes || !listStored(response).next().done) {
       yield encodeGathered();
       yield operationHead(response, bytes);
-      yield* partsOf({ header: innerHeader(response), result: response });
+      yield* splitIntoParts({ header: innerHeader(response), result: response });
       continue;
     }
     gathered.push(response);

@@ -21,7 +21,7 @@ export async function listUrls(settings: Settings, deps: ListDeps): Promise<List
   const { discovery, discoveryEndpoints, discoverySrv, initialCluster } = settings;
   if (discoverySrv !== "") return srvUrls(settings, deps);
   if (discovery !== "" || discoveryEndpoints.length > 0) return registeredUrls(settings);
-  return { peerUrls: hrefsOf(initialCluster), clientUrls: [] };
+  return { peerUrls: listPeerUrls(initialCluster), clientUrls: [] };
 }
 
 /** Records for members have peer URLs, those for clients have client URLs. Either is enough. */
@@ -44,7 +44,7 @@ async function registeredUrls(settings: Settings): Promise<ListedUrls> {
   try {
     const registered = await service!.registrations();
     const text = registered.members.map(({ value }) => value).join(",");
-    const peerUrls = hrefsOf(parseInitialCluster(text));
+    const peerUrls = listPeerUrls(parseInitialCluster(text));
     if (peerUrls.length > 0) return { peerUrls, clientUrls: [] };
     throw new BootstrapError(`Cannot find the cluster: no member is registered at ${service!.name}`);
   } finally {
@@ -52,6 +52,6 @@ async function registeredUrls(settings: Settings): Promise<ListedUrls> {
   }
 }
 
-function hrefsOf(members: Settings["initialCluster"]): readonly string[] {
+function listPeerUrls(members: Settings["initialCluster"]): readonly string[] {
   return members.flatMap(({ peerUrls }) => peerUrls.map(({ href }) => href));
 }

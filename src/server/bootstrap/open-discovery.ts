@@ -26,7 +26,7 @@ export async function openDiscovery(settings: Settings): Promise<DiscoveryServic
         },
         settings.discoveryEndpoints,
       ),
-      credentials: credentialsOf(settings),
+      credentials: chooseCredentials(settings),
     });
   }
   if (settings.discovery === "") return undefined;
@@ -35,7 +35,10 @@ export async function openDiscovery(settings: Settings): Promise<DiscoveryServic
 }
 
 /** The user name may include the password, after a colon. */
-function credentialsOf({ discoveryUser: user, discoveryPassword: password }: Settings): ClientOptions["credentials"] {
+function chooseCredentials({
+  discoveryUser: user,
+  discoveryPassword: password,
+}: Settings): ClientOptions["credentials"] {
   if (user === "") return undefined;
   if (password !== "") return { user, password };
   const colon = user.indexOf(":");

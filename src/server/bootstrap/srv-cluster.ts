@@ -51,7 +51,7 @@ export async function srvCluster(query: SrvQuery, deps: SrvDeps): Promise<readon
     const reasons = responses.map(({ reason }) => reason).join("; ");
     throw new BootstrapError(`Cannot discover the cluster: no SRV records at ${asked}: ${reasons}`);
   }
-  const own = await urlsOf(ownUrls, urls, new AddressBook({ ...deps, retryForMs }));
+  const own = await listUrls(ownUrls, urls, new AddressBook({ ...deps, retryForMs }));
   if (own.length === 0) {
     throw new BootstrapError(
       `Cannot discover the cluster: cannot find local etcd member "${ownName}" in SRV records: none of ${urls.join(", ")} (from ${asked}) is ${ownUrls.join(", ")}`,
@@ -89,7 +89,7 @@ function bareHost(name: string): string {
 }
 
 /** Those of `urls` that lead to this member; addresses are compared only if no URL is written identically. */
-async function urlsOf(
+async function listUrls(
   ownUrls: readonly string[],
   urls: readonly string[],
   addresses: AddressBook,

@@ -57,7 +57,7 @@ export interface Side {
 export async function openMemberTls(resolved: Resolved, deps: TlsDeps): Promise<MemberTls> {
   const { clock, logger } = deps;
   const { settings } = resolved;
-  const clients = listenersOf(settings).client.some(isTls) ? await openSide("client", resolved, deps) : undefined;
+  const clients = groupListeners(settings).client.some(isTls) ? await openSide("client", resolved, deps) : undefined;
   const peers = await openSide("peer", resolved, deps);
   const names = settings.peerSkipClientSanVerification ? {} : { names: nameService };
   // Members found by DNS discovery may have a certificate for the domain.
@@ -71,7 +71,7 @@ export async function openMemberTls(resolved: Resolved, deps: TlsDeps): Promise<
   });
   return {
     clients: clients && new TlsAcceptor({ ...clients, protocols: ["h2", "http/1.1"], clock, logger }),
-    peers: listenersOf(settings).peer.some(isTls)
+    peers: groupListeners(settings).peer.some(isTls)
       ? new TlsAcceptor({ ...peers, ...names, protocols: ["http/1.1"], clock, logger })
       : undefined,
     peerRoutes: { tls: peerDialer, env: process.env },
@@ -136,7 +136,7 @@ export async function openSide(side: Side["side"], { settings, provenance }: Res
   if (isSelfSigned) {
     const making = {
       directory: join(settings.dataDir, "fixtures", side),
-      hosts: hostsOf(listenersOf(settings)[side]),
+      hosts: listHosts(groupListeners(settings)[side]),
       validityYears: settings.selfSignedCertValidityYears,
       clock,
       logger,
@@ -176,7 +176,7 @@ function allowedIn(settings: Settings, side: Side["side"]): AllowedNames {
   return { commonNames: settings.peerCertAllowedCn, hostnames: settings.peerCertAllowedHostname };
 }
 
-function listenersOf(settings: Settings): Record<Side["side"], readonly EtcdUrl[]> {
+function groupListeners(settings: Settings): Record<Side["side"], readonly EtcdUrl[]> {
   const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls, listenPeerUrls } = settings;
   return { client: [...listenClientUrls, ...listenClientHttpUrls, ...listenMetricsUrls], peer: listenPeerUrls };
 }
@@ -185,7 +185,7 @@ export function isTls({ scheme }: Pick<EtcdUrl, "scheme">): boolean {
   return scheme === "https" || scheme === "unixs";
 }
 
-function hostsOf(urls: readonly EtcdUrl[]): string[] {
+function listHosts(urls: readonly EtcdUrl[]): string[] {
   return urls.flatMap((url) => (url.kind === "tcp" ? [url.host] : []));
 }
 

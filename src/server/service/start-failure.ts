@@ -7,16 +7,16 @@ import { WalCorruptionError, WalMissingError } from "../../store/wal/index.ts";
  * reported with their stack.
  */
 export function formatStartFailure(error: unknown, dataDir: string): string {
-  const line = redactCredentials(reasonOf(error));
+  const line = redactCredentials(describeFailure(error));
   if (!(error instanceof WalCorruptionError || error instanceof WalMissingError)) return line;
   const { store } = memberPaths(dataDir);
   return `${line}; restore the WAL; or, if other members run, remove this one and add it again; or create a new cluster from its store: etcdutl snapshot restore ${store} --data-dir <new directory>`;
 }
 
-function reasonOf(error: unknown): string {
+function describeFailure(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const isBug = error instanceof InvariantError || error instanceof TypeError;
   if (isBug) return error.stack ?? error.message;
   const line = error.message.replaceAll("\n", " ");
-  return error.cause === undefined ? line : `${line}: ${reasonOf(error.cause)}`;
+  return error.cause === undefined ? line : `${line}: ${describeFailure(error.cause)}`;
 }

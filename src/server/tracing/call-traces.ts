@@ -48,14 +48,14 @@ export class CallTraces {
       name: report.path.slice(1),
       startNs: endNs - BigInt(Math.round(report.durationMs * 1e6)),
       endNs,
-      attributes: attributesOf(report, call),
+      attributes: toAttributes(report, call),
       isFailed: failures.has(report.code),
     });
   };
 }
 
 /** The attributes of upstream etcd 3.7, plus those of 3.5 and 3.6 where the names differ. */
-function attributesOf({ path, code }: CallReport, { peer }: ServerCall): SpanAttributes {
+function toAttributes({ path, code }: CallReport, { peer }: ServerCall): SpanAttributes {
   const name = path.slice(1);
   return {
     "rpc.system.name": "grpc",

@@ -68,7 +68,7 @@ export function holdsForNone(compare: Compare): boolean {
 const absent = mvccpb.KeyValue.create();
 
 export function holds(compare: Compare, pair: mvccpb.KeyValue): boolean {
-  const order = orderOf(compare, pair);
+  const order = compareWithTarget(compare, pair);
   switch (compare.result) {
     case CompareResult.EQUAL:
       return order === 0;
@@ -83,7 +83,7 @@ export function holds(compare: Compare, pair: mvccpb.KeyValue): boolean {
   }
 }
 
-function orderOf(compare: Compare, pair: mvccpb.KeyValue): number {
+function compareWithTarget(compare: Compare, pair: mvccpb.KeyValue): number {
   switch (compare.target) {
     case CompareTarget.VALUE:
       return Buffer.compare(pair.value, compare.value ?? emptyValue);

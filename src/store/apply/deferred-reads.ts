@@ -13,7 +13,7 @@ import {
   type Reading,
   readLoaded,
 } from "../mvcc/index.ts";
-import { buildFilter, limitOf, resolveOrder, type Sorting } from "./range.ts";
+import { buildFilter, readLimit, resolveOrder, type Sorting } from "./range.ts";
 import { type HeldQuery, RangeSteps, readInOrder, readKeys, toShown } from "./range-steps.ts";
 import type { ReadBudget } from "./read-budget.ts";
 import type { PendingReads, ResponseRoom, StoredPayloads } from "./results.ts";
@@ -105,7 +105,7 @@ export class DeferredReads implements PendingReads {
   *#selectInOrder({ request, query }: DeferredRange, room: ResponseRoom): Reading<never, Selection> {
     const { held } = this;
     const isWanted = buildFilter(request);
-    const limit = limitOf(request);
+    const limit = readLimit(request);
     const size = { count: 0, bytes: 0, largestBytes: 0 };
     let kept: Payload[] | undefined = [];
     let more = false;
@@ -135,7 +135,7 @@ export class DeferredReads implements PendingReads {
   *#selectSorted(range: DeferredRange, order: Sorting | "backwards", room: ResponseRoom): Reading<never, Selection> {
     const { held } = this;
     const { request } = range;
-    const limit = limitOf(request);
+    const limit = readLimit(request);
     const size = { count: 0, bytes: 0, largestBytes: 0 };
     const keys: Key[] = [];
     let more = true;

@@ -9,8 +9,8 @@ export {
   clampToNumber,
   decodePayload,
   hasFilter,
-  limitOf,
   rangeQuery,
+  readLimit,
   shapeRange,
 } from "./range.ts";
 export { readInOrder } from "./range-steps.ts";
@@ -18,7 +18,7 @@ export { ReadBudget, type ReadLimits, readLimitsDefault } from "./read-budget.ts
 export type { ReplicatedCluster, ReplicatedState, V2Form } from "./replicated-state.ts";
 export {
   applyRequest,
-  costOf,
+  estimateCost,
   isKnownToAll,
   kindOf,
   mayPropose,

@@ -12,12 +12,12 @@ interface Ranged {
   readonly rangeEnd: Buffer;
 }
 
-function rangeOf({ key, rangeEnd }: Ranged): KeyRange {
+function toKeyRange({ key, rangeEnd }: Ranged): KeyRange {
   return { key: key.toString("latin1"), end: rangeEnd.toString("latin1") };
 }
 
 export function permissionForRange(request: Ranged): RequiredPermission {
-  return { to: "read", ...rangeOf(request) };
+  return { to: "read", ...toKeyRange(request) };
 }
 
 /** With a lease, also its other keys: a user who may not write them could not revoke it. */
@@ -30,7 +30,7 @@ export function permissionsForPut(request: etcdserverpb.PutRequest, leases: Leas
 }
 
 export function permissionsForDeleteRange(request: etcdserverpb.DeleteRangeRequest): RequiredPermission[] {
-  const write: RequiredPermission = { to: "write", ...rangeOf(request) };
+  const write: RequiredPermission = { to: "write", ...toKeyRange(request) };
   return request.prevKv ? [write, permissionForRange(request)] : [write];
 }
 

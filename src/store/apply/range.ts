@@ -48,7 +48,7 @@ export function shapeRange(request: RangeRequest, found: Found): RangeResult {
     const sorted = payloads.map((payload) => sortItem(payload, order));
     payloads = sorted.sort(order.compare).map((item) => item.payload);
   }
-  const limit = limitOf(request);
+  const limit = readLimit(request);
   const more = payloads.length > limit;
   const shown = more ? payloads.slice(0, limit) : payloads;
   const returned = request.keysOnly ? shown.map(withoutValue) : shown;
@@ -56,7 +56,7 @@ export function shapeRange(request: RangeRequest, found: Found): RangeResult {
 }
 
 /** The maximum number of key-values in the response. */
-export function limitOf({ limit }: RangeRequest): number {
+export function readLimit({ limit }: RangeRequest): number {
   return limit > 0n ? clampToNumber(limit) : Number.POSITIVE_INFINITY;
 }
 

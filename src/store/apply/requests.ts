@@ -155,7 +155,7 @@ export function mayPropose(request: Partial<InternalRaftRequest>, clusterVersion
 }
 
 /** Bytes that the request may add to the store. */
-export function costOf(request: Partial<InternalRaftRequest>): number {
+export function estimateCost(request: Partial<InternalRaftRequest>): number {
   const kind = kindOf(request);
   return kind === undefined ? 0 : (findHandler(kind).costBytes?.(request[kind]) ?? 0);
 }

@@ -60,7 +60,7 @@ export class LevelDatabase implements LevelPort {
     if (this.#reopening !== undefined) await this.#reopening.promise;
     const { clock } = this.#options;
     if (clock === undefined) return this.#database.batch([...operations], { sync: options.sync });
-    const [first = [], ...others] = slicesOf(operations).take(2);
+    const [first = [], ...others] = sliceOperations(operations).take(2);
     return others.length === 0
       ? this.#database.batch(first, { sync: options.sync })
       : this.#largeBatch(operations, { ...options, clock });
@@ -73,7 +73,7 @@ export class LevelDatabase implements LevelPort {
   ): Promise<void> {
     const opening = this.#opening;
     const batch = this.#database.batch();
-    for (const slice of slicesOf(operations)) {
+    for (const slice of sliceOperations(operations)) {
       for (const operation of slice) {
         if (operation.type === "put") batch.put(operation.key, operation.value);
         else batch.del(operation.key);
@@ -229,7 +229,7 @@ async function directoryBytes(path: string): Promise<number> {
 }
 
 /** Operations that fit into one event loop tick. */
-function* slicesOf(operations: Iterable<LevelOperation>): Generator<LevelOperation[]> {
+function* sliceOperations(operations: Iterable<LevelOperation>): Generator<LevelOperation[]> {
   let slice: LevelOperation[] = [];
   let bytes = 0;
   for (const operation of operations) {

@@ -122,14 +122,14 @@ async function measure({ path, level, freeBytes, onProgress }: Migration, genera
   );
 }
 
-function boundsOf(bucket: Bucket, generation: number): StoredBounds {
+function findBounds(bucket: Bucket, generation: number): StoredBounds {
   const prefix = generation * generationSpan + storedBuckets.indexOf(bucket) + 1;
   return { gte: Buffer.from([prefix]), lt: Buffer.from([prefix + 1]) };
 }
 
 function readBucket(level: LevelPort, bucket: Bucket, generation: number): AsyncIterable<readonly BucketEntry[]> {
   const asError = (cause: unknown) => new BackendError("read", `Cannot migrate bucket ${bucket}`, { cause });
-  return mergedIterator(level.iterate(boundsOf(bucket, generation)), [], asError);
+  return mergedIterator(level.iterate(findBounds(bucket, generation)), [], asError);
 }
 
 function isMark(key: Buffer): boolean {
@@ -146,10 +146,10 @@ function appendPage(log: SegmentLog, { page, last }: { readonly page: Buffer; re
 }
 
 async function readPosition(level: LevelPort, generation: number): Promise<ConsistentIndex> {
-  const { gte: meta } = boundsOf("meta", generation);
+  const { gte: meta } = findBounds("meta", generation);
   const [index, term] = await level.getMany([indexKey, termKey].map((key) => Buffer.concat([meta, key])));
   const inMeta = decodePosition(index, term);
-  const [key, mark] = (await level.last(boundsOf("key", generation))) ?? [];
+  const [key, mark] = (await level.last(findBounds("key", generation))) ?? [];
   if (key === undefined || !isMark(key)) return inMeta;
   const marked = decodePosition(mark!.subarray(0, 8), mark!.subarray(8));
   return marked.index > inMeta.index ? marked : inMeta;

@@ -4,13 +4,13 @@ import { isKnownToAll } from "../apply/index.ts";
 import {
   attributesRequest,
   type ClusterChange,
-  clusterVersionOf,
   decodeClusterRequest,
   decodeV2Request,
   encodeV2State,
   isNewer,
   type MembershipStore,
   parseVersion,
+  toClusterVersion,
   versionRequest,
 } from "../membership/index.ts";
 import { decodeLogRequest, type LogRequest } from "../snapshot/index.ts";
@@ -129,7 +129,7 @@ export async function adaptLog(
 // entries before it still have the old one.
 
 /** After all configuration changes up to the store's position in the log. */
-export function confStateOf(membership: MembershipStore): ConfState {
+export function toConfState(membership: MembershipStore): ConfState {
   const idsOf = (isLearner: boolean): bigint[] =>
     membership
       .members()
@@ -142,7 +142,7 @@ export function confStateOf(membership: MembershipStore): ConfState {
 export function lowerVersion(membership: MembershipStore, program: string, { logger }: MemberTools): boolean {
   const { clusterVersion } = membership;
   if (clusterVersion === undefined || !isNewer(clusterVersion, program)) return false;
-  const version = clusterVersionOf(parseVersion(program)!);
+  const version = toClusterVersion(parseVersion(program)!);
   logger.warn(`lowering the cluster version from ${clusterVersion} to ${version}`);
   membership.applyCluster({ kind: "version", version });
   return true;
@@ -166,7 +166,7 @@ export async function startLogAtStoreIndex(
 ): Promise<void> {
   const before = log.snapshot?.metadata ?? { index: 0, term: 0 };
   const files = new SnapshotFiles(disk, { dir: snap, clock, logger });
-  const metadata = { ...place, confState: confStateOf(membership) };
+  const metadata = { ...place, confState: toConfState(membership) };
   if (place.index === before.index) await files.remove(before);
   await files.save({ data: v2State, metadata });
   const { wal, hardState } = await openWal(disk, { dir, clock, logger, start: before });
@@ -240,7 +240,7 @@ function adaptV3(request: etcdserverpb.InternalRaftRequest, program: string): Bu
   const isKnown = isKnownToAll(request, program);
   if (change?.kind === "version") {
     const ver = versionAtMost(change.version, program);
-    if (!isKnown) return Request.encode({ ...versionRequest(ver), id: idOf(request) });
+    if (!isKnown) return Request.encode({ ...versionRequest(ver), id: readRequestId(request) });
     if (ver === change.version) return undefined;
     const clusterVersionSet = { ...request.clusterVersionSet!, ver };
     return InternalRaftRequest.encode({ ...request, clusterVersionSet });
@@ -248,13 +248,13 @@ function adaptV3(request: etcdserverpb.InternalRaftRequest, program: string): Bu
   if (isKnown) return undefined;
   if (change?.kind !== "attributes") return nothing;
   const { id, attributes } = change;
-  return Request.encode({ ...attributesRequest(id, attributes), id: idOf(request) });
+  return Request.encode({ ...attributesRequest(id, attributes), id: readRequestId(request) });
 }
 
 function versionAtMost(version: string, program: string): string {
-  return isNewer(version, program) ? clusterVersionOf(parseVersion(program)!) : version;
+  return isNewer(version, program) ? toClusterVersion(parseVersion(program)!) : version;
 }
 
-function idOf(request: etcdserverpb.InternalRaftRequest): bigint {
+function readRequestId(request: etcdserverpb.InternalRaftRequest): bigint {
   return request.header?.id ?? request.id;
 }

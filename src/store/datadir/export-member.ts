@@ -13,9 +13,9 @@ import {
 } from "../membership/index.ts";
 import { planStoreImage, serializeV2State } from "../snapshot/index.ts";
 import { hasV2Keys } from "../v2store/index.ts";
-import { adaptLog, confStateOf, copyLog, lowerVersion, startLogAtStoreIndex } from "./copied-log.ts";
+import { adaptLog, copyLog, lowerVersion, startLogAtStoreIndex, toConfState } from "./copied-log.ts";
 import { acquireDataDir, type MemberTools } from "./data-dir.ts";
-import { type MemberImport, type MovedMember, memberNamesOf } from "./import-member.ts";
+import { listMemberNames, type MemberImport, type MovedMember } from "./import-member.ts";
 import { copyDatabases, exists, makeDataDir } from "./new-directory.ts";
 import { writeOrigin } from "./origin.ts";
 import { checkSameStore, openStoreFile } from "./store-file.ts";
@@ -110,7 +110,7 @@ async function exportStore(
   const file = await openStoreFile(path);
   try {
     const same = await checkSameStore(file.bolt, backend, tools);
-    const memberNames = memberNamesOf(membership);
+    const memberNames = listMemberNames(membership);
     return { ...same, memberNames };
   } finally {
     await file.close();
@@ -128,7 +128,7 @@ export async function writeStoreFile(
   path: string,
   { clock }: Pick<MemberTools, "clock">,
 ): Promise<void> {
-  const confState = confStateOf(membership);
+  const confState = toConfState(membership);
   const snapshot = await backend.snapshot();
   const image = await planStoreImage({ snapshot, confState, clock, v2Store });
   try {

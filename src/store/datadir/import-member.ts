@@ -176,7 +176,7 @@ async function reconcileMembers(
   if (membership.isRemoved(memberId)) {
     tools.logger.warn(`member ${formatHexId(memberId)} was removed from its cluster: it will not start`);
   }
-  return memberNamesOf(membership);
+  return listMemberNames(membership);
 }
 
 /**
@@ -214,7 +214,7 @@ async function membershipOf(
 }
 
 /** Member names, or IDs for members that have never run. */
-export function memberNamesOf(membership: MembershipStore): string[] {
+export function listMemberNames(membership: MembershipStore): string[] {
   return membership.members().map(({ id, name }) => (name === "" ? formatHexId(id) : name));
 }
 
@@ -248,7 +248,7 @@ async function openUpstreamStore(
     const { index, term } = await readPlace(own.bolt);
     if (index >= begin) {
       const isOfKeysOnly = term === undefined;
-      return { file: own, place: { index, term: termOf(log, index, term), isOfKeysOnly } };
+      return { file: own, place: { index, term: findTerm(log, index, term), isOfKeysOnly } };
     }
   } catch (error) {
     await own.close();
@@ -267,7 +267,7 @@ async function openUpstreamStore(
 }
 
 /** Members of 3.4 do not store the term. */
-function termOf(log: CopiedLog, index: number, stored: number | undefined): number {
+function findTerm(log: CopiedLog, index: number, stored: number | undefined): number {
   const term = stored ?? log.termAt(index);
   if (term !== undefined) return term;
   if (index === 0) return 0;
@@ -374,7 +374,7 @@ export function importAdvice(dataDir: string): string {
 /** Describes the content of the directory, in one line. */
 export async function describeUpstreamData(dataDir: string): Promise<string> {
   const what = `${dataDir} holds a member of upstream etcd`;
-  const facts = await factsOf(memberPaths(dataDir).upstreamStore).catch((error: Error) => error);
+  const facts = await readUpstreamInfo(memberPaths(dataDir).upstreamStore).catch((error: Error) => error);
   if (facts instanceof Error) return `${what}, whose store cannot be read (${facts.message})`;
   const { version = "unknown", revision, members } = facts;
   return `${what} (cluster version ${version}, revision ${revision}, members ${members.join(", ")})`;
@@ -407,7 +407,7 @@ export async function importInPlace(
   }
 }
 
-async function factsOf(path: string): Promise<UpstreamInfo> {
+async function readUpstreamInfo(path: string): Promise<UpstreamInfo> {
   const file = await openStoreFile(path);
   try {
     return await readFacts(file);
@@ -422,14 +422,14 @@ async function readFacts({ bolt }: StoreFile): Promise<UpstreamInfo> {
   const members: string[] = [];
   if (names.includes("members")) {
     for await (const pairs of bolt.pairs("members")) {
-      for (const { key, value } of pairs) members.push(nameOf(value) ?? key.toString());
+      for (const { key, value } of pairs) members.push(parseName(value) ?? key.toString());
     }
   }
   const last = (await isV2BackupStore(bolt)) ? undefined : await bolt.last("key");
   return { version: version?.toString(), revision: last === undefined ? 0n : last.key.readBigUInt64BE(), members };
 }
 
-function nameOf(json: Buffer): string | undefined {
+function parseName(json: Buffer): string | undefined {
   const { name } = JSON.parse(json.toString()) as { readonly name?: string };
   return name;
 }

@@ -64,13 +64,13 @@ export async function restorePoint(
   tools: MemberTools,
 ): Promise<RestoredPoint> {
   let restored: RestoredPoint | undefined;
-  await restoreTo({ point, first: membersOf(member, "any"), dataDir, walDir }, tools, {
+  await restoreTo({ point, first: listMembers(member, "any"), dataDir, walDir }, tools, {
     async change(backend, store) {
       const raisedTo = raised(store.currentRevision);
       const facts = { revision: store.currentRevision, raisedTo, keys: store.keyCount };
       const token = `${tokenPrefix}-${await contentHash(backend, store, raisedTo)}`;
       restored = { ...facts, token };
-      return membersOf(member, token);
+      return listMembers(member, token);
     },
     closed(backend) {
       const raisedTo = restored?.raisedTo;
@@ -80,7 +80,7 @@ export async function restorePoint(
   return restored!;
 }
 
-function membersOf(member: PointRestore["member"], token: string): FirstMembers {
+function listMembers(member: PointRestore["member"], token: string): FirstMembers {
   return firstMembers({ ...member, token });
 }
 
@@ -214,7 +214,7 @@ export async function readPoint(
   tools: MemberTools,
 ): Promise<readonly mvccpb.KeyValue[]> {
   const found: mvccpb.KeyValue[] = [];
-  const first = membersOf(
+  const first = listMembers(
     { name: "default", initialCluster: "default=http://localhost:2380", advertisePeerUrls: "http://localhost:2380" },
     "any",
   );

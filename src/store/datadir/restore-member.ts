@@ -25,7 +25,7 @@ import {
 import { bumpRevision } from "../mvcc/index.ts";
 import { importStore, readMeta, type StoreImport } from "../snapshot/index.ts";
 import { createWal, SnapshotFiles } from "../wal/index.ts";
-import { confStateOf } from "./copied-log.ts";
+import { toConfState } from "./copied-log.ts";
 import { type MemberTools, sha1 } from "./data-dir.ts";
 import { fillDisks, hasDisks, makeDirectory } from "./new-directory.ts";
 import { checkSameStore } from "./store-file.ts";
@@ -178,7 +178,7 @@ async function beginLog(
 ): Promise<void> {
   const members = membership.members();
   const metadata = etcdserverpb.Metadata.encode(etcdserverpb.Metadata.create({ nodeId: memberId, clusterId }));
-  const confState = confStateOf(membership);
+  const confState = toConfState(membership);
   await disk.makeDirectory(dirs.snap);
   const wal = await createWal(disk, { dir: dirs.wal, metadata, clock, logger });
   try {

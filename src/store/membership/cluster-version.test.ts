@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isDowngraded, nextClusterVersion, storageVersionOf } from "./cluster-version.ts";
+import { isDowngraded, nextClusterVersion, toStorageVersion } from "./cluster-version.ts";
 import { isLearnerReady } from "./learner-readiness.ts";
 import { checkOwnVersion } from "./own-version.ts";
 
@@ -49,9 +49,9 @@ test("a downgrade is complete when all members run its target version or are app
 });
 
 test("the storage version is the cluster's version, but at least 3.5", () => {
-  assert.equal(storageVersionOf(undefined), undefined);
-  assert.equal(storageVersionOf("3.0.0"), "3.5.0");
-  assert.equal(storageVersionOf("3.7.0"), "3.7.0");
+  assert.equal(toStorageVersion(undefined), undefined);
+  assert.equal(toStorageVersion("3.0.0"), "3.5.0");
+  assert.equal(toStorageVersion("3.7.0"), "3.7.0");
 });
 
 test("a member older than its cluster is rejected, unless the cluster is being downgraded to its version", () => {

@@ -1,5 +1,5 @@
 import type { Downgrade } from "./membership-change.ts";
-import { clusterVersionOf, compareMinors, isNewer, parseVersion, type Version } from "./version.ts";
+import { compareMinors, isNewer, parseVersion, toClusterVersion, type Version } from "./version.ts";
 
 /** Version of a cluster until all members have responded (etcd: MinClusterVersion). */
 const clusterVersionMin = "3.0.0";
@@ -10,7 +10,7 @@ const storageVersionMin = "3.5.0";
 /**
  * The storage version that members from 3.6 on report: the one for the cluster's version; undefined before it has one.
  */
-export function storageVersionOf(clusterVersion: string | undefined): string | undefined {
+export function toStorageVersion(clusterVersion: string | undefined): string | undefined {
   if (clusterVersion === undefined) return undefined;
   return isNewer(clusterVersion, storageVersionMin) ? clusterVersion : storageVersionMin;
 }
@@ -31,14 +31,14 @@ export function nextClusterVersion(view: VersionsView): string | undefined {
   const { clusterVersion, downgrade } = view;
   const lowest = lowestVersion(view.servers);
   if (clusterVersion === undefined) {
-    return lowest === undefined ? clusterVersionMin : clusterVersionOf(lowest);
+    return lowest === undefined ? clusterVersionMin : toClusterVersion(lowest);
   }
   const current = parseVersion(clusterVersion);
   const wanted = downgrade.enabled ? parseVersion(downgrade.targetVersion) : lowest;
   if (current === undefined || wanted === undefined) return undefined;
   const change = compareMinors(wanted, current);
   const isAllowed = downgrade.enabled ? change < 0 : change > 0 && wanted.major === current.major;
-  return isAllowed ? clusterVersionOf(wanted) : undefined;
+  return isAllowed ? toClusterVersion(wanted) : undefined;
 }
 
 /** undefined if any is unknown. */

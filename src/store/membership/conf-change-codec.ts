@@ -18,13 +18,13 @@ const { ConfChange, ConfChangeType } = raftpb;
 
 /** `requestId` matches the response to the proposer's request; 0 for entries that nobody waits for. */
 export function encodeConfChange(change: ConfigurationChange, requestId: bigint): raftpb.ConfChange {
-  const { nodeId, type, context } = partsOf(change);
+  const { nodeId, type, context } = splitIntoParts(change);
   return ConfChange.create({ id: requestId, nodeId, type, context });
 }
 
 type Parts = Pick<raftpb.ConfChange, "type" | "nodeId" | "context">;
 
-function partsOf(change: ConfigurationChange): Parts {
+function splitIntoParts(change: ConfigurationChange): Parts {
   switch (change.kind) {
     case "add": {
       const { member, learnersMax } = change;

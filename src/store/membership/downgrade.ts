@@ -1,7 +1,7 @@
 import { etcdError } from "../../platform/base/index.ts";
 import type { MemberVersion } from "./cluster-version.ts";
 import type { Downgrade } from "./membership-change.ts";
-import { clusterVersionOf, compareMinors, parseVersion, type Version } from "./version.ts";
+import { compareMinors, parseVersion, toClusterVersion, type Version } from "./version.ts";
 
 export interface DowngradeView {
   readonly clusterVersion: string | undefined;
@@ -45,7 +45,7 @@ export function checkDowngrade(view: DowngradeView, target: string): string {
   const isAllowed = compareMinors(wanted, allowed) === 0 && compareMinors(wanted, oldest) >= 0;
   if (!isAllowed) throw etcdError("InvalidDowngradeTargetVersion");
   if (view.downgrade.enabled && !hasReachedTarget(view)) throw etcdError("DowngradeInProcess");
-  return clusterVersionOf(wanted);
+  return toClusterVersion(wanted);
 }
 
 const oldest: Version = { major: 3, minor: 4, patch: 0 };

@@ -12,7 +12,7 @@ export {
   isDowngraded,
   type MemberVersion,
   nextClusterVersion,
-  storageVersionOf,
+  toStorageVersion,
 } from "./cluster-version.ts";
 export { decodeConfChange, encodeConfChange } from "./conf-change-codec.ts";
 export {
@@ -42,12 +42,12 @@ export { encodeV2Cluster, encodeV2State } from "./v2-state.ts";
 export { decodeV2State, type V2State } from "./v2-state-reader.ts";
 export { checkNotLastVoter } from "./validate-change.ts";
 export {
-  clusterVersionOf,
   compareMinors,
   formatMinorVersion,
   hasV34Members,
   isNewer,
   isVersionDecided,
   parseVersion,
+  toClusterVersion,
   type Version,
 } from "./version.ts";

@@ -20,7 +20,7 @@ export function checkAddition(
   members: readonly ClusterMember[],
   { isLearner, reach }: { readonly isLearner: boolean; readonly reach: ReachableMembers },
 ): void {
-  const voters = votersOf(members);
+  const voters = listVoters(members);
   if (!isLearner && !canAddVoter(voters)) throw etcdError("MemberNotEnoughStarted");
   // The new member may never start: the others must form a quorum without it. A cluster of one can always grow.
   const isAlone = voters.length === 1;
@@ -45,7 +45,7 @@ export function checkRemoval(
   { id, reach }: { readonly id: bigint; readonly reach: ReachableMembers },
 ): void {
   if (members.some((member) => member.id === id && member.isLearner)) return;
-  const voters = votersOf(members);
+  const voters = listVoters(members);
   const rest = voters.filter((member) => member.id !== id);
   const started = rest.filter(isStarted).length;
   if (rest.length === 0 || started < quorum(rest.length)) throw etcdError("MemberNotEnoughStarted");
@@ -57,12 +57,12 @@ export function checkRemoval(
 
 /** @throws {EtcdError} MemberNotEnoughStarted */
 export function checkPromotion(members: readonly ClusterMember[]): void {
-  const voters = votersOf(members);
+  const voters = listVoters(members);
   const started = voters.filter(isStarted).length + 1;
   if (started < quorum(voters.length + 1)) throw etcdError("MemberNotEnoughStarted");
 }
 
-function votersOf(members: readonly ClusterMember[]): readonly ClusterMember[] {
+function listVoters(members: readonly ClusterMember[]): readonly ClusterMember[] {
   return members.filter(({ isLearner }) => !isLearner);
 }
 

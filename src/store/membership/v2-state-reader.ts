@@ -34,18 +34,18 @@ const hexId = /^[0-9a-fA-F]{1,16}$/;
  * @throws {MembershipFormatError} if they are not a v2 tree, or its members cannot be read.
  */
 export function decodeV2State(bytes: Buffer): V2State {
-  const top = childrenOf(parseNode("", parseJsonObject(parse(bytes), "the state").Root));
+  const top = listChildren(parseNode("", parseJsonObject(parse(bytes), "the state").Root));
   const cluster = top.get("0");
   if (cluster === undefined) throw new MembershipFormatError("Cannot read a v2 tree: no node /0");
-  const parts = childrenOf(cluster);
+  const parts = listChildren(cluster);
   const version = parts.get("version")?.value;
   if (version !== undefined && !isVersion(version)) {
     throw new MembershipFormatError(`Cannot read a v2 tree: /0/version is ${quote(version)}`);
   }
-  const members = [...childrenOf(parts.get("members"))].map(([name, node]) => memberAt(parseId(name, node), node));
+  const members = [...listChildren(parts.get("members"))].map(([name, node]) => memberAt(parseId(name, node), node));
   return {
     members: members.sort(byId),
-    removedIds: [...childrenOf(parts.get("removed_members"))].map(([name, node]) => parseId(name, node)),
+    removedIds: [...listChildren(parts.get("removed_members"))].map(([name, node]) => parseId(name, node)),
     clusterVersion: version,
     hasCustomContent: [...top].some(([name, node]) => isCustom(name, node)),
   };
@@ -54,12 +54,12 @@ export function decodeV2State(bytes: Buffer): V2State {
 /** After all users and roles are deleted, some empty directories and the auth flag remain. */
 function isCustom(name: string, node: Node): boolean {
   if (name === "0") return false;
-  const below = [...childrenOf(node).values()];
-  return name === "2" ? below.some((child) => childrenOf(child).size > 0) : below.length > 0;
+  const below = [...listChildren(node).values()];
+  return name === "2" ? below.some((child) => listChildren(child).size > 0) : below.length > 0;
 }
 
 function memberAt(id: bigint, node: Node): ClusterMember {
-  const parts = childrenOf(node);
+  const parts = listChildren(node);
   const raftAttributes = parts.get("raftAttributes")?.value;
   if (raftAttributes === undefined) {
     throw new MembershipFormatError(`Cannot read a v2 tree: member ${formatHexId(id)} has no raftAttributes`);
@@ -76,7 +76,7 @@ function parseId(name: string, { path }: Node): bigint {
 }
 
 /** Empty for a file, and for a missing node. */
-function childrenOf(node: Node | undefined): Children {
+function listChildren(node: Node | undefined): Children {
   const children = node?.json.Children ?? null;
   if (node === undefined || children === null) return new Map();
   const named = Object.entries(parseJsonObject(children, node.path === "" ? "/" : node.path));

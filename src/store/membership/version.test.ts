@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterVersionOf, compareMinors, parseVersion } from "./version.ts";
+import { compareMinors, parseVersion, toClusterVersion } from "./version.ts";
 
 test("versions have three numbers and possibly a suffix", () => {
   assert.deepEqual(parseVersion("3.5.17"), { major: 3, minor: 5, patch: 17 });
@@ -12,7 +12,7 @@ test("versions have three numbers and possibly a suffix", () => {
 
 test("clusters run at a minor version, and compare by it", () => {
   const late = parseVersion("3.5.17")!;
-  assert.equal(clusterVersionOf(late), "3.5.0");
+  assert.equal(toClusterVersion(late), "3.5.0");
   assert.equal(compareMinors(late, parseVersion("3.5.0")!), 0);
   assert.ok(compareMinors(late, parseVersion("3.10.0")!) < 0);
   assert.ok(compareMinors(late, parseVersion("2.9.0")!) > 0);

@@ -24,7 +24,7 @@ export function compareMinors(a: Version, b: Version): number {
 }
 
 /** The version of a cluster whose members are all at least at `version`: `3.5.0` for 3.5.17. */
-export function clusterVersionOf({ major, minor }: Version): string {
+export function toClusterVersion({ major, minor }: Version): string {
   return `${major}.${minor}.0`;
 }
 

@@ -1,7 +1,7 @@
 import { recordEnd, recordIsTombstone, recordMain, recordPayloadStart, recordSub } from "../backend/index.ts";
 import { CompactedError } from "./errors.ts";
 import type { History } from "./history.ts";
-import { createRevisionOf, payloadKey } from "./key-value.ts";
+import { payloadKey, readCreateRevision } from "./key-value.ts";
 import { findRecord, type PageRef } from "./page.ts";
 import type { MissingPages, View } from "./range.ts";
 import type { Change, ChangesFound, ChangesLimits } from "./store-contract.ts";
@@ -23,7 +23,7 @@ export function changeAt(bytes: Buffer, offset: number): Change {
     key: payloadKey(payload),
     main,
     sub: recordSub(bytes, offset),
-    isCreate: !isDelete && createRevisionOf(payload) === main,
+    isCreate: !isDelete && readCreateRevision(payload) === main,
     payload,
   };
 }

@@ -3,11 +3,11 @@ import { test } from "node:test";
 import { fc } from "../../platform/base/testing/fast-check.ts";
 import { mvccpb } from "../../wire/protobuf/index.ts";
 import {
-  createRevisionOf,
   decodeKeyValue,
   type KeyValueFields,
   keyValueBytes,
   payloadKey,
+  readCreateRevision,
   readPutHead,
   readTombstone,
   tombstoneBytes,
@@ -73,7 +73,7 @@ test("an encoded key-value is decoded, and the parts that the index needs are fo
       const back = decodeKeyValue(payload);
       assert.deepEqual({ ...back, value: Uint8Array.from(back.value) }, fields);
       assert.equal(payloadKey(payload), fields.key);
-      assert.equal(createRevisionOf(payload), createRevision);
+      assert.equal(readCreateRevision(payload), createRevision);
       const head = { key: fields.key, createRevision, modRevision, version };
       assert.deepEqual(readPutHead(payload), head);
       assert.equal(readTombstone(payload), undefined);

@@ -149,7 +149,7 @@ export function payloadKeyEnd({ bytes, start, end }: Payload, keyStart: number):
 }
 
 /** The create revision of a put that this store wrote and checked. */
-export function createRevisionOf({ bytes, start, end }: Payload): number {
+export function readCreateRevision({ bytes, start, end }: Payload): number {
   const keyLength = readVarint(bytes, start + 1, end);
   return readVarint(bytes, varintEnd + keyLength + 1, end);
 }

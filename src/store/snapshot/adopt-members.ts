@@ -11,7 +11,7 @@ import { SnapshotRejectedError } from "./errors.ts";
  * @throws {SnapshotRejectedError} if neither contains any member
  */
 export function adoptMembers(membership: MembershipStore, snapshot: Snapshot, logger: Logger): void {
-  const configured = idsOf(snapshot.metadata.confState);
+  const configured = collectIds(snapshot.metadata.confState);
   const tree = readTree(snapshot, logger);
   const isStoreRight = agrees(membership.members(), configured);
   if (tree !== undefined && !isStoreRight) {
@@ -27,7 +27,7 @@ export function adoptMembers(membership: MembershipStore, snapshot: Snapshot, lo
   });
 }
 
-function idsOf({ voters, learners, votersOutgoing }: ConfState): ReadonlySet<bigint> {
+function collectIds({ voters, learners, votersOutgoing }: ConfState): ReadonlySet<bigint> {
   return new Set([...voters, ...learners, ...votersOutgoing]);
 }
 

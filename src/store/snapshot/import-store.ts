@@ -43,7 +43,7 @@ const neededBuckets = ["key", "meta"] as const;
  */
 export async function importStore(parts: StoreImport): Promise<void> {
   const { file, metadata, backend, isNewLog = false } = parts;
-  const names = await bucketsOf(parts);
+  const names = await listBuckets(parts);
   const meta = await readMeta(file);
   if (!isNewLog) checkIndex(meta.get(indexKey), metadata.index);
   const writer = new SlicedWriter(parts);
@@ -56,7 +56,7 @@ export async function importStore(parts: StoreImport): Promise<void> {
   await backend.commit({ sync: true });
 }
 
-async function bucketsOf({ file, logger, leftOut = [] }: StoreImport): Promise<Bucket[]> {
+async function listBuckets({ file, logger, leftOut = [] }: StoreImport): Promise<Bucket[]> {
   const found = await file.bucketNames();
   for (const needed of neededBuckets) {
     if (!found.includes(needed) && !leftOut.includes(needed)) {

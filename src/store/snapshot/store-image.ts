@@ -14,7 +14,7 @@ import type { Clock } from "../../platform/base/index.ts";
 import type { ConfState } from "../../raft/index.ts";
 import { type BoltBucket, planBolt } from "../backend/bolt/index.ts";
 import { type BackendSnapshot, type Bucket, type BucketEntry, buckets, storedBuckets } from "../backend/index.ts";
-import { hasV34Members, isNewer, storageVersionOf } from "../membership/index.ts";
+import { hasV34Members, isNewer, toStorageVersion } from "../membership/index.ts";
 import { revisionEntries, revisionEntrySizes } from "../mvcc/index.ts";
 import { hasV2Keys } from "../v2store/index.ts";
 import { bigEndian, v2PositionKey } from "./file-meta.ts";
@@ -111,7 +111,7 @@ export function isFirstAuthRevision({ key, value }: BucketEntry): boolean {
 async function* metaPairs(snapshot: BackendSnapshot, confState: ConfState): AsyncGenerator<readonly BucketEntry[]> {
   const own = [{ key: confStateKey, value: Buffer.from(confStateJson(confState)) }];
   const version = (await gather(snapshot.entries("cluster"))).find(({ key }) => key.equals(clusterVersionKey));
-  const storageVersion = storageVersionOf(version?.value.toString());
+  const storageVersion = toStorageVersion(version?.value.toString());
   if (storageVersion !== undefined && !isNewer(firstStorageVersion, storageVersion)) {
     own.push({ key: storageVersionKey, value: Buffer.from(storageVersion) });
   }

@@ -15,7 +15,7 @@ export interface WatchFilter {
 const none: readonly V2Event[] = [];
 
 /** The previous value is not counted: it is shared with an earlier event or the tree. */
-function bytesOf({ node }: V2Event): number {
+function countBytes({ node }: V2Event): number {
   return node.value?.length ?? 0;
 }
 
@@ -42,7 +42,7 @@ export class V2History {
   /** Adds a stored event. Those stored under a higher limit stay until the next `add` evicts and deletes them. */
   load(event: V2Event): void {
     this.#events.push(event);
-    this.#bytes += bytesOf(event);
+    this.#bytes += countBytes(event);
   }
 
   /** Returns the evicted events. */
@@ -51,7 +51,7 @@ export class V2History {
     let outdated = 0;
     while (this.#events.length - outdated > historyEvents || this.#bytes > this.#bytesMax) {
       if (outdated === this.#events.length - 1) break;
-      this.#bytes -= bytesOf(this.#events[outdated++]!);
+      this.#bytes -= countBytes(this.#events[outdated++]!);
     }
     return outdated === 0 ? none : this.#events.splice(0, outdated);
   }

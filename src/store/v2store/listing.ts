@@ -48,7 +48,7 @@ export function* listingJson(path: string, node: TreeNode, options: ListingOptio
       return;
     }
     text += `{${fields.join(",")}`;
-    const children = yield* childrenOf(of, options);
+    const children = yield* listChildren(of, options);
     stack.push({ path: key, view, children, hasAny: false });
   };
   yield* begin(path, node);
@@ -71,7 +71,7 @@ export function* listingJson(path: string, node: TreeNode, options: ListingOptio
 
 type Children = Iterator<readonly [string, TreeNode]>;
 
-function* childrenOf(node: TreeNode, { isSorted }: ListingOptions): Generator<string, Children> {
+function* listChildren(node: TreeNode, { isSorted }: ListingOptions): Generator<string, Children> {
   const visible = visibleChildren(node);
   return isSorted ? yield* inOrder(visible) : visible;
 }

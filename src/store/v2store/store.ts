@@ -211,7 +211,7 @@ export class V2Store {
     const { prevExist } = request;
     if (prevExist === false) return this.#create(path, request, false);
     if (isCompared(request)) return this.#compareAndSwap(path, request);
-    if (prevExist === true) return this.#update(path, changeOf(request), clusterVersion);
+    if (prevExist === true) return this.#update(path, toChange(request), clusterVersion);
     return this.#set(path, request);
   }
 
@@ -219,14 +219,14 @@ export class V2Store {
     const name = String(this.#index + 1).padStart(20, "0");
     const place = isInOrder ? childPath(path, name) : path;
     const event = this.#counted("create", () =>
-      this.#place("create", place, { ...changeOf(request), isDirectory: request.dir }),
+      this.#place("create", place, { ...toChange(request), isDirectory: request.dir }),
     );
     this.#publish(event);
     return event;
   }
 
   #set(path: string, request: Request): V2Event {
-    const change = changeOf(request);
+    const change = toChange(request);
     const event = this.#counted("sets", () => {
       const found = this.#tree.find(path);
       if (!isNode(found) && (found.isKey || change.isRefresh)) this.#find(path);
@@ -306,7 +306,7 @@ export class V2Store {
       const old = this.#find(path);
       if (old.children !== undefined) throw this.#error("notFile", path);
       this.#compare(old, request);
-      return this.#change("compareAndSwap", path, { old, change: changeOf(request) });
+      return this.#change("compareAndSwap", path, { old, change: toChange(request) });
     });
     this.#publish(event);
     return event;
@@ -474,7 +474,7 @@ function isCompared({ prevIndex, prevValue }: Request): boolean {
   return prevIndex !== 0n || prevValue !== "";
 }
 
-function changeOf({ val, expiration, refresh }: Request): Change {
+function toChange({ val, expiration, refresh }: Request): Change {
   const expiresNs = expiration === 0n ? undefined : expiration;
   return { value: val, expiresNs, isRefresh: refresh === true };
 }

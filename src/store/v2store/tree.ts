@@ -105,7 +105,7 @@ export function isNode(found: TreeNode | LookupMiss): found is TreeNode {
 /** A node and all below it, parents first. Not recursive: a tree may be deeper than the stack. */
 export function* walk(path: string, node: TreeNode): Generator<readonly [string, TreeNode]> {
   yield [path, node];
-  const open = [{ path, children: childrenOf(node) }];
+  const open = [{ path, children: listChildren(node) }];
   for (let last = open.at(-1); last !== undefined; last = open.at(-1)) {
     const { done, value } = last.children.next();
     if (done) {
@@ -115,10 +115,10 @@ export function* walk(path: string, node: TreeNode): Generator<readonly [string,
     const [name, child] = value;
     const below = childPath(last.path, name);
     yield [below, child];
-    if (child.children !== undefined) open.push({ path: below, children: childrenOf(child) });
+    if (child.children !== undefined) open.push({ path: below, children: listChildren(child) });
   }
 }
 
-function childrenOf({ children }: TreeNode): Iterator<readonly [string, TreeNode]> {
+function listChildren({ children }: TreeNode): Iterator<readonly [string, TreeNode]> {
   return children?.entries() ?? [].values();
 }

@@ -61,7 +61,7 @@ export async function openWal(disk: Disk, options: OpenWalOptions): Promise<Open
   await disk.syncDirectory(dir);
   await disk.syncDirectory(dirname(dir));
   const file = await disk.open(path, "existing");
-  const position = hasHead ? positionOf(reading, end) : positionOf(reading, await rewriteHead());
+  const position = hasHead ? toLogPosition(reading, end) : toLogPosition(reading, await rewriteHead());
   if ((await file.size()) < segmentBytes) await file.truncate(segmentBytes);
   await file.sync();
   const { hardState, entries } = contents;
@@ -78,7 +78,7 @@ export async function openWal(disk: Disk, options: OpenWalOptions): Promise<Open
   }
 }
 
-function positionOf(reading: WalScan, end: { readonly offset: number; readonly crc: number }): LogPosition {
+function toLogPosition(reading: WalScan, end: { readonly offset: number; readonly crc: number }): LogPosition {
   const { hardState, lastIndex } = reading.contents;
   return { segment: reading.segments.at(-1)!, offset: end.offset, crc: end.crc, lastIndex, hardState };
 }

@@ -2,12 +2,12 @@ import { type IncomingMessage, Server, type ServerOptions, type ServerResponse }
 import type { Readable } from "node:stream";
 import type { Logger, Turns } from "../../platform/base/index.ts";
 import {
+  describePeer,
   ErrorCode,
   findAccount,
   type Http2Stream,
   logInternalErrors,
   type OnInternalError,
-  peerOf,
   type RequestHead,
   type StreamReceiver,
 } from "../http2/index.ts";
@@ -230,7 +230,7 @@ function fromHttp1(incoming: IncomingMessage, onGone: HttpRequest["onGone"]): Ht
     headers,
     host: headers.get("host") ?? "",
     isTls: "encrypted" in incoming.socket,
-    peer: peerOf(incoming.socket),
+    peer: describePeer(incoming.socket),
     body: incoming,
     memory: findAccount(incoming.socket).connection,
     onGone,

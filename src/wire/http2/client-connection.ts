@@ -23,7 +23,7 @@ import type { OutgoingHeaders } from "./hpack-encoder.ts";
 import { throwLater } from "./internal-error.ts";
 import type { Http2Limits } from "./limits.ts";
 import { Slab } from "./outbox.ts";
-import { type Peer, peerOf } from "./peer.ts";
+import { describePeer, type Peer } from "./peer.ts";
 import { ReceiveWindow } from "./receive-window.ts";
 import { ResetPacer } from "./reset-pacer.ts";
 import { type ResponseHead, readResponseHead } from "./response-head.ts";
@@ -66,7 +66,7 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
 
   constructor(socket: Duplex, options: ClientConnectionOptions) {
     const { limits } = options;
-    this.peer = peerOf(socket);
+    this.peer = describePeer(socket);
     this.#socket = socket;
     this.#options = options;
     this.#limits = limits;

@@ -10,7 +10,7 @@ import { InputPacer, type PacedInput } from "./input-pacer.ts";
 import type { OnInternalError } from "./internal-error.ts";
 import type { Http2Limits } from "./limits.ts";
 import type { Slab } from "./outbox.ts";
-import { type Peer, peerOf } from "./peer.ts";
+import { describePeer, type Peer } from "./peer.ts";
 import { type KeepaliveOptions, PingPolicy } from "./ping-policy.ts";
 import type { RequestHead } from "./request-head.ts";
 import { type RequestHandler, Requests } from "./requests.ts";
@@ -80,7 +80,7 @@ export class Http2Connection implements FrameSink, SenderHost, PacedInput {
   constructor(socket: Duplex, options: ConnectionOptions) {
     const { limits, clock, turns, slab } = options;
     const account = findAccount(socket);
-    this.peer = peerOf(socket);
+    this.peer = describePeer(socket);
     this.#socket = socket;
     this.#options = options;
     this.#limits = limits;

@@ -18,7 +18,7 @@ export {
 export type { HeaderField } from "./hpack-static-table.ts";
 export { logInternalErrors, type OnInternalError } from "./internal-error.ts";
 export { type Http2Limits, http2Limits, streamWindowFor } from "./limits.ts";
-export { type Peer, peerOf } from "./peer.ts";
+export { describePeer, type Peer } from "./peer.ts";
 export type { KeepaliveOptions } from "./ping-policy.ts";
 export { RequestHead } from "./request-head.ts";
 export type { RequestHandler } from "./requests.ts";

@@ -40,6 +40,6 @@ class SocketPeer implements Peer {
   }
 }
 
-export function peerOf(socket: Duplex): Peer {
+export function describePeer(socket: Duplex): Peer {
   return new SocketPeer(socket);
 }

@@ -6,7 +6,7 @@ import {
   type MemoryClient,
   unlimitedBudget,
 } from "../../platform/base/index.ts";
-import { peerOf } from "./peer.ts";
+import { describePeer } from "./peer.ts";
 
 /** What an idle connection takes, measured as RSS. OpenSSL's state and buffers are most of it with TLS. */
 const idleBytes = { plain: 12 * 1024, encrypted: 64 * 1024 };
@@ -21,7 +21,7 @@ class SocketClient implements MemoryClient {
   }
 
   get address(): string {
-    return peerOf(this.#socket).remoteAddress;
+    return describePeer(this.#socket).remoteAddress;
   }
 
   drop(): void {

@@ -15,13 +15,13 @@ const known = new WeakMap<AnyCodec, ReadonlyMap<string, KnownField>>();
 export function fieldsByName(codec: AnyCodec): ReadonlyMap<string, KnownField> {
   let names = known.get(codec);
   if (names === undefined) {
-    names = namesOf(codec.fields);
+    names = indexFieldNames(codec.fields);
     known.set(codec, names);
   }
   return names;
 }
 
-function namesOf(fields: readonly FieldDescriptor[]): ReadonlyMap<string, KnownField> {
+function indexFieldNames(fields: readonly FieldDescriptor[]): ReadonlyMap<string, KnownField> {
   assert(fields.length <= 32, "the fields of a message fit a set of bits");
   const bitsWhere = (isIn: (field: FieldDescriptor) => boolean): number =>
     fields.reduce((bits, field, index) => (isIn(field) ? bits | (1 << index) : bits), 0);

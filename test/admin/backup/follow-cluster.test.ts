@@ -15,11 +15,11 @@ import { startRecording } from "./recording.ts";
 import type { Machine } from "./restored-member.ts";
 import { startMachines } from "./start-machines.ts";
 
-const patience = { withinMs: 60_000 };
+const hangTimeout = { withinMs: 60_000 };
 
 function isCurrent({ path }: BackupPlace, revision: number): Promise<unknown> {
   const check = async () => (await readRecorderState(path))?.revision === revision;
-  return eventually(`the recorder is current at revision ${revision}`, check, patience);
+  return eventually(`the recorder is current at revision ${revision}`, check, hangTimeout);
 }
 
 async function etcdctl(...args: readonly string[]): Promise<string> {
@@ -79,7 +79,7 @@ test("a cluster that was set back under the same ID is noticed, below or above t
     });
   const record = async (start: number, says: RegExp): Promise<void> => {
     const recording = startRecording(t, { directory: place.path, endpoint: m1.client });
-    await eventually("a new backup is made", async () => says.test(recording.stderrText), patience);
+    await eventually("a new backup is made", async () => says.test(recording.stderrText), hangTimeout);
     await recording.begun(start);
     const revision = await m1.put("a", "recorded");
     await isCurrent(place, revision);
@@ -109,7 +109,7 @@ test("an idle recorder is current, follows its member's settings, and is reporte
   await writeFile(`${m1.settingsFile}.new`, (await readFile(m1.settingsFile, "utf8")).replaceAll(m1.client, moved));
   await rename(`${m1.settingsFile}.new`, m1.settingsFile);
   await services.run("start", "m1");
-  await eventually("it moves", async () => recording.stderrText.includes(`from http://${moved}`), patience);
+  await eventually("it moves", async () => recording.stderrText.includes(`from http://${moved}`), hangTimeout);
   const doctor = () => etcdctl("doctor", "--endpoints", moved, "--backup", place.path);
   assert.match(await doctor(), /fine +backups: changes are recorded up to revision 1/);
 

@@ -16,7 +16,7 @@ import { accessKey, S3Server, secretKey } from "./s3-server.ts";
 import { ServiceManager } from "./service-manager.ts";
 
 const names = ["m1", "m2", "m3"];
-const patience = { withinMs: 100_000 };
+const hangTimeout = { withinMs: 100_000 };
 
 /** Three machines, with a directory each. */
 async function createSite(t: TestContext, hosts: readonly string[]) {
@@ -72,7 +72,7 @@ test("three new machines, the bucket and the key are enough", async (t) => {
   await first.begun(2);
   await client(old.endpoints[1]!, "put", "b", "recorded");
   await first.until(3);
-  await eventually("the recorder has copied", async () => s3.objects.size >= 2, patience);
+  await eventually("the recorder has copied", async () => s3.objects.size >= 2, hangTimeout);
   await first.stop();
   await old.run(
     ...["backup", "--member-file", old.at("m1", "etcd.conf"), "--directory", old.at("m1", "backups")],
@@ -104,10 +104,10 @@ test("three new machines, the bucket and the key are enough", async (t) => {
 
   const waiting = site.operator.begin(...restore("m1"), "--latest", "--identity", keyFile);
   t.after(() => waiting.kill("SIGKILL"));
-  await waiting.until(/Waiting for a majority/, patience.withinMs);
+  await waiting.until(/Waiting for a majority/, hangTimeout.withinMs);
   const like = async () => (await site.operator.run(...restore("m2"), "--like", "m1")).exit === 0;
-  await eventually("m1 runs, and m2 is restored", like, patience);
-  assert.equal((await waiting.end(patience.withinMs)).exit, 0);
+  await eventually("m1 runs, and m2 is restored", like, hangTimeout);
+  assert.equal((await waiting.end(hangTimeout.withinMs)).exit, 0);
   // The last machine comes after the cluster has accepted a write.
   await client(site.endpoints[0]!, "put", "c", "new");
   await site.run(...restore("m3"), "--like", "m1");
@@ -139,7 +139,7 @@ test("three new machines, the bucket and the key are enough", async (t) => {
   await eventually(
     "a lost machine is rejected",
     async () => !(await readAs(old.at("m3", "pki/m3-admin.pem"))),
-    patience,
+    hangTimeout,
   );
   for (const name of names) assert.ok(await readAs(site.at(name, `pki/${name}-admin.pem`)), name);
 

@@ -15,7 +15,7 @@ import { Operator } from "./cluster-command.ts";
 import { Machines } from "./machines.ts";
 
 /** The command starts several times until then. */
-const patience = { withinMs: 100_000 };
+const hangTimeout = { withinMs: 100_000 };
 
 test("members swap addresses while all are down, interrupted after every change", async (t) => {
   if (requireUpstream(t, "etcd") === undefined) return;
@@ -71,7 +71,7 @@ test("members swap addresses while all are down, interrupted after every change"
       const text = `ETCD_LISTEN_PEER_URLS=http://${addresses[at]}:`;
       const isChanged = async () => readFileSync(machines.fileOf(name), "utf8").includes(text);
       // Upstream etcd only learns its own addresses. It gets those of the others from the cluster.
-      if (!isUpstream) await eventually(`${name} has its new address`, isChanged, patience);
+      if (!isUpstream) await eventually(`${name} has its new address`, isChanged, hangTimeout);
       (await machines.moved(member, addresses[at]!)).start();
     }),
   );

@@ -11,7 +11,7 @@ import { Operator } from "./cluster-command.ts";
 import { Machines, type Teardown } from "./machines.ts";
 import { restartCommand } from "./restart-command.ts";
 
-const patience = { withinMs: 100_000 };
+const hangTimeout = { withinMs: 100_000 };
 
 const ends: (() => unknown)[] = [];
 const file: Teardown = { after: (end) => ends.push(end) };
@@ -37,7 +37,7 @@ function tlsOfRoot() {
 /** What the operator does on another machine, with the file that the command writes for it. */
 async function setUp(t: TestContext, name: string, how?: "without interruptions"): Promise<void> {
   const path = join(machines.directory, `${name}.join`);
-  await eventually(`the file for ${name} is written`, async () => existsSync(path), patience);
+  await eventually(`the file for ${name} is written`, async () => existsSync(path), hangTimeout);
   const init = ["init", "--yes", "--from", path, ...place(name)];
   const operator = new Operator(t, {});
   if (how === undefined) {
@@ -149,14 +149,14 @@ test("they come back at their former addresses after all were down", async (t) =
     const moves = ["m1", "m2", "m3"].map((name, at) => `${name}=${machines.hosts[at]}`).join();
     const move = ["cluster", "move", "--offline", moves, ...files(), "--yes"];
     const commands = [operator.begin(...move)];
-    await commands[0]!.until(/start it: etcd/, patience.withinMs);
+    await commands[0]!.until(/start it: etcd/, hangTimeout.withinMs);
     await machines.restart("m1");
     const from = ["init", "--yes", "--from", join(machines.directory, "m2.join"), ...place("m2")];
     commands.push(new Operator(t, {}).begin(...from));
-    await commands[1]!.until(/start it: etcd/, patience.withinMs);
+    await commands[1]!.until(/start it: etcd/, hangTimeout.withinMs);
     await Promise.all(["m2", "m3"].map((name) => machines.restart(name)));
     for (const command of commands) {
-      const { exit, stderr, stdout } = await command.end(patience.withinMs);
+      const { exit, stderr, stdout } = await command.end(hangTimeout.withinMs);
       assert.equal(exit, 0, stderr + stdout);
     }
   });

@@ -5,7 +5,7 @@ import { type EtcdErrorKind, etcdError, etcdErrors, statusNames } from "../../..
 import { type Command, commandPath, flagsOf } from "../../../src/platform/cli/command.ts";
 import { formatDefault } from "../../../src/platform/cli/flag.ts";
 import { listFeatures } from "../../../src/platform/config/index.ts";
-import { ignoredFlags, rowOf, settingByFlag } from "../../../src/platform/config/table/settings-table.ts";
+import { findRow, ignoredFlags, settingByFlag } from "../../../src/platform/config/table/settings-table.ts";
 import { runIn } from "../../../src/platform/config/testing/resolve-in-test.ts";
 import { Metrics } from "../../../src/platform/host/index.ts";
 import { grpcProxy } from "../../../src/proxy/grpc/index.ts";
@@ -30,7 +30,7 @@ function listCommands(path: readonly Command[]): string[] {
 
 function listServerFlags(): string[] {
   return [
-    ...[...settingByFlag].map(([name, setting]) => ({ name, isSwitch: rowOf(setting.name).kind.isSwitch === true })),
+    ...[...settingByFlag].map(([name, setting]) => ({ name, isSwitch: findRow(setting.name).kind.isSwitch === true })),
     ...[...ignoredFlags].map((name) => ({ name, isSwitch: true })),
   ].map((flag) => formatFlagLine("etcd", flag));
 }

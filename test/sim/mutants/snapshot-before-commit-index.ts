@@ -8,7 +8,7 @@ export const snapshotBeforeCommitIndex: Mutant = {
   also: [
     {
       file: "src/server/core/start/log-and-store.ts",
-      find: "const confState = configurationOf(store.members());",
+      find: "const confState = toConfiguration(store.members());",
       replace: "const confState = lastConfState(persisted, () => true);",
     },
   ],

@@ -19,7 +19,7 @@ interface Typed {
 }
 
 /** Undefined until the input is a valid key or range. */
-function rangeOf({ extent, key, end }: Typed): KeyRange | undefined {
+function toKeyRange({ extent, key, end }: Typed): KeyRange | undefined {
   if (extent === "everything") return { key: lastEnd, end: lastEnd };
   if (key === undefined || key === "") return undefined;
   if (extent === "key") return { key };
@@ -48,7 +48,7 @@ export function GrantPermissionForm({ role, context, ...dialog }: GrantPermissio
   const [extent, setExtent] = useState<Extent>("prefix");
   const [keyText, setKeyText, key] = useBytes();
   const [endText, setEndText, end] = useBytes();
-  const range = rangeOf({ extent, key, end });
+  const range = toKeyRange({ extent, key, end });
   const isEndEarly = !!key && !!end && end <= key;
   const endError = isEndEarly ? t.invalidRangeEnd : undefined;
   const permission = { access, range: range ?? { key: key ?? noBytes } };

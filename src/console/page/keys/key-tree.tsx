@@ -15,13 +15,13 @@ interface KeyTreeViewProps {
   readonly onSelect: (target: Target) => void;
 }
 
-function targetOf(child: Child): Target {
+function toTarget(child: Child): Target {
   return child.kind === "key" ? { kind: "key", bytes: child.key } : { kind: "prefix", bytes: child.range.key };
 }
 
 function isSelected(row: Row, selected: Target | undefined): boolean {
   if (row.kind !== "child" || selected === undefined) return false;
-  const target = targetOf(row.child);
+  const target = toTarget(row.child);
   return target.kind === selected.kind && target.bytes === selected.bytes;
 }
 
@@ -85,7 +85,7 @@ export function KeyTreeView({ tree, label, selected, onSelect }: KeyTreeViewProp
     if (row?.kind === "failure") tree.retry(row.node);
     if (row?.kind !== "child") return;
     setActiveId(rowId(row));
-    onSelect(targetOf(row.child));
+    onSelect(toTarget(row.child));
   };
   const onClick = (event: MouseEvent) => {
     const element = event.target instanceof Element && event.target.closest("[data-row]");

@@ -31,7 +31,7 @@ interface SearchState {
 const foundMax = 10_000;
 
 /** The ranges that this user may read. */
-function rangesOf(roots: TreeRoots | undefined): readonly KeyRange[] {
+function listRanges(roots: TreeRoots | undefined): readonly KeyRange[] {
   if (roots?.top !== undefined) return [roots.top.range];
   return (roots?.places ?? []).map((place) =>
     place.kind === "key" ? { key: place.key, end: keyAfter(place.key) } : place.range,
@@ -71,7 +71,7 @@ export function SearchPane({ text, roots, selected, onSelect }: SearchPaneProps)
     setState(done);
     try {
       let before = 0;
-      for (const range of rangesOf(roots)) {
+      for (const range of listRanges(roots)) {
         for await (const step of search(gateway, { range, text, inValues, signal: stop.signal })) {
           if (step.found.length > 0) found = [...found, ...step.found];
           done = { found, searched: before + step.searchedKeys, total: before + step.totalKeys };

@@ -50,7 +50,7 @@ function RowContent({ row }: { readonly row: Row }) {
   return (
     <>
       <span class={`twist ${isPrefix ? (isOpen ? "open" : "closed") : ""}`} aria-hidden="true" />
-      <span class={isPrefix ? "name prefix" : "name"}>{nameOf(child, parent)}</span>
+      <span class={isPrefix ? "name prefix" : "name"}>{formatName(child, parent)}</span>
       {child.kind === "key" && child.lease !== "0" && (
         <span class="mark" title={t.hasLease}>
           <span class="unseen">{t.hasLease}</span>◷
@@ -60,7 +60,7 @@ function RowContent({ row }: { readonly row: Row }) {
   );
 }
 
-function nameOf(child: Child, parent: { readonly prefix: ByteText }): string {
+function formatName(child: Child, parent: { readonly prefix: ByteText }): string {
   const whole = child.kind === "key" ? child.key : child.range.key;
   const isBelow = parent !== child && whole.startsWith(parent.prefix);
   const name = isBelow ? whole.slice(parent.prefix.length) : whole;

@@ -26,17 +26,17 @@ const strictUtf8 = new TextDecoder("utf-8", { fatal: true });
 /** @throws {RangeError} if the bytes are not such an object */
 export function decodeObject(stored: Uint8Array, table: FieldTable): StoredObject {
   const unknown = readFields(stored.subarray(markBytes));
-  const typeMeta = readFields(bytesOf(unknown, 1));
-  const apiVersion = lenientUtf8.decode(bytesOf(typeMeta, 1));
-  const kind = lenientUtf8.decode(bytesOf(typeMeta, 2));
-  const object = bytesOf(unknown, 2);
+  const typeMeta = readFields(readBytes(unknown, 1));
+  const apiVersion = lenientUtf8.decode(readBytes(typeMeta, 1));
+  const kind = lenientUtf8.decode(readBytes(typeMeta, 2));
+  const object = readBytes(unknown, 2);
   const type = table.kinds[`${apiVersion} ${kind}`];
   const fields = type === undefined ? guessMessage(object, 0) : new Decoder(table).content(object, type, 0);
   const content = new Map<string, Plain>([["apiVersion", apiVersion], ["kind", kind], ...fields]);
   return { apiVersion, kind, isKnown: type !== undefined, content };
 }
 
-function bytesOf(fields: readonly WireField[], number: number): Uint8Array {
+function readBytes(fields: readonly WireField[], number: number): Uint8Array {
   const value = fields.find((field) => field.number === number)?.value;
   return value?.kind === "bytes" ? value.bytes : new Uint8Array();
 }
@@ -61,9 +61,9 @@ class Decoder {
   message(bytes: Uint8Array, type: number, depth: number): Plain {
     if (depth > depthMax) throw new RangeError("messages are nested too deeply");
     const special = this.#table.special[type];
-    if (special === "Time" || special === "MicroTime") return timeOf(readFields(bytes));
+    if (special === "Time" || special === "MicroTime") return decodeTime(readFields(bytes));
     if (special === "FieldsV1" || special === "RawExtension" || special === "JSON") {
-      return jsonOf(bytesOf(readFields(bytes), 1));
+      return decodeJson(readBytes(readFields(bytes), 1));
     }
     const content = this.content(bytes, type, depth);
     return special === undefined ? content : unwrap(special, content);
@@ -103,7 +103,7 @@ class Decoder {
   #mapEntry(value: WireValue, field: Field, depth: number): [string, Plain] {
     const entry = readFields(value.kind === "bytes" ? value.bytes : new Uint8Array());
     const item = entry.find(({ number }) => number === 2)?.value;
-    const name = lenientUtf8.decode(bytesOf(entry, 1));
+    const name = lenientUtf8.decode(readBytes(entry, 1));
     return [name, item === undefined ? "" : this.#value(item, field, depth)];
   }
 
@@ -124,21 +124,21 @@ function isEmpty(value: Plain): boolean {
   return value === "" || value === null || (value instanceof Map && value.size === 0);
 }
 
-function integerOf(fields: readonly WireField[], number: number): number {
+function readInteger(fields: readonly WireField[], number: number): number {
   const value = fields.find((field) => field.number === number)?.value;
   return value?.kind === "integer" ? Number(value.value) : 0;
 }
 
-function timeOf(fields: readonly WireField[]): Plain {
+function decodeTime(fields: readonly WireField[]): Plain {
   if (fields.length === 0) return null;
-  const seconds = new Date(integerOf(fields, 1) * 1000);
+  const seconds = new Date(readInteger(fields, 1) * 1000);
   if (Number.isNaN(seconds.getTime())) return null;
-  const micros = Math.floor(integerOf(fields, 2) / 1000);
+  const micros = Math.floor(readInteger(fields, 2) / 1000);
   const fraction = micros === 0 ? "" : `.${String(micros).padStart(6, "0")}`;
   return seconds.toISOString().replace(".000Z", `${fraction}Z`);
 }
 
-function jsonOf(bytes: Uint8Array): Plain {
+function decodeJson(bytes: Uint8Array): Plain {
   const text = lenientUtf8.decode(bytes);
   try {
     return JSON.parse(text) as Plain;

@@ -51,7 +51,7 @@ export function classifyRange({ key, end = noBytes }: KeyRange): Extent {
 }
 
 /** The first key after a range; undefined if it reaches to the last key. */
-function endOf({ key, end }: KeyRange): ByteText | undefined {
+function findRangeEnd({ key, end }: KeyRange): ByteText | undefined {
   if (end === undefined || end === "") return keyAfter(key);
   return end === "\0" ? undefined : end;
 }
@@ -73,11 +73,11 @@ export function checkPermission(
     .flatMap((role) => role.permissions.map((permission) => ({ role: role.name, permission })))
     .filter(({ permission }) => permission.access === access || permission.access === "readwrite")
     .sort((a, b) => (a.permission.range.key < b.permission.range.key ? -1 : 1));
-  const end = endOf(range);
+  const end = findRangeEnd(range);
   const grants: Grant[] = [];
   let firstDenied: ByteText | undefined = range.key;
   for (const grant of granted) {
-    const grantEnd = endOf(grant.permission.range);
+    const grantEnd = findRangeEnd(grant.permission.range);
     const isInside: boolean = isBefore(grant.permission.range.key, end) && isBefore(range.key, grantEnd);
     if (isInside) grants.push(grant);
     if (firstDenied === undefined || grant.permission.range.key > firstDenied) continue;
@@ -98,7 +98,7 @@ export function readableRanges(roles: readonly Role[]): readonly Required<KeyRan
   const apart: Required<KeyRange>[] = [];
   let covered: ByteText | undefined = noBytes;
   for (const range of ranges) {
-    const end = endOf(range);
+    const end = findRangeEnd(range);
     if (covered === undefined || (end !== undefined && end <= covered)) continue;
     apart.push({ key: range.key || ("\0" as ByteText), end: end ?? ("\0" as ByteText) });
     covered = end;

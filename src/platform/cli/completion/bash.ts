@@ -1,12 +1,12 @@
 import type { Command } from "../command.ts";
-import { completed, type Outline, patternOf, spellings } from "./outline.ts";
+import { completed, formatPattern, type Outline, spellings } from "./outline.ts";
 
 /** A script for bash 3.2 and later that needs neither the program nor the bash-completion package. */
 export function bashScript(root: Command): string {
   const { outlines, name, valued, valuedPattern, paths } = completed(root);
   const choices = valued
     .filter(({ flag }) => flag.choices !== undefined)
-    .map((one) => `    ${patternOf(one)}) words="${one.flag.choices!.join(" ")}" ;;`);
+    .map((one) => `    ${formatPattern(one)}) words="${one.flag.choices!.join(" ")}" ;;`);
   return `# bash completion for ${root.name}
 ${name}() {
   local cur=\${COMP_WORDS[COMP_CWORD]} prev=\${COMP_WORDS[COMP_CWORD-1]}
@@ -24,7 +24,7 @@ ${name}() {
 ${choices.join("\n")}
     ${valuedPattern}) return ;;
     *) case $at in
-${outlines.map(caseOf).join("\n")}
+${outlines.map(formatCase).join("\n")}
       esac ;;
   esac
   COMPREPLY=($(compgen -W "$words" -- "$cur"))
@@ -33,7 +33,7 @@ complete -o default -F ${name} ${root.name}
 `;
 }
 
-function caseOf({ path, commands, flags, choices }: Outline): string {
+function formatCase({ path, commands, flags, choices }: Outline): string {
   const names = [...commands.map(({ name }) => name), ...choices];
   const words = [...names, ...flags.flatMap(spellings)].join(" ");
   // Flags are offered only after a dash, so that an empty word lists commands.

@@ -1,12 +1,12 @@
 import type { Command } from "../command.ts";
 import { type Flag, valueWhenBare } from "../flag.ts";
-import { flagsWithValues, type Outline, outlinesOf, placesOf } from "./outline.ts";
+import { flagsWithValues, listOutlines, listPlaces, type Outline } from "./outline.ts";
 
 /** A script of `complete` lines, each with the command that it applies to. */
 export function fishScript(root: Command): string {
-  const outlines = outlinesOf([root]);
+  const outlines = listOutlines([root]);
   const name = `__${root.name}_at`;
-  const valued = flagsWithValues(outlines).flatMap(placesOf).map(quoted).join(" ");
+  const valued = flagsWithValues(outlines).flatMap(listPlaces).map(quoted).join(" ");
   const paths = outlines.slice(1).map(({ path }) => quoted(path));
   return `# fish completion for ${root.name}
 function ${name}
@@ -24,11 +24,11 @@ function ${name}
   test "$at" = "$argv[1]"
 end
 complete -c ${root.name} -f
-${outlines.flatMap((outline) => linesOf(outline, root.name)).join("\n")}
+${outlines.flatMap((outline) => formatLines(outline, root.name)).join("\n")}
 `;
 }
 
-function linesOf({ path, commands, flags, choices }: Outline, program: string): string[] {
+function formatLines({ path, commands, flags, choices }: Outline, program: string): string[] {
   const start = `complete -c ${program} -n ${quoted(`__${program}_at '${path}'`)}`;
   return [
     ...commands.map(({ name, short }) => `${start} -a ${name} -d ${quoted(short)}`),

@@ -13,7 +13,7 @@ export interface Outline {
 }
 
 /** The program first, then each command after its parent. */
-export function outlinesOf(path: readonly Command[]): Outline[] {
+export function listOutlines(path: readonly Command[]): Outline[] {
   const command = path.at(-1)!;
   const commands = (command.commands ?? []).filter(({ hidden }) => !hidden);
   const { own, inherited } = flagsOf(path);
@@ -24,7 +24,7 @@ export function outlinesOf(path: readonly Command[]): Outline[] {
     flags: flags.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
     choices: command.choices ?? [],
   };
-  return [outline, ...commands.flatMap((below) => outlinesOf([...path, below]))];
+  return [outline, ...commands.flatMap((below) => listOutlines([...path, below]))];
 }
 
 /** The parts that the scripts of several shells share. */
@@ -43,13 +43,13 @@ interface Completed {
 }
 
 export function completed(root: Command): Completed {
-  const outlines = outlinesOf([root]);
+  const outlines = listOutlines([root]);
   const valued = flagsWithValues(outlines);
   return {
     outlines,
     name: `_${root.name}`,
     valued,
-    valuedPattern: valued.map(patternOf).join("|"),
+    valuedPattern: valued.map(formatPattern).join("|"),
     paths: outlines
       .slice(1)
       .map(({ path }) => `"${path}"`)
@@ -76,13 +76,13 @@ export function flagsWithValues(outlines: readonly Outline[]): ValuedFlag[] {
 }
 
 /** The word, after its command if that matters: `--write-out`, `-w`, `etcdctl make-mirror --prefix`. */
-export function placesOf({ flag, path }: ValuedFlag): string[] {
+export function listPlaces({ flag, path }: ValuedFlag): string[] {
   return spellings(flag).map((text) => (path === undefined ? text : `${path} ${text}`));
 }
 
 /** Pattern of a position, for bash and zsh. */
-export function patternOf(valued: ValuedFlag): string {
-  return placesOf(valued)
+export function formatPattern(valued: ValuedFlag): string {
+  return listPlaces(valued)
     .map((place) => (valued.path === undefined ? `*" ${place}"` : `"${place}"`))
     .join("|");
 }

@@ -1,5 +1,5 @@
 import type { Command } from "../command.ts";
-import { completed, type Outline, placesOf, spellings } from "./outline.ts";
+import { completed, listPlaces, type Outline, spellings } from "./outline.ts";
 
 /** A script for PowerShell 5 and later, to be run by the user's profile. */
 export function powershellScript(root: Command): string {
@@ -7,20 +7,20 @@ export function powershellScript(root: Command): string {
   const choices = valued.flatMap((one) => {
     const { choices: words } = one.flag;
     if (words === undefined) return [];
-    return placesOf(one).map((place) => `    ${quoted(place)} = @(${list(words)})`);
+    return listPlaces(one).map((place) => `    ${quoted(place)} = @(${list(words)})`);
   });
   return `# powershell completion for ${root.name}
 Register-ArgumentCompleter -Native -CommandName ${quoted(root.name)} -ScriptBlock {
   param($wordToComplete, $commandAst, $cursorPosition)
-  $valued = @(${list(valued.flatMap(placesOf))})
+  $valued = @(${list(valued.flatMap(listPlaces))})
   $choices = @{
 ${choices.join("\n")}
   }
   $commands = @{
-${outlines.map((outline) => tableLine(outline, wordsOf(outline))).join("\n")}
+${outlines.map((outline) => tableLine(outline, listWords(outline))).join("\n")}
   }
   $flags = @{
-${outlines.map((outline) => tableLine(outline, flagsOf(outline))).join("\n")}
+${outlines.map((outline) => tableLine(outline, listFlags(outline))).join("\n")}
   }
   $at = ${quoted(root.name)}
   $previous = ''
@@ -56,12 +56,12 @@ function tableLine({ path }: Outline, offers: readonly Offer[]): string {
   return `    ${quoted(path)} = [ordered]@{ ${entries.join("; ")} }`;
 }
 
-function wordsOf({ commands, choices }: Outline): Offer[] {
+function listWords({ commands, choices }: Outline): Offer[] {
   const names = commands.map(({ name, short }): Offer => [name, short]);
   return [...names, ...choices.map((choice): Offer => [choice, choice])];
 }
 
-function flagsOf({ flags }: Outline): Offer[] {
+function listFlags({ flags }: Outline): Offer[] {
   return flags.flatMap((flag) => spellings(flag).map((text): Offer => [text, flag.help]));
 }
 

@@ -1,12 +1,12 @@
 import type { Command } from "../command.ts";
-import { completed, type Outline, patternOf, spellings } from "./outline.ts";
+import { completed, formatPattern, type Outline, spellings } from "./outline.ts";
 
 /** A script for zsh's own completion system, to be saved as `_<program>` in its fpath. */
 export function zshScript(root: Command): string {
   const { outlines, name, valued, valuedPattern, paths } = completed(root);
   const choices = valued
     .filter(({ flag }) => flag.choices !== undefined)
-    .map((one) => `    ${patternOf(one)}) compadd -- ${one.flag.choices!.join(" ")}; return ;;`);
+    .map((one) => `    ${formatPattern(one)}) compadd -- ${one.flag.choices!.join(" ")}; return ;;`);
   return `#compdef ${root.name}
 ${name}() {
   local at="${root.name}" skip="" word
@@ -23,7 +23,7 @@ ${choices.join("\n")}
     ${valuedPattern}) _files; return ;;
   esac
   case $at in
-${outlines.map(caseOf).join("\n")}
+${outlines.map(formatCase).join("\n")}
   esac
   if (( \${#found} )); then _describe -o ${root.name} found; else _files; fi
 }
@@ -31,7 +31,7 @@ if [[ $funcstack[1] == ${name} ]]; then ${name} "$@"; else compdef ${name} ${roo
 `;
 }
 
-function caseOf({ path, commands, flags, choices }: Outline): string {
+function formatCase({ path, commands, flags, choices }: Outline): string {
   const names = [...commands.map(({ name, short }) => entry(name, short)), ...choices];
   const dashes = flags.flatMap((flag) => spellings(flag).map((text) => entry(text, flag.help)));
   return `    "${path}") found=(${names.join(" ")}); [[ $PREFIX == -* ]] && found=(${dashes.join(" ")}) ;;`;

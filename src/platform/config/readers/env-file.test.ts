@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fc } from "../../base/testing/fast-check.ts";
 import { toVariableName } from "../table/setting.ts";
-import { flagsOf, rowOf, settingNames } from "../table/settings-table.ts";
+import { findRow, flagsOf, settingNames } from "../table/settings-table.ts";
 import { readEnvironmentFile } from "./env-file.ts";
 
 test("every setting but version is read from a line of its variable", () => {
-  for (const name of settingNames.filter((n) => rowOf(n).environment !== false)) {
+  for (const name of settingNames.filter((n) => findRow(n).environment !== false)) {
     for (const flag of flagsOf(name)) {
       const variable = toVariableName(flag);
       const { givens } = readEnvironmentFile(`# c\n${variable}='a b'\n`, "etcd.conf");

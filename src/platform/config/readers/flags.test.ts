@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ConfigError } from "../config-error.ts";
-import { flagsOf, ignoredFlags, rowOf, settingNames } from "../table/settings-table.ts";
+import { findRow, flagsOf, ignoredFlags, settingNames } from "../table/settings-table.ts";
 import { readCommandLine } from "./flags.ts";
 
 function givensOf(argv: string[]): [string, string][] {
@@ -25,7 +25,7 @@ test("every flag is accepted with one dash or two, and its value after = or as t
     for (const flag of flagsOf(name)) {
       assert.deepEqual(givensOf([`-${flag}=v`]), [[flag, "v"]]);
       assert.deepEqual(givensOf([`--${flag}=v=w`]), [[flag, "v=w"]]);
-      if (rowOf(name).kind.isSwitch === true) {
+      if (findRow(name).kind.isSwitch === true) {
         assert.deepEqual(givensOf([`--${flag}`]), [[flag, "true"]]);
       } else {
         assert.deepEqual(givensOf([`--${flag}`, "--v"]), [[flag, "--v"]]);

@@ -5,7 +5,7 @@ import { redactFlagValue } from "../../base/index.ts";
 import { ConfigError, type ConfigErrorDetails } from "../config-error.ts";
 import { nearestName } from "../nearest-name.ts";
 import { redactValue } from "../settings.ts";
-import { ignoredFlags, rowOf, settingByFlag } from "../table/settings-table.ts";
+import { findRow, ignoredFlags, settingByFlag } from "../table/settings-table.ts";
 import type { ConfigWarning, Given, ParsedSource } from "./parsed-source.ts";
 
 type CommandLine = { readonly kind: "help" } | ({ readonly kind: "flags" } & ParsedSource);
@@ -35,9 +35,9 @@ export function readCommandLine(argv: readonly string[]): CommandLine {
       if (flag === "h" || flag === "help") return { kind: "help" };
       throw unknownFlag(flag, value ?? "");
     }
-    const isSwitch = rowOf(named.name).kind.isSwitch === true;
+    const isSwitch = findRow(named.name).kind.isSwitch === true;
     const text = value ?? (isSwitch ? "true" : argv[next++]);
-    if (text === undefined) throw missingValue(flag, rowOf(named.name).kind.allowed);
+    if (text === undefined) throw missingValue(flag, findRow(named.name).kind.allowed);
     const source = { kind: "flag", spelling: `--${flag}` } as const;
     givens.push({ setting: named.name, flag, text, source });
   }

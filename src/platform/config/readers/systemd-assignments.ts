@@ -60,7 +60,7 @@ class Scanner {
       this.#state = this.#steps[this.#state](char);
       if (char === "\n") this.#line++;
     }
-    const { quoted, unfinished } = endOf(this.#state);
+    const { quoted, unfinished } = describeEndState(this.#state);
     if (unfinished) this.#finish({ closed: !quoted });
   }
 
@@ -125,7 +125,7 @@ class Scanner {
   }
 }
 
-function endOf(state: State): { quoted: boolean; unfinished: boolean } {
+function describeEndState(state: State): { quoted: boolean; unfinished: boolean } {
   const quoted = state.endsWith("quoted") || state === "double-quoted-escape";
   const unfinished = quoted || state.endsWith("value") || state === "value-escape";
   return { quoted, unfinished };

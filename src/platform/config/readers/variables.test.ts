@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { toVariableName } from "../table/setting.ts";
-import { flagsOf, ignoredFlags, rowOf, settingNames } from "../table/settings-table.ts";
+import { findRow, flagsOf, ignoredFlags, settingNames } from "../table/settings-table.ts";
 import { readEnvironment } from "./variables.ts";
 
 test("every setting but version is read from its variable, old names too", () => {
   for (const name of settingNames) {
     for (const flag of flagsOf(name)) {
       const { givens } = readEnvironment({ [toVariableName(flag)]: "v" });
-      const expected = rowOf(name).environment === false ? [] : [[name, flag, "v"]];
+      const expected = findRow(name).environment === false ? [] : [[name, flag, "v"]];
       assert.deepEqual(
         givens.map((given) => [given.setting, given.flag, given.text]),
         expected,

@@ -17,7 +17,7 @@ import {
 import { ConfigError } from "../config-error.ts";
 import { nearestName } from "../nearest-name.ts";
 import { redactValue } from "../settings.ts";
-import { type NamedSetting, rowOf, settingByYamlPath } from "../table/settings-table.ts";
+import { findRow, type NamedSetting, settingByYamlPath } from "../table/settings-table.ts";
 import type { ConfigWarning, Given, ParsedSource } from "./parsed-source.ts";
 
 /** The key of a setting that is never shown. */
@@ -94,7 +94,7 @@ class YamlReader {
 
   #readMap(map: YAMLMap, at: { prefix: string; document: Document }): void {
     for (const pair of map.items) {
-      const yamlPath = at.prefix + keyOf(pair);
+      const yamlPath = at.prefix + toKey(pair);
       const line = this.#lineOf(pair.key);
       const node = this.#resolved(pair.value, at.document);
       if (node === null) continue;
@@ -116,7 +116,7 @@ class YamlReader {
     const source = { kind: "file", style: "yaml", path: this.#path, line, key: yamlPath } as const;
     const text = this.#textOf(node, found.document);
     if (text === undefined) {
-      const { flag, kind } = rowOf(named.name);
+      const { flag, kind } = findRow(named.name);
       throw new ConfigError({
         setting: flag,
         given: redactValue(named.name, this.#sourceText(node)),
@@ -127,7 +127,7 @@ class YamlReader {
       });
     }
     // In this case upstream etcd keeps its default, as for a key without a value.
-    if (text === "" && rowOf(named.name).kind.name === "URL list") return;
+    if (text === "" && findRow(named.name).kind.name === "URL list") return;
     this.#givens.push({ setting: named.name, flag: named.flag, text: normalizeScalar(text, named, node), source });
   }
 
@@ -179,7 +179,7 @@ class YamlReader {
 }
 
 /** A key that is itself a list, map or alias names no setting; this text only has to say so. */
-function keyOf(pair: Pair): string {
+function toKey(pair: Pair): string {
   return isScalar(pair.key) ? scalarText(pair.key) : "(non-scalar key)";
 }
 
@@ -198,7 +198,7 @@ const yamlSwitches: Readonly<Record<string, string>> = { yes: "true", on: "true"
 
 /** Upstream etcd reads YAML 1.1, where yes and on mean true, and stores durations as nanoseconds. */
 function normalizeScalar(text: string, named: NamedSetting, node: Node): string {
-  const kind = rowOf(named.name).kind;
+  const kind = findRow(named.name).kind;
   if (kind.isSwitch === true) return yamlSwitches[text.toLowerCase()] ?? text;
   if (!isScalar(node) || typeof node.value !== "number" || kind.name === "text") return text;
   // 8e9 or 1000.0: upstream etcd reads the file through JSON, which has only one type of number.

@@ -1,7 +1,7 @@
 import { ConfigError } from "../config-error.ts";
 import { findLeftoverSyntax } from "../leftovers.ts";
 import type { Provenance, Settings } from "../settings.ts";
-import { rowOf, type SettingName } from "../table/settings-table.ts";
+import { findRow, type SettingName } from "../table/settings-table.ts";
 
 /** What a rule checks: effective settings and their sources. */
 export interface Resolved {
@@ -39,7 +39,7 @@ export function ruleViolation(
     given,
     source,
     reason,
-    allowed: allowed ?? rowOf(name).kind.allowed,
+    allowed: allowed ?? findRow(name).kind.allowed,
     exitCode: 1,
     hint: leftoverAmong(resolved, names),
   });

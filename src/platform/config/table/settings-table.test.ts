@@ -3,9 +3,9 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { groups, toVariableName } from "./setting.ts";
 import {
+  findRow,
   flagsOf,
   ignoredFlags,
-  rowOf,
   settingByFlag,
   settingByVariable,
   settingByYamlPath,
@@ -88,7 +88,7 @@ test("defaults are etcd's", () => {
   for (const fact of facts.flags) {
     const named = settingByFlag.get(fact.name);
     assert.ok(named !== undefined);
-    const { kind, default: appliance } = rowOf(named.name);
+    const { kind, default: appliance } = findRow(named.name);
     const theirs = fact.default;
     assert.equal(kind.format(kind.parse(appliance)), kind.format(kind.parse(theirs)), fact.name);
   }
@@ -96,7 +96,7 @@ test("defaults are etcd's", () => {
 
 test("kinds are etcd's", () => {
   for (const fact of facts.flags) {
-    const { kind } = rowOf(settingByFlag.get(fact.name)!.name);
+    const { kind } = findRow(settingByFlag.get(fact.name)!.name);
     assert.equal(kind.isSwitch === true, fact.type === "bool", fact.name);
     assert.equal(kind.name === "duration", fact.type === "duration", fact.name);
     assert.equal(kind.name === "URL list", fact.type === "url list", fact.name);
@@ -106,13 +106,13 @@ test("kinds are etcd's", () => {
 test("every old flag of a feature gate has that gate in its row", () => {
   for (const { name, oldFlag } of facts.featureGates) {
     if (oldFlag === undefined || oldFlag === null) continue;
-    assert.equal(rowOf(settingByFlag.get(oldFlag)!.name).feature, name);
+    assert.equal(findRow(settingByFlag.get(oldFlag)!.name).feature, name);
   }
 });
 
 test("a row is complete: its default is valid, its group exists, its sentence has no full stop and no dashes", () => {
   for (const name of settingNames) {
-    const row = rowOf(name);
+    const row = findRow(name);
     assert.doesNotThrow(() => row.kind.parse(row.default), name);
     assert.ok(row.group in groups);
     assert.match(row.help, /[^.]$/);
@@ -122,7 +122,7 @@ test("a row is complete: its default is valid, its group exists, its sentence ha
 });
 
 test("io-threads is auto or a small number", () => {
-  const { kind } = rowOf("ioThreads");
+  const { kind } = findRow("ioThreads");
   assert.deepEqual(["auto", "0", "64"].map(kind.parse), ["auto", 0, 64]);
   for (const text of ["", "-1", "65", "many"]) assert.throws(() => kind.parse(text), { name: "ValueError" }, text);
 });

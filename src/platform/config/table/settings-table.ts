@@ -28,7 +28,7 @@ export type SettingValues = {
 export const settingNames = Object.keys(settingsTable) as SettingName[];
 
 /** The row without its value type, for code that treats all settings alike. */
-export function rowOf(name: SettingName): Setting<unknown> {
+export function findRow(name: SettingName): Setting<unknown> {
   return settingsTable[name];
 }
 
@@ -87,19 +87,19 @@ function toggleExperimentalPrefix(key: string): string {
 
 /** All names of a setting on the command line, the present one first. */
 export function flagsOf(name: SettingName): readonly string[] {
-  const row = rowOf(name);
+  const row = findRow(name);
   return [row.flag, ...(row.aliases ?? []).map((alias) => alias.flag)];
 }
 
 export const settingByFlag = index((name) => flagsOf(name).map((flag) => [flag, flag]));
 
 export const settingByVariable = index((name) =>
-  rowOf(name).environment === false ? [] : flagsOf(name).map((flag) => [toVariableName(flag), flag] as const),
+  findRow(name).environment === false ? [] : flagsOf(name).map((flag) => [toVariableName(flag), flag] as const),
 );
 
 /** By dotted path in a YAML file. */
 export const settingByYamlPath = index((name) => {
-  const row = rowOf(name);
+  const row = findRow(name);
   if (row.yaml === null) return [];
   const aliases = row.aliases ?? [];
   return [

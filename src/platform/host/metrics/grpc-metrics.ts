@@ -54,7 +54,7 @@ interface GrpcMethodMetrics {
   readonly handlingSeconds: Histogram | undefined;
 }
 
-function typeOf(method: GrpcMethod): string {
+function classifyMethod(method: GrpcMethod): string {
   if (method.requestStream) return method.responseStream ? "bidi_stream" : "client_stream";
   return method.responseStream ? "server_stream" : "unary";
 }
@@ -70,7 +70,7 @@ export class GrpcMetrics {
 
   /** Shows the method on the page from now on, with every code at 0. Call it once per method and keep the result. */
   method(method: GrpcMethod): GrpcMethodMetrics {
-    const labels = [typeOf(method), method.service, method.name] as const;
+    const labels = [classifyMethod(method), method.service, method.name] as const;
     const all = this.instruments;
     return {
       started: all.grpc_server_started_total.labels(...labels),

@@ -44,7 +44,7 @@ function histogramSamples(name: string, labels: Record<string, string>, histogra
   return samples;
 }
 
-function samplesOf(name: string, entry: PageEntry): Sample[] {
+function listSamples(name: string, entry: PageEntry): Sample[] {
   const children =
     entry instanceof Family
       ? [...entry.series()].map(({ values, child }) => {
@@ -64,20 +64,20 @@ function printed(name: string, row: MetricRow, entry: PageEntry): Metric {
     case "counter":
       return new (class extends PrintedCounter {
         override async get() {
-          return { ...(await super.get()), values: samplesOf(name, entry) };
+          return { ...(await super.get()), values: listSamples(name, entry) };
         }
       })(configuration);
     case "gauge":
       return new (class extends PrintedGauge {
         override async get() {
-          return { ...(await super.get()), values: samplesOf(name, entry) };
+          return { ...(await super.get()), values: listSamples(name, entry) };
         }
       })(configuration);
     case "histogram":
       return new (class extends PrintedHistogram {
         /** The registry calls this instead of `get` for histograms. */
         async getForPromString() {
-          return { name, help: row.help, type: row.type, values: samplesOf(name, entry) };
+          return { name, help: row.help, type: row.type, values: listSamples(name, entry) };
         }
       })(configuration);
   }

@@ -247,14 +247,14 @@ export class Cluster {
     if (error.message === droppedText) return new StatusError(StatusCode.unavailable, error.message);
     if (!error.isUnsent) return new StatusError(error.code as StatusCode, error.message);
     if (this.#deps.reportsDialErrors === true) {
-      const text = `cannot reach ${this.endpoints.join(", ")}: ${reasonOf(error)}`;
+      const text = `cannot reach ${this.endpoints.join(", ")}: ${describeFailure(error)}`;
       return new StatusError(StatusCode.unavailable, text);
     }
     const held = this.#guard.admit("unreachable");
     if (held !== undefined) {
       this.#deps.logger.warn("cannot reach the cluster", {
         endpoints: this.endpoints,
-        error: reasonOf(error),
+        error: describeFailure(error),
         "held-back": held,
       });
     }
@@ -304,6 +304,6 @@ function closeAll({ lanes, streams }: Connections): void {
   streams.close();
 }
 
-function reasonOf(error: Error): string {
-  return error.cause instanceof Error ? reasonOf(error.cause) : error.message;
+function describeFailure(error: Error): string {
+  return error.cause instanceof Error ? describeFailure(error.cause) : error.message;
 }

@@ -14,7 +14,7 @@ export class Namespace {
 
   constructor(prefix: string) {
     this.#prefix = Buffer.from(prefix);
-    this.#end = endOf(this.#prefix);
+    this.#end = findRangeEnd(this.#prefix);
   }
 
   get isWhole(): boolean {
@@ -51,7 +51,7 @@ export class Namespace {
   }
 }
 
-function endOf(prefix: Buffer): Buffer {
+function findRangeEnd(prefix: Buffer): Buffer {
   const last = prefix.findLastIndex((byte) => byte < 0xff);
   if (last < 0) return openEnd;
   const end = Buffer.from(prefix.subarray(0, last + 1));

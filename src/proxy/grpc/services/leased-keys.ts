@@ -36,9 +36,9 @@ export function withOwnershipCheck(prefix: string, deps: LeasedKeysDeps): Forwar
       const known = request && (await owned.serveRead(request, call));
       return known ?? forward(path, message, call);
     }
-    const operation = operationOf(path, message);
+    const operation = decodeOperation(path, message);
     if (operation === undefined) return forward(path, message, call);
-    const written = writesOf([operation]);
+    const written = listWrites([operation]);
     const ranges = written.map((keys) => owners.range(keys));
     const guarded = TxnRequest.encode(
       TxnRequest.create({
@@ -50,7 +50,7 @@ export function withOwnershipCheck(prefix: string, deps: LeasedKeysDeps): Forwar
     for (;;) {
       await Promise.all(written.map((keys) => owned.releaseKeys(keys)));
       const response = TxnResponse.decode(await forward(Txn.path, guarded, call));
-      if (response.succeeded) return responseOf(response);
+      if (response.succeeded) return encodeResponse(response);
       const others = response.responses.flatMap(({ responseRange }) => responseRange?.kvs ?? []);
       await Promise.all(others.map((owner) => revokeOwnership(owner, deps, call)));
     }
@@ -58,23 +58,23 @@ export function withOwnershipCheck(prefix: string, deps: LeasedKeysDeps): Forwar
 }
 
 /** undefined: it writes nothing, or the cluster will reject it */
-function operationOf(path: string, message: Buffer): RequestOp | undefined {
+function decodeOperation(path: string, message: Buffer): RequestOp | undefined {
   const fields = {
     ...(path === Put.path && { requestPut: tryDecode(message, Put.request.decode) }),
     ...(path === DeleteRange.path && { requestDeleteRange: tryDecode(message, DeleteRange.request.decode) }),
     ...(path === Txn.path && { requestTxn: tryDecode(message, TxnRequest.decode) }),
   };
   const operation = RequestOp.create(fields);
-  return writesOf([operation]).length === 0 ? undefined : operation;
+  return listWrites([operation]).length === 0 ? undefined : operation;
 }
 
-function writesOf(operations: readonly RequestOp[]): readonly Keys[] {
+function listWrites(operations: readonly RequestOp[]): readonly Keys[] {
   return operations.flatMap(({ requestPut, requestDeleteRange, requestTxn }) => {
     if (requestPut !== undefined) return [{ key: requestPut.key, rangeEnd: Buffer.alloc(0) }];
     if (requestDeleteRange !== undefined) {
       return [{ key: requestDeleteRange.key, rangeEnd: requestDeleteRange.rangeEnd }];
     }
-    return requestTxn === undefined ? [] : writesOf([...requestTxn.success, ...requestTxn.failure]);
+    return requestTxn === undefined ? [] : listWrites([...requestTxn.success, ...requestTxn.failure]);
   });
 }
 
@@ -84,7 +84,7 @@ function nobodyOwns(keys: Keys): etcdserverpb.Compare {
 }
 
 /** The response to the client's own request, with the header of the transaction around it. */
-function responseOf({ header, responses }: etcdserverpb.TxnResponse): Buffer {
+function encodeResponse({ header, responses }: etcdserverpb.TxnResponse): Buffer {
   const { responsePut, responseDeleteRange, responseTxn } = responses[0]!;
   if (responsePut !== undefined) return Put.response.encode({ ...responsePut, header });
   if (responseDeleteRange !== undefined) {

@@ -43,12 +43,12 @@ export function memberListMethod(
   }
   return unary(MemberList, async () => {
     const registered = group.prefix === "" ? [] : await registeredMembers(group, deps);
-    const own = memberOf(group.host, group.advertised);
+    const own = createMember(group.host, group.advertised);
     return MemberListResponse.create({ members: registered.length > 0 ? registered : [own] });
   });
 }
 
-function memberOf(name: string, address: string): etcdserverpb.Member {
+function createMember(name: string, address: string): etcdserverpb.Member {
   return Member.create({ name, clientUrls: [address] });
 }
 
@@ -73,7 +73,7 @@ function registeredIn(value: string): etcdserverpb.Member[] {
   try {
     const { Addr: address, Metadata: metadata } = JSON.parse(value) as Record<string, unknown>;
     const { name } = JSON.parse(String(metadata)) as Record<string, unknown>;
-    return typeof address === "string" ? [memberOf(String(name), address)] : [];
+    return typeof address === "string" ? [createMember(String(name), address)] : [];
   } catch {
     // Not a proxy registration.
     return [];

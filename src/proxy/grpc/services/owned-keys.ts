@@ -73,7 +73,7 @@ export class OwnedKeys {
   constructor(deps: OwnedKeysDeps) {
     this.#deps = deps;
     this.#owners = new Namespace(deps.prefix);
-    this.#prefix = idOf(Buffer.from(deps.prefix));
+    this.#prefix = toId(Buffer.from(deps.prefix));
   }
 
   /** Starts acquiring keys as they are read, provided the cluster allows anonymous reads. Retries automatically. */
@@ -113,7 +113,7 @@ export class OwnedKeys {
     if (session === undefined || clock.monotonicMs() >= session.validUntilMs) return undefined;
     // Members check what a user may read.
     if (!isPlain(request) || parseCaller(call.metadata).metadata.length > 0) return undefined;
-    const id = idOf(request.key);
+    const id = toId(request.key);
     const owned = this.#keys.get(id);
     if (owned !== undefined) {
       if (owned.kvs === undefined) return undefined;
@@ -126,8 +126,8 @@ export class OwnedKeys {
 
   /** To be called before keys are written. */
   async releaseKeys({ key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">): Promise<void> {
-    const first = idOf(key);
-    const isWithin = (id: string): boolean => id >= first && (rangeEnd.equals(openEnd) || id < idOf(rangeEnd));
+    const first = toId(key);
+    const isWithin = (id: string): boolean => id >= first && (rangeEnd.equals(openEnd) || id < toId(rangeEnd));
     const ids = rangeEnd.length === 0 ? [first] : [...this.#keys.keys()].filter(isWithin);
     await Promise.all(
       ids.map((id) => {
@@ -139,7 +139,7 @@ export class OwnedKeys {
 
   async #acquire(key: Buffer, session: Session, call: Call): Promise<Buffer | undefined> {
     const { clock, cluster } = this.#deps;
-    const id = idOf(key);
+    const id = toId(key);
     this.#acquiring.set(id, false);
     try {
       const options = { ...buildCallOptions(call, clock.monotonicMs()), path: Txn.path, memory: call.memory };
@@ -166,7 +166,7 @@ export class OwnedKeys {
    * ownership.
    */
   #acquireRequest(clientKey: Buffer, { leaseId: lease }: Session): etcdserverpb.TxnRequest {
-    const place = this.#ownerKey(idOf(clientKey));
+    const place = this.#ownerKey(toId(clientKey));
     const key = this.#deps.namespace.key(clientKey);
     const read = RequestOp.create({ requestRange: RangeRequest.create({ key }) });
     const { GREATER: result } = CompareResult;
@@ -229,7 +229,7 @@ export class OwnedKeys {
       for await (const { events } of session.hold.client.watch({ ...options, signal })) {
         for (const { kv } of events) {
           if (kv?.lease !== session.leaseId || !kv.value.equals(revocation)) continue;
-          const id = idOf(this.#owners.shown(namespace.shown(kv.key)));
+          const id = toId(this.#owners.shown(namespace.shown(kv.key)));
           void this.#free(id, kv.createRevision);
         }
       }
@@ -295,7 +295,7 @@ export class OwnedKeys {
   }
 }
 
-function idOf(key: Buffer): string {
+function toId(key: Buffer): string {
   return key.toString("latin1");
 }
 

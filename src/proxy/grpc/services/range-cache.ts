@@ -69,7 +69,7 @@ export class RangeCache {
       atMs: this.#clock.monotonicMs(),
     };
     this.#entries.set(id, entry);
-    this.#bytes += sizeOf(entry);
+    this.#bytes += countBytes(entry);
     if (entry.end !== undefined) this.#intervals.add(entry);
     else {
       const sameKey = this.#byKey.get(entry.key) ?? new Set();
@@ -120,7 +120,7 @@ export class RangeCache {
 
   #drop(entry: Entry): void {
     this.#entries.delete(entry.id);
-    this.#bytes -= sizeOf(entry);
+    this.#bytes -= countBytes(entry);
     if (entry.end !== undefined) {
       this.#intervals.delete(entry);
       return;
@@ -132,7 +132,7 @@ export class RangeCache {
 }
 
 /** The ID is the request, whose keys are held once more. */
-function sizeOf({ id, response }: Entry): number {
+function countBytes({ id, response }: Entry): number {
   return 2 * id.length + response.length;
 }
 

@@ -278,7 +278,7 @@ class ClientWatcher implements Watcher {
     this.bytes = bytes;
     this.#id = request.watchId;
     this.idField = encodeWatchId(this.#id);
-    this.range = rangeOf(request, namespace);
+    this.range = toKeyRange(request, namespace);
     this.isLarge = WatchCreateRequest.size(request) > proxyLimits.sharedWatchBytesMax;
     // A larger one would be rounded, perhaps beyond 64 bits. No cluster reaches either.
     this.startRevision = Math.min(Number(request.startRevision), Number.MAX_SAFE_INTEGER);
@@ -318,7 +318,7 @@ class ClientWatcher implements Watcher {
   }
 }
 
-function rangeOf(request: CreateRequest, namespace: Namespace): WatchedRange {
+function toKeyRange(request: CreateRequest, namespace: Namespace): WatchedRange {
   const { filters, prevKv } = request;
   const { key, rangeEnd } = namespace.watched(request);
   const id = JSON.stringify([

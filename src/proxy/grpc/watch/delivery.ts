@@ -20,8 +20,8 @@ export class Delivery {
   constructor({ header, events }: etcdserverpb.WatchResponse) {
     this.#header = encodeHeader(header);
     this.#events = events;
-    this.#firstRevision = revisionOf(events[0]);
-    this.lastRevision = revisionOf(events.at(-1));
+    this.#firstRevision = readRevision(events[0]);
+    this.lastRevision = readRevision(events.at(-1));
   }
 
   /**
@@ -36,7 +36,7 @@ export class Delivery {
     const { nextRevision, idField, allowsFragments } = watcher;
     if (nextRevision > this.lastRevision) return [];
     const from = Math.max(nextRevision, this.#firstRevision);
-    const events = () => this.#events.filter((event) => revisionOf(event) >= from);
+    const events = () => this.#events.filter((event) => readRevision(event) >= from);
     if (!allowsFragments) {
       return [[this.#header, idField, this.#whole.getOrInsertComputed(from, () => encodeEvents(events()))]];
     }
@@ -48,7 +48,7 @@ export class Delivery {
 const nothing = Buffer.alloc(0);
 const fragmentField = WatchResponse.encode(WatchResponse.create({ fragment: true }));
 
-function revisionOf(event: Event | undefined): number {
+function readRevision(event: Event | undefined): number {
   return event?.kv?.modRevision ?? 0;
 }
 

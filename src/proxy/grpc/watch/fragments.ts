@@ -24,7 +24,7 @@ export class Fragments {
    */
   add(response: WatchResponse, memory: Reservation): readonly mvccpb.Event[] | "too large" {
     for (const event of response.events) this.#events.push(event);
-    this.#bytes += sizeOf(response.events);
+    this.#bytes += countBytes(response.events);
     if (!response.fragment) return this.clear();
     let complete: mvccpb.Event[] = [];
     if (this.#bytes > this.#bytesMax) {
@@ -33,7 +33,7 @@ export class Fragments {
         0,
         this.#events.findIndex(({ kv }) => kv?.modRevision === revision),
       );
-      this.#bytes -= sizeOf(complete);
+      this.#bytes -= countBytes(complete);
       if (this.#bytes > this.#bytesMax) return "too large";
     }
     this.#holding?.set(0);
@@ -52,7 +52,7 @@ export class Fragments {
   }
 }
 
-function sizeOf(events: readonly mvccpb.Event[]): number {
+function countBytes(events: readonly mvccpb.Event[]): number {
   const { WatchResponse } = etcdserverpb;
   return WatchResponse.size(WatchResponse.create({ events })) + events.length * proxyLimits.eventBytes;
 }

@@ -66,7 +66,7 @@ export class Watchers implements StreamTracker {
       if (request.kind === "create" && this.#isFollowed) {
         const { body, startRevision } = request;
         this.#creations.push({ kind: "new", body, startRevision });
-        this.heldBytes += sizeOf({ body });
+        this.heldBytes += countBytes({ body });
         // An existing watcher is not moved without need: its position may have been compacted.
         if (this.#watchers.size === 0 && this.#creations.length > callLimits.lightPendingMax) this.lane = "bulk";
       } else if (request.kind === "cancel") {
@@ -144,7 +144,7 @@ export class Watchers implements StreamTracker {
     if (creation?.kind === "again") {
       return response.isCanceled || response.watchId !== creation.watchId ? "broken" : "drop";
     }
-    if (creation !== undefined) this.heldBytes -= sizeOf(creation);
+    if (creation !== undefined) this.heldBytes -= countBytes(creation);
     if (creation === undefined) this.#isFollowed = false;
     else if (!response.isCanceled) {
       const { watchId, revision } = response;
@@ -152,7 +152,7 @@ export class Watchers implements StreamTracker {
         this.#stale.add(watchId);
         return { toClient: encodeCompactedResponse(watchId, revision), toMember: encodeCancelRequest(watchId) };
       }
-      this.heldBytes += sizeOf(creation);
+      this.heldBytes += countBytes(creation);
       this.#watchers.set(watchId, {
         body: creation.body,
         nextRevision: creation.startRevision > 0 ? creation.startRevision : revision + 1,
@@ -199,7 +199,7 @@ export class Watchers implements StreamTracker {
 
   #forget(watchId: number): void {
     const watcher = this.#watchers.get(watchId);
-    if (watcher !== undefined) this.heldBytes -= sizeOf(watcher);
+    if (watcher !== undefined) this.heldBytes -= countBytes(watcher);
     this.#watchers.delete(watchId);
   }
 
@@ -209,7 +209,7 @@ export class Watchers implements StreamTracker {
   }
 }
 
-function sizeOf({ body }: { readonly body: Buffer }): number {
+function countBytes({ body }: { readonly body: Buffer }): number {
   return callLimits.watcherBytes + body.length;
 }
 

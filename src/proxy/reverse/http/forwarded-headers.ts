@@ -57,6 +57,6 @@ function oneOrMany(values: readonly string[]): string | string[] {
 }
 
 /** Node's flat list of names and values as pairs. */
-export function* pairsOf(rawHeaders: readonly string[]): Generator<readonly [string, string]> {
+export function* pairHeaders(rawHeaders: readonly string[]): Generator<readonly [string, string]> {
   for (let n = 0; n + 1 < rawHeaders.length; n += 2) yield [rawHeaders[n]!, rawHeaders[n + 1]!];
 }

@@ -73,7 +73,7 @@ export class HttpForwarder {
     if (isKept) request.memory.awaitClient(false);
     for (let attempt = 1; ; attempt++) {
       const upstream = await this.#reach(request.session);
-      const framing = framingOf(kept?.length ?? request.bodyBytes);
+      const framing = chooseFraming(kept?.length ?? request.bodyBytes);
       const headers = { ...request.headers, ...framing };
       const outgoing = this.open(upstream, { ...request, headers });
       try {
@@ -177,7 +177,7 @@ function lacksV2Login(target: string, { authorization = "" }: OutgoingHttpHeader
  * Node would send the body of a DELETE or GET without its length, and the member would read it as another request. So
  * the length is always given here, whatever the client wrote.
  */
-function framingOf(bodyBytes: number | undefined): OutgoingHttpHeaders {
+function chooseFraming(bodyBytes: number | undefined): OutgoingHttpHeaders {
   if (bodyBytes === undefined) return { "transfer-encoding": "chunked" };
   return { "content-length": bodyBytes };
 }

@@ -13,7 +13,7 @@ import {
 import { findAccount, type OnInternalError } from "../../../wire/http2/index.ts";
 import { httpLimits } from "../limits.ts";
 import type { ClientSession } from "../members/member-pool.ts";
-import { pairsOf } from "./forwarded-headers.ts";
+import { pairHeaders } from "./forwarded-headers.ts";
 import type { PlainProxy } from "./plain-proxy.ts";
 import { isJsonStream } from "./request-kinds.ts";
 
@@ -96,7 +96,7 @@ export class Http1Proxy extends Server {
       bodyBytes: length !== undefined ? Number(length) : coding === undefined ? 0 : undefined,
       method: incoming.method ?? "GET",
       target: parseTarget(incoming.url ?? "/"),
-      fields: [...pairsOf(incoming.rawHeaders)],
+      fields: [...pairHeaders(incoming.rawHeaders)],
       host: incoming.headers.host ?? "",
       isTls: "encrypted" in incoming.socket,
       address: incoming.socket.remoteAddress ?? "",
@@ -166,7 +166,7 @@ function endWith(client: Duplex, status: number): void {
 }
 
 function headText({ statusCode, statusMessage, rawHeaders }: IncomingMessage): string {
-  const fields = [...pairsOf(rawHeaders)].map(([name, value]) => `${name}: ${value}\r\n`);
+  const fields = [...pairHeaders(rawHeaders)].map(([name, value]) => `${name}: ${value}\r\n`);
   return `HTTP/1.1 ${statusCode} ${statusMessage}\r\n${fields.join("")}\r\n`;
 }
 

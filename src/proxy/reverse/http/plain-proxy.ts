@@ -16,7 +16,7 @@ import { viaField } from "../calls/headers.ts";
 import { httpLimits } from "../limits.ts";
 import type { ClientSession } from "../members/member-pool.ts";
 import { loopText } from "../upstream/probe.ts";
-import { pairsOf, passedFields, requestFields } from "./forwarded-headers.ts";
+import { pairHeaders, passedFields, requestFields } from "./forwarded-headers.ts";
 import { type HttpForwarder, NoMemberError } from "./http-forwarder.ts";
 import { isOwnPath, type OwnSource, ownResponse } from "./own-endpoints.ts";
 import { isReadRequest } from "./request-kinds.ts";
@@ -120,7 +120,7 @@ export class PlainProxy {
         target: originForm,
         isRead: isReadRequest({ method, path, isWebsocket: false }),
       });
-      const fields = passedFields(pairsOf(response.rawHeaders));
+      const fields = passedFields(pairHeaders(response.rawHeaders));
       const cors = this.#cors(request);
       if (cors !== undefined) {
         for (const name of fields.keys()) {

@@ -9,7 +9,7 @@ import {
 } from "../../../wire/grpc/index.ts";
 import { services } from "../../../wire/protobuf/index.ts";
 import type { Member } from "../../core/index.ts";
-import { type Authenticator, commonNameOf, extractCredentials, identify } from "../call-credentials.ts";
+import { type Authenticator, extractCredentials, findCommonName, identify } from "../call-credentials.ts";
 import { onWrite } from "../call-writes.ts";
 import { putsIn } from "../requested-puts.ts";
 import { largeResponseBytes } from "../response-source.ts";
@@ -173,7 +173,7 @@ export class UserLimits {
     if (!this.#deps.member.users.isAuthEnabled) {
       // A gateway or proxy hides the name, and so can any client. That must not bypass the limits that the file gives
       // this name.
-      const name = commonNameOf(call.peer) ?? "";
+      const name = findCommonName(call.peer) ?? "";
       return this.#table.users.has(name) ? name : (extractCredentials(call).commonName() ?? "");
     }
     try {

@@ -261,7 +261,7 @@ export class EntryApplier {
       }
       if (result.missing === undefined) await clock.yield();
       else pages.push(await state.store.load(result.missing.pages));
-      result = stepOf(result);
+      result = runStep(result);
       this.#steps++;
       const isReading = result instanceof Unfinished && result.missing !== undefined;
       if (!isReading) for (const lease of pages.splice(0)) lease.release();
@@ -327,7 +327,7 @@ export class EntryApplier {
   #forwardedProposal(entry: Entry, content: EntryContent | undefined): Proposal | undefined {
     const { proposals } = this.#deps;
     if (!proposals.hasForwarded || entry.data.length === 0) return undefined;
-    return entry.index > this.#skipUntil ? proposals.takeForwarded(requestIdOf(entry, content)) : undefined;
+    return entry.index > this.#skipUntil ? proposals.takeForwarded(findRequestId(entry, content)) : undefined;
   }
 
   /** The result of an entry, or the rejection. */
@@ -335,7 +335,7 @@ export class EntryApplier {
     try {
       return this.#effectOf(taken);
     } catch (error) {
-      return rejectionOf(error);
+      return toRejection(error);
     }
   }
 
@@ -359,21 +359,21 @@ export class EntryApplier {
   }
 }
 
-function stepOf(unfinished: Unfinished): unknown {
+function runStep(unfinished: Unfinished): unknown {
   try {
     return unfinished.step();
   } catch (error) {
-    return rejectionOf(error);
+    return toRejection(error);
   }
 }
 
-function rejectionOf(error: unknown): EtcdError {
+function toRejection(error: unknown): EtcdError {
   if (error instanceof EtcdError) return error;
   throw error;
 }
 
 /** The id from the entry's proposer; 0n for a joint change, which nobody waits for. */
-function requestIdOf({ type, data }: Entry, content: EntryContent | undefined): bigint {
+function findRequestId({ type, data }: Entry, content: EntryContent | undefined): bigint {
   if (type === EntryType.confChange) return ConfChange.decode(data).id;
   if (content === undefined) return 0n;
   if (content.kind === "v2" || content.request.id !== 0n) return content.request.id;

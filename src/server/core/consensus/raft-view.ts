@@ -26,14 +26,14 @@ export function createRaft(
   { log, random, logger }: { readonly log: OpenedLog; readonly random: Random; readonly logger: Logger },
 ): RaftNode {
   const { preVote, messageBytesMax } = options;
-  const electionTicks = electionTicksOf(options);
+  const electionTicks = countElectionTicks(options);
   const id = log.identity.memberId;
   const settings = { id, random, logger, preVote, electionTicks, heartbeatTicks: 1 };
   const limits = messageBytesMax === undefined ? {} : { messageBytesMax };
   return new RaftNode({ ...settings, ...limits, lazyCommit: true, sendsReplicatedIndex: true }, log.persisted);
 }
 
-export function electionTicksOf({ electionTimeoutMs, heartbeatIntervalMs }: MemberOptions): number {
+export function countElectionTicks({ electionTimeoutMs, heartbeatIntervalMs }: MemberOptions): number {
   return Math.max(2, Math.floor(electionTimeoutMs / heartbeatIntervalMs));
 }
 

@@ -1,4 +1,4 @@
-import { clientError, limitOf, type RangeResult, readInOrder } from "../../../store/apply/index.ts";
+import { clientError, type RangeResult, readInOrder, readLimit } from "../../../store/apply/index.ts";
 import {
   type HeldHistory,
   heldStepBytes,
@@ -65,7 +65,7 @@ export class RangeParts {
 function openInOrder({ store, largeReads, client }: PartsDeps, request: etcdserverpb.RangeRequest): PartsSource {
   const { query, totals, held } = openRange(store, request);
   client.onClosed(() => held.release());
-  const count = request.countOnly ? 0 : Math.min(totals.count, limitOf(request));
+  const count = request.countOnly ? 0 : Math.min(totals.count, readLimit(request));
   const reader = largeReads.pace(joinSteps(readInOrder({ held, query, request }, count), held), held);
   return { totals: { ...totals, more: count > 0 && count < totals.count }, count, reader };
 }

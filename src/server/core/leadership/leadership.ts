@@ -2,7 +2,7 @@ import type { Clock, EtcdError, Logger, MonotonicMs } from "../../../platform/ba
 import type { EtcdMetrics } from "../../../platform/host/index.ts";
 import type { RaftNode, SoftState } from "../../../raft/index.ts";
 import { LeaderWatch } from "../consensus/leader-watch.ts";
-import { electionTicksOf } from "../consensus/raft-view.ts";
+import { countElectionTicks } from "../consensus/raft-view.ts";
 import { StallDetector } from "../health/stall-detector.ts";
 import type { Cluster } from "../membership/cluster.ts";
 import { longestConnected } from "../membership/longest-connected.ts";
@@ -122,7 +122,7 @@ export class Leadership {
     const { raft, clock, poke } = this.#deps;
     this.#firstElection = new FirstElection({
       clock,
-      electionTicks: electionTicksOf(this.#options),
+      electionTicks: countElectionTicks(this.#options),
       leader: () => raft.leader,
       activePeers: () => this.#activePeers(),
       tick: () => {

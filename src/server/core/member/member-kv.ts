@@ -3,8 +3,8 @@ import type { Metrics } from "../../../platform/host/index.ts";
 import {
   checkComparedKeys,
   clientError,
-  costOf,
   type DeleteRangeResult,
+  estimateCost,
   type OperationResult,
   type PutResult,
   permissionForRange,
@@ -113,7 +113,7 @@ export class MemberKv {
     const late = users.confirm(identity, fields);
     if (late !== undefined) await late;
     if (fields.txn !== undefined) checkComparedKeys(state, fields.txn);
-    if (!state.quota.hasRoomFor(costOf(fields))) {
+    if (!state.quota.hasRoomFor(estimateCost(fields))) {
       // The client gets this error even if the alarm could not be raised.
       await alarms.raise(etcdserverpb.AlarmType.NOSPACE).catch(() => undefined);
       throw etcdError("NoSpace");

@@ -5,7 +5,7 @@ import {
   hasReachedTarget,
   type Lineage,
   lineageKey,
-  storageVersionOf,
+  toStorageVersion,
 } from "../../../store/membership/index.ts";
 import type { DiskState } from "../health/disk-state.ts";
 import type { Liveness } from "../health/liveness.ts";
@@ -69,7 +69,7 @@ export class MemberStatus {
 
   /** The storage version reported by members from 3.6 on; undefined before the cluster has a version. */
   get storageVersion(): string | undefined {
-    return storageVersionOf(this.#deps.cluster.version);
+    return toStorageVersion(this.#deps.cluster.version);
   }
 
   /**

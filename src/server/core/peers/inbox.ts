@@ -65,11 +65,11 @@ export class Inbox {
       this.#unwrittenBytes = 0;
     }
     if (this.#unwrittenBytes > unwrittenBytesMax) return false;
-    for (const entry of entries) this.#unwrittenBytes += bytesOf(entry);
+    for (const entry of entries) this.#unwrittenBytes += countBytes(entry);
     return true;
   }
 }
 
-function bytesOf({ data }: { readonly data: Entry["data"] | undefined }): number {
+function countBytes({ data }: { readonly data: Entry["data"] | undefined }): number {
   return data?.length ?? 0;
 }

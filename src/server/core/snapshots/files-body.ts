@@ -37,7 +37,7 @@ class SharedStore {
       const segments = this.#deps.backend.sealedSegments();
       this.#hold(segments);
       const more = segments.files.filter(({ name }) => !sent.has(name));
-      if (round > 0 && bytesOf(more) < aheadAgainBytesMin) return;
+      if (round > 0 && countBytes(more) < aheadAgainBytesMin) return;
       for (const { name } of more) sent.add(name);
       yield segments;
     }
@@ -73,6 +73,6 @@ class SharedStore {
   }
 }
 
-function bytesOf(files: readonly SharedFile[]): number {
+function countBytes(files: readonly SharedFile[]): number {
   return files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }

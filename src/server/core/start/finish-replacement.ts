@@ -26,7 +26,7 @@ export async function finishReplacement(
 ): Promise<Backend> {
   const isBehind = snapshot !== undefined && backend.consistentIndex.index < snapshot.metadata.index;
   let successor = await backend.completeSuccessor();
-  if (successor !== undefined && !(isBehind && isOf(successor, snapshot))) {
+  if (successor !== undefined && !(isBehind && matchesSnapshot(successor, snapshot))) {
     await successor.abandon();
     successor = undefined;
     logger.info("removed an unused store created from a snapshot");
@@ -47,6 +47,6 @@ export async function finishReplacement(
   return successor?.backend ?? backend;
 }
 
-function isOf({ backend }: BackendSuccessor, { metadata }: Snapshot): boolean {
+function matchesSnapshot({ backend }: BackendSuccessor, { metadata }: Snapshot): boolean {
   return backend.consistentIndex.index === metadata.index;
 }

@@ -79,14 +79,14 @@ export async function forceNewCluster(log: OpenedLog, options: ForceOptions): Pr
 function keptPart(persisted: PersistedState, storeIndex: number): PersistedState {
   const known = Math.max(persisted.hardState.commit, storeIndex);
   const change = persisted.entries.find(({ index, type }) => index > known && type !== EntryType.normal);
-  const commit = change === undefined ? Math.max(known, lastIndexOf(persisted)) : change.index - 1;
+  const commit = change === undefined ? Math.max(known, findLastIndex(persisted)) : change.index - 1;
   const entries = persisted.entries.filter(({ index }) => index <= commit);
   const end = (persisted.snapshot?.metadata.index ?? 0) + entries.length;
   assert(end === commit, "the log holds everything that is committed");
   return { ...persisted, entries, hardState: { ...persisted.hardState, commit } };
 }
 
-function lastIndexOf({ entries, snapshot }: PersistedState): number {
+function findLastIndex({ entries, snapshot }: PersistedState): number {
   return entries.at(-1)?.index ?? snapshot?.metadata.index ?? 0;
 }
 

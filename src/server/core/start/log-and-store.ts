@@ -7,13 +7,13 @@ import {
   asConfChangeV2,
   type ConfState,
   changeMembership,
-  confStateOf,
   EntryType,
   emptyConfState,
   type HardState,
   membershipFrom,
   type PersistedState,
   type Snapshot,
+  toConfState,
 } from "../../../raft/index.ts";
 import type { ConsistentIndex } from "../../../store/backend/index.ts";
 import { raftpb } from "../../../wire/protobuf/index.ts";
@@ -76,7 +76,7 @@ async function continueAfterStore(log: OpenedLog, store: StoreSide): Promise<Ope
     "log-index": wal.lastIndex,
     "store-index": index,
   });
-  const confState = configurationOf(store.members());
+  const confState = toConfiguration(store.members());
   const snapshot = { data: store.v2State(), metadata: { index, term, confState } };
   const before = persisted.hardState;
   // This member's vote in a term that is not in the log is unknown; but that election is over, as the term has entries.
@@ -101,11 +101,11 @@ export async function continueAfter(
 }
 
 /** The configuration with the members of a store. */
-function configurationOf(members: StoreMembers): ConfState {
+function toConfiguration(members: StoreMembers): ConfState {
   const idsOf = (areLearners: boolean): bigint[] =>
     members.filter(({ isLearner }) => isLearner === areLearners).map(({ id }) => id);
   const confState = { ...emptyConfState, voters: idsOf(false), learners: idsOf(true) };
-  return confStateOf(membershipFrom(confState));
+  return toConfState(membershipFrom(confState));
 }
 
 /** Whether a change was applied or rejected; `learners` are those before it. */
@@ -129,5 +129,5 @@ export function lastConfState({ confState, entries }: PersistedState, wasMade: W
       membership = changeMembership(membership, asConfChangeV2(change));
     }
   }
-  return confStateOf(membership);
+  return toConfState(membership);
 }

@@ -75,7 +75,7 @@ export async function openMemberLog(
   await disk.makeDirectory(dirs.snap);
   const { sha1, logger } = deps;
   const log = await openOrCreate(place, {
-    identity: () => identityOf(options, sha1),
+    identity: () => deriveIdentity(options, sha1),
     storeIndex: backend.consistentIndex.index,
   });
   if (!isBlank(log.persisted)) return log;
@@ -83,7 +83,7 @@ export async function openMemberLog(
   // anything to the others, so it can safely start from the beginning.
   await makeNamesDurable(disk, dirs.wal);
   await makeNamesDurable(disk, dirs.snap);
-  if (beginsCluster(log.identity, options, sha1)) return beginLog(log, membersOf(options, sha1));
+  if (beginsCluster(log.identity, options, sha1)) return beginLog(log, listMembers(options, sha1));
   logger.info("waiting for the cluster to bring this member up to date", {
     "local-member-id": formatHexId(log.identity.memberId),
     "cluster-id": formatHexId(log.identity.clusterId),
@@ -94,7 +94,7 @@ export async function openMemberLog(
 /** The members as known without the log: of the cluster to join, or of the new one. */
 export function expectedMembers(own: MemberIdentity, options: MemberOptions, sha1: Sha1): readonly ClusterMember[] {
   if (options.join !== undefined) return options.join.members;
-  return beginsCluster(own, options, sha1) ? membersOf(options, sha1) : [];
+  return beginsCluster(own, options, sha1) ? listMembers(options, sha1) : [];
 }
 
 /**
@@ -102,7 +102,7 @@ export function expectedMembers(own: MemberIdentity, options: MemberOptions, sha
  */
 function beginsCluster(own: MemberIdentity, options: MemberOptions, sha1: Sha1): boolean {
   if (options.join !== undefined) return false;
-  const ids = membersOf(options, sha1).map(({ id }) => id);
+  const ids = listMembers(options, sha1).map(({ id }) => id);
   return ids.includes(own.memberId) && computeClusterId(ids, sha1) === own.clusterId;
 }
 
@@ -135,16 +135,16 @@ async function rejectSecondLog({ disk, walDir, snapDir }: LogPlace): Promise<voi
   );
 }
 
-function membersOf(options: MemberOptions, sha1: Sha1): readonly ClusterMember[] {
+function listMembers(options: MemberOptions, sha1: Sha1): readonly ClusterMember[] {
   return initialMembers(options.initialCluster, { token: options.initialClusterToken, sha1 });
 }
 
-function identityOf(options: MemberOptions, sha1: Sha1): MemberIdentity {
+function deriveIdentity(options: MemberOptions, sha1: Sha1): MemberIdentity {
   if (options.join !== undefined) {
     const { memberId, clusterId } = options.join;
     return { memberId, clusterId };
   }
-  const members = membersOf(options, sha1);
+  const members = listMembers(options, sha1);
   const own = members.find(({ name }) => name === options.name);
   assert(own !== undefined, "a member of a new cluster is in its initial cluster");
   const ids = members.map(({ id }) => id);

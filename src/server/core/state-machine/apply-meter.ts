@@ -39,7 +39,7 @@ export class ApplyMeter {
     const known = (isSuccess ? this.#succeeded : this.#failed).get(kind);
     if (known !== undefined) return known;
     const family = this.#deps.metrics.etcd.etcd_server_apply_duration_seconds;
-    const made = family.labels("v3", nameOf(kind), String(isSuccess));
+    const made = family.labels("v3", formatName(kind), String(isSuccess));
     (isSuccess ? this.#succeeded : this.#failed).set(kind, made);
     return made;
   }
@@ -55,7 +55,7 @@ export class ApplyMeter {
     logger.warn("apply request took too long", {
       took: `${Math.round(durationMs)}ms`,
       "expected-duration": `${warnApplyMs}ms`,
-      request: nameOf(kind),
+      request: formatName(kind),
       ...(rejection !== undefined && { error: rejection.message }),
       "held-back": heldBack,
     });
@@ -63,6 +63,6 @@ export class ApplyMeter {
 }
 
 /** The name in etcd's metric: `DeleteRange`. */
-function nameOf(kind: RequestKind | undefined): string {
+function formatName(kind: RequestKind | undefined): string {
   return kind === undefined ? "unknown" : kind[0]!.toUpperCase() + kind.slice(1);
 }

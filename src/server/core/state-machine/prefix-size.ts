@@ -57,7 +57,7 @@ export class PrefixSize {
       const { payloads } = await store.whenLoaded(() => store.range(query));
       if (payloads[0] === undefined) continue;
       size.keys++;
-      size.bytes += bytesOf(payloads[0]);
+      size.bytes += countBytes(payloads[0]);
     }
     return size;
   }
@@ -96,7 +96,7 @@ export class PrefixSize {
     for (;;) {
       const payloads = await cursor.next(stepRecords);
       if (!isWanted()) return;
-      for (const payload of payloads) this.#bytes += bytesOf(payload);
+      for (const payload of payloads) this.#bytes += countBytes(payload);
       if (payloads.length > 0) continue;
       this.#isCounted = true;
       return;
@@ -116,7 +116,7 @@ export class PrefixSize {
       last.set(change.key, change);
     }
     for (const change of last.values()) {
-      if (change.kind === "put") this.#bytes += bytesOf(change.payload);
+      if (change.kind === "put") this.#bytes += countBytes(change.payload);
     }
   }
 
@@ -125,7 +125,7 @@ export class PrefixSize {
     const before = store.at(key, main - 1);
     if (before === undefined) return;
     if (!("kind" in before)) {
-      this.#bytes -= bytesOf(before);
+      this.#bytes -= countBytes(before);
       return;
     }
     const count = this.#counts;
@@ -134,13 +134,13 @@ export class PrefixSize {
       .then((found) => {
         if (this.#counts !== count) return;
         if (found === undefined) this.#recount();
-        else this.#bytes -= bytesOf(found);
+        else this.#bytes -= countBytes(found);
       })
       .catch(() => undefined);
   }
 }
 
-function bytesOf(payload: Payload): number {
+function countBytes(payload: Payload): number {
   const { key, value } = decodeKeyValue(payload);
   return key.length + value.length;
 }

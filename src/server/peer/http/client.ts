@@ -56,9 +56,9 @@ export function peerDialer(routes?: PeerRoutes): { readonly dial: PeerDialer; cl
     const { plain, secure } = pools[pool];
     const agent = isSecure && secure !== undefined ? secure : plain.select(url);
     const all: RequestOptions = { ...options, agent };
-    const socketPath = socketPathOf(url);
+    const socketPath = findSocketPath(url);
     if (socketPath === undefined) return request(url, all);
-    const place = { socketPath, path: url.pathname, host: hostOf(socketPath) };
+    const place = { socketPath, path: url.pathname, host: encodeSocketHost(socketPath) };
     return request({ ...all, ...place, protocol: isSecure ? "https:" : "http:" });
   };
   const close = (): void => {
@@ -68,7 +68,7 @@ export function peerDialer(routes?: PeerRoutes): { readonly dial: PeerDialer; cl
 }
 
 /** For `unixs://m1:2380`, the certificate must be for m1. */
-function hostOf(socketPath: string): string {
+function encodeSocketHost(socketPath: string): string {
   return /^([^/:]+):\d+$/.exec(socketPath)?.[1] ?? "unix";
 }
 
@@ -142,7 +142,7 @@ export function peerUrl(base: string, path: string): URL {
 }
 
 /** The unix socket of a URL from `peerUrl`; undefined for TCP. */
-function socketPathOf(url: URL): string | undefined {
+function findSocketPath(url: URL): string | undefined {
   return url.protocol.startsWith("unix") ? decodeURIComponent(url.host) : undefined;
 }
 

@@ -226,7 +226,7 @@ export function requireMethod(request: IncomingMessage, response: ServerResponse
 }
 
 /** A body as it arrives. If the reader stops early, the connection stays open for a response. */
-function chunksOf(request: IncomingMessage): AsyncIterable<Buffer> {
+function readChunks(request: IncomingMessage): AsyncIterable<Buffer> {
   return request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>;
 }
 
@@ -254,7 +254,7 @@ export async function readBody(request: IncomingMessage, { clock, bodies, bytesM
     request.destroy(new Error(`the body took over ${requestBodyTimeoutMs} ms`));
   });
   try {
-    for await (const chunk of chunksOf(request)) {
+    for await (const chunk of readChunks(request)) {
       size += chunk.length;
       bodies.bytes += chunk.length;
       if (size > bytesMax || bodies.bytes > requestBodiesBytesMax) break;

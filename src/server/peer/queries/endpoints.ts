@@ -178,7 +178,7 @@ async function leaseParts(
   const header = ResponseHeader.create();
   const fixed = LeaseTimeToLiveResponse.create({ header, id, ttl, grantedTtl });
   const list = await encodeInParts(LeaseTimeToLiveResponse, keys, {
-    message: (some) => LeaseTimeToLiveResponse.create({ keys: buffersOf(some) }),
+    message: (some) => LeaseTimeToLiveResponse.create({ keys: toBuffers(some) }),
     pause,
   });
   const parts = [LeaseTimeToLiveResponse.encode(fixed), ...list];
@@ -188,7 +188,7 @@ async function leaseParts(
   return [tag, ...parts];
 }
 
-function buffersOf(keys: readonly string[]): Buffer[] {
+function toBuffers(keys: readonly string[]): Buffer[] {
   return keys.map((key) => Buffer.from(key, "latin1"));
 }
 

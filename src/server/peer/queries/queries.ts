@@ -40,13 +40,13 @@ export function createQueries(toMember: ToMember): PeerQueries {
   return {
     async version(id) {
       const response = await query(id, { path: "/version", timeoutMs: versionTimeoutMs });
-      return readResponse(nameOf(id), response, versionsFrom);
+      return readResponse(formatPeerId(id), response, versionsFrom);
     },
     async renewLease(id, leaseId) {
       const { LeaseKeepAliveRequest, LeaseKeepAliveResponse } = etcdserverpb;
       const body = LeaseKeepAliveRequest.encode(LeaseKeepAliveRequest.create({ id: leaseId }));
       const sent = { path: "/leases", method: "POST", headers: protobuf, body, pool: "renewals" } as const;
-      return readResponse(nameOf(id), await query(id, sent), (response) => {
+      return readResponse(formatPeerId(id), await query(id, sent), (response) => {
         const renewed = LeaseKeepAliveResponse.decode(response);
         if (renewed.id !== leaseId) throw new Error("lease: renew id mismatch");
         return renewed.ttl;
@@ -58,7 +58,7 @@ export function createQueries(toMember: ToMember): PeerQueries {
       try {
         const response = await query(id, sent);
         const pause = (): Promise<void> => toMember.clock.yield();
-        return await readResponse(nameOf(id), response, (bytes) => leaseFrom(bytes, leaseId, pause));
+        return await readResponse(formatPeerId(id), response, (bytes) => leaseFrom(bytes, leaseId, pause));
       } catch (error) {
         if (error instanceof EtcdError && error.kind === "LeaseNotFound") return noLease;
         throw error;
@@ -75,12 +75,12 @@ export function createQueries(toMember: ToMember): PeerQueries {
     async hashKv(id, revision) {
       const body = Buffer.from(JSON.stringify({ revision }));
       const sent = { path: "/members/hashkv", headers: json, body, timeoutMs: hashTimeoutMs };
-      return readResponse(nameOf(id), await query(id, sent), hashFrom);
+      return readResponse(formatPeerId(id), await query(id, sent), hashFrom);
     },
   };
 }
 
-function nameOf(id: bigint): string {
+function formatPeerId(id: bigint): string {
   return `member ${formatHexId(id)}`;
 }
 
@@ -92,7 +92,7 @@ async function queryMember(
 ): Promise<PeerResponse> {
   const urls = urlsOf(id)?.all ?? [];
   const headers = { ...requestHeaders(own), ...options.headers };
-  const name = nameOf(id);
+  const name = formatPeerId(id);
   const response = await queryAny(deps, urls, { ...options, headers, name });
   if (response.status === 200) return response;
   const text = response.body.toString("utf8").trim();
@@ -134,16 +134,16 @@ function hashFrom(body: Buffer): PeerHash {
   return {
     hash: numberIn(parsed, "hash"),
     compactRevision: numberIn(parsed, "compact_revision"),
-    revision: numberIn(fieldOf(parsed, "header"), "revision"),
+    revision: numberIn(readField(parsed, "header"), "revision"),
   };
 }
 
-function fieldOf(value: unknown, name: string): unknown {
+function readField(value: unknown, name: string): unknown {
   return typeof value === "object" && value !== null ? Reflect.get(value, name) : undefined;
 }
 
 function numberIn(value: unknown, name: string): number {
-  const found = fieldOf(value, name) ?? 0;
+  const found = readField(value, name) ?? 0;
   if (typeof found === "number" && Number.isSafeInteger(found)) return found;
   throw new Error(`Cannot read ${name} in a member's response; expected an integer`);
 }
@@ -163,8 +163,8 @@ interface ProberOptions {
 /** Traits end up in commands for the operator, so only plain words are accepted. @throws {SyntaxError} */
 function parseProbe(body: Buffer, wall: { readonly sentMs: number; readonly receivedMs: number }): PeerProbe {
   const parsed: unknown = JSON.parse(body.toString());
-  const theirsMs = Date.parse(String(fieldOf(parsed, "Now")));
-  const traits = Object.entries(fieldOf(parsed, "traits") ?? {}).filter(
+  const theirsMs = Date.parse(String(readField(parsed, "Now")));
+  const traits = Object.entries(readField(parsed, "traits") ?? {}).filter(
     (entry): entry is [string, string] => typeof entry[1] === "string" && /^[\w.+-]{1,40}$/.test(entry[1]),
   );
   const nearestMs = Math.min(Math.max(theirsMs, wall.sentMs), wall.receivedMs);

@@ -39,7 +39,7 @@ export async function serveStore(
   const { clock, logger } = options;
   requireMethod(request, response, "GET");
   admit(options, request, response);
-  const fields = { "remote-peer-id": formatHexId(senderOf(options, request)) };
+  const fields = { "remote-peer-id": formatHexId(identifySender(options, request)) };
   const copy = openCopy(options, request);
   if (copy === undefined) throw new RequestError(503, "too many snapshots are being sent");
   response.on("close", () => copy.close());
@@ -84,7 +84,7 @@ async function sendChunks(response: ServerResponse, copy: StoreCopy, clock: Cloc
 }
 
 /** @throws {RequestError} if the sender is not a member */
-function senderOf({ handler, directory }: StoreEndpointOptions, request: IncomingMessage): bigint {
+function identifySender({ handler, directory }: StoreEndpointOptions, request: IncomingMessage): bigint {
   const from = parseHexId(readHeader(request.headers, "X-Server-From"));
   if (from === undefined) throw new RequestError(404, "invalid from");
   if (handler.isRemoved(from)) throw new RequestError(410, "removed member");

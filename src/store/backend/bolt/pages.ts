@@ -50,8 +50,8 @@ export class Pages {
         `Cannot read the bbolt file: ${place} has ${runBytes} bytes, ${pageRunBytesMax} are allowed`,
       );
     }
-    const kind = treeKindOf(first, place);
-    const count = countOf(first, runBytes, place);
+    const kind = readTreeKind(first, place);
+    const count = readElementCount(first, runBytes, place);
     const bytes = overflow === 0 ? first : await this.#blocks.read(id * pageBytes, runBytes);
     return { place, kind, count, bytes };
   }
@@ -62,12 +62,12 @@ export function inlinePage(bytes: Buffer, place: string): BoltPage {
   if (bytes.length < pageHeaderBytes) {
     throw corrupt(place, `${bytes.length} bytes, a page has ${pageHeaderBytes} or more`);
   }
-  const kind = treeKindOf(bytes, place);
+  const kind = readTreeKind(bytes, place);
   if (kind !== "leaf") throw corrupt(place, `a ${kind} page; expected a leaf`);
-  return { place, kind, count: countOf(bytes, bytes.length, place), bytes };
+  return { place, kind, count: readElementCount(bytes, bytes.length, place), bytes };
 }
 
-function treeKindOf(header: Buffer, place: string): "branch" | "leaf" {
+function readTreeKind(header: Buffer, place: string): "branch" | "leaf" {
   const flags = header.readUInt16LE(8);
   if (flags === pageKinds.branch) return "branch";
   if (flags === pageKinds.leaf) return "leaf";
@@ -75,7 +75,7 @@ function treeKindOf(header: Buffer, place: string): "branch" | "leaf" {
   throw corrupt(place, `kind ${kind ?? flags}; expected branch or leaf`);
 }
 
-function countOf(header: Buffer, runBytes: number, place: string): number {
+function readElementCount(header: Buffer, runBytes: number, place: string): number {
   const count = header.readUInt16LE(10);
   const countMax = Math.floor((runBytes - pageHeaderBytes) / elementBytes);
   if (count > countMax) throw corrupt(place, `${count} elements, has room for ${countMax}`);

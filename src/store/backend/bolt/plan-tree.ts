@@ -32,7 +32,7 @@ export async function planTree(
     levels.add({ key: placeholderKey.subarray(0, firstKeyBytes), pageId: take(fill.pages) });
     fill.clear();
   };
-  for await (const sizes of bucket.sizes?.() ?? sizesOf(bucket)) {
+  for await (const sizes of bucket.sizes?.() ?? readSizes(bucket)) {
     for (let at = 0; at < sizes.length; at += 2) {
       const keyBytes = sizes[at]!;
       const valueBytes = sizes[at + 1]!;
@@ -48,7 +48,7 @@ export async function planTree(
   return { rootPage: levels.end(), endPage: nextPage };
 }
 
-async function* sizesOf(bucket: BoltBucket): AsyncGenerator<Uint32Array> {
+async function* readSizes(bucket: BoltBucket): AsyncGenerator<Uint32Array> {
   for await (const pairs of bucket.pairs()) yield sizesOfPairs(pairs);
 }
 

@@ -13,7 +13,7 @@ export type Form = ReadonlyMap<string, string>;
 export async function readForm(request: HttpRequest, bytesMax: number): Promise<Form> {
   const form = new Map<string, string>();
   const failures: string[] = [];
-  if (methodsWithForm.has(request.method) && mediaTypeOf(request, failures) === formType) {
+  if (methodsWithForm.has(request.method) && parseMediaType(request, failures) === formType) {
     const body = await readBody(request, bytesMax);
     if (body === undefined) failures.push("http: POST too large");
     else parse(body, form, failures);
@@ -25,7 +25,7 @@ export async function readForm(request: HttpRequest, bytesMax: number): Promise<
 
 const mediaType = /^\s*([^\s/;]+)(?:\/([^\s/;]*))?\s*(.*)$/;
 
-function mediaTypeOf({ headers }: HttpRequest, failures: string[]): string | undefined {
+function parseMediaType({ headers }: HttpRequest, failures: string[]): string | undefined {
   const sent = headers.get("content-type") ?? "";
   if (sent === "") return undefined;
   const [type = "", rest] = sent.split(";", 1)[0]!.trim().split("/", 2) as [string?, string?];

@@ -42,10 +42,10 @@ function parseUrlList(text: string): string[] | string {
   const wrong = isList ? urls.find((url) => typeof url !== "string") : urls;
   if (isList && wrong === undefined) return urls.map((url: string) => url.trim());
   const wanted = isList ? "string" : "[]string";
-  return `json: cannot unmarshal ${kindOf(wrong)} into Go struct field .peerURLs of type ${wanted}`;
+  return `json: cannot unmarshal ${describeJsonType(wrong)} into Go struct field .peerURLs of type ${wanted}`;
 }
 
-function kindOf(value: unknown): string {
+function describeJsonType(value: unknown): string {
   if (Array.isArray(value)) return "array";
   return typeof value === "boolean" ? "bool" : typeof value;
 }

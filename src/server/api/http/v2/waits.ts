@@ -46,7 +46,7 @@ export class KeyWaits {
   }
 }
 
-function bytesOf({ node, previous }: V2Event): number {
+function countBytes({ node, previous }: V2Event): number {
   // The values are shared with other clients, but their JSON and its encoded copy are not.
   return 2 * ((node.value?.length ?? 0) + (previous?.value?.length ?? 0));
 }
@@ -72,12 +72,12 @@ class EventQueue {
   add(event: V2Event): void {
     if (this.#isEnded) return;
     const isFull = this.#events.length >= waitingEventsMax || this.#queuedBytes >= waitingBytesMax;
-    if (isFull || !this.#memory.tryGrow(bytesOf(event))) {
+    if (isFull || !this.#memory.tryGrow(countBytes(event))) {
       this.end();
       return;
     }
     this.#events.push(event);
-    this.#queuedBytes += bytesOf(event);
+    this.#queuedBytes += countBytes(event);
     this.#wake();
   }
 
@@ -99,10 +99,10 @@ class EventQueue {
           });
         }
         const event = this.#events.shift()!;
-        this.#queuedBytes -= bytesOf(event);
+        this.#queuedBytes -= countBytes(event);
         // One write may give a thousand clients an event.
-        if (bytesOf(event) > smallCallBytes) await clock.yield();
-        this.#memory.shrink(bytesOf(event));
+        if (countBytes(event) > smallCallBytes) await clock.yield();
+        this.#memory.shrink(countBytes(event));
         yield `${eventJson(event, keysRoot)}\n`;
       }
     } finally {
