@@ -111,13 +111,16 @@ async function measure(
   return samples;
 }
 
-/** The member removes files meanwhile. */
-function measureDisk(directory: string): number {
-  const names = readdirSync(directory, { recursive: true, encoding: "utf8" });
-  return names.reduce(
-    (sum, name) => sum + 512 * (statSync(join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0),
-    0,
-  );
+/** Returns the space below a path. The member may remove files and directories during the measurement. */
+function measureDisk(path: string): number {
+  try {
+    const stats = statSync(path);
+    if (!stats.isDirectory()) return 512 * stats.blocks;
+    return readdirSync(path).reduce((sum, name) => sum + measureDisk(join(path, name)), 0);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return 0;
+    throw error;
+  }
 }
 
 async function disturb(site: Site, { minutes }: SoakOptions): Promise<void> {
