@@ -20,7 +20,7 @@ const metricsType = "text/plain; version=0.0.4; charset=utf-8";
 interface EndpointDeps {
   readonly cluster: Cluster;
   readonly metrics: Metrics;
-  /** Below /debug/pprof/; undefined if profiles are disabled. */
+  /** The handler for /debug/pprof/, or undefined if profiling is disabled. */
   readonly profiles: HttpHandler | undefined;
 }
 
@@ -48,7 +48,7 @@ export function httpEndpoints(deps: EndpointDeps): HttpEndpoints {
   };
 }
 
-/** Requests that arrive while one is served get its response, so they take one call or connection to a member. */
+/** Lets concurrent requests share one response, so that together they cost one call or connection to a member. */
 function shared(serve: () => Promise<HttpResponse>): () => Promise<HttpResponse> {
   let running: Promise<HttpResponse> | undefined;
   return () => {
@@ -95,7 +95,7 @@ async function checkWatch(cluster: Cluster): Promise<string> {
     const { done } = await responses.next();
     return done === true ? "WATCH TIMEOUT" : "";
   } catch {
-    // The cluster has responded.
+    // Even an error shows that the cluster responds.
     return "";
   } finally {
     await responses.return(undefined);

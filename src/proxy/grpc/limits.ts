@@ -11,9 +11,9 @@ function cacheBytes(): number {
 export const proxyLimits = {
   /** Largest request of a client, unless --max-send-bytes is larger (grpc-go's default). */
   receiveBytesMin: 4 * mib,
-  /** What the proxy needs without clients. */
+  /** The memory that the proxy needs without any clients. */
   runtimeBytes: 64 * mib,
-  /** What a call to the cluster, a watcher and a decoded event take besides their messages. */
+  /** The memory overhead of a call to the cluster, a watcher and a decoded event, excluding their messages. */
   callBytes: 6 * kib,
   watcherBytes: 1_500,
   eventBytes: 600,
@@ -25,7 +25,7 @@ export const proxyLimits = {
   revisionShare: 1 / 3,
   /** A member that has not responded to a call after this time gets no further ones if others can be reached. */
   slowMemberMs: 1_500,
-  /** For the reports in which members show their health. */
+  /** The poll interval, timeout and size limit for the members' health reports. */
   reportIntervalMs: 2_000,
   reportTimeoutMs: 2_000,
   reportBytesMax: 1 * mib,
@@ -34,12 +34,15 @@ export const proxyLimits = {
   pongMs: 3_000,
   /** Watchers that a client may have on one stream. */
   watchersPerStreamMax: 100_000,
-  /** Unconfirmed watches of one stream; then no further requests are read, as other clients' would wait for them. */
+  /**
+   * The proxy stops reading a stream that has this many unconfirmed watches, because the create requests of other
+   * clients would queue behind them.
+   */
   creatingPerStreamMax: 128,
   /**
-   * A watch gets a stream of its own client instead of the shared one if its request is larger than this, or if the
-   * shared stream has this many watches. Members end a stream at a request above 512 KiB + --max-request-bytes, and
-   * accept 100,000 watches on one.
+   * A watch uses a separate stream for its client if its request exceeds `sharedWatchBytesMax`, or if the shared stream
+   * already has `sharedWatchesMax` watches. This protects other clients: members close a stream after a request above
+   * 512 KiB + --max-request-bytes, and accept 100,000 watches per stream.
    */
   sharedWatchBytesMax: 64 * 1024,
   sharedWatchesMax: 90_000,
@@ -56,9 +59,9 @@ export const proxyLimits = {
   renewalIntervalMs: 200,
   /** Renewals that a client may have in flight on one stream; then no further requests are read. */
   renewalsPerStreamMax: 1_000,
-  /** The same while the memory budget is short. */
+  /** Replaces `renewalsPerStreamMax` while the memory budget is short. */
   renewalsPerStreamMin: 16,
-  /** Ranges and bytes in the cache, and the age of an entry. */
+  /** The maximum number of entries, total size and entry age of the range cache. */
   cachedRangesMax: 2_048,
   get cachedBytesMax(): number {
     return cacheBytes();
@@ -72,7 +75,7 @@ export const proxyLimits = {
   ownerPollIntervalMs: 10,
   /** Time after which the keys of a proxy that was killed can be written again. */
   ownerTtlSeconds: 10,
-  /** Keys that a proxy owns, and the longest value that it keeps of them. */
+  /** The maximum number of keys that a proxy owns, and the size of the largest value that it caches for them. */
   get ownedKeysMax(): number {
     return Math.floor(cacheBytes() / this.ownedValueBytesMax);
   },
@@ -81,7 +84,7 @@ export const proxyLimits = {
   freedKeyMs: 2_000,
   /** Interval at which the TLS files for the cluster are polled. A change is loaded at the second poll. */
   filePollIntervalMs: 5_000,
-  /** Time limit for /health, for a read and for a watch. */
+  /** The timeouts of the read and the watch that the health endpoints make. */
   healthReadMs: 1_000,
   healthWatchMs: 3_000,
   /** Time and size limits for a member's page of metrics. */

@@ -112,7 +112,7 @@ export function parseDiscoveryFlags(flags: FlagValues): Discovery {
 export function messageLimits(flags: FlagValues): {
   readonly sendBytesMax: number;
   readonly receiveBytesMax: number;
-  /** For requests of clients. */
+  /** The size limit for requests from clients. */
   readonly requestBytesMax: number;
 } {
   const sendBytesMax = flags.number("max-send-bytes");

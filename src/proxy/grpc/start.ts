@@ -186,7 +186,7 @@ async function openCluster(
       keepaliveTimeMs: pingMs > 0 ? pingMs : proxyLimits.pingMs,
       keepaliveTimeoutMs: isPongGiven ? flags.durationMs("dial-keepalive-timeout") : proxyLimits.pongMs,
     },
-    // The check above cannot cover a certificate that is replaced later.
+    // `rejectNamedCertificate` cannot cover a certificate that is replaced later, so members are told to ignore it.
     { clock, logger, hidesCertificate: tls?.certFile !== undefined },
   );
   followFiles(cluster, tls, { clock, logger });
@@ -236,7 +236,7 @@ async function startProfiles(clock: RealClock) {
   return profileEndpoints(await Profiler.start(clock));
 }
 
-/** Watches never end by themselves. */
+/** Stops gracefully, and forcibly after the grace period, because watches never end by themselves. */
 async function stopWithin(server: GrpcServer, clock: RealClock): Promise<void> {
   const graceful = server.gracefulStop();
   const cut = clock.after(proxyLimits.stopGraceMs, () => void server.stop());

@@ -28,38 +28,44 @@ export const upstreamLimits = {
   badReportsMax: 3,
 } as const;
 
-/** For following the cluster. */
+/** Limits for tracking the cluster's membership and restores. */
 export const followLimits = {
-  /** For this long after a report, those of members that have applied less are ignored, and no list is requested. */
+  /**
+   * For this long after a report is adopted, the proxy ignores member lists from reports with a lower applied index,
+   * and does not call MemberList.
+   */
   reportValidMs: 3_000,
   /** How long a cluster that may regain its quorum is without a leader before a restored one takes its place. */
   graceMs: 10_000,
-  /** Remembered copies of the cluster; the oldest is forgotten. */
+  /** How many restored copies of the cluster are remembered. The oldest is forgotten first. */
   copiesMax: 16,
-  /** Sets of members that are tried as a cluster's founders: all sets of 12 members, or up to three of 29. */
+  /**
+   * How many subsets of members `hasFounders` tries. This covers all subsets of 12 members, or all subsets of up to
+   * three out of 29.
+   */
   founderSetsMax: 4_096,
 } as const;
 
-/** For calls and streams. */
+/** Limits for gRPC calls and streams. */
 export const callLimits = {
   /** How long a request waits for a member that can serve it. */
   memberWaitMs: 5_000,
-  /** What a call takes besides its messages: the relay, and its stream to a member. */
+  /** The memory overhead of a call, excluding its messages: the relay and its stream to a member. */
   stateBytes: 2 * kib,
-  /** What the position of a watcher takes besides its request, and a pending renewal besides its message. */
+  /** The memory overhead of a tracked watcher and of a pending renewal, excluding their messages. */
   watcherBytes: 400,
   renewalBytes: 150,
   /** While a client's connection holds more than this, its new calls use the bulk connection to the member. */
   lightClientBytesMax: 256 * kib,
-  /** A stream with more pending renewals or watch requests moves there too. */
+  /** A stream with more pending renewals or watch creations than this also moves to the bulk connection. */
   lightPendingMax: 256,
   /** Attempts to send one request. */
   attemptsMax: 5,
   /** Request bytes buffered for a retry until a member responds. Larger requests are not retried. */
   keptBytesMax: 2 * mib,
   /**
-   * Request messages up to this size are forwarded only when complete. A member rejects a larger one at its prefix,
-   * unless it allows them.
+   * Request messages up to this size are forwarded only when complete. A larger one is streamed, so that the member can
+   * reject it by its length prefix, unless it is configured to accept that size.
    */
   bufferedMessageBytesMax: 32 * mib,
   /** Largest transaction that a read-only proxy inspects. Must fit in a stream's window. */
@@ -69,21 +75,21 @@ export const callLimits = {
    * move.
    */
   followedBytesMax: 1 * mib,
-  /** Lease renewals of one stream without a response. */
+  /** A stream with more pending lease renewals than this is no longer tracked, and cannot be resumed. */
   renewalsMax: 10_000,
   /** Different header lists that are sent in compressed form. */
   commonHeadersMax: 256,
 } as const;
 
-/** For plain HTTP. */
+/** Limits for plain HTTP requests. */
 export const httpLimits = {
   /** Idle connections kept to each member (etcd's v2 proxy: 128). */
   idleConnectionsMax: 128,
   /** Request bodies up to this size are kept, so that reads can be retried. */
   keptBytesMax: 64 * kib,
-  /** What a request takes besides its body: its own state, and a connection to a member. */
+  /** The memory overhead of a request, excluding its body: its state and a connection to a member. */
   stateBytes: 14 * kib,
-  /** What Node has read ahead from a socket whose reader is paused. */
+  /** The bytes that Node reads ahead from a socket whose reader is paused. */
   pausedSourceBytes: 128 * kib,
 } as const;
 

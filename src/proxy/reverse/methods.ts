@@ -11,7 +11,10 @@ type MethodKind = "read" | "write" | "depends" | "watch" | "renewals";
 
 export interface ProxiedMethod {
   readonly kind: MethodKind;
-  /** For "depends". @throws {ProtobufError} */
+  /**
+   * Decides whether a message of a "depends" method only reads.
+   * @throws {ProtobufError}
+   */
   readonly isRead?: (message: Buffer) => boolean;
 }
 
@@ -46,7 +49,7 @@ function dependsOn(isRead: (message: Buffer) => boolean): ProxiedMethod {
   return { kind: "depends", isRead };
 }
 
-/** By exact path, which every server reads the same way. */
+/** Methods are matched by their exact path, because every server interprets that spelling the same way. */
 const known: ReadonlyMap<string, ProxiedMethod> = new Map<string, ProxiedMethod>([
   ...reads.map(({ path }) => [path, { kind: "read" }] as const),
   [services["etcdserverpb.Watch"].Watch.path, { kind: "watch" }],
@@ -61,7 +64,7 @@ const known: ReadonlyMap<string, ProxiedMethod> = new Map<string, ProxiedMethod>
 
 const write: ProxiedMethod = { kind: "write" };
 
-/** Any other path counts as a write, also the methods that this release does not know. */
+/** Classifies a method. Every unlisted path counts as a write, including methods that this release does not know. */
 export function methodAt(path: string): ProxiedMethod {
   return known.get(path) ?? write;
 }

@@ -33,7 +33,7 @@ export interface ProxyOptions {
   readonly logger: Logger;
   /** Unique among all proxies. Used to detect forwarding loops. */
   readonly id: string;
-  /** Writes are rejected. */
+  /** If true, writes are rejected. */
   readonly isReadonly: boolean;
   /** Access rules for plain HTTP requests. */
   readonly access: ProxyAccess;
@@ -52,7 +52,10 @@ export interface ProxyOptions {
 /** The proxy's network and storage dependencies. */
 export interface ProxyDeps {
   readonly budget: MemoryBudget;
-  /** Takes a file descriptor from those of clients. @returns its release; undefined if there is none */
+  /**
+   * Reserves a file descriptor from the clients' quota.
+   * @returns a function that releases it, or undefined if none is left
+   */
   borrowDescriptor(): (() => void) | undefined;
   /** Connects to a client URL for HTTP/2. */
   dial(url: string): Promise<Duplex>;
@@ -66,7 +69,7 @@ export interface ProxyDeps {
   readonly onInternalError: OnInternalError;
   /** What the members record about this proxy; see `formatProxyField`. */
   readonly describe?: () => string;
-  /** Prometheus text. */
+  /** Returns the metrics in the Prometheus text format. */
   metrics(): Promise<string>;
   /** For metrics: a request completed with this HTTP status, or was dropped with the gRPC status `failure`. */
   onResponse(method: string, status: number, failure?: StatusCode): void;
@@ -158,7 +161,7 @@ export class ClusterProxy {
     return this.#pool.listConditions();
   }
 
-  /** Members that are known. */
+  /** The number of known members, whether reachable or not. */
   get memberCount(): number {
     return this.#pool.upstreams.length;
   }

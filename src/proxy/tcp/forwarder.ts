@@ -53,7 +53,7 @@ export class Forwarder {
     else join(client, server, this.#deps.clock);
   }
 
-  /** undefined: no endpoint accepts a connection, or the client has gone. */
+  /** Connects to an endpoint. Returns undefined if none accepts a connection, or if the client has disconnected. */
   async #reach(client: Socket): Promise<Socket | undefined> {
     const { endpoints } = this.#deps;
     const tried = new Set<Endpoint>();
@@ -129,7 +129,7 @@ function join(client: Socket, server: Socket, clock: Clock): void {
     from.pipe(to);
     from.once("end", onHalfClosed);
     from.once("close", () => {
-      // After a normal end the other side still sends what it has.
+      // After a clean close, the other socket stays open to flush its buffered data.
       if (from.errored !== null || !from.readableEnded) end();
     });
   }

@@ -58,7 +58,7 @@ async function serve(flags: FlagValues, { clock, log, logger }: Deps): Promise<v
     setting: listenSetting,
     onConnection: (socket) => forwarder.accept(socket),
     allowHalfOpen: true,
-    // Each client takes a connection to an endpoint.
+    // Each client needs two file descriptors, because it also has a connection to an endpoint.
     limiter: limitConnections({ clock, logger }, 2).client,
   });
   const notify = new SystemdNotify({ clock, log: logger, env: process.env, pid: process.pid });
@@ -73,7 +73,7 @@ async function serve(flags: FlagValues, { clock, log, logger }: Deps): Promise<v
   });
 }
 
-/** For `--retry-delay 0`, as in upstream etcd. */
+/** This delay applies with `--retry-delay 0`, as in upstream etcd. */
 const retryDelayDefaultMs = 5 * 60_000;
 
 /** The endpoints from DNS, or else from `--endpoints`. @throws {Error} */

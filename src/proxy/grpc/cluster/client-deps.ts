@@ -1,7 +1,7 @@
 import type { ClientDeps } from "../../../client/light/index.ts";
 import type { Clock } from "../../../platform/base/index.ts";
 
-/** For clients in a server, which keeps the process alive itself. */
+/** Creates the dependencies of a client that runs inside a server. The server keeps the process alive itself. */
 export function createClientDeps(clock: Clock): ClientDeps {
   return {
     monotonicMs: () => clock.monotonicMs(),

@@ -23,8 +23,8 @@ interface ClusterDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   /**
-   * Report why no member is reachable to the caller instead of the log. Upstream clients would not retry on such an
-   * error.
+   * If true, the reason why no member is reachable goes to the caller instead of the log. Upstream clients would not
+   * retry such an error.
    */
   readonly reportsDialErrors?: boolean;
   /** Members must not treat the CN of this process's certificate as the user of a call. */
@@ -50,13 +50,14 @@ const slowMethods: ReadonlySet<string> = new Set(
 );
 
 /**
- * A member serves connections in turn, and sheds the largest first. So light and heavy clients have separate
- * connections. Each group has another one for lease renewals, as a client with a hundred leases counts as heavy.
+ * A lane is one connection to a member. A member serves its connections in turn, and under memory pressure it sheds
+ * load from the largest first, so light and heavy clients use separate lanes. Each group has a second lane for lease
+ * renewals, because a client with a hundred leases already counts as heavy.
  */
 type Lane = "common" | "renewals" | "bulk" | "bulkRenewals";
 
 interface ForwardOptions extends CallOptions {
-  /** Of the client's call. @default the call is the proxy's own */
+  /** The memory reservation of the client's call. It is absent for the proxy's own calls. */
   readonly memory?: Reservation | undefined;
 }
 
@@ -71,7 +72,7 @@ function chooseLane(path: string, memory: Reservation | undefined): Lane {
 interface Connections {
   readonly endpoints: readonly string[];
   readonly tls: TlsMaterial | undefined;
-  /** For calls with one request. Each connects when it is first used. */
+  /** The clients for calls with a single request. Each connects on first use. */
   readonly lanes: Readonly<Record<Lane, LightClient>>;
   readonly streams: Client;
   /** Calls in flight. */
@@ -104,7 +105,7 @@ export class Cluster {
     return this.#current.endpoints;
   }
 
-  /** undefined: plain connections, unless an endpoint requires TLS */
+  /** The TLS material for member connections. If it is undefined, TLS is used only where an endpoint requires it. */
   get tls(): TlsMaterial | undefined {
     return this.#current.tls;
   }
@@ -174,7 +175,8 @@ export class Cluster {
           return await connection.send({ path, message, metadata, sink }, limit);
         } catch (error) {
           if (error instanceof ClientError && mayBeLocalFault(error)) avoid();
-          // Only a ClientError is retried.
+          // A response that has begun must not be retried. Converting the error prevents that, because only a
+          // ClientError is retried.
           throw sink?.hasBegun ? this.statusOf(error) : error;
         } finally {
           slowTimer?.cancel();
@@ -196,7 +198,10 @@ export class Cluster {
     return { ...options, metadata: [...(options.metadata ?? []), certificateIsNoUser] };
   }
 
-  /** For the proxy's own calls. @throws {StatusError} */
+  /**
+   * Makes a unary call on the proxy's own behalf.
+   * @throws {StatusError}
+   */
   async call<Request, Response>(
     { path, request, response }: MethodDescriptor<Request, Response>,
     message: Request,
@@ -220,26 +225,26 @@ export class Cluster {
     };
   }
 
-  /** False: the endpoints or TLS files have changed since. */
+  /** Returns false if the endpoints or the TLS files have changed since the hold was taken. */
   isCurrent({ client }: Hold): boolean {
     return client === this.#current.streams;
   }
 
-  /** Calls without credentials are made as a user of this client. */
+  /** Whether a user is configured. Calls without credentials of their own are then made as that user. */
   get hasUser(): boolean {
     return this.#options.credentials !== undefined;
   }
 
-  /** To be called when members reject a stream for that user's token. */
+  /** Renews the configured user's token. Call this when a member rejects a stream because the token is stale. */
   async renewToken({ client }: Hold): Promise<void> {
-    // The client library replaces the token of a rejected call. What the user may read does not matter.
+    // The client library logs in again when a call fails with a stale token, so any read will do, even a denied one.
     const request = etcdserverpb.RangeRequest.create({ key: Buffer.from([0]), countOnly: true });
     await client.unary(Range, request).catch(() => {});
   }
 
   /**
-   * The error returned to the client. Upstream clients retry even a write if the message says that the request was not
-   * sent.
+   * Converts an error to the status that the client receives. The text matters: upstream clients retry even a write if
+   * the message says that the request was not sent.
    */
   statusOf(error: unknown): unknown {
     if (!(error instanceof ClientError)) return error;

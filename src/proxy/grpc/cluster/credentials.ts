@@ -6,7 +6,7 @@ const credentialNames = ["token", "authorization"];
 
 /** A caller's identity. Calls from different callers never share state. */
 export interface Caller {
-  /** Equal for calls with the same credentials; empty without any. */
+  /** This key is equal for calls with the same credentials. */
   readonly key: string;
   readonly metadata: Pairs;
   /** A member without a leader must reject the call. */

@@ -5,7 +5,10 @@ import { clusterReportPath, decodeClusterReport } from "../../../wire/http/index
 import { proxyLimits } from "../limits.ts";
 import type { Cluster } from "./cluster.ts";
 
-/** "unknown": it has no report, as upstream etcd, or it refuses connections, which the calls notice themselves. */
+/**
+ * A member is "unknown" if it serves no report, like upstream etcd, or if it refuses connections. Calls detect a
+ * refused connection by themselves.
+ */
 type MemberHealth = "healthy" | "faulty" | "unknown";
 
 export function followHealth(cluster: Cluster, clock: Clock): void {
@@ -14,7 +17,7 @@ export function followHealth(cluster: Cluster, clock: Clock): void {
     const endpoints = cluster.endpoints.length > 1 ? cluster.endpoints : [];
     const healths = await Promise.all(endpoints.map((endpoint) => fetchHealth(cluster, endpoint)));
     const faulty = healths.includes("healthy") ? endpoints.filter((_, n) => healths[n] === "faulty") : [];
-    // One bad report may come from an election.
+    // A single bad report may be caused by an election, so the proxy leaves a member only after two in a row.
     for (const endpoint of faulty) if (suspects.includes(endpoint)) cluster.leave(endpoint);
     suspects = faulty;
     clock.after(proxyLimits.reportIntervalMs, poll);

@@ -35,7 +35,7 @@ export class OwnCalls {
       try {
         return await this.#cluster.call(method, message, { ...options, metadata });
       } catch (error) {
-        // Without a token, authentication may have been enabled since.
+        // "User name is empty" means that authentication was enabled after the login attempt that returned no token.
         const { message: reason } = error as Error;
         const isOld = isStaleToken(reason) || reason === etcdErrors.UserEmpty.message;
         if (isRenewed || !isOld || this.#credentials === undefined) throw error;
@@ -44,7 +44,7 @@ export class OwnCalls {
     }
   }
 
-  /** Empty as long as authentication is disabled. */
+  /** Returns the token, or an empty string if no user is configured or authentication is disabled. */
   async #login(options: CallOptions): Promise<string> {
     if (this.#credentials === undefined) return "";
     if ("token" in this.#credentials) return this.#credentials.token;

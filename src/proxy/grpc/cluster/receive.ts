@@ -1,4 +1,4 @@
-// Unary calls for a client, whose responses are charged to it.
+// Makes unary calls on behalf of a client, and charges their responses to that client's memory.
 import { type CallOptions, isRepeatable } from "../../../client/light/index.ts";
 import { etcdError, type Reservation } from "../../../platform/base/index.ts";
 import { LargeMessage } from "../../../wire/grpc/index.ts";
@@ -11,13 +11,14 @@ export interface ClientCall extends CallOptions {
   readonly memory: Reservation;
 }
 
-/** A whole response is held as it arrived, decoded, and encoded again. */
+/** A buffered response is in memory three times: as received, decoded, and encoded again. */
 export const responseCopies = 3;
 
 /**
- * A response above `wholeBytesMax` is passed on as it arrives. Others wait for memory, and stay reserved until the call
- * ends.
- * @throws {StatusError} @throws {EtcdError} if there is no memory
+ * Sends a request and returns its response. A small response is returned at once. Otherwise, a response above
+ * `wholeBytesMax` is streamed as it arrives, and any other waits for memory, which stays reserved until the call ends.
+ * @throws {StatusError}
+ * @throws {EtcdError} if there is no memory
  */
 export async function receive(
   cluster: Cluster,
@@ -40,7 +41,7 @@ export async function receive(
   return whole;
 }
 
-/** For a response that the proxy has to read. */
+/** Like `receive`, but always buffers the whole response, so that the proxy can decode it. */
 export async function receiveWhole(cluster: Cluster, message: Buffer, call: ClientCall): Promise<Buffer> {
   return (await receive(cluster, message, { ...call, wholeBytesMax: Number.POSITIVE_INFINITY })) as Buffer;
 }

@@ -1,4 +1,5 @@
-// A member's response, read as fast as the proxy's client takes it. Until then the stream's window stays closed.
+// Reads a member's response only as fast as the proxy's client consumes it. Bytes are returned to the stream's flow
+// control window when they are consumed, so a slow client applies backpressure to the member.
 import type { BodyFlow, BodySink } from "../../../client/light/index.ts";
 import { etcdError, type Reservation } from "../../../platform/base/index.ts";
 import { StatusCode, StatusError } from "../../../wire/grpc/index.ts";
@@ -7,7 +8,7 @@ import type { PullSource } from "../../../wire/http2/index.ts";
 const prefixBytes = 5;
 
 interface BodyOptions {
-  /** Of the client's call. The response is cancelled when it is closed. */
+  /** The memory reservation of the client's call. Closing it cancels the response. */
   readonly memory: Reservation;
   readonly aboveBytes: number;
   readonly receiveBytesMax: number;
@@ -27,12 +28,12 @@ export class ResponseBody implements BodySink {
     this.aboveBytes = options.aboveBytes;
   }
 
-  /** From then on the call cannot be retried. */
+  /** Whether the response has begun to arrive. After that, the call cannot be retried. */
   get hasBegun(): boolean {
     return this.#flow !== undefined;
   }
 
-  // From the member
+  // The connection to the member calls the following methods.
 
   begin(flow: BodyFlow): void {
     this.#flow = flow;
@@ -52,7 +53,7 @@ export class ResponseBody implements BodySink {
     this.#wake?.();
   }
 
-  // For the client
+  // The following methods read the response for the client.
 
   /** The length of the next message, which the caller then reads; undefined at the end. @throws {StatusError} */
   async nextLength(): Promise<number | undefined> {
@@ -66,7 +67,10 @@ export class ResponseBody implements BodySink {
     throw new StatusError(StatusCode.resourceExhausted, text);
   }
 
-  /** The next bytes in one buffer, which the caller has reserved. @throws {StatusError} */
+  /**
+   * Reads `length` bytes into one buffer. The caller must have reserved the memory.
+   * @throws {StatusError}
+   */
   async read(length: number): Promise<Buffer> {
     const whole = Buffer.allocUnsafe(length);
     for (let filled = 0; filled < length; ) {
@@ -76,7 +80,7 @@ export class ResponseBody implements BodySink {
     return whole;
   }
 
-  /** The next bytes as they arrive. */
+  /** Returns a source that yields the next `length` bytes as they arrive. */
   source(length: number, close: () => void = () => {}): PullSource {
     let leftBytes = length;
     return {

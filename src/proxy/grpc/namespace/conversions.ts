@@ -14,7 +14,7 @@ type TxnRequest = etcdserverpb.TxnRequest;
 type TxnResponse = etcdserverpb.TxnResponse;
 type KeyValue = mvccpb.KeyValue;
 
-/** Changes encoded messages. */
+/** Rewrites the encoded requests and responses of one method. */
 export interface Conversion {
   readonly request: (bytes: Buffer) => Buffer;
   readonly response: (bytes: Buffer) => Buffer;
@@ -66,7 +66,7 @@ export function conversionsTo(namespace: Namespace): ReadonlyMap<string, Convers
   ]);
 }
 
-/** Converts the keys of the messages that occur in several others. */
+/** Converts the keys in message types that several methods share. */
 class Keys {
   readonly #namespace: Namespace;
 

@@ -9,7 +9,7 @@ interface KeyRange {
 /** Clients see only the keys below a prefix, without the prefix. An empty prefix changes nothing. */
 export class Namespace {
   readonly #prefix: Buffer;
-  /** The first key after all with the prefix. */
+  /** The first key that sorts after all keys with the prefix. */
   readonly #end: Buffer;
 
   constructor(prefix: string) {
@@ -35,7 +35,7 @@ export class Namespace {
     return { ...message, key: this.key(message.key), rangeEnd: this.rangeEnd(message.rangeEnd) };
   }
 
-  /** For watches, which may have an empty key: it is the first one that can exist. */
+  /** Like `range`, but for a watch, where an empty key is valid and means the smallest possible key. */
   watched({ key, rangeEnd }: KeyRange): KeyRange {
     const first = key.length === 0 && !this.isWhole ? openEnd : key;
     return { key: this.key(first), rangeEnd: this.rangeEnd(rangeEnd) };

@@ -40,11 +40,11 @@ interface ServiceDeps {
   readonly isOrdered: boolean;
   /** See `HubDeps`. */
   readonly revisionBytesMax: number;
-  /** With --experimental-leasing-prefix. */
+  /** This is set only with --experimental-leasing-prefix. */
   readonly leasing: { readonly prefix: string; readonly owned: OwnedKeys } | undefined;
-  /** Requests and responses are logged. */
+  /** If this is set, requests and responses are logged. */
   readonly messages: MessageLog | undefined;
-  /** Cluster.MemberList */
+  /** Creates the handler for Cluster.MemberList. */
   readonly memberList: (forward: KeyValue["forward"]) => ServerMethod;
 }
 

@@ -4,7 +4,7 @@ import { servedMethods } from "./all-methods.ts";
 
 type Instruments = ReturnType<Metrics["grpc"]["method"]>;
 
-/** Counts calls: grpc_server_* */
+/** Creates the hooks that count calls in the grpc_server_* metrics. */
 export function callHooks(metrics: Metrics): CallHooks {
   const shapes = new Map(servedMethods.map((method) => [method.path, method]));
   const known = new Map<string, Instruments>();

@@ -24,7 +24,7 @@ export type Forward = (path: string, message: Buffer, call: ServerCall) => Promi
 /** Like `Forward`, for a response that nobody reads in the proxy. A large one is passed on as it arrives. */
 export type Pass = (path: string, message: Buffer, call: ServerCall) => Promise<Buffer | LargeMessage>;
 
-/** Leaves messages as they are. */
+/** A codec that passes encoded messages through unchanged. */
 export const encoded: MessageCodec<Buffer> = {
   size: (message) => message.length,
   writeBefore(message, into, end) {
@@ -59,7 +59,7 @@ export function forwarded({ path }: MethodDescriptor, forward: Forward, log?: Me
   });
 }
 
-/** A server-streaming method. */
+/** Creates a handler that forwards a server-streaming method, with backpressure from the client. */
 export function relayed(
   method: MethodDescriptor,
   {

@@ -44,7 +44,7 @@ export class KeyValue {
     this.#cache = new RangeCache(deps.clock);
   }
 
-  /** The cluster has reported changes. */
+  /** Invalidates the cache entries for the keys in these watch events. */
   onEvents(events: readonly mvccpb.Event[]): void {
     this.#cache.noteChange();
     if (this.#cache.size === 0) return;
@@ -56,7 +56,7 @@ export class KeyValue {
   readonly forward: Forward = (path, message, call) =>
     this.#serve(message, this.#buildCall(path, call, Number.POSITIVE_INFINITY)) as Promise<Buffer>;
 
-  /** With ordering, the revision of every response is needed. */
+  /** Streams large responses, unless ordering is enabled, which needs the revision of every response. */
   readonly pass: Pass = (path, message, call) =>
     this.#deps.isOrdered ? this.forward(path, message, call) : this.#serve(message, this.#buildCall(path, call, 0));
 
@@ -117,7 +117,9 @@ export class KeyValue {
     return this.#deps.isOrdered && readRevision(response) < this.#deps.cluster.latest.revision;
   }
 
-  /** To be called before and after a request that changes keys, as a read may overlap it. */
+  /**
+   * Invalidates the entries that a write affects. It runs before and after the write, because a read may overlap it.
+   */
   #invalidate(path: string, message: Buffer): void {
     this.#cache.noteChange();
     if (this.#cache.size === 0) return;
@@ -128,7 +130,7 @@ export class KeyValue {
   }
 }
 
-/** Requests that change keys, or who may read them. */
+/** The methods that change keys, or change who may read them. */
 const changing: ReadonlySet<string> = new Set(
   [
     Put,

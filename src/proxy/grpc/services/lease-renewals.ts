@@ -94,12 +94,12 @@ export function keepAliveMethod(renewals: LeaseRenewals, log?: MethodLog): Serve
   return streaming(shape, (call) => new KeepAliveStream(call, renewals, log));
 }
 
-/** One call of a client. */
+/** Serves one LeaseKeepAlive stream of a client. */
 class KeepAliveStream {
   readonly #call: BidiCall<etcdserverpb.LeaseKeepAliveRequest, Buffer>;
   #pending = 0;
   #isEnding = false;
-  /** The client does not read its responses. */
+  /** Whether the send queue is full because the client is not reading its responses. */
   #isFull = false;
 
   constructor(

@@ -57,7 +57,7 @@ export function withOwnershipCheck(prefix: string, deps: LeasedKeysDeps): Forwar
   };
 }
 
-/** undefined: it writes nothing, or the cluster will reject it */
+/** Converts a write to a transaction operation. Returns undefined if the request is malformed or writes nothing. */
 function decodeOperation(path: string, message: Buffer): RequestOp | undefined {
   const fields = {
     ...(path === Put.path && { requestPut: tryDecode(message, Put.request.decode) }),

@@ -14,9 +14,9 @@ const { Member, MemberListResponse, RangeRequest, PutRequest } = etcdserverpb;
 const { LeaseGrantRequest, LeaseKeepAliveRequest, LeaseRevokeRequest } = etcdserverpb;
 
 export interface ProxyGroup {
-  /** Where clients reach this proxy; empty: they see the cluster's members. */
+  /** The address at which clients reach this proxy. If it is empty, MemberList returns the cluster's members. */
   readonly advertised: string;
-  /** Prefix of the keys with which the proxies of a group are registered; empty: this proxy is alone. */
+  /** The key prefix under which the proxies of a group register. It is empty if this proxy is not in a group. */
   readonly prefix: string;
   readonly ttlSeconds: number;
   /** This machine's name. */
@@ -68,7 +68,7 @@ async function registeredMembers(
   }
 }
 
-/** The form of clientv3's naming/endpoints. */
+/** Parses a registration, which has the JSON format of clientv3's naming/endpoints package. */
 function registeredIn(value: string): etcdserverpb.Member[] {
   try {
     const { Addr: address, Metadata: metadata } = JSON.parse(value) as Record<string, unknown>;

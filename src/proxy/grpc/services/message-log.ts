@@ -4,7 +4,7 @@ import { type AnyCodec, type MethodDescriptor, ProtobufError } from "../../../wi
 
 /** Longer messages are truncated. */
 const textCharsMax = 4_096;
-/** Messages with passwords and tokens. */
+/** The messages of these services contain passwords and tokens, so their content is not logged. */
 const secretServices: ReadonlySet<string> = new Set(["etcdserverpb.Auth"]);
 
 /** --experimental-enable-grpc-logging: requests and responses of clients as JSON. */
@@ -15,7 +15,7 @@ export class MessageLog {
     this.#logger = logger;
   }
 
-  /** For the messages of one method, encoded. */
+  /** Returns the functions that log the encoded messages of one method. */
   of(method: MethodDescriptor): MethodLog {
     const log = (message: string, codec: AnyCodec) => (bytes: Buffer) => {
       const content = secretServices.has(method.service) ? "not shown" : formatMessage(codec, bytes);

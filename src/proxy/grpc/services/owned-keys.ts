@@ -1,6 +1,7 @@
-// The other half of --experimental-leasing-prefix. The proxy that creates <prefix>k with its lease owns key k. Nobody
-// else writes k, so the owner can serve reads locally. A writer puts REVOKE into <prefix>k, then waits until the owner
-// deletes it or its lease expires.
+// Implements the owner's side of --experimental-leasing-prefix; leased-keys.ts implements the writer's side. A proxy
+// owns key k if it has created the ownership key <prefix>k with its lease. Nobody else writes k then, so the owner can
+// serve reads locally. A writer puts REVOKE into <prefix>k, and waits until the owner deletes that key or its lease
+// expires.
 import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../../wire/protobuf/index.ts";
 import type { Cluster, Hold } from "../cluster/cluster.ts";
@@ -23,14 +24,14 @@ type Call = Parameters<Forward>[2];
 export const revocation: Buffer = Buffer.from("REVOKE");
 
 const none = Buffer.alloc(0);
-/** Everything from the key on. */
+/** As a range end, this selects all keys from the start key on. */
 const openEnd = Buffer.from([0]);
-/** A lease lasts at least as long as this after it was last renewed. */
+/** The proxy relies on its lease for half of the TTL after it has sent a successful renewal. */
 const ownedMs = proxyLimits.ownerTtlSeconds * 500;
 const renewalMs = proxyLimits.ownerTtlSeconds * 250;
 
 interface OwnedKey {
-  /** The owner's key was created at this revision. */
+  /** The create revision of the ownership key. */
   readonly revision: number;
   /** The cached read result; undefined if it is too large to cache. */
   readonly kvs: readonly KeyValue[] | undefined;
@@ -41,7 +42,7 @@ interface Session {
   readonly leaseId: bigint;
   readonly hold: Hold;
   readonly ended: AbortController;
-  /** Always earlier than the lease can expire. */
+  /** Reads are served locally until this time, which is always before the lease can expire. */
   validUntilMs: MonotonicMs;
 }
 
@@ -59,9 +60,9 @@ interface OwnedKeysDeps {
 export class OwnedKeys {
   readonly #deps: OwnedKeysDeps;
   readonly #owners: Namespace;
-  /** With one char per byte. */
+  /** The prefix as a latin1 string, with one character per byte. */
   readonly #prefix: string;
-  /** By key, with one char per byte; the oldest first. */
+  /** The owned keys, indexed by their latin1 strings, oldest first. */
   readonly #keys = new Map<string, OwnedKey>();
   /** Keys being acquired, and whether their release has already been requested. */
   readonly #acquiring = new Map<string, boolean>();
@@ -111,7 +112,7 @@ export class OwnedKeys {
     const { clock, cluster } = this.#deps;
     const session = this.#session;
     if (session === undefined || clock.monotonicMs() >= session.validUntilMs) return undefined;
-    // Members check what a user may read.
+    // Only members can check permissions, so a read with credentials is never served locally.
     if (!isPlain(request) || parseCaller(call.metadata).metadata.length > 0) return undefined;
     const id = toId(request.key);
     const owned = this.#keys.get(id);
@@ -124,7 +125,7 @@ export class OwnedKeys {
     return isRejected ? undefined : this.#acquire(request.key, session, call);
   }
 
-  /** To be called before keys are written. */
+  /** Releases the owned keys in a range. Call this before writing to the range. */
   async releaseKeys({ key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">): Promise<void> {
     const first = toId(key);
     const isWithin = (id: string): boolean => id >= first && (rangeEnd.equals(openEnd) || id < toId(rangeEnd));
@@ -150,11 +151,11 @@ export class OwnedKeys {
       const kvs = read.map((kv) => ({ ...kv, key }));
       if (succeeded) this.#own(id, { revision: header!.revision, kvs }, session);
       else this.#noteFreed(id);
-      // The response to an earlier attempt was lost.
+      // An earlier attempt acquired the key, but its response was lost. Release the key, as it is not tracked here.
       if (owner[0]?.lease === session.leaseId) void this.#free(id, owner[0].createRevision);
       return encodeRangeResponse(header, kvs);
     } catch {
-      // A plain read can be retried on another member.
+      // The caller falls back to a plain read, which can be retried on another member.
       return undefined;
     } finally {
       this.#acquiring.delete(id);
@@ -274,7 +275,7 @@ export class OwnedKeys {
     await this.#deps.cluster.call(Range, request, { timeoutMs: ownedMs });
   }
 
-  /** The owner's key. */
+  /** Returns the ownership key, <prefix><key>, within the namespace. */
   #ownerKey(id: string): Buffer {
     return this.#deps.namespace.key(Buffer.from(`${this.#prefix}${id}`, "latin1"));
   }

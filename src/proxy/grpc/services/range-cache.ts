@@ -3,9 +3,9 @@ import { proxyLimits } from "../limits.ts";
 
 interface Entry {
   readonly id: string;
-  /** One char per byte, like `end`. */
+  /** `key` and `end` are latin1 strings, with one character per byte. */
   readonly key: string;
-  /** undefined: only the key */
+  /** The range end, or undefined for a single key. */
   readonly end: string | undefined;
   readonly response: Buffer;
   readonly atMs: MonotonicMs;
@@ -17,16 +17,16 @@ interface Keys {
   readonly rangeEnd: Buffer;
 }
 
-/** Everything from the key on. */
+/** As a range end, this selects all keys from the start key on. */
 const openEnd = "\0";
 
 /**
- * Responses to serializable reads. An entry is dropped when the proxy sees a change of one of its keys, and after some
- * seconds, as it does not see all of them.
+ * Caches responses to serializable reads. An entry is dropped when the proxy sees a change to one of its keys. Entries
+ * also expire after a few seconds, because the proxy does not see every change.
  */
 export class RangeCache {
   readonly #clock: Clock;
-  /** The oldest first. */
+  /** The entries are in insertion order, so the oldest is evicted first. */
   readonly #entries = new Map<string, Entry>();
   readonly #byKey = new Map<string, Set<Entry>>();
   readonly #intervals = new Set<Entry>();
@@ -42,7 +42,7 @@ export class RangeCache {
     return this.#entries.size;
   }
 
-  /** To be passed to `add` with the response to a read that begins now. */
+  /** Read this counter before sending a read, and pass it to `add` with the response. */
   get changes(): number {
     return this.#changes;
   }
@@ -64,7 +64,7 @@ export class RangeCache {
       id,
       key: key.toString("latin1"),
       end: rangeEnd.length === 0 ? undefined : rangeEnd.toString("latin1"),
-      // The response may be a small part of a large buffer.
+      // The response is copied, because it may be a view that keeps a much larger buffer alive.
       response: Buffer.from(response),
       atMs: this.#clock.monotonicMs(),
     };
@@ -83,7 +83,7 @@ export class RangeCache {
     this.#changes += 1;
   }
 
-  /** These keys have changed. */
+  /** Drops all entries that overlap these keys. */
   changed({ key, rangeEnd }: Keys): void {
     const first = key.toString("latin1");
     if (rangeEnd.length > 0) {
@@ -131,7 +131,7 @@ export class RangeCache {
   }
 }
 
-/** The ID is the request, whose keys are held once more. */
+/** The ID is the encoded request. It counts twice, because the entry holds a second copy of the request's keys. */
 function countBytes({ id, response }: Entry): number {
   return 2 * id.length + response.length;
 }

@@ -21,7 +21,10 @@ interface Creating {
 }
 
 interface ClientWatchesOptions {
-  /** The hub of the client's credentials. It may be another one after its last watcher has left. */
+  /**
+   * Returns the shared hub for the client's credentials. A hub is discarded after its last watcher has left, so the
+   * result can change.
+   */
   readonly hub: () => WatchHub;
   /** Creates a hub for this client alone, for watches that could break the shared stream for others. */
   readonly isolatedHub: () => WatchHub;
@@ -43,7 +46,10 @@ export class ClientWatches {
   readonly #creating: Creating[] = [];
   /** Watchers removed from the hub because the client is slow. */
   readonly #parked = new Set<ClientWatcher>();
-  /** IDs of watches that a compaction has ended: at a member they stay taken until the client cancels them too. */
+  /**
+   * The IDs of watches that a compaction has cancelled. As on a member, they stay in use until the client cancels them
+   * too.
+   */
   readonly #spentIds = new Set<bigint>();
   /** The hub that got this client's last progress request. */
   #progressHub: WatchHub | undefined;
@@ -136,7 +142,7 @@ export class ClientWatches {
   }
 
   #create(request: CreateRequest): void {
-    // The keys are also in the ID of the range, and in the request to the cluster.
+    // The request size is multiplied, because its keys are copied into the range ID and the request to the cluster.
     const bytes = proxyLimits.watcherBytes + 4 * WatchCreateRequest.size(request);
     if (this.#size >= proxyLimits.watchersPerStreamMax || !this.memory.tryGrow(bytes)) {
       this.memory.charge(proxyLimits.watcherBytes);
@@ -256,7 +262,7 @@ class ClientWatcher implements Watcher {
   readonly allowsFragments: boolean;
   readonly #wantsProgress: boolean;
   readonly #stream: ClientWatches;
-  /** Chosen by the client; 0 until the stream has chosen one. */
+  /** The watch ID that the client requested. If that is 0, the stream assigns an ID when the watch is confirmed. */
   #id: bigint;
   idField: Buffer;
   nextRevision: number;
@@ -265,7 +271,7 @@ class ClientWatcher implements Watcher {
   hub: WatchHub | undefined;
   readonly isLarge: boolean;
   readonly memory: Reservation;
-  /** What is reserved for it. */
+  /** The memory that is reserved for this watcher. */
   readonly bytes: number;
 
   constructor(
@@ -280,7 +286,7 @@ class ClientWatcher implements Watcher {
     this.idField = encodeWatchId(this.#id);
     this.range = toKeyRange(request, namespace);
     this.isLarge = WatchCreateRequest.size(request) > proxyLimits.sharedWatchBytesMax;
-    // A larger one would be rounded, perhaps beyond 64 bits. No cluster reaches either.
+    // A larger revision would be rounded, possibly beyond 64 bits. Clamping is harmless, as no cluster gets this far.
     this.startRevision = Math.min(Number(request.startRevision), Number.MAX_SAFE_INTEGER);
     this.nextRevision = this.startRevision;
     this.allowsFragments = request.fragment;
@@ -327,6 +333,6 @@ function toKeyRange(request: CreateRequest, namespace: Namespace): WatchedRange 
     prevKv,
     filters.toSorted((a, b) => a - b),
   ]);
-  // A view would keep the whole chunk of the socket.
+  // The keys are copied, because a view would keep the socket's whole chunk in memory.
   return { id, key: Buffer.from(key), rangeEnd: Buffer.from(rangeEnd), filters, prevKv };
 }

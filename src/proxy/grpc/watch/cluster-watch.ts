@@ -18,7 +18,7 @@ export interface WatchedRange {
 
 /** A watch of a client. The hub changes `nextRevision` and `source`. */
 export interface Watcher {
-  /** Of its client's call. */
+  /** The memory reservation of the client's call. */
   readonly memory: Reservation;
   readonly range: WatchedRange;
   /**
@@ -26,11 +26,11 @@ export interface Watcher {
    * revision.
    */
   nextRevision: number;
-  /** The watch at the cluster that it shares. */
+  /** The cluster watch that delivers this watcher's events. */
   source: ClusterWatch | undefined;
-  /** The cluster accepts the watch or, if `response.canceled`, rejects it. Also called when it resumes. */
+  /** Called when the cluster accepts the watch, or rejects it (`response.canceled`). It is called again on resume. */
   onCreated(response: WatchResponse): void;
-  /** False: the client is slow. The watcher then leaves the hub, and may be added again. */
+  /** Returns false if the client is too slow. The hub then removes the watcher, which may be added again later. */
   onEvents(delivery: Delivery): boolean;
   onProgress(response: WatchResponse): void;
   onCanceled(response: WatchResponse): void;
@@ -39,8 +39,8 @@ export interface Watcher {
 }
 
 /**
- * One watch at the cluster, and the clients' watchers that get its events. Until it is active it has only the first
- * one.
+ * One watch on the cluster, with the client watchers that receive its events. It starts with a single watcher, and
+ * others can be merged into it only while it is active.
  */
 export class ClusterWatch implements ResumableWatch {
   readonly range: WatchedRange;
@@ -48,7 +48,7 @@ export class ClusterWatch implements ResumableWatch {
   state: WatchState = { kind: "waiting" };
   /** The response that is arriving in fragments. */
   fragments: Fragments | undefined;
-  /** Where it resumes on another stream; 0 until the cluster has confirmed a watch from now on. */
+  /** The revision at which to resume. For a watch without a start revision, it is 0 until the cluster confirms. */
   nextRevision: number;
   /** A watcher that has everything before this revision misses nothing if it joins now. */
   joinableFrom = Number.POSITIVE_INFINITY;
@@ -85,7 +85,7 @@ export class ClusterWatch implements ResumableWatch {
     this.#historyUntilMs = lastRevision < this.#acceptedAt ? nowMs + historyMs : 0;
   }
 
-  /** There were no events up to this revision. */
+  /** Records a progress notification, which says that no events are outstanding up to `revision`. */
   progressed(revision: number): void {
     this.nextRevision = Math.max(this.nextRevision, revision + 1);
     this.#historyUntilMs = 0;

@@ -13,7 +13,7 @@ export class Delivery {
   readonly #events: readonly Event[];
   readonly #firstRevision: number;
   readonly lastRevision: number;
-  /** By the first revision that a watcher needs. */
+  /** These maps cache the encoded events, indexed by the first revision that a watcher needs. */
   readonly #whole = new Map<number, Buffer>();
   readonly #parts = new Map<number, Buffer[]>();
 
@@ -25,8 +25,8 @@ export class Delivery {
   }
 
   /**
-   * The responses for one watcher: the events from `nextRevision` on, in several parts if it allows that and they are
-   * large. None if it has them all.
+   * Returns the responses that carry the events from the watcher's `nextRevision` on. Large responses are fragmented if
+   * the watcher allows it. The result is empty if the watcher already has all events.
    */
   responsesFor(watcher: {
     readonly idField: Buffer;
@@ -64,7 +64,7 @@ export function encodeWatchId(watchId: bigint): Buffer {
   return WatchResponse.encode(WatchResponse.create({ watchId }));
 }
 
-/** Each part has at least one event, and ends before it would be too large. */
+/** Splits events into fragments below `fragmentBytes`. A single larger event gets a fragment of its own. */
 function inParts(events: readonly Event[]): Buffer[] {
   if (WatchResponse.size(WatchResponse.create({ events })) < proxyLimits.fragmentBytes) return [encodeEvents(events)];
   const parts: Buffer[] = [];

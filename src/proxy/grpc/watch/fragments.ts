@@ -5,8 +5,8 @@ import { proxyLimits } from "../limits.ts";
 type WatchResponse = etcdserverpb.WatchResponse;
 
 /**
- * Joins the fragments of a watch's response. The proxy always asks for fragments, as it could not refuse a whole
- * message that is too large for it.
+ * Joins the fragments of a watch response. The proxy always requests fragments, because it could not reject an
+ * unfragmented message that is too large for its memory.
  */
 export class Fragments {
   readonly #bytesMax: number;
@@ -19,8 +19,10 @@ export class Fragments {
   }
 
   /**
-   * @param memory - of one of the watchers, which is charged for what is held
-   * @returns the events to deliver: all with the last fragment, and the complete revisions if too many are held
+   * Buffers a fragment.
+   * @param memory - the reservation of one watcher, which is charged for the buffered events
+   * @returns all events after the last fragment. Before that, complete revisions are returned early if the buffer
+   *   exceeds its limit, and "too large" means that a single revision exceeds it.
    */
   add(response: WatchResponse, memory: Reservation): readonly mvccpb.Event[] | "too large" {
     for (const event of response.events) this.#events.push(event);

@@ -27,7 +27,7 @@ export interface HubDeps {
   /** Called with the cluster's events before they are delivered. */
   readonly onEvents: (events: readonly mvccpb.Event[]) => void;
   readonly metrics: WatchMetrics;
-  /** The memory for the events of one revision. Watchers that would get more fail. */
+  /** The memory limit for the events of one revision. A watch that exceeds it fails. */
   readonly revisionBytesMax: number;
 }
 
@@ -57,7 +57,7 @@ export class WatchHub {
   readonly #caller: Caller;
   readonly #onIdle: () => void;
   readonly #ranges = new Map<string, RangeWatches>();
-  /** In the order in which their watches are requested. */
+  /** All watches, in the order in which they are created on a stream. */
   readonly #watches = new Set<ClusterWatch>();
   readonly #loop: StreamLoop<WatchCall>;
   readonly #progressRequesters = new Set<Progress>();
@@ -93,7 +93,9 @@ export class WatchHub {
     return this.#watches.size;
   }
 
-  /** Starts at the watcher's next revision. */
+  /**
+   * Creates a cluster watch from the watcher's next revision. It may later be merged with another on the same range.
+   */
   add(watcher: Watcher): void {
     const watch = new ClusterWatch(watcher);
     watcher.source = watch;
@@ -187,7 +189,7 @@ export class WatchHub {
     else if (response.watchId === noWatchId) this.#onStreamProgress(response);
     else {
       const watch = open.active.get(response.watchId);
-      // Late responses for a watch that has ended.
+      // Responses can still arrive for a watch that was removed.
       if (watch === undefined) return;
       if (response.canceled) this.#onCanceled(open, watch, response);
       else if (response.fragment || watch.fragments !== undefined) this.#onFragment(watch, response);
@@ -216,7 +218,10 @@ export class WatchHub {
     this.#join(watch);
   }
 
-  /** The token belongs to the stream: all watches resume on another one. False: a new one would not help. */
+  /**
+   * Renews the token, and then reopens the stream, because a stream keeps the token that it was opened with. Returns
+   * false if a new token would not help.
+   */
   #renewsToken(open: OpenStream): boolean {
     const { cluster } = this.#deps;
     if (this.#staleStreams.has(open)) return true;

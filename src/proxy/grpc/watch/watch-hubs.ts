@@ -5,7 +5,7 @@ import { type HubDeps, WatchHub } from "./watch-hub.ts";
 
 type Event = mvccpb.Event;
 
-/** One hub for each set of credentials that has watches: the cluster decides for each user what it may watch. */
+/** Keeps one hub per set of credentials, because the cluster checks watch permissions per user. */
 export class WatchHubs {
   readonly #deps: HubDeps;
   readonly #hubs = new Map<string, WatchHub>();

@@ -8,7 +8,7 @@ import type { ProxiedMethod } from "../methods.ts";
 export interface CallDeps {
   readonly clock: Clock;
   readonly pool: MemberPool;
-  /** Called once for each call with gRPC's status if this proxy ended it, undefined if a member or the client did. */
+  /** Called once when a call ends. `status` is set only if the proxy ended it, rather than a member or the client. */
   ended(status: StatusCode | undefined): void;
 }
 

@@ -21,9 +21,9 @@ import { WatchRelay } from "./watch-relay.ts";
 
 interface RouterOptions extends CallDeps {
   readonly headers: HeaderForwarder;
-  /** Writes are rejected. */
+  /** If true, writes are rejected. */
   readonly isReadonly: boolean;
-  /** Requests that are not gRPC. */
+  /** Handles requests that are not gRPC. */
   readonly onPlainRequest: RequestHandler["onRequest"];
 }
 
@@ -95,8 +95,8 @@ export class CallRouter implements RequestHandler {
       return { kind: "refused", code: StatusCode.failedPrecondition, message: loopText };
     }
     if (head.method !== "POST") {
-      // The message is grpc-go's. Members reset such streams, and close a connection with too many resets, which other
-      // clients share.
+      // The request is rejected here, with grpc-go's message. A member would reset the stream, and after too many
+      // resets it would close the connection, which other clients share.
       const message = `http2Server.operateHeaders parsed a :method field: ${head.method} which should be POST`;
       return { kind: "refused", code: StatusCode.internal, message };
     }

@@ -5,7 +5,7 @@ const emptyBytes: Buffer = Buffer.alloc(0);
 /** Shorter pieces are copied to the output at once. Longer ones are passed on as they are. */
 const copiedBytesMax = 8 * 1024;
 
-/** The piece being copied; there is one at a time. */
+/** This object is reused for every copy, which is safe because only one copy runs at a time. */
 const piece = {
   length: 0,
   value: { bytes: emptyBytes, start: 0 },
@@ -21,7 +21,10 @@ const piece = {
   },
 };
 
-/** Sends `bytes[start..end)`, which never change. False: the stream's queue is long, wait for `onDrain`. */
+/**
+ * Sends `bytes[start..end)`, which must not be modified afterwards. Returns false if the stream's queue is full, in
+ * which case the caller should wait for `onDrain`.
+ */
 export function copyBytes(to: Http2Stream, bytes: Buffer, start: number, end: number): boolean {
   if (end === start) return true;
   if (end - start > copiedBytesMax) return to.sendPieces([bytes.subarray(start, end)]);

@@ -25,7 +25,7 @@ export class ForwardedCall extends Relay<Attempt> {
     this.send();
   }
 
-  // From the client
+  // Events from the client
 
   onRequestData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
     const length = end - start;
@@ -38,7 +38,7 @@ export class ForwardedCall extends Relay<Attempt> {
     this.#chargeKept();
   }
 
-  // From the member
+  // Events from the member
 
   override head(head: ResponseHead): void {
     this.#kept = undefined;
@@ -51,7 +51,7 @@ export class ForwardedCall extends Relay<Attempt> {
     this.#chargeKept();
   }
 
-  /** @returns false if the client's queue is long */
+  /** Sends response bytes to the client. Returns false if the client's send queue is full. */
   pass(bytes: Buffer, start: number, end: number): boolean {
     return copyBytes(this.client, bytes, start, end);
   }
@@ -87,14 +87,14 @@ export class ForwardedCall extends Relay<Attempt> {
     return this.#kept !== undefined && this.attempts < callLimits.attemptsMax;
   }
 
-  /** Owed bytes are still charged as input. */
+  /** Charges the bytes kept for a retry. `owedBytes` are excluded, because they are still charged as stream input. */
   #chargeKept(): void {
     this.holding.set(this.#kept === undefined ? 0 : Math.max(0, this.#keptBytes - this.owedBytes));
   }
 
   #keep(bytes: Buffer, start: number, end: number): void {
     this.#keptBytes += end - start;
-    // Without a member this is the only copy.
+    // While the call waits for a member, this is the only copy of the request, so the size limit does not apply.
     const isKept = this.#keptBytes <= callLimits.keptBytesMax || this.attempt === undefined;
     if (isKept) this.#kept!.push(bytes.subarray(start, end));
     else this.#kept = undefined;

@@ -59,7 +59,7 @@ export class HeaderForwarder {
     this.#mark = `2 ${id}`;
   }
 
-  /** The request has come from this proxy itself. */
+  /** Whether the request has already passed through this proxy. */
   isLoop(via: string | undefined): boolean {
     return via?.includes(this.#mark) === true;
   }
@@ -105,7 +105,7 @@ class CachedResponse {
   }
 }
 
-/** A response's head or trailers. Equal ones are interpreted once. */
+/** Converts a member's response headers or trailers for the client. The result is cached for equal headers. */
 export function responseHeaders(head: ResponseHead): OutgoingHeaders {
   if (!(head.reading instanceof CachedResponse)) head.reading = new CachedResponse(read(head));
   return (head.reading as CachedResponse).headers;
@@ -121,7 +121,7 @@ function read({ status, fields }: ResponseHead): OutgoingHeaders {
   return isCommon ? common.of(pairs) : pairs;
 }
 
-/** The list with another `grpc-timeout`, for a request that has waited. */
+/** Replaces `grpc-timeout` with the time that is left after a request has waited for a member. */
 export function withTimeout(headers: OutgoingHeaders, leftMs: number): OutgoingHeaders {
   const pairs = headers instanceof ConstantHeaders ? headers.fields : headers;
   return pairs.map(([name, value]) =>
@@ -129,7 +129,10 @@ export function withTimeout(headers: OutgoingHeaders, leftMs: number): OutgoingH
   );
 }
 
-/** Whether a learner has rejected the call, which then had no effect. Its code depends on the cluster version. */
+/**
+ * Whether a learner has rejected the call, which then had no effect. The message is compared because the status code
+ * depends on the cluster version.
+ */
 export function isFromLearner(trailers: ResponseHead): boolean {
   const message = trailers.get("grpc-message");
   return message !== undefined && percentDecode(message) === etcdErrors.NotSupportedForLearner.message;

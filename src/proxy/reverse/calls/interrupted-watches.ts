@@ -1,8 +1,8 @@
 import type { ClientSession, History, MemberPool } from "../members/member-pool.ts";
 
 /**
- * Watchers that the proxy has ended on one client connection, for lack of a member. Clients create them again at their
- * old revisions, which mean something else if the cluster was restored meanwhile.
+ * Counts the watchers of one client connection that the proxy has ended because no member was available. Clients
+ * recreate them at their old revisions, which refer to different events if the cluster was restored in the meantime.
  */
 export class InterruptedWatches {
   readonly #session: ClientSession;
@@ -19,7 +19,10 @@ export class InterruptedWatches {
     this.#session.interrupted = { history: before?.history ?? history, count: count + (before?.count ?? 0) };
   }
 
-  /** Counts a new watcher with a start revision as one of them. @returns whether that is of an earlier history */
+  /**
+   * Treats a new watcher with a start revision as the replacement of an interrupted one.
+   * @returns whether the cluster was restored or recovered since the interruption
+   */
   takeIsStale(): boolean {
     const { interrupted } = this.#session;
     if (interrupted === undefined) return false;

@@ -1,4 +1,4 @@
-// gRPC messages in a stream's body: one byte for compression, four for the length, the message.
+// Each gRPC message starts with a prefix: one byte for the compression flag and four for the length.
 import { callLimits } from "../limits.ts";
 
 export const prefixBytes = 5;

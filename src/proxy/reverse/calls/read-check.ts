@@ -25,7 +25,7 @@ export class ReadCheck implements StreamReceiver {
     if (this.#isRejected) return;
     this.#chunks.push(bytes.subarray(start, end));
     this.#bytes += end - start;
-    // Its window stays closed until a member has the request, and may be smaller than the limit.
+    // The stream's window is not replenished until a member has the request, so it must fit the largest checked one.
     if (this.#chunks.length === 1) this.#start.client.expect(callLimits.checkedBytesMax + 1);
     if (this.#bytes > callLimits.checkedBytesMax) this.#reject();
     else if (isLast) this.#decide();

@@ -22,14 +22,14 @@ export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> imple
   protected readonly requestBuffer: RequestBuffer;
   /** The request's stream to the current member. */
   protected attempt: AttemptType | undefined;
-  /** Members that were tried. */
+  /** The number of attempts to send the request to a member. */
   protected attempts = 0;
-  /** The client has the head of the response. */
+  /** Whether the response headers were sent to the client. */
   protected hasHead = false;
   protected isOver = false;
-  /** Received from the client, and not yet returned to its window. */
+  /** The bytes received from the client that were not yet returned to its flow control window. */
   protected owedBytes = 0;
-  /** What the subclass keeps, besides the request buffer. */
+  /** Accounts for the memory that the subclass holds in addition to the request buffer. */
   protected readonly holding: Holding;
   #wait: MemberWait | undefined;
 
@@ -56,7 +56,7 @@ export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> imple
   /** The member has not seen the message, so the client may send it again. */
   onNoMemory(): void {
     const { code, message } = etcdErrors.RequestTooManyRequests;
-    // After any other code, upstream's clients would not resume a stream.
+    // Once the response has begun, the code is UNAVAILABLE, because upstream's clients would not resume otherwise.
     this.fail(this.hasHead ? StatusCode.unavailable : code, message);
   }
 
@@ -71,13 +71,13 @@ export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> imple
     this.attempt?.returnOwed();
   }
 
-  /** The member can accept more data. */
+  /** Called when the member can accept more data. It reopens the client's flow control window. */
   memberDrained(): void {
     this.requestBuffer.consume(this.owedBytes);
     this.owedBytes = 0;
   }
 
-  /** The response begins. */
+  /** Sends the response headers to the client, unless an earlier attempt has done so. */
   head(head: ResponseHead): void {
     if (this.hasHead) return;
     this.hasHead = true;
@@ -93,7 +93,10 @@ export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> imple
     this.deps.ended(code);
   }
 
-  /** A member serves connections in turn, and sheds the largest first. So heavy clients get one of their own. */
+  /**
+   * Heavy clients use a separate connection, because a member serves its connections in turn, and under memory pressure
+   * it sheds load from the largest first.
+   */
   protected get lane(): Lane {
     const { account } = this.client.memory;
     return account.bytes - account.idleBytes > callLimits.lightClientBytesMax ? "bulk" : "common";
@@ -102,7 +105,7 @@ export abstract class Relay<AttemptType extends MemberAttempt<ClientSide>> imple
   /** Sends the request to a member, or waits for one. */
   protected abstract send(): void;
 
-  /** After this time the client gets UNAVAILABLE, and retries on its own. */
+  /** Waits up to `leftMs` for a member. After that the client gets UNAVAILABLE and retries on its own. */
   protected waitForMember(leftMs: number): void {
     this.#wait = new MemberWait(this.deps, {
       tryAgain: () => this.send(),
@@ -124,7 +127,7 @@ export abstract class MemberAttempt<Owner extends ClientSide> implements Respons
   protected readonly relay: Owner;
   protected readonly deps: CallDeps;
   protected isOver = false;
-  /** Received from the member, and not yet returned to its window. */
+  /** The bytes received from the member that were not yet returned to its flow control window. */
   #owedBytes = 0;
 
   constructor(relay: Owner, upstream: Upstream, deps: CallDeps) {
@@ -143,7 +146,7 @@ export abstract class MemberAttempt<Owner extends ClientSide> implements Respons
     this.relay.memberDrained();
   }
 
-  /** The client reads again. */
+  /** Reopens the member's flow control window when the client has caught up. */
   returnOwed(): void {
     const bytes = this.#owedBytes;
     this.#owedBytes = 0;
@@ -156,13 +159,13 @@ export abstract class MemberAttempt<Owner extends ClientSide> implements Respons
     this.member.reset(ErrorCode.cancel);
   }
 
-  /** These bytes were passed on. The member may send as many more, at once or when the client has read them. */
+  /** Returns forwarded bytes to the member's flow control window, or defers that while the client's queue is full. */
   protected passed(bytes: number, isClientDrained: boolean): void {
     if (isClientDrained) this.member.consume(bytes);
     else this.#owedBytes += bytes;
   }
 
-  /** Nothing more is sent or received. */
+  /** Marks the attempt as finished. Nothing is sent or received afterwards. */
   protected end(): void {
     this.isOver = true;
     this.#owedBytes = 0;

@@ -44,7 +44,7 @@ class Renewals implements StreamTracker {
   }
 }
 
-/** LeaseKeepAlive. */
+/** Relays a LeaseKeepAlive stream. */
 export class RenewalRelay extends StreamRelay {
   constructor(start: CallStart, deps: CallDeps, isWhole: boolean) {
     super(start, deps, { follower: new Renewals(), isWhole });

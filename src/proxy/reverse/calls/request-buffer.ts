@@ -5,18 +5,19 @@ import { prefixBytes } from "./message-splitter.ts";
 export interface RequestSink {
   /** Request bytes that may go to a member. Call `RequestBuffer.consume` when it can accept more. */
   onRequestData(bytes: Buffer, start: number, end: number, isLast: boolean): void;
-  /** The budget has no room for the next message. Nothing follows. */
+  /** Called if the memory budget has no room for the next message. No more data is delivered afterwards. */
   onNoMemory(): void;
 }
 
 const noBytes = Buffer.alloc(0);
-/** What a deferred chunk takes besides its bytes: a client may send one byte per frame. */
+/** The memory overhead of a deferred chunk. It is charged because a client may send one byte per frame. */
 const deferredChunkBytes = 128;
 
 /**
- * Holds back request messages until they are complete, and a method's only request until its body ends. A member
- * charges unfinished requests to their connection, and clients of a proxy share one. Here they are charged to the
- * client's own. A message is reserved as a whole, so that half-read ones cannot block each other.
+ * Buffers each request message until it is complete. If the method takes a single request, it is buffered until the
+ * body ends. A member would charge an unfinished request to the connection that the proxy's clients share, whereas here
+ * it is charged to the client that sent it. Memory is reserved for a whole message at once, so that partly read
+ * messages cannot block each other.
  */
 export class RequestBuffer {
   readonly #client: Http2Stream;
@@ -27,10 +28,14 @@ export class RequestBuffer {
    */
   #buffer: Buffer = noBytes;
   #filled = 0;
-  /** Passed on, and already returned to the client's window. They count as held until the sink consumes them. */
+  /**
+   * The bytes that were passed to the sink and already returned to the client's flow control window. They stay charged
+   * until the sink consumes them.
+   */
   #prepaidBytes = 0;
   /**
-   * Progress in the current message: bytes of its prefix that were seen, and the length in it, then the bytes to come.
+   * `#prefixSeen` counts the prefix bytes of the current message that were read. `#leftBytes` accumulates the length
+   * from the prefix, and then counts down the bytes that are still missing.
    */
   #prefixSeen = 0;
   #leftBytes = 0;
@@ -71,7 +76,7 @@ export class RequestBuffer {
     this.#sink.onRequestData(buffer, 0, filled, false);
   }
 
-  /** The sink is done with so many bytes. */
+  /** Releases the memory and the flow control window for bytes that the sink has finished with. */
   consume(bytes: number): void {
     const prepaid = Math.min(bytes, this.#prepaidBytes);
     this.#prepaidBytes -= prepaid;
@@ -136,7 +141,7 @@ export class RequestBuffer {
     for (const chunk of deferred) this.push(...chunk);
   }
 
-  /** @param length - of the buffer, which is reserved */
+  /** @param length - the new capacity of the buffer, for which memory is already reserved */
   #append(bytes: Buffer, length: number): void {
     if (length > this.#buffer.length) {
       const larger = Buffer.allocUnsafe(length);

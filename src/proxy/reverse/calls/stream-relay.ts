@@ -9,7 +9,7 @@ import { isFromLearner, responseHeaders } from "./headers.ts";
 import { type MessageSink, MessageSplitter, prefixBytes } from "./message-splitter.ts";
 import { MemberAttempt, Relay } from "./relay.ts";
 
-/** The member's message is forwarded, and then these, which have their prefixes. */
+/** Extra messages, with gRPC prefixes, that the relay sends in addition to forwarding the member's message. */
 export interface Interjection {
   readonly toClient: Buffer;
   readonly toMember: Buffer;
@@ -17,9 +17,9 @@ export interface Interjection {
 
 /** Tracks enough of a stream to resume it on another member. Messages are `bytes[start..end)`, without their prefix. */
 export interface StreamTracker {
-  /** The memory that it takes. */
+  /** The memory that the tracked state occupies. */
   readonly heldBytes: number;
-  /** The connection that the stream needs now; undefined: as for any call. */
+  /** The lane that the stream needs now. If it is undefined, the lane is chosen as for any other call. */
   readonly lane: Lane | undefined;
   /** Called for each message from the client. */
   onClientMessage(bytes: Buffer, start: number, end: number): void;
@@ -28,11 +28,11 @@ export interface StreamTracker {
    * member.
    */
   onMemberMessage(bytes: Buffer, start: number, end: number): "pass" | "drop" | "broken" | Interjection;
-  /** The proxy ends the stream, whose positions are those of `history`. */
+  /** Called when the stream ends without being resumed. Its revisions belong to `history`. */
   interrupted?(history: History): void;
-  /** Part of a message that is too long to be tracked. */
+  /** Called for each piece of a message that is too long to be tracked. */
   missed(): void;
-  /** Messages, with prefixes, that bring another member to the same point; undefined if that is impossible. */
+  /** Returns the framed messages that recreate the stream's state on another member, or undefined if it cannot. */
   restore(): readonly Buffer[] | undefined;
   /** The cluster was restored or recovered. @returns messages for the client, with prefixes */
   rewind(revision: number): readonly Buffer[];
@@ -60,7 +60,7 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
     this.send();
   }
 
-  // From the client
+  // Events from the client
 
   onRequestData(bytes: Buffer, start: number, end: number, isLast: boolean): void {
     this.#isWhole = isLast;
@@ -72,7 +72,7 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
     if (this.#follower.lane !== this.#lane) this.#changeLane();
   }
 
-  /** The stream stays where it is if it could not be resumed. */
+  /** Moves the stream to the lane that its tracker wants, unless the stream cannot be resumed. */
   #changeLane(): void {
     const upstreamStream = this.attempt;
     if (upstreamStream === undefined || upstreamStream.isMidPiece || this.#fromClient.isMidPiece) return;
@@ -96,7 +96,7 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
     this.#toMember(bytes, start, end);
   }
 
-  // Movable
+  // Implementation of `Movable`
 
   move(): void {
     const upstreamStream = this.attempt;
@@ -113,9 +113,9 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
     if (progressRequest !== undefined) upstreamStream.isDrained = upstreamStream.member.sendPieces([progressRequest]);
   }
 
-  // From the member
+  // Events from the member
 
-  /** @returns false if the client's queue is long */
+  /** Handles a complete message from the member. Returns false if the client's send queue is full. */
   message(bytes: Buffer, start: number, end: number): boolean {
     this.attempts = 0;
     const verdict = this.#follower.onMemberMessage(bytes, start + prefixBytes, end);
@@ -158,7 +158,7 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
     this.deps.ended(undefined);
   }
 
-  /** The stream has left its member. */
+  /** Resumes the stream after it has lost its member, or fails it if that is not possible. */
   lost(): void {
     this.attempt = undefined;
     if (this.isOver) return;
@@ -209,8 +209,12 @@ export class StreamRelay extends Relay<UpstreamStream> implements Movable, Messa
   }
 }
 
+/**
+ * The stream from a `StreamRelay` to its current member. It splits the response into messages, so that the client
+ * gets only complete ones, except for messages that are too long to be tracked.
+ */
 class UpstreamStream extends MemberAttempt<StreamRelay> implements MessageSink {
-  /** Whether the member's queue is short. */
+  /** Whether the send queue to the member has room. */
   isDrained = true;
   readonly #splitter = new MessageSplitter(this);
   #isClientDrained = true;

@@ -95,7 +95,7 @@ export function readWatchResponse(bytes: Buffer, start: number, end: number): Wa
   return response;
 }
 
-/** Event.kv.mod_revision */
+/** Reads `Event.kv.mod_revision`. */
 function revisionOfEvent(reader: Reader): number {
   reader.tag(where);
   const event = new Reader(reader.bytes(where));
@@ -125,12 +125,15 @@ function field(number: number, value: number): Buffer {
   return bytes;
 }
 
-/** The same watch from `startRevision` on, with its ID. In protobuf the last value of a field wins. */
+/**
+ * Encodes a create request that resumes a watch at `startRevision` under its old ID. The two fields are simply
+ * appended, because in protobuf the last value of a field wins.
+ */
 export function encodeResumeRequest(body: Buffer, startRevision: number, watchId: number): Buffer {
   return request(1, Buffer.concat([body, field(3, startRevision), field(7, watchId)]));
 }
 
-/** The same request once more. */
+/** Wraps an encoded WatchCreateRequest in a WatchRequest with its gRPC prefix. */
 export function encodeCreateRequest(body: Buffer): Buffer {
   return request(1, body);
 }

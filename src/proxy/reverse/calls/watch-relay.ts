@@ -48,10 +48,12 @@ export class Watchers implements StreamTracker {
   /** Revision of this member's last stream-wide progress notification. */
   #progressRevision = 0;
   #isFollowed = true;
-  /** Cancelled for the client, and not yet by the member. */
+  /**
+   * The IDs of watchers that the client was told are cancelled, but whose cancellation the member has not confirmed.
+   */
   readonly #stale = new Set<number>();
   readonly #interrupted: InterruptedWatches | undefined;
-  /** Of the watchers, and of the creations of new ones. */
+  /** The memory that the watchers and the pending create requests occupy. */
   heldBytes = 0;
   lane: Lane | undefined;
 
@@ -67,7 +69,7 @@ export class Watchers implements StreamTracker {
         const { body, startRevision } = request;
         this.#creations.push({ kind: "new", body, startRevision });
         this.heldBytes += countBytes({ body });
-        // An existing watcher is not moved without need: its position may have been compacted.
+        // Only a stream without watchers changes lanes, because a watcher's resume revision may have been compacted.
         if (this.#watchers.size === 0 && this.#creations.length > callLimits.lightPendingMax) this.lane = "bulk";
       } else if (request.kind === "cancel") {
         const watcher = this.#watchers.get(request.watchId);
@@ -109,7 +111,10 @@ export class Watchers implements StreamTracker {
     return encodedProgressRequest;
   }
 
-  /** The new history has other events at the watchers' revisions, so clients have to read the keys again. */
+  /**
+   * Cancels all watchers as compacted, so that clients read their keys again. After a restore, the watchers' revisions
+   * refer to different events.
+   */
   rewind(revision: number): readonly Buffer[] {
     const watchers = [...this.#watchers];
     if (!this.#isFollowed || watchers.some(([, { isMidResponse }]) => isMidResponse)) return [];
@@ -131,7 +136,7 @@ export class Watchers implements StreamTracker {
     const again = watchers.map(([watchId]) => ({ kind: "again", watchId }) as const);
     this.#creations = new Queue<Creation>([...again, ...pending]);
     return [
-      // Watcher 0 comes first: a request without an ID gets the first free one.
+      // Watcher 0 must come first, because ID 0 in a request tells the member to assign the first free ID.
       ...watchers.map(([id, { body, nextRevision }]) => encodeResumeRequest(body, nextRevision, id)),
       ...watchers.filter(([, { isCancelRequested }]) => isCancelRequested).map(([id]) => encodeCancelRequest(id)),
       ...pending.map(({ body }) => encodeCreateRequest(body)),

@@ -20,7 +20,7 @@ interface ForwardedRequest {
   readonly target: string;
   readonly headers: OutgoingHttpHeaders;
   readonly body: Readable;
-  /** undefined: unknown. */
+  /** The length of the body, or undefined if it is unknown. */
   readonly bodyBytes: number | undefined;
   /** The request may be retried even after a member has received it. */
   readonly isRead: boolean;
@@ -33,7 +33,7 @@ interface ForwardedRequest {
 /** How a member is reached over HTTP/1.1. */
 export interface MemberTransport {
   readonly agent: Agent;
-  /** Overrides the Host header. undefined: keep the client's. */
+  /** Overrides the Host header. If it is undefined, the client's header is kept. */
   readonly host: string | undefined;
 }
 
@@ -59,13 +59,14 @@ export class HttpForwarder {
   }
 
   /**
-   * The response's head; its body follows.
-   * @throws {NoMemberError} if no member can be reached @throws {Error} if the member that had the request was lost
+   * Forwards a request, and resolves as soon as the response headers arrive.
+   * @throws {NoMemberError} if no member can be reached
+   * @throws {Error} if the member that had the request was lost
    * @throws {EtcdError} see `Reservation.grow`
    */
   async forward(request: ForwardedRequest): Promise<IncomingMessage> {
     const isKept = request.bodyBytes !== undefined && request.bodyBytes <= httpLimits.keptBytesMax;
-    // A body is held as chunks and joined, or else in the buffers of two streams.
+    // The body counts twice: a kept body exists as chunks and as one buffer, and a streamed body fills two streams.
     const bodyBytes = 2 * (isKept ? request.bodyBytes : httpLimits.keptBytesMax);
     await request.memory.grow(bodyBytes);
     request.memory.awaitClient(true);
@@ -112,7 +113,7 @@ export class HttpForwarder {
       },
       protocol: isSecure ? "https:" : "http:",
     });
-    // A member that hangs does not close connections.
+    // A hung member does not close its connections, so the request is aborted when the member is marked as failed.
     const lose = (reason: string): void => void outgoing.destroy(new Error(reason));
     upstream.onFailure.add(lose);
     outgoing.once("close", () => upstream.onFailure.delete(lose));
@@ -164,10 +165,13 @@ export class HttpForwarder {
   }
 }
 
-/** Credentials that name nobody. With any credentials, the v2 API ignores the certificate. */
+/** An Authorization value that names no user. The v2 API ignores the proxy's certificate if this header is present. */
 const noLogin = "Anonymous";
 
-/** The gateway reads the same field as a token, and never uses a certificate. */
+/**
+ * Whether a request needs `noLogin`. The v3 JSON gateway is excluded, because it would read the header as a token, and
+ * it never authenticates by certificate.
+ */
 function lacksV2Login(target: string, { authorization = "" }: OutgoingHttpHeaders): boolean {
   const first = Array.isArray(authorization) ? authorization[0] : authorization;
   return first === "" && !/^\/v3(beta)?\/[\w/]*(\?|$)/.test(target);
@@ -190,7 +194,7 @@ async function readWhole(body: Readable): Promise<Buffer> {
 
 const dialFailures = new Set(["ECONNREFUSED", "EHOSTUNREACH", "ENETUNREACH", "ENOENT", "ENOTFOUND"]);
 
-/** Nothing was sent. */
+/** Whether the connection attempt failed, which means that nothing was sent. */
 function isDialFailure(error: unknown): boolean {
   return error instanceof Error && "code" in error && dialFailures.has(String(error.code));
 }

@@ -17,7 +17,7 @@ import { pairHeaders } from "./forwarded-headers.ts";
 import type { PlainProxy } from "./plain-proxy.ts";
 import { isJsonStream } from "./request-kinds.ts";
 
-/** As for a member's own HTTP/1.1 connections. */
+/** These timeouts match those of a member's own HTTP/1.1 server. */
 const headTimeoutMs = 10_000;
 const idleTimeoutMs = 60_000;
 const checkMs = 2_000;

@@ -21,7 +21,7 @@ export function http2Proxy(proxy: PlainProxy, deps: Http2ProxyDeps): RequestHand
   return (stream, head, isLast) => {
     const body = new Http2Body(stream, isLast);
     const outlet = new Http2ResponseWriter(stream);
-    // Each stream takes a connection to a member.
+    // Each stream needs its own connection to a member, and thus a file descriptor.
     const release = deps.borrowDescriptor();
     if (release === undefined) sendOwn(outlet, tooManyRequests);
     else {

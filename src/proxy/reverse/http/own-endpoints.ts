@@ -14,7 +14,7 @@ import type { MemberPool } from "../members/member-pool.ts";
 
 export interface OwnSource {
   readonly pool: MemberPool;
-  /** Prometheus text. */
+  /** Returns the metrics in the Prometheus text format. */
   metrics(): Promise<string>;
 }
 
@@ -30,7 +30,7 @@ export async function ownResponse(request: OwnRequest, source: OwnSource): Promi
   return endpoints[request.path as keyof typeof endpoints](source, request);
 }
 
-/** Only the proxy's own paths. */
+/** Returns endpoints that serve the proxy's own paths, and respond with 404 to all others. */
 export function ownEndpoints(source: OwnSource): HttpEndpoints {
   return {
     handle: (request) => (isOwnPath(request.path) ? ownResponse(request, source) : notFound),
@@ -65,7 +65,7 @@ const endpoints = {
   },
 } as const;
 
-/** Empty: requests can be served. */
+/** Returns why requests cannot be served, or an empty string if they can. */
 function findHealthProblem(pool: MemberPool, isSerializable: boolean): string {
   const [condition] = pool.listConditions();
   if (condition?.code === "proxy-no-members") return "NO MEMBER CAN BE REACHED";

@@ -31,7 +31,7 @@ interface PlainRequest {
   /** The client's address, without the port. */
   readonly address: string;
   readonly body: Readable;
-  /** undefined: unknown. */
+  /** The length of the body, or undefined if it is unknown. */
   readonly bodyBytes: number | undefined;
   readonly session: ClientSession;
   readonly memory: Reservation;
@@ -39,7 +39,7 @@ interface PlainRequest {
 }
 
 export interface ProxyAccess extends Pick<AccessRules, "hosts"> {
-  /** undefined: the members' CORS settings apply. */
+  /** The allowed CORS origins. If this is undefined, the members' CORS settings apply. */
   readonly corsOrigins: readonly string[] | undefined;
 }
 
@@ -140,13 +140,13 @@ export class PlainProxy {
   /** @throws {EtcdError} see `Reservation.grow` */
   async #serveOwn(request: Parameters<typeof ownResponse>[0], memory: Reservation): Promise<HttpResponse> {
     const response = await ownResponse(request, this.#options);
-    // Requests that wait share the text of the metrics. Each gets its own copies when it is sent.
+    // Waiting requests share one metrics text, but sending it makes copies for each, which are reserved here.
     if (typeof response.body === "string") await memory.grow(2 * response.body.length);
     memory.awaitClient(true);
     return response;
   }
 
-  /** undefined: the members' own headers pass. */
+  /** Returns the proxy's CORS headers, or undefined if the member's headers are to be forwarded. */
   #cors({ fields }: Pick<PlainRequest, "fields">): Record<string, string> | undefined {
     const { corsOrigins } = this.#options.access;
     if (corsOrigins === undefined) return undefined;
@@ -165,7 +165,7 @@ export class PlainProxy {
     if (access.corsOrigins !== undefined && method === "OPTIONS") return preflightResponse;
     const via = fields.find(([name]) => name.toLowerCase() === viaField)?.[1];
     if (headers.isLoop(via)) return textResponse(508, `${loopText}\n`);
-    // The response of etcd's v2 proxy, which has no body.
+    // etcd's v2 proxy also rejects a write with status 501 and no body.
     if (isReadonly && !isReadRequest({ method, path: target.path, isWebsocket })) {
       return { status: 501, headers: {}, body: "" };
     }

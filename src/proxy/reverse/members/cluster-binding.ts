@@ -22,16 +22,19 @@ type Verdict =
   /** The member may be used, but its member list may be outdated. */
   | { readonly kind: "accepted" }
   | { readonly kind: "adopted" }
-  /** Restored or recovered: nothing that earlier members have sent continues there. */
+  /** The cluster was restored or recovered, so its revisions do not continue those of the earlier members. */
   | { readonly kind: "replaced" };
 
-/** Which cluster the proxy belongs to. The first response decides, and only a restore of that cluster changes it. */
+/**
+ * Tracks and persists which cluster the proxy belongs to. The proxy binds to the first cluster that responds, and
+ * switches only to a restored version of that cluster.
+ */
 export class ClusterBinding {
   readonly #deps: BindingDeps;
   #known: KnownCluster;
   /** Present members that have sent a report. */
   #seen: readonly bigint[] = [];
-  /** Where each voter has last reported. A member may advertise other URLs, which the proxy cannot reach. */
+  /** The URLs at which each voter last reported. A member may advertise other URLs that the proxy cannot reach. */
   readonly #reachedAt = new Map<bigint, readonly string[]>();
   #adopted: { readonly applied: number; readonly atMs: MonotonicMs } | undefined;
   #leaderlessSinceMs: MonotonicMs | undefined;
@@ -60,7 +63,7 @@ export class ClusterBinding {
     this.#leaderlessSinceMs = hasLeader ? undefined : (this.#leaderlessSinceMs ?? this.#deps.clock.monotonicMs());
   }
 
-  /** False unless this is the cluster that the proxy is bound to. */
+  /** Whether the proxy is bound to this cluster. An unbound proxy binds to the first nonzero ID. */
   accepts(clusterId: bigint): boolean {
     const own = this.#known.clusterId;
     if (own !== undefined || clusterId === 0n) return own === undefined || own === clusterId;
@@ -69,7 +72,10 @@ export class ClusterBinding {
     return true;
   }
 
-  /** Adopts a list without a report, unless it is empty, foreign or from before a removal. */
+  /**
+   * Adopts a member list that did not come with a report. Returns false if the list is empty, belongs to another
+   * cluster, or contains a removed member.
+   */
   adoptList(cluster: ListedCluster): boolean {
     const { members, clusterId } = cluster;
     if (members.length === 0 || !this.accepts(clusterId)) return false;

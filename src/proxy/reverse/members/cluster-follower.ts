@@ -59,7 +59,7 @@ export class ClusterFollower {
     this.#later(0);
   }
 
-  /** A member failed or came back: the list may have changed. */
+  /** Schedules a refresh after a member has failed or recovered, because the member list may have changed. */
   refreshSoon(): void {
     this.#binding.setHasLeader(this.#pool.upstreams.some(({ health }) => health === "fit" || health === "behind"));
     if (this.#isSearching) return;
@@ -72,12 +72,12 @@ export class ClusterFollower {
     this.#timer?.cancel();
   }
 
-  /** False unless this is the cluster that the proxy is bound to. */
+  /** See `ClusterBinding.accepts`. */
   accepts(clusterId: bigint): boolean {
     return this.#binding.accepts(clusterId);
   }
 
-  /** False for an address that only another cluster has named. */
+  /** Whether a member may be used without revealing its cluster ID. It may not if another cluster listed its URL. */
   mayWithhold(urls: readonly string[]): boolean {
     return !urls.some((url) => this.#candidates.includes(url));
   }
@@ -142,7 +142,7 @@ export class ClusterFollower {
     } catch (error) {
       this.#logFailure("the settings", error);
     }
-    // Peer ports may be behind a firewall, so the client URLs do not wait for them.
+    // Peer ports may be behind a firewall, so the client URLs are tried without waiting for the peer queries.
     this.#useEverything();
     const urls = new Set([...this.#binding.known.peerUrls, ...this.#seeds.peerUrls]);
     const responses = await Promise.allSettled([...urls].map((url) => this.#deps.queryPeer(url)));
@@ -165,14 +165,14 @@ export class ClusterFollower {
       .filter(({ clientUrls, isLearner }) => clientUrls.length > 0 && !isLearner)
       .map(({ clientUrls }) => clientUrls);
     const listed = new Set(this.#members.map((urls) => urls.join()));
-    // Members may advertise addresses that only they can reach.
+    // Members may advertise addresses that the proxy cannot reach, so other URLs stay until a listed one works.
     if (this.#pool.fit.some(({ urls }) => listed.has(urls.join()))) {
       this.#candidates = [];
       this.#pool.use(this.#members);
     } else this.#useEverything();
   }
 
-  /** Another cluster at a peer URL may be the restored one. Its reports will show. */
+  /** Probes the members of another cluster found at a peer URL. Their reports show whether it is a restored one. */
   #useCandidates({ members }: ListedCluster): void {
     this.#candidates = members.flatMap(({ clientUrls }) => clientUrls);
     this.#useEverything();

@@ -15,7 +15,7 @@ export interface ListedCluster {
 
 /** The state that a proxy persists across restarts. */
 export interface KnownCluster {
-  /** undefined: written by upstream etcd. */
+  /** This is undefined until the proxy has found its cluster, and in a file that upstream etcd wrote. */
   readonly clusterId: bigint | undefined;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
@@ -24,7 +24,7 @@ export interface KnownCluster {
   readonly removed: readonly bigint[];
   /** As in a `ClusterReport`; empty until a member has sent one. */
   readonly origin: readonly bigint[];
-  /** The latest that a member has reported. */
+  /** The latest restore time that any member has reported. */
   readonly restoredAtMs: number;
   /** IDs of restored clusters that have run beside this one, at other addresses. */
   readonly copies: readonly bigint[];
@@ -52,7 +52,7 @@ export function knownFrom(cluster: ListedCluster | ClusterReport, before = unkno
     voters: members.filter(({ isLearner }) => !isLearner).map(({ id }) => id),
     ...("origin" in cluster && {
       removed: cluster.removed.toSorted((a, b) => (a < b ? -1 : 1)),
-      // A member that upstream's tool has restored next to others does not know their origin.
+      // A member that was restored with upstream's tool does not know the origin, so the known origin is kept.
       origin: cluster.restoredAtMs === 0 && before.restoredAtMs > 0 ? before.origin : cluster.origin,
       restoredAtMs: Math.max(before.restoredAtMs, cluster.restoredAtMs),
     }),

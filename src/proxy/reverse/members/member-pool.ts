@@ -20,7 +20,7 @@ export interface History {
 }
 
 interface PoolOptions extends UpstreamDeps {
-  /** False if the ID is that of another cluster. */
+  /** Returns false if the ID belongs to another cluster. */
   isOfCluster(clusterId: bigint): boolean;
   /** @returns why the member must not be used; undefined if it may */
   reported(report: ClusterReport, urls: readonly string[]): string | undefined;
@@ -52,7 +52,7 @@ export class MemberPool {
     return this.#upstreams;
   }
 
-  /** Members that serve everything. */
+  /** The members that are healthy enough to serve any request. */
   get fit(): readonly Upstream[] {
     return this.#upstreams.filter(({ health }) => health === "fit");
   }
@@ -61,7 +61,10 @@ export class MemberPool {
     return this.#history;
   }
 
-  /** Drops all members with their requests, for a cluster whose log and revisions do not continue theirs. */
+  /**
+   * Starts a new history after a restore or recovery. All member connections and their requests are dropped, because
+   * the new log and revisions do not continue the old ones.
+   */
   startHistory(history: History): void {
     const gone = this.#upstreams;
     this.#history = history;
@@ -98,7 +101,7 @@ export class MemberPool {
     return this.#upstreams.some((other) => other !== upstream && other.health === "fit" && isBetter(other));
   }
 
-  /** What keeps this proxy from serving. */
+  /** Lists the conditions that prevent this proxy from serving requests. */
   listConditions(): Finding[] {
     const states = this.#upstreams.map(({ health }) => health);
     if (states.includes("fit") || states.includes("behind")) return [];
@@ -159,5 +162,5 @@ export class MemberPool {
   }
 }
 
-/** Longer than the interval between two probes of one member. */
+/** The minimum length of a round of probes. It equals the interval between two probes of one member. */
 const roundMs = 1_000;

@@ -32,18 +32,18 @@ export function findObjection(
   return undefined;
 }
 
-/** Client URLs of the known members that the other cluster advertises. */
+/** Counts the client URLs of known members that the other cluster advertises. */
 function countTakenUrls(known: KnownCluster, { members }: ClusterReport): number {
   const advertised = new Set(members.flatMap(({ clientUrls }) => clientUrls));
   return known.clientUrls.filter((url) => advertised.has(url)).length;
 }
 
-/** Whether both have the data of the same first cluster. */
+/** Whether the known cluster and the reported one descend from the same original cluster. */
 function isRelated({ clusterId, origin }: KnownCluster, report: ClusterReport): boolean {
   if (clusterId === undefined || report.origin.length === 0) return false;
   if (report.ancestors.includes(clusterId)) return true;
   if (origin.length === 0) return hasFounders(report.origin, clusterId);
-  // A cluster never forgets a member's ID, so the IDs of one moment contain those of every earlier one.
+  // A cluster never forgets a member ID, so a later set of IDs is a superset of every earlier one.
   return origin.every((id) => report.origin.includes(id)) || report.origin.every((id) => origin.includes(id));
 }
 
@@ -70,9 +70,10 @@ function* combinations(ids: readonly bigint[], size: number): Generator<readonly
 }
 
 /**
- * Whether the cluster has kept its ID, but may have lost revisions: it was restored with the same token and peer URLs,
- * or recovered by a minority.
- * @param isSeen - This member has reported before. Members are restored one by one, so a later time alone is no news.
+ * Whether the cluster has kept its ID but may have lost revisions. This happens if it was restored with the same token
+ * and peer URLs, or recovered by a minority.
+ * @param isSeen - Whether this member has reported before. Members are restored one by one, so a later restore time
+ *   from a new member does not prove another restore.
  */
 export function isRewound(known: KnownCluster, report: ClusterReport, isSeen: boolean): boolean {
   const isRemoved = known.removed.includes(report.memberId);

@@ -3,18 +3,24 @@ import { type ClusterReport, clusterReportPath, decodeClusterReport } from "../.
 import { ErrorCode, type Http2ClientConnection } from "../../../wire/http2/index.ts";
 import { upstreamLimits } from "../limits.ts";
 
-/** "unsupported": upstream etcd or an earlier release. "failed": the next request may succeed. */
+/**
+ * "unsupported" means that the member serves no reports, like upstream etcd and earlier releases. "failed" means that
+ * the next request may succeed.
+ */
 type ReportOutcome = ClusterReport | "unsupported" | "failed";
 
 export interface ReportRequest {
   readonly via: string;
   readonly authority: string;
   readonly clock: Clock;
-  /** The value of `proxyField`. Absent: the member does not list this proxy. */
+  /** Returns the value of the `proxyField` header. Without the header, the member does not list this proxy. */
   readonly describe?: () => string;
 }
 
-/** Uses the connection that carries the calls, so that the report is that of the process which serves them. */
+/**
+ * Fetches a member's cluster report. It uses the connection that carries the calls, so that the report comes from the
+ * process that serves them.
+ */
 export function fetchReport(
   connection: Http2ClientConnection,
   { via, authority, clock, describe }: ReportRequest,

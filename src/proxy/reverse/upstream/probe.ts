@@ -21,7 +21,7 @@ type ProbeResult =
   | { readonly kind: "loop" }
   | { readonly kind: "silent" };
 
-/** Connections to members without reports. An upgrade ends the connection. */
+/** The connections to members that serve no reports. This cannot go stale, as an upgrade closes the connection. */
 const withoutReports = new WeakSet<Http2ClientConnection>();
 
 export async function probeMember(connection: Http2ClientConnection, request: ReportRequest): Promise<ProbeResult> {
@@ -37,7 +37,7 @@ export async function probeMember(connection: Http2ClientConnection, request: Re
     if (!(error instanceof RejectionError)) return { kind: "silent" };
     if (error.message === loopText) return { kind: "loop" };
     const hasLeader = error.code !== StatusCode.unavailable;
-    // A member that may have a report is not used before that has shown its cluster.
+    // If fetching the report only failed this time, the member is not used until a report has shown its cluster ID.
     return hasLeader && report === "failed" ? { kind: "silent" } : { kind: "withheld", hasLeader };
   }
 }

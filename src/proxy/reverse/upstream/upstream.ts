@@ -16,7 +16,7 @@ export interface Movable {
   refreshPosition(): void;
 }
 
-/** Lease renewals and the calls of heavy clients each have a connection of their own, so they do not meet. */
+/** Lease renewals and the calls of heavy clients use separate connections, so that they do not delay each other. */
 export type Lane = "common" | "renewals" | "bulk";
 
 export interface UpstreamDeps {
@@ -30,12 +30,12 @@ export interface UpstreamDeps {
   readonly via: string;
   /** See `ReportRequest`. */
   readonly describe?: () => string;
-  /** 0: the operating system's timeout applies. */
+  /** If this is 0, the operating system's connect timeout applies. */
   readonly dialTimeoutMs: number;
   readonly failureWaitMs: number;
   /** How long a member may accept no data; 0: no timeout. */
   readonly writeTimeoutMs: number;
-  /** How long a member with running requests may send nothing; 0: no timeout. */
+  /** How long a member may send nothing although it is probed. If this is 0, `upstreamLimits.silenceMs` applies. */
   readonly readTimeoutMs: number;
 }
 
@@ -45,7 +45,7 @@ interface UpstreamEvents {
   /** Log index that the cluster had reached before this round of probes. */
   expectedIndex(): number;
   reached(index: number): void;
-  /** False: the member belongs to another cluster, and must not be used. */
+  /** Returns false if the member belongs to another cluster and must not be used. */
   isOfCluster(clusterId: bigint): boolean;
   /** Whether the member may be used although it does not name its cluster. */
   mayWithhold(): boolean;
@@ -61,7 +61,10 @@ interface DialAttempt {
   connection: Http2ClientConnection | undefined;
 }
 
-/** One member, as far as the proxy uses it: its addresses, the connections to it, and its state. */
+/**
+ * The proxy's view of one member. It dials the member's URLs in turn, keeps the HTTP/2 connections, and probes the
+ * member's health. It asks streams to move elsewhere when the member fails or stays unhealthy.
+ */
 export class Upstream {
   readonly urls: readonly string[];
   /** Streams open on this member. */
@@ -71,7 +74,7 @@ export class Upstream {
   readonly #deps: UpstreamDeps;
   readonly #events: UpstreamEvents;
   readonly #connections: Http2ClientConnection[] = [];
-  /** Those of them that serve only one lane. */
+  /** The subset of `#connections` that is dedicated to a single lane. */
   readonly #dedicated = new Map<Lane, Http2ClientConnection>();
   #health: Health = "unfit";
   #impairment = 0;
@@ -104,12 +107,12 @@ export class Upstream {
     return this.urls[this.#urlIndex % this.urls.length]!;
   }
 
-  /** 0 as long as it is unknown. */
+  /** The member's ID, or 0 until a probe has returned it. */
   get memberId(): bigint {
     return this.#memberId;
   }
 
-  /** Whether the member would take a v2 client without a password for the user in the proxy's certificate. */
+  /** Whether the member would authenticate a v2 client without a password as the CN of the proxy's certificate. */
   get lendsIdentity(): boolean {
     return this.#hasCommonName && !this.#isReporting;
   }
@@ -139,8 +142,8 @@ export class Upstream {
   }
 
   /**
-   * A connection with room for another request. If there is none, one more is opened, and `changed` follows. Lanes
-   * share a connection only if the member accepts no other.
+   * Returns a connection with room for another request. If there is none, it opens one and returns undefined, and the
+   * `changed` event follows. Lanes share a connection only if the member accepts no further ones.
    */
   connection(lane: Lane = "common"): Http2ClientConnection | undefined {
     const own = this.#dedicated.get(lane);
@@ -307,14 +310,14 @@ export class Upstream {
       const objection = this.#events.reported(result.state);
       if (objection !== undefined) return this.#reject(objection);
     } else if (!this.#events.isOfCluster(state.clusterId)) return this.#reject("it belongs to another cluster");
-    // The report may have replaced the members.
+    // Handling the report may have replaced the pool's members, including this one.
     if (this.#isStopped) return;
     this.#memberId = state.memberId;
     this.#events.reached(state.committed);
     this.#setHealth(classifyHealth(state, expected), result.kind === "report" ? result.state.impairment : 0);
   }
 
-  /** For a learner that withholds its status, and has rejected a call. It is not used until the next probe. */
+  /** Excludes the member until the next probe. A learner that withholds its status is only noticed by a rejection. */
   markLearner(): void {
     if (this.#health !== "unfit") this.#setHealth("unfit");
   }
