@@ -29,6 +29,10 @@ interface KeepAliveOptions {
   readonly endsMs?: MonotonicMs | undefined;
 }
 
+/**
+ * The full client. It adds streams, watches and lease renewals to the unary calls of `Caller`. Watches and renewals
+ * share long-lived streams, which are reopened when a connection breaks.
+ */
 export class Client implements UnaryCaller {
   readonly endpoints: readonly string[];
   readonly #deps: ClientDeps;
@@ -124,9 +128,7 @@ export class Client implements UnaryCaller {
     return iterateResponses(subscription, () => watcher.remove(subscription), options.signal);
   }
 
-  /**
-   * Requests a response without events for all watches on the stream of this kind, with the server's current revision.
-   */
+  /** Requests a progress notification for all watches on the stream that `requiresLeader` selects. */
   requestProgress({ requiresLeader = false }: { requiresLeader?: boolean } = {}): void {
     (requiresLeader ? this.#leaderWatcher : this.#watcher).requestProgress();
   }

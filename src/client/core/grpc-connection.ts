@@ -109,7 +109,7 @@ export class GrpcConnection implements Connection {
     this.channel.close();
   }
 
-  /** The files may have changed since the last connection. */
+  /** Replaces a disconnected channel if the TLS files have changed since it was created. */
   #renewTls(): void {
     const { tls } = this.#settings;
     if (tls === undefined) return;

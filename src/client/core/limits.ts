@@ -10,7 +10,7 @@ export const streamLimits = {
   watchQueueResponses: 10_000,
   /** Total size of the joined fragments of one response: as large as the largest unfragmented response. */
   joinedBytes: 2 ** 31 - 1,
-  /** Pause before a broken stream is opened again: grows by the factor to the last (etcd: client/v3/watch.go). */
+  /** The exponential backoff before a broken stream is reopened (etcd: client/v3/watch.go). */
   reopenPauseMs: 1,
   reopenPauseFactor: 1.25,
   reopenPauseMsMax: 100,

@@ -9,8 +9,9 @@ interface StreamCallbacks<Stream extends { cancel(): void }> {
   /** Resolves when the stream ends. @throws {ClientError} if it breaks */
   serve(stream: Stream): Promise<void>;
   /**
-   * Pause before the next stream, after the last one broke or could not be opened for this reason, or (undefined) was
-   * ended normally by the server. @throws {ClientError} if the error is not retryable
+   * Returns the delay before the next stream is opened.
+   * @param error - why the last stream broke or failed to open; undefined if the server ended it normally
+   * @throws {ClientError} if the error is not retryable
    */
   pauseMsAfter(error: ClientError | undefined): Promise<number>;
   /** Reports a non-retryable error. Not called after `stop`. */

@@ -27,7 +27,7 @@ interface Cancellable {
   cancel(reason?: ClientError): void;
 }
 
-/** Opens streams at the server that the caller reaches, and ends them with the client. */
+/** Opens streams to the server that `Caller` selects, and tracks them so that closing the client cancels them. */
 export class StreamOpener {
   readonly #deps: ClientDeps;
   readonly #caller: Caller<GrpcConnection>;

@@ -38,7 +38,7 @@ export function toWireRange(target: Bytes | KeyRange): InnerRange {
   throw new TypeError("Invalid key range; expected a key, { prefix } or { from, to }");
 }
 
-/** 0 stands for no lease. */
+/** Formats a lease ID in hexadecimal. Returns undefined for 0, which means no lease. */
 export function formatLeaseId(id: bigint): LeaseId | undefined {
   return id === 0n ? undefined : BigInt.asUintN(64, id).toString(16);
 }

@@ -9,7 +9,7 @@ import type { Bytes, CallOptions } from "./types.ts";
 import { KeyWatch } from "./watch.ts";
 
 interface Owned {
-  /** For messages: `lock "name"`. */
+  /** Describes the lock or leadership in error messages, for example `lock "name"`. */
   readonly what: string;
   readonly lease: HeldLease;
   readonly key: string;

@@ -18,7 +18,7 @@ interface QueueHead {
 interface Queue {
   readonly calls: Calls;
   readonly leases: Leases;
-  /** For messages: `lock "name"`. */
+  /** Describes the lock or leadership in error messages, for example `lock "name"`. */
   readonly what: string;
   /**
    * Joins the queue and waits to reach its head; undefined if a non-blocking attempt fails. Leaves the queue on

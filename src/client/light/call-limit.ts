@@ -9,7 +9,7 @@ import type { ClientDeps } from "./deps.ts";
  */
 export class CallLimit {
   readonly deps: ClientDeps;
-  /** On the clock of `deps`; Infinity without a deadline. */
+  /** The deadline on the monotonic clock of `deps`, or Infinity if there is none. */
   readonly deadlineMs: number;
   readonly #waiting = new Set<(error: ClientError) => void>();
   #error: ClientError | undefined;

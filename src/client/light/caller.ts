@@ -1,4 +1,4 @@
-// Calls to a cluster, over any kind of connection: choice of server, token and retries. All clients share this.
+// Implements what all clients share, whatever their transport: choosing a server, attaching the token, and retrying.
 import { apiVersion, assert } from "../../platform/base/index.ts";
 import {
   type Codec,
@@ -79,7 +79,10 @@ export class Caller<C extends Connection> implements UnaryCaller {
     }
   }
 
-  /** Makes attempts until one succeeds or further ones are useless. @throws {ClientError} of the last one */
+  /**
+   * Runs `attempt` until it succeeds, its error is not retryable, or a limit is reached.
+   * @throws {ClientError}
+   */
   async call<T>(path: string, options: CallOptions, attempt: Attempt<C, T>): Promise<T> {
     const limit = this.#open(options);
     try {
@@ -89,12 +92,12 @@ export class Caller<C extends Connection> implements UnaryCaller {
     }
   }
 
-  /** The token is no longer valid: the next call gets another one. */
+  /** Discards the current token, so that the next call logs in again. */
   async renewToken(): Promise<void> {
     await this.#tokens?.renew();
   }
 
-  /** A request to this server failed: the next call tries others first. */
+  /** Makes the next call try other servers first. Call this after a request on the connection has failed. */
   avoid(connection: C): void {
     this.#dialer.avoid(connection);
   }
@@ -157,7 +160,7 @@ export class Caller<C extends Connection> implements UnaryCaller {
     }
   }
 
-  /** Has its own time limit, not that of the call that needs the token first, as others wait for it as well. */
+  /** Logs in. Several calls may wait for the token, so the login has its own timeout instead of the first caller's. */
   async #authenticate(request: etcdserverpb.AuthenticateRequest): Promise<etcdserverpb.AuthenticateResponse> {
     const { path } = Authenticate;
     const message = Authenticate.request.encode(request);
@@ -199,7 +202,7 @@ function decodeResponse<Response>({ response }: { readonly response: Codec<Respo
   }
 }
 
-/** In the words of grpc-go. */
+/** Formats a dial error as grpc-go does. */
 function dialFailure({ message }: ClientError): string {
   return `latest balancer error: last connection error: connection error: desc = "${message}"`;
 }

@@ -31,7 +31,7 @@ export class ClientError extends Error {
     this.compactRevision = init.compactRevision;
   }
 
-  /** The server is a learner. Only the message shows this: the code depends on the cluster version. */
+  /** Whether a learner rejected the call. The message is compared because the code depends on the cluster version. */
   get isFromLearner(): boolean {
     return this.message === etcdErrors.NotSupportedForLearner.message;
   }
@@ -58,7 +58,7 @@ export function closedError(): ClientError {
   return new ClientError({ code: Status.cancelled, message });
 }
 
-/** In the form of upstream tools: etcd and context errors as the bare message, all others with the gRPC code. */
+/** Formats an error as upstream tools do. etcd and context errors are bare messages, and others include the code. */
 export function formatUpstreamError(error: ClientError): string {
   const isPlain = error.message.startsWith("etcdserver: ") || contextTexts.has(error.message);
   return isPlain ? error.message : formatStatusError(error);

@@ -10,17 +10,17 @@ export type Credentials = { readonly user: string; readonly password: string } |
 
 /** A failed attempt of a call; another one may follow. */
 export interface FailedAttempt {
-  /** `/etcdserverpb.KV/Range` */
+  /** The method's path, such as `/etcdserverpb.KV/Range`. */
   readonly method: string;
-  /** Counted from 0. */
+  /** The number of the attempt, starting at 0. */
   readonly attempt: number;
-  /** As written by the user; the first one if none was reached. */
+  /** The endpoint as the user wrote it. If no server was reached, this is the first configured endpoint. */
   readonly endpoint: string;
   readonly error: ClientError;
 }
 
 export interface ClientOptions {
-  /** At least one; see `parseEndpoint` for their form. They are tried in this order. */
+  /** The servers, which are tried in this order. At least one is required. See `parseEndpoint` for the format. */
   readonly endpoints: readonly string[];
   /** If given, even if empty, endpoints without a scheme use TLS. Those with https or unixs always do. */
   readonly tls?: TlsOptions | undefined;
@@ -30,7 +30,7 @@ export interface ClientOptions {
   readonly dialTimeoutMs?: number;
   /** Time between pings on a connection, at least 10000. @default 10000 */
   readonly keepaliveTimeMs?: number;
-  /** The light client sends pings too, on connections that are silent while responses are pending. @default false */
+  /** Makes the light client ping a connection that stays silent while responses are pending. @default false */
   readonly pingsSilentServers?: boolean;
   /** Pings are also sent while no call is in flight. Servers disconnect clients that do so too often. @default false */
   readonly pingsIdleServers?: boolean;
@@ -41,8 +41,9 @@ export interface ClientOptions {
   /** @default 2 GiB - 1 */
   readonly receiveBytesMax?: number;
   /**
-   * For a light client whose calls have sinks. Its connections then have the largest window, so that a response that is
-   * not read delays no other. @default 16 MiB, for the connection too
+   * The HTTP/2 stream window of a light client, for calls that stream their response into a `BodySink`. Setting it
+   * raises the connection window to the maximum, so that an unread response does not block others.
+   * @default 16 MiB, for both the stream and the connection
    */
   readonly streamWindowBytes?: number;
   /** Maximum number of attempts for one call. @default 100 */
@@ -64,7 +65,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
   /** A server without a leader rejects the call. */
   readonly requiresLeader?: boolean;
-  /** Sent with the call besides the client's own. */
+  /** Additional metadata to send with the call. */
   readonly metadata?: Metadata;
 }
 
@@ -86,7 +87,7 @@ export interface UnaryCaller {
 /** The options with defaults, and with the contents of files. */
 export interface ClientSettings {
   readonly endpoints: readonly Endpoint[];
-  /** The current contents of the files. undefined: plain connections, unless the endpoint requires TLS */
+  /** The current contents of the TLS files. If undefined, TLS is used only where an endpoint requires it. */
   readonly tls: TlsMaterial | undefined;
   readonly credentials: Credentials | undefined;
   readonly dialTimeoutMs: number;

@@ -3,17 +3,17 @@ import type { Metadata } from "./client-options.ts";
 import type { BodySink } from "./unary-call.ts";
 
 export interface UnaryRequest {
-  /** `/etcdserverpb.KV/Range` */
+  /** The method's path, such as `/etcdserverpb.KV/Range`. */
   readonly path: string;
   readonly message: Buffer;
   readonly metadata: Metadata;
-  /** Only the light client uses it. */
+  /** Receives a large response as it arrives. Only the light client supports this. */
   readonly sink?: BodySink | undefined;
 }
 
 /** The connection to one server: opened when needed, and again after it broke. */
 export interface Connection {
-  /** As written by the user. */
+  /** The endpoint as the user wrote it. */
   readonly endpoint: string;
   readonly isOpen: boolean;
   /** Resolves once requests can be sent. @throws {ClientError} whose message says why not */

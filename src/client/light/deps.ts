@@ -13,7 +13,7 @@ export interface ClientDeps {
 const delayMsMax = 2 ** 31 - 1;
 
 export const systemDeps: ClientDeps = {
-  // Like performance.now, whose module takes two milliseconds to load.
+  // process.hrtime is used because the module behind performance.now takes two milliseconds to load.
   monotonicMs() {
     const [seconds, nanoseconds] = process.hrtime();
     return seconds * 1e3 + nanoseconds / 1e6;

@@ -3,8 +3,8 @@ import { ClientError } from "./client-error.ts";
 import { dialSession, type SessionPlan } from "./dial-session.ts";
 
 /**
- * Dials once more to learn why an endpoint cannot be reached, as the gRPC library does not say. undefined if it can be
- * reached now, or if the limit comes first.
+ * Dials again to learn why an endpoint is unreachable, which the gRPC library does not report. Returns undefined if the
+ * endpoint is reachable now, or if the call's limit is reached first.
  */
 export async function dialFailure(plan: SessionPlan, limit: CallLimit): Promise<ClientError | undefined> {
   const { session, abandon } = dialSession(plan);

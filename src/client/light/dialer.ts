@@ -26,7 +26,11 @@ export class Dialer<C extends Connection> {
     this.#settings = settings;
   }
 
-  /** @throws {ClientError} once the limit is reached, caused by the last failure */
+  /**
+   * Returns an open connection, and dials if necessary.
+   * @throws {ClientError} when the limit is reached or, with `whenUnreachable: "fail"`, when no endpoint accepts a
+   *   connection. Its cause is the last dial error.
+   */
   async reach(limit: CallLimit): Promise<C> {
     for (let round = 0; ; round += 1) {
       const preferred = this.#connections[this.#preferred]!;

@@ -3,11 +3,11 @@
 // relative to the current directory, as in etcd: "unix://localhost:2379" is the file "localhost:2379".
 import { formatHostPort, parseDialAddress } from "../../platform/address/index.ts";
 
-/** "optional": with TLS if the client has any TLS options. */
+/** "optional" means that TLS is used if the client has any TLS options. */
 type TlsUse = "never" | "optional" | "always";
 
 interface EndpointBase {
-  /** As written by the user. */
+  /** The endpoint as the user wrote it. */
   readonly text: string;
   readonly tls: TlsUse;
   /** The name that the certificate must be valid for, unless the user gives another one. */
@@ -49,7 +49,7 @@ export function parseEndpoint(text: string): Endpoint {
   return { text, kind: "tcp", host, port, serverName, tls };
 }
 
-/** The `:authority` of requests, which cannot be a path (grpc-go: "localhost"). */
+/** Returns the `:authority` header. It cannot be a path, so Unix sockets use "localhost", as in grpc-go. */
 export function formatAuthority(endpoint: Endpoint): string {
   return endpoint.kind === "unix" ? "localhost" : formatHostPort(endpoint.host, endpoint.port);
 }

@@ -14,7 +14,7 @@ const codeOfHttpStatus: Readonly<Record<number, number>> = {
   504: Status.unavailable,
 };
 
-/** Why the first headers of a response are not gRPC's; undefined if they are. */
+/** Returns an error if the initial headers are not those of a gRPC response. */
 export function checkHeaders(headers: ResponseHead): ClientError | undefined {
   if (headers.get("grpc-status") !== undefined) return undefined;
   const httpStatus = headers.status;

@@ -13,7 +13,7 @@ export interface HttpGetOptions {
   readonly path: string;
   /** Used if the scheme of the endpoint allows TLS. */
   readonly tls: TlsMaterial | undefined;
-  /** For the whole request, including the body. */
+  /** The timeout for the whole request, including the response body. */
   readonly timeoutMs: number;
   readonly bodyBytesMax: number;
 }
@@ -26,7 +26,10 @@ export interface HttpGetResponse {
   readonly certificate: X509Certificate | undefined;
 }
 
-/** Uses a new connection. @throws {Error} without a complete response, or if its body exceeds the limit */
+/**
+ * Sends a GET request on a new connection.
+ * @throws {Error} without a complete response, or if its body exceeds the limit
+ */
 export async function httpGet(endpoint: Endpoint, options: HttpGetOptions): Promise<HttpGetResponse> {
   const signal = AbortSignal.timeout(options.timeoutMs);
   const { response, certificate } = await httpGetStream(endpoint, { path: options.path, tls: options.tls, signal });
@@ -35,7 +38,7 @@ export async function httpGet(endpoint: Endpoint, options: HttpGetOptions): Prom
 
 interface HttpStreamOptions extends Pick<HttpGetOptions, "path" | "tls"> {
   readonly headers?: Readonly<Record<string, string>>;
-  /** Also aborts the body. */
+  /** Aborts the request, even while the body is being read. */
   readonly signal: AbortSignal;
   /** Timeout for a server that sends nothing. @default none */
   readonly silenceMsMax?: number;

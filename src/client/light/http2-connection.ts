@@ -97,7 +97,7 @@ export class Http2Connection implements Connection {
         throw error;
       },
     );
-    // Calls that wait for it get the error; cancelled ones ignore it.
+    // Waiting calls get the error. This handler prevents an unhandled rejection if none is waiting.
     opened.catch(() => {});
     const dialling = { kind: "dialling", opened, abandon: opening.abandon } as const;
     return dialling;
@@ -118,7 +118,7 @@ function withTimeout(metadata: readonly HeaderPair[], { deadlineMs, deps }: Call
   return [["grpc-timeout", formatTimeout(deadlineMs - deps.monotonicMs())], ...metadata];
 }
 
-/** At most eight digits and a unit (gRPC over HTTP/2, "Timeout"). */
+/** Formats `grpc-timeout`, which allows at most eight digits and a unit (gRPC over HTTP/2, "Timeout"). */
 function formatTimeout(timeoutMs: number): string {
   const wholeMs = Math.max(1, Math.ceil(timeoutMs));
   return wholeMs < 1e8 ? `${wholeMs}m` : `${Math.min(Math.ceil(wholeMs / 1000), 99_999_999)}S`;

@@ -30,7 +30,7 @@ export interface Keepalive {
 
 interface SessionOptions {
   readonly deps: ClientDeps;
-  /** Undefined: rely on the operating system's timeouts. */
+  /** If this is undefined, only the operating system's timeouts detect a dead connection. */
   readonly keepalive: Keepalive | undefined;
   readonly streamWindowBytes?: number | undefined;
   onReady(): void;

@@ -2,7 +2,7 @@ import { prefixEnd } from "../../platform/base/index.ts";
 /** The keys from `key` (inclusive) to `rangeEnd` (exclusive), as in requests. */
 export interface KeyRange {
   readonly key: Buffer;
-  /** Empty: only `key`. One zero byte: everything from `key` on. */
+  /** An empty range end selects only `key`. A single zero byte selects all keys from `key` on. */
   readonly rangeEnd: Buffer;
 }
 

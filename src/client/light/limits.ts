@@ -11,9 +11,9 @@ export const clientLimits = {
   receiveBytesMax: 2 ** 31 - 1,
   /** What a server may send without a window update, on each stream and on the connection. */
   receiveWindowBytes: 16 * mib,
-  /** Keys in one part of a large range, without values. */
+  /** The maximum number of keys in one page of a large range. Keys-only reads always use this size. */
   partKeysMax: 1_000,
-  /** With values: this many fit into memory even if they are as large as possible, 1.5 MB. */
+  /** The initial and minimum page size with values. This many fit in memory even at the maximum of 1.5 MB each. */
   partKeysMin: 16,
   /** Target size of a part with values. */
   partBytesWanted: 4 * mib,
@@ -25,13 +25,13 @@ export const clientLimits = {
   dialPauseMs: 25,
   dialPauseMsMax: 1_000,
   dialPauseFactor: 1.6,
-  /** Every pause varies by up to this fraction, so that clients do not return all at once. */
+  /** Every pause varies by up to this fraction, so that clients do not all retry at once. */
   jitterFraction: 0.1,
   /** Timeout for a connection to one server. */
   dialTimeoutMs: 2_000,
   /** If a server has not accepted the connection after this time, the next one is tried as well. */
   dialStaggerMs: 250,
-  /** grpc-go does not ping more often either, whatever its options; servers disconnect clients that ping constantly. */
+  /** The minimum ping interval. grpc-go enforces the same, because servers disconnect clients that ping too often. */
   keepaliveTimeMsMin: 10_000,
   keepaliveTimeoutMs: 6_000,
 } as const;

@@ -8,7 +8,7 @@ const zeroByte = Buffer.of(0);
 
 interface RangeRead {
   readonly range: KeyRange;
-  /** 0: the current one, which stays the same for all parts. */
+  /** The revision to read at. If it is 0, all parts use the revision of the first response. */
   readonly revision: number;
   readonly isKeysOnly: boolean;
   /** @default all keys */
@@ -18,9 +18,8 @@ interface RangeRead {
 }
 
 /**
- * Reads a range at one revision, in as many requests as keep memory use limited. There is at least one part, perhaps
- * without keys. The consumer may return the key at which the next part shall begin; one zero byte stands for the end of
- * all keys.
+ * Reads a range at one revision, in pages that limit memory use. It yields at least one page, which may be empty. The
+ * consumer can skip ahead by passing a start key to `next()`, or stop by passing a single zero byte.
  * @throws {ClientError}
  */
 export async function* readInParts(

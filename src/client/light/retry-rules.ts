@@ -53,19 +53,19 @@ export function needsNewToken(error: ClientError, hasCredentials: boolean): bool
   return staleTokens.has(error.message);
 }
 
-/** `fraction`: 0 to 1, the position within the jitter. */
+/** Adds jitter to a pause. `fraction` is a random number from 0 to 1. */
 function withJitter(pauseMs: number, fraction: number): number {
   return pauseMs * (1 + clientLimits.jitterFraction * (2 * fraction - 1));
 }
 
-/** Before attempt `attempt`, from 0: no pause until a quorum of the servers has been tried. */
+/** Returns the pause before an attempt, counted from 0. The client pauses only after each quorum of endpoints. */
 export function attemptPauseMs(attempt: number, endpoints: number, fraction: number): number {
   const quorum = Math.floor(endpoints / 2) + 1;
   if (attempt === 0 || attempt % quorum !== 0) return 0;
   return withJitter(clientLimits.attemptPauseMs, fraction);
 }
 
-/** After all endpoints refused a connection for the `round`th time, from 0. */
+/** Returns the backoff after a round, counted from 0, in which no endpoint accepted a connection. */
 export function dialPauseMs(round: number, fraction: number): number {
   const { dialPauseMs: first, dialPauseFactor, dialPauseMsMax } = clientLimits;
   return withJitter(Math.min(first * dialPauseFactor ** round, dialPauseMsMax), fraction);

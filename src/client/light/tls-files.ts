@@ -29,7 +29,7 @@ export interface TlsOptions {
 export interface TlsMaterial {
   readonly secureContext: SecureContext;
   readonly serverName: string | undefined;
-  /** undefined: any server certificate is accepted. */
+  /** The trusted CAs. If this is undefined, any server certificate is accepted. */
   readonly trust: TrustStore | undefined;
 }
 

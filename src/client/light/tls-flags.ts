@@ -8,11 +8,11 @@ export interface TlsFlags {
   readonly serverName?: string;
   /** @default false */
   readonly insecureSkipVerify?: boolean;
-  /** False: TLS even if nothing else requires it. @default true */
+  /** If false, TLS is used even if no other flag requires it. @default true */
   readonly insecureTransport?: boolean;
 }
 
-/** undefined: plain connections, except to endpoints that require TLS */
+/** Converts flags to TLS options. Returns undefined if TLS is to be used only where an endpoint requires it. */
 export function tlsOfFlags(
   { insecureSkipVerify = false, insecureTransport = true, ...texts }: TlsFlags,
   endpoints: readonly string[],

@@ -18,27 +18,30 @@ export class TokenSource {
     this.#authenticate = authenticate;
   }
 
-  /** undefined if authentication is disabled. @throws {ClientError} if user or password is rejected */
+  /**
+   * Returns the token, logging in if necessary, or undefined if authentication is disabled.
+   * @throws {ClientError} if the user or password is rejected
+   */
   async token(limit: CallLimit): Promise<string | undefined> {
     const token = this.#token ?? this.#fetch();
     this.#token = token;
     try {
       return await limit.race(token);
     } catch (error) {
-      // A cancelled call says nothing about the token. Otherwise, the next call tries again.
+      // A failed login is forgotten, so that the next call tries again. If only this call ended, the login is kept.
       if (limit.error === undefined && this.#token === token) this.#token = undefined;
       throw error;
     }
   }
 
-  /** The servers rejected the token. */
+  /** Discards a token that a server has rejected, unless another call has already replaced it. */
   async drop(refused: string | undefined): Promise<void> {
     const kept = this.#token;
     if (kept === undefined || (await kept.catch(() => undefined)) !== refused) return;
     if (this.#token === kept) this.#token = undefined;
   }
 
-  /** Replaces the token, whatever it is. */
+  /** Discards the current token, so that the next call fetches a new one. */
   async renew(): Promise<void> {
     await this.drop(await this.#token?.catch(() => undefined));
   }

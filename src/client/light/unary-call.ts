@@ -16,14 +16,14 @@ const prefixBytes = 5;
 
 /** Takes over a response's body, with the prefixes of its messages. The call's own result is then an empty message. */
 export interface BodySink {
-  /** It gets a body whose first message is larger than this. If negative, the body may also have no message. */
+  /** The sink is used if the first message exceeds this size. A negative value also allows a body without messages. */
   readonly aboveBytes: number;
   begin(flow: BodyFlow): void;
   push(chunk: Buffer): void;
 }
 
 export interface BodyFlow {
-  /** Lets the server send this much more. */
+  /** Returns bytes to the stream's flow control window, so that the server can send more. */
   readonly consume: (bytes: number) => void;
   readonly cancel: () => void;
 }
@@ -31,7 +31,7 @@ export interface BodyFlow {
 export interface UnaryCallOptions {
   readonly sink?: BodySink | undefined;
   readonly authority: string;
-  /** `/etcdserverpb.KV/Range` */
+  /** The method's path, such as `/etcdserverpb.KV/Range`. */
   readonly path: string;
   readonly metadata: readonly HeaderPair[];
   readonly message: Buffer;

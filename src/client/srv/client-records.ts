@@ -5,7 +5,7 @@ import { lookupSrv } from "../../platform/dial/index.ts";
 /** A server from a domain's client SRV records. */
 export interface ClientRecord {
   readonly scheme: "http" | "https";
-  /** Absolute, with a final dot. */
+  /** The fully qualified host name, with a trailing dot. */
   readonly host: string;
   readonly port: number;
   /** Servers with the lowest value are preferred. */
@@ -14,14 +14,16 @@ export interface ClientRecord {
   readonly weight: number;
 }
 
-/** With the final dot, as in upstream etcdctl. */
+/** Formats a record as a URL. The host keeps its trailing dot, as in upstream etcdctl. */
 export function formatRecordUrl({ scheme, host, port }: ClientRecord): string {
   return `${scheme}://${host}:${port}`;
 }
 
 /**
- * The SRV records `_etcd-client-ssl._tcp.<domain>` and `_etcd-client._tcp.<domain>`, each with `-<serviceName>` after
- * the service if one is given; each by priority, then by weight. @throws {Error} if neither can be looked up
+ * Looks up the SRV records `_etcd-client-ssl._tcp.<domain>` and `_etcd-client._tcp.<domain>`. A `serviceName` is
+ * appended to the service as `-<serviceName>`. The TLS records come first, and each group is sorted by priority and
+ * then by weight.
+ * @throws {Error} if both lookups fail
  */
 export async function findClientRecords(domain: string, serviceName: string): Promise<ClientRecord[]> {
   const suffix = serviceName === "" ? "" : `-${serviceName}`;
@@ -44,7 +46,7 @@ async function lookUp(name: string, scheme: ClientRecord["scheme"]): Promise<Cli
     });
 }
 
-/** With the messages of Go's net package. */
+/** Maps DNS error codes to the messages of Go's net package. */
 const reasons: Readonly<Record<string, string>> = {
   ENOTFOUND: "no such host",
   ENODATA: "no such host",

@@ -12,9 +12,9 @@ export interface Discovery {
   readonly serviceName: string;
   /** Accepts servers without TLS, and does not check the others. */
   readonly isInsecure: boolean;
-  /** Trusted CAs; empty: certificates are not checked. */
+  /** The file with the trusted CAs. If the path is empty, certificates are not verified. */
   readonly caFile: string;
-  /** The setting with this file, for messages. */
+  /** The name of the setting for `caFile`, which error messages mention. */
   readonly caSetting: string;
 }
 

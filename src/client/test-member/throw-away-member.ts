@@ -97,7 +97,7 @@ export class ThrowAwayMember implements TestEtcd {
   }
 
   async enableAuth(password: string): Promise<void> {
-    // Loaded only here: the first member starts after this module's imports.
+    // The library is imported lazily, because a static import would delay the start of the first member.
     const { Client } = await import("../library/index.ts");
     const client = new Client(this.clientOptions);
     try {

@@ -20,7 +20,7 @@ const { Range } = services["etcdserverpb.KV"];
 const { RangeResponse } = etcdserverpb;
 const { EventType } = mvccpb;
 
-/** The operation needs a leader: this session, or any. */
+/** Thrown if an operation requires this session to be the leader and it is not, or if the election has no leader. */
 export class ElectionError extends Error {
   override readonly name = "ElectionError";
 
@@ -111,7 +111,10 @@ export class Election {
     return response;
   }
 
-  /** The leader, now and after each change of leader or proclamation; until the signal aborts. @throws {ClientError} */
+  /**
+   * Yields the current leader, and then every change of leader or proclamation, until the signal aborts.
+   * @throws {ClientError}
+   */
   async *observe(time: CancelOptions = {}): AsyncGenerator<etcdserverpb.RangeResponse> {
     const { prefix, session } = this.#slot;
     try {

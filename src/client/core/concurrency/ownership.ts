@@ -61,9 +61,9 @@ interface Claim {
   readonly header: etcdserverpb.ResponseHeader | undefined;
   /** Create revision of the key, whether new or existing. */
   readonly revision: number;
-  /** Its value, if it existed before. */
+  /** The key's value, if the key already existed. */
   readonly value: Buffer | undefined;
-  /** The oldest key under the prefix before this request; undefined if there was none. */
+  /** The create revision of the oldest key under the prefix, read after the session's key was created. */
   readonly oldestRevision: number | undefined;
 }
 

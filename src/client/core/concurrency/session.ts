@@ -20,7 +20,7 @@ interface SessionOptions {
    * first.
    */
   readonly signal?: AbortSignal | undefined;
-  /** For opening. @default none */
+  /** The timeout for opening the session. @default none */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -28,7 +28,7 @@ interface SessionOptions {
 export interface Session {
   readonly client: Client;
   readonly leaseId: bigint;
-  /** As granted; the default for an existing lease. */
+  /** The TTL that the server granted. For an existing lease, it is the TTL from the options or the default. */
   readonly ttlSeconds: number;
   /** Aborts when the lease is gone, or no longer kept alive. Never later than the lease expires on the server. */
   readonly lost: AbortSignal;
@@ -60,7 +60,7 @@ export async function openSession(client: Client, options: SessionOptions = {}):
     ttlSeconds,
     lost: lost.signal,
     orphan,
-    // After the default time the lease has expired anyway.
+    // The default timeout is the TTL, because after that the lease has expired anyway.
     async close({ timeoutMs = ttlSeconds * 1_000 } = {}) {
       await orphan();
       await client.unary(LeaseRevoke, LeaseRevokeRequest.create({ id: leaseId }), { timeoutMs });

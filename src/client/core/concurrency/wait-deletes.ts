@@ -8,7 +8,7 @@ const { EventType } = mvccpb;
 
 interface Waiting {
   readonly prefix: Buffer;
-  /** Later keys do not matter. */
+  /** Only keys with a create revision up to this one are waited for. */
   readonly createdUpTo: number;
   readonly signal: AbortSignal | undefined;
 }
@@ -20,7 +20,7 @@ interface Waiting {
  */
 export async function waitDeletes(client: Client, waiting: Waiting): Promise<void> {
   const { prefix, createdUpTo, signal } = waiting;
-  // A limit of 0 would mean none, and nothing is older than the very first key.
+  // A `maxCreateRevision` of 0 would mean no limit, and no key can be that old anyway.
   if (createdUpTo <= 0) return;
   const request = RangeRequest.create({
     ...prefixRange(prefix),

@@ -21,11 +21,14 @@ interface LeaseServers {
   openStream(signal: AbortSignal): Promise<RenewalStream>;
   /** Ends the stream, whose connection seems to be lost: the next one is opened over another. */
   abandonStream(stream: RenewalStream, reason: ClientError): void;
-  /** The token has expired: the next stream needs a new one. */
+  /** Discards a stale token, so that the next stream gets a new one. */
   renewToken(): Promise<void>;
 }
 
-/** Logins without a successful renewal in between. A new JWT expires at once if users are being changed. */
+/**
+ * The maximum number of logins without a successful renewal. Several are allowed, because a new JWT becomes invalid at
+ * once while users are being changed.
+ */
 const loginsMax = 5;
 
 export class LeaseRenewer {
@@ -176,7 +179,7 @@ function responseDeadlineMs({ sentMs, ttlMs }: Renewal): number {
   return sentMs + Math.max(ttlMs / 3, streamLimits.keepAliveResponseMsMin);
 }
 
-/** Without a leader nothing is renewed, but leases do not expire either: waiting makes sense. */
+/** Whether renewing should stop. A missing leader is worth waiting for, because leases do not expire without one. */
 function isLost(error: ClientError): boolean {
   return !isLeaderless(error) && isHalting(error);
 }

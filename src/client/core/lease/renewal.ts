@@ -48,8 +48,8 @@ export interface Renewal {
   sentMs: number | undefined;
   ttlMs: number;
   /**
-   * When it is lost unless the server responds first. Counted from the last acknowledged request, not from its
-   * response: the server may have renewed the lease right after the request was sent.
+   * The time at which the lease counts as lost. It is measured from when the last acknowledged request was sent, not
+   * from its response, because the server may have renewed the lease right after the request was sent.
    */
   deadlineMs: number;
 }

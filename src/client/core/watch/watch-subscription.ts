@@ -13,8 +13,8 @@ export class WatchSubscription implements ResumableWatch {
   readonly options: WatchOptions;
   state: WatchState = { kind: "waiting" };
   /**
-   * Where it resumes after the stream broke: everything before was delivered or does not concern this watch. 0 until
-   * the server has reported the revision for "from now on".
+   * The revision at which the watch resumes after its stream breaks. For a watch without a start revision, it is 0
+   * until the server has confirmed the watch.
    */
   nextRevision: number;
   readonly #onDrained: () => void;
@@ -27,7 +27,7 @@ export class WatchSubscription implements ResumableWatch {
   #error: Error | undefined;
   #reader: (() => void) | undefined;
 
-  /** `onDrained`: the reader has read everything. */
+  /** `onDrained` is called whenever the reader has emptied the queue. */
   constructor(options: WatchOptions, onDrained: () => void) {
     this.options = options;
     this.nextRevision = options.startRevision ?? 0;
@@ -67,10 +67,7 @@ export class WatchSubscription implements ResumableWatch {
     this.#fragmentBytes = 0;
   }
 
-  /**
-   * The server has created it. The revision in that response is the last one that does not concern a watch "from now
-   * on".
-   */
+  /** Handles the server's confirmation. A watch without a start revision begins after the revision in its header. */
   created(response: WatchResponse): void {
     if (this.nextRevision === 0) this.nextRevision = (response.header?.revision ?? 0) + 1;
     if (!this.#wasCreated && this.options.createdNotify === true) this.#push(response);
@@ -85,8 +82,8 @@ export class WatchSubscription implements ResumableWatch {
   }
 
   /**
-   * The response to a progress request. Changes no position: servers before 3.4.25 sent it before events that it claims
-   * to cover.
+   * Delivers the response to a progress request. It does not advance `nextRevision`, because servers before 3.4.25
+   * could send this response ahead of events that it claims to cover.
    */
   deliverProgress(response: WatchResponse): void {
     this.#push(response);

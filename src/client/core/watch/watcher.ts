@@ -20,7 +20,7 @@ interface WatchServers {
   openStream(signal: AbortSignal): Promise<WatchCall>;
   /** Fails over from a server without a leader, instead of ending the watches. */
   readonly leavesLeaderless: boolean;
-  /** The token is no longer valid: the next stream needs a new one. */
+  /** Discards a stale token, so that the next stream gets a new one. */
   renewToken(): Promise<void>;
 }
 
@@ -53,7 +53,7 @@ export class Watcher {
     return subscription;
   }
 
-  /** The reader has stopped. */
+  /** Cancels a watch whose reader has stopped. */
   remove(subscription: WatchSubscription): void {
     this.#open?.remove(subscription);
     subscription.end(undefined);
@@ -66,7 +66,7 @@ export class Watcher {
     this.#sendProgressRequest();
   }
 
-  /** All watches resume on another stream. */
+  /** Cancels the current stream, so that all watches resume on a new one. */
   reopen(reason: ClientError): void {
     this.#open?.cancel(reason);
   }
@@ -93,7 +93,10 @@ export class Watcher {
     return this.#pauseMs;
   }
 
-  /** True once, until a watch is accepted: otherwise a server that rejects each new token would be retried forever. */
+  /**
+   * Allows one token renewal until a watch is accepted again. Otherwise a server that rejects every new token would be
+   * retried forever.
+   */
   #mayRenewToken(): boolean {
     if (this.#isTokenNew) return false;
     this.#isTokenNew = true;
@@ -140,7 +143,7 @@ export class Watcher {
   ): Promise<void> {
     if (subscription.state.kind === "ended") return;
     if (isStaleToken(response.cancelReason) && this.#mayRenewToken()) {
-      // The token belongs to the stream: all watches resume on a new one.
+      // A stream keeps the token that it was opened with, so all watches have to resume on a new stream.
       await this.#servers.renewToken();
       open.cancel();
       return;
@@ -172,7 +175,7 @@ export class Watcher {
     subscription.state = { kind: "paused" };
   }
 
-  /** The reader of a paused watch has caught up. */
+  /** Resumes a paused watch after its reader has caught up. */
   #resume(subscription: WatchSubscription): void {
     if (subscription.state.kind !== "paused") return;
     subscription.state = { kind: "waiting" };
