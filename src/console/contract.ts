@@ -89,7 +89,7 @@ export type ConsoleHistogram = readonly (readonly [bound: number | null, count: 
 
 /** Totals since the member's start. */
 export interface ConsoleCounters {
-  /** When they were read, by the host's clock. */
+  /** The time at which the counters were read, on the host's clock. */
   readonly atMs: number;
   /** Completed gRPC and JSON calls. */
   readonly requests: number;
@@ -108,14 +108,14 @@ export interface ConsoleMemberStatus {
   readonly lagEntries?: number;
   readonly storeBytes: number;
   readonly storeBytesInUse: number;
-  /** The backend quota; absent if its metrics cannot be read. */
+  /** The backend quota. It is absent if the member's status has none, as before etcd 3.6. */
   readonly quotaBytes?: number;
   /** What the member itself reports as wrong, such as an alarm. */
   readonly errors: readonly string[];
 }
 
 export interface ConsoleFindings {
-  /** The worst first. */
+  /** The findings, most severe first. */
   readonly findings: readonly ConsoleFinding[];
 }
 
@@ -155,7 +155,7 @@ export interface ConsoleCertificate {
 export interface ConsoleBackups {
   /** Where the backups are stored. */
   readonly place: string;
-  /** The newest first. */
+  /** The backups, newest first. */
   readonly backups: readonly ConsoleBackup[];
 }
 
@@ -167,13 +167,13 @@ export interface ConsoleBackup {
   readonly revision?: string;
 }
 
-/** At most 1,000 changes of keys. */
+/** Asks who made these changes. A request may list at most 1,000. */
 export interface ConsoleWritersRequest {
   readonly changes: readonly { readonly revision: string; readonly type: "PUT" | "DELETE" }[];
 }
 
 export interface ConsoleWriters {
-  /** By revision. Revisions that no audit log mentions are absent. */
+  /** Maps each revision to its writer. Revisions that no audit log mentions are absent. */
   readonly writers: Readonly<Record<string, ConsoleWriter>>;
 }
 

@@ -5,7 +5,7 @@ import type { ConsoleCounters, ConsoleHistogram } from "../contract.ts";
 
 const metricsTimeoutMs = 3_000;
 
-/** undefined if the member does not serve metrics at its client URL. */
+/** Returns a member's counters, or undefined if its metrics cannot be read at its client URL. */
 export function fetchCounters(options: ClientOptions): Promise<ConsoleCounters | undefined> {
   return readMetrics(options, metricsTimeoutMs).then(
     (metrics) => toConsoleCounters(metrics, Date.now()),
@@ -20,7 +20,7 @@ export function toConsoleCounters(metrics: Metrics, atMs: number): ConsoleCounte
   return {
     atMs,
     requests,
-    // Older upstream members measure calls only, and only with --metrics=extensive.
+    // Older upstream members have only the gRPC histogram, and only with --metrics=extensive.
     latency: durations.length > 0 ? durations : sumBuckets(metrics, "grpc_server_handling_seconds_bucket{", '"unary"'),
     walFsync: sumBuckets(metrics, "etcd_disk_wal_fsync_duration_seconds_bucket{"),
   };

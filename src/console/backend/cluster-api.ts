@@ -116,9 +116,9 @@ export class ClusterConsoleApi implements ConsoleApi {
   }
 
   /**
-   * The files of this machine are read with the permissions of etcdctl's user. They are shown to visitors who gave the
-   * console's password, and otherwise to those whom the cluster accepts as administrators: only they may list its
-   * users.
+   * Checks that the visitor may see this machine's files, which are read with the permissions of etcdctl's user. A
+   * visitor who gave the console's password may. Otherwise the visitor must be a cluster administrator, which is tested
+   * by listing the users.
    * @throws {StatusError} the cluster's error, also if it cannot be reached
    */
   async #authorizeLocalFiles(token: string | undefined): Promise<void> {

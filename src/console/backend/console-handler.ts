@@ -63,7 +63,7 @@ export function consoleHandler({ files, api }: ConsoleOptions): HttpHandler {
   };
 }
 
-/** Relative, so that it also holds behind a reverse proxy that adds a prefix. */
+/** The location is relative, so that it also works behind a reverse proxy that adds a path prefix. */
 const pageRedirect: HttpResponse = { status: 307, headers: { Location: "console/" }, body: "" };
 
 export function forbidden(reason: string): HttpResponse {
@@ -104,7 +104,7 @@ async function route(api: ConsoleApi, name: string, request: HttpRequest): Promi
   return { status: 200, headers: { "Content-Type": "application/json" }, body };
 }
 
-/** Far above the largest request: a list of revisions. */
+/** This limit is far above the largest valid request, which is a list of revisions. */
 const requestBytesMax = 1024 * 1024;
 
 /** @throws {StatusError} */

@@ -11,7 +11,7 @@ interface PageFile {
   readonly bytes: Buffer;
   readonly type: string;
   readonly tag: string;
-  /** The name changes with the content. */
+  /** Whether the file name contains a content hash, which lets browsers cache the file as immutable. */
   readonly isHashed: boolean;
   /** Compressed on first use. */
   packed?: Promise<Buffer>;
@@ -66,7 +66,7 @@ export class PageFiles {
     return new PageFiles(new Map(await Promise.all(files)));
   }
 
-  /** @param name - below the page's address; empty for the page itself */
+  /** @param name - the path relative to /console/, which is empty for index.html */
   async serve(name: string, { method, headers }: HttpRequest): Promise<HttpResponse> {
     const file = this.#files.get(name === "" ? "index.html" : name);
     if (file === undefined) return notFound;

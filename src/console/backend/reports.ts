@@ -44,7 +44,10 @@ export async function runDoctor({
 export const backupVariableName = backupVariable("directory");
 const setting = `${backupVariableName}=PATH`;
 
-/** Each member of a machine has its directory for data, and one of the same name for backups. */
+/**
+ * Returns a member's backup directory. Unless the environment sets it, a member with its data in /var/lib/etcd/<name>
+ * has a backup directory of the same name.
+ */
 export function findBackupDirectory(dataDir: string, env: Readonly<Record<string, string | undefined>>): string {
   const isOfService = dirname(dataDir) === "/var/lib/etcd";
   const name = isOfService ? basename(dataDir) : basename(backupDirectoryDefault);
@@ -81,7 +84,7 @@ interface Found {
   readonly revision: number;
 }
 
-/** Undefined if it has been removed meanwhile. */
+/** Returns a backup's size, time and revision, or undefined if the file has been removed in the meantime. */
 async function describe(place: string, name: string): Promise<Found | undefined> {
   const facts = await stat(join(place, name)).catch(() => undefined);
   if (facts === undefined) return undefined;
@@ -110,7 +113,7 @@ export async function findWriters(
   const changes = checked(request).map(({ revision, type }) => ({ revision: Number(revision), type }));
   const writers = new Writers(changes);
   for (const file of files) {
-    // Pipes have no size.
+    // A pipe reports size 0, so it is read from its start.
     const start = Math.max(0, (await stat(file)).size - bytesMax);
     await writers.readFile(file, start);
   }

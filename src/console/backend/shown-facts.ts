@@ -1,4 +1,4 @@
-// Converts members and certificates to the types of the contract, for both hosts.
+// Converts members and certificates to the types in contract.ts, for a member's console and for `etcdctl console`.
 import type { etcdserverpb } from "../../wire/protobuf/index.ts";
 import type { ConsoleCertificate, ConsoleCounters, ConsoleMemberStatus, ConsoleMembers } from "../contract.ts";
 
@@ -14,8 +14,8 @@ export interface QueriedMember {
 }
 
 /**
- * Members may disagree about the leader for a moment, or for as long as one of them is cut off: the newest term is
- * right.
+ * Builds the member list for the page. Members may disagree about the leader briefly or during a partition, so the
+ * leader is taken from the status with the highest term.
  */
 export function toConsoleMembers(queried: readonly QueriedMember[]): ConsoleMembers {
   const statuses = queried.flatMap(({ status }) => status ?? []);
@@ -47,7 +47,7 @@ export function toConsoleMembers(queried: readonly QueriedMember[]): ConsoleMemb
 
 interface ClusterFacts {
   readonly isLeader: boolean;
-  /** The last entry that any member is known to have. */
+  /** The highest raft index that any member has reported. */
   readonly newestIndex: number;
 }
 

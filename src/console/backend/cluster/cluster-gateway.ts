@@ -10,7 +10,7 @@ interface GatewayDeps {
   readonly logger: Logger;
 }
 
-/** Requests up to this size are sent, unless etcdctl's user allows more: the client library's default. */
+/** The request size limit if the options set none. It equals the client library's default. */
 const requestBytesDefault = 2 * 1024 * 1024;
 
 interface Connected {
@@ -33,7 +33,7 @@ interface GatewayCallOptions {
 export class ClusterGateway {
   readonly #options: ClientOptions;
   readonly #deps: GatewayDeps;
-  /** For the whole cluster and for each member. */
+  /** Caches the connections by their endpoints, and by whether they use the configured credentials. */
   readonly #connected = new Map<string, Connected>();
 
   constructor(options: ClientOptions, deps: GatewayDeps) {

@@ -18,7 +18,7 @@ import { Sessions } from "./sessions.ts";
 interface ServeOptions {
   readonly api: ConsoleApi;
   readonly gateway: ClusterGateway;
-  /** Names in lower case by which browsers may reach it, besides addresses and localhost. */
+  /** The lower-case host names under which the console may be reached, besides IP addresses and localhost. */
   readonly hostNames: readonly string[];
   /** The password that visitors must give; undefined if none is required. */
   readonly password: string | undefined;

@@ -13,7 +13,7 @@ const formBytesMax = 4_096;
 
 interface SessionsOptions {
   readonly password: string;
-  /** Browsers send a cookie to all ports of a host. */
+  /** The port is part of the cookie's name, because browsers send a cookie to all ports of a host. */
   readonly port: number;
   readonly clock: Clock;
 }

@@ -71,7 +71,7 @@ function AuthState({ context, onChange }: TableProps) {
 
 interface SectionProps {
   readonly title: string;
-  /** Undefined: the account may change nothing. */
+  /** This is undefined if the user may not create accounts or roles, which hides the button. */
   readonly onNew: (() => void) | undefined;
   readonly newLabel: string;
 }

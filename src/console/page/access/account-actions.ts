@@ -55,7 +55,7 @@ function checkRootRequired(isAboutRoot: boolean, { t, accounts }: AccountContext
 
 interface NewUser {
   readonly name: string;
-  /** Undefined: the user logs in with a certificate alone. */
+  /** A user without a password can log in only with a client certificate. */
   readonly password: string | undefined;
 }
 

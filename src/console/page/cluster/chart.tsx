@@ -23,7 +23,7 @@ interface ChartProps {
 const heightPx = 130;
 /** The time axis is at least this long, so that the first points do not fill it. */
 const spanMinMs = 60_000;
-/** Readable on both backgrounds, and with the common kinds of colour blindness. */
+/** These colours are readable in the light and dark themes, and with the common kinds of colour blindness. */
 const colours = ["#1f8fb5", "#d9822b", "#3aa076", "#c9669f", "#8a7be0", "#a39425", "#d45500"];
 const limitColour = "#d64545";
 const axisColour = "#7f8c8f";

@@ -6,7 +6,7 @@ import { useApp } from "../ui/app.ts";
 import { memberName } from "./actions.ts";
 import { Chart, type Line } from "./chart.tsx";
 
-/** Outside the component, so that a visit to another view does not empty the charts. */
+/** The samples are kept outside the component, so that visiting another view does not clear the charts. */
 let recorded: readonly Sample[] = [];
 
 const topsMin: Readonly<Record<Measure, number>> = { requests: 3, latency: 1, walFsync: 1, size: 1_000, lag: 10 };
@@ -14,7 +14,7 @@ const topsMin: Readonly<Record<Measure, number>> = { requests: 3, latency: 1, wa
 interface ChartsProps {
   /** The latest response. */
   readonly latest: ConsoleMembers;
-  /** In the order of the table. */
+  /** The members, in the same order as in the member table. */
   readonly members: readonly ConsoleMember[];
 }
 

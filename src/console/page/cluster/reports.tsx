@@ -107,7 +107,7 @@ export function Findings() {
   );
 }
 
-/** Renewing takes a while: the page warns in time. */
+/** A certificate is highlighted this many days before it expires, which leaves time to renew it. */
 const daysWarned = 30;
 
 export function Certificates() {

@@ -14,7 +14,7 @@ interface CopyDialogProps {
   readonly range: KeyRange;
   /** The source key or prefix. */
   readonly from: ByteText;
-  /** The source keys are deleted. */
+  /** If true, the source keys are deleted after copying. */
   readonly isMove: boolean;
   readonly onClose: () => void;
   readonly onChange: () => void;

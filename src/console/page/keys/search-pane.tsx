@@ -103,7 +103,7 @@ export function SearchPane({ text, roots, selected, onSelect }: SearchPaneProps)
         }}
       >
         <Check label={t.alsoInValues} isOn={inValues} onChange={setInValues} />
-        {/* Two elements: one that turned into a submit button within a click would start the search again. */}
+        {/* The keys differ, or Stop would become the submit button during its click and restart the search. */}
         {isRunning ? (
           <Button key="stop" onClick={stop}>
             {t.stop}

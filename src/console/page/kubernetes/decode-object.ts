@@ -5,7 +5,7 @@ import { readFields, type WireField, type WireValue } from "./protobuf-fields.ts
 
 type Plain = string | number | bigint | boolean | null | readonly Plain[] | PlainMap;
 
-/** A Map, as names may be anything, `__proto__` too. */
+/** A Map is used instead of an object, because field names are arbitrary and may include `__proto__`. */
 type PlainMap = ReadonlyMap<string, Plain>;
 
 interface StoredObject {

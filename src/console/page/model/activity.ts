@@ -2,7 +2,7 @@
 import type { ConsoleHistogram, ConsoleMember } from "../../contract.ts";
 
 export const windowMs = 5 * 60_000;
-/** Reloads by hand add samples too. */
+/** The number of samples needs its own limit, because manual reloads add samples too. */
 const samplesMax = 300;
 
 export interface Sample {
@@ -32,7 +32,10 @@ export function listValues(samples: readonly Sample[], id: string, measure: Meas
   });
 }
 
-/** Interpolates within a bucket, as Prometheus does. Above the last bound, it is that bound. */
+/**
+ * Estimates the p99 of the observations between two samples. Like Prometheus, it interpolates within a bucket, and
+ * returns the last finite bound if the p99 lies above it.
+ */
 function estimateP99Ms(before: ConsoleHistogram, now: ConsoleHistogram): number | null {
   const counts = now.map(([, count], at) => count - (before[at]?.[1] ?? 0));
   const rank = 0.99 * (counts.at(-1) ?? 0);

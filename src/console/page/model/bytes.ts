@@ -30,7 +30,7 @@ export function fromArray(array: Uint8Array): ByteText {
   return bytes as ByteText;
 }
 
-/** As UTF-8. */
+/** Encodes text as UTF-8. */
 export function fromText(text: string): ByteText {
   return fromArray(new TextEncoder().encode(text));
 }
@@ -69,7 +69,7 @@ export function fromHex(text: string): ByteText | undefined {
 
 const bytesPerHexLine = 16;
 
-/** Pairs of digits, sixteen a line. */
+/** Formats bytes as pairs of hex digits, sixteen per line. */
 export function toHex(bytes: ByteText): string {
   const lines: string[] = [];
   for (let at = 0; at < bytes.length; at += bytesPerHexLine) {

@@ -24,7 +24,8 @@ export function createPrefixNode(prefix: ByteText): PrefixNode {
 }
 
 /**
- * The part of a key that names a child: up to the next separator, but a separator at the beginning belongs to the name.
+ * Returns the child prefix that contains `key`, or undefined if the key is a direct child. It ends with the next
+ * separator. A separator that directly follows `prefix` counts as part of the name.
  */
 export function childPrefix(
   key: ByteText,
@@ -37,7 +38,7 @@ export function childPrefix(
 }
 
 interface ChildrenQuery extends CallOptions {
-  /** Empty for a flat list. */
+  /** An empty separator gives a flat list of keys. */
   readonly separator: ByteText;
   /** Where to continue; initially the start of the prefix's range. */
   readonly from: ByteText;

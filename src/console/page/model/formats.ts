@@ -7,7 +7,7 @@ export type Format = "text" | "json" | "yaml" | "hex" | "kubernetes";
 
 const kubernetesMark = "k8s\0";
 
-/** Larger values are not inspected until the user asks. */
+/** Larger values are not parsed to detect whether they are JSON. */
 const guessedBytesMax = 4 * 1024 * 1024;
 
 /** Formats in which the value can be shown, the most informative first. */

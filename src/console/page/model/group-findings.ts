@@ -1,12 +1,12 @@
 import type { ConsoleFinding } from "../../contract.ts";
 
-/** One finding with everything that it is about. */
+/** Findings of the same kind, merged across the members that they concern. */
 interface FindingGroup extends Pick<ConsoleFinding, "severity" | "remedy"> {
-  /** One for each different text, as members may have different numbers. */
+  /** There is one line per distinct text, because members may report different figures. */
   readonly lines: readonly { readonly abouts: readonly string[]; readonly text: string }[];
 }
 
-/** Keeps the order of first appearance. */
+/** Groups findings with the same severity, code and remedy, in order of first appearance. */
 export function groupFindings(findings: readonly ConsoleFinding[]): FindingGroup[] {
   const kinds = groupBy(findings, ({ severity, code, text, remedy }) => `${severity} ${code ?? text} ${remedy}`);
   return kinds.map((same) => ({

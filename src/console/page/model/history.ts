@@ -50,7 +50,7 @@ export async function readVersions(
   return { versions, before: "more" };
 }
 
-/** More would not be useful, and would use too much memory. */
+/** Only this many of the newest results are kept, to limit memory use. */
 const foundVersionsMax = 1000;
 
 function toVersion({ kind, entry }: KeyEvent): Version {

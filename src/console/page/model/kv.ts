@@ -9,7 +9,7 @@ export interface Entry {
   readonly modRevision: bigint;
   /** Number of changes since the key was created. */
   readonly version: bigint;
-  /** Decimal, "0" if it has none. */
+  /** The lease ID in decimal, or "0" if the key has no lease. */
   readonly lease: string;
 }
 
@@ -43,7 +43,7 @@ export function toEntry(json: JsonEntry): Entry {
   };
 }
 
-/** No key is empty, so the first possible one stands for the beginning of a range. */
+/** Converts a range for the JSON API. Keys cannot be empty, so an empty start becomes the smallest key, "\0". */
 export function toJsonRange({ key, end }: KeyRange): { key: string; range_end?: string } {
   const from = toBase64(key === "" ? ("\0" as ByteText) : key);
   return end === undefined ? { key: from } : { key: from, range_end: toBase64(end) };

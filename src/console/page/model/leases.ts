@@ -6,10 +6,10 @@ import { code, type Gateway, RejectedError } from "./gateway.ts";
 import { type Entry, readRange } from "./kv.ts";
 
 export interface Lease {
-  /** Decimal. */
+  /** The lease ID in decimal. */
   readonly id: string;
   readonly grantedSeconds: number;
-  /** As of the response. */
+  /** The remaining TTL at the time of the response. */
   readonly secondsLeft: number;
   readonly keys: readonly ByteText[];
 }

@@ -36,7 +36,7 @@ export type AccessDecision =
   | { readonly kind: "unknownUser" }
   | { readonly kind: "root" }
   | { readonly kind: "allowed"; readonly grants: readonly Grant[] }
-  /** @param grants cover a part of the keys; `firstDenied` is the first that none covers */
+  /** `grants` are the permissions that cover part of the range. `firstDenied` is the first key that none covers. */
   | { readonly kind: "denied"; readonly grants: readonly Grant[]; readonly firstDenied: ByteText };
 
 type Extent = "key" | "prefix" | "from" | "between" | "everything";
@@ -88,7 +88,7 @@ export function checkPermission(
     : { kind: "denied", grants, firstDenied };
 }
 
-/** What a user may read, without ranges that lie in others; undefined if that is everything. */
+/** Returns the ranges that these roles may read, omitting covered ones, or undefined if they may read all keys. */
 export function readableRanges(roles: readonly Role[]): readonly Required<KeyRange>[] | undefined {
   const ranges = roles
     .flatMap(({ permissions }) => permissions)

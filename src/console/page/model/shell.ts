@@ -5,7 +5,7 @@ export function quoted(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
-/** Undefined if no argument of a program can have these bytes. */
+/** Quotes bytes for the shell. Returns undefined if they are not valid UTF-8 or contain a zero byte. */
 export function quotedBytes(bytes: ByteText): string | undefined {
   const text = toText(bytes);
   return text === undefined || text.includes("\0") ? undefined : quoted(text);

@@ -10,7 +10,7 @@ export type Change =
       readonly value: ByteText;
       /** If absent, the key keeps its lease. */
       readonly lease?: string;
-      /** 0 if there was no such key. */
+      /** The mod revision that the user saw, or 0 if the key did not exist. */
       readonly seenRevision: bigint;
     }
   | { readonly kind: "delete"; readonly key: ByteText; readonly seenRevision: bigint };

@@ -200,7 +200,7 @@ export function copyPages(gateway: Gateway, options: CopyOptions): PendingPutPag
 /** Maximum keys moved in one transaction. Each takes two operations. */
 const movedAtOnceMax = 50;
 
-/** A move that is one transaction, if the keys are few enough; undefined if they are not. */
+/** Plans a move as a single transaction. Returns undefined if there are too many keys or bytes for one. */
 export async function planMove(gateway: Gateway, options: CopyOptions): Promise<readonly Change[] | undefined> {
   const changes: Change[] = [];
   let bytes = 0;

@@ -25,9 +25,9 @@ interface Level {
 }
 
 export interface TreeRoots {
-  /** Shown as if it were open, without a row of its own. */
+  /** The root prefix, whose children form the top level. It has no row of its own. */
   readonly top: PrefixNode | undefined;
-  /** What this user may read, if that is not everything. */
+  /** The top-level rows if there is no `top`, such as the ranges that a restricted user may read. */
   readonly places: readonly Child[];
 }
 

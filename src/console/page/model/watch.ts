@@ -38,7 +38,7 @@ interface JsonWatchResponse {
 }
 
 const retryPauseMs = 1000;
-/** Some versions drop progress requests while a watch catches up. */
+/** Progress requests are repeated at this interval, because some versions drop them while a watch catches up. */
 const progressPauseMs = 300;
 
 export function watch(gateway: Gateway, options: WatchOptions): () => void {

@@ -2,7 +2,7 @@ import { findingInChinese } from "./chinese-findings.ts";
 import type { Texts } from "./english.ts";
 
 export const chinese: Texts = {
-  // The frame
+  // App shell
   views: { label: "视图", keys: "键", changes: "变更", leases: "租约与锁", access: "用户", cluster: "集群" },
   themes: { auto: "跟随系统", light: "浅色", dark: "深色" },
   colours: "配色",
@@ -69,7 +69,7 @@ export const chinese: Texts = {
   invalidEscape: "反斜杠后应为 \\x00、\\n 或 \\u{e9} 形式的转义；输入反斜杠本身请用两个反斜杠",
   writeValue: "填写值",
 
-  // One key
+  // Single key
   copyKeyName: "复制键名",
   noSuchKey: "目前没有这个键。",
   createKey: "创建",
@@ -145,7 +145,7 @@ export const chinese: Texts = {
   restored: "已恢复旧值。",
   writersElsewhere: "更改者记录在各成员的审计日志中：",
 
-  // Many keys
+  // Bulk operations
   keysBelow: (_count, shown) => `${shown} 个键`,
   watchChanges: "查看变更",
   copyDots: "复制…",

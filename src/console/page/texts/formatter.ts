@@ -12,7 +12,7 @@ export interface Formatter {
   readonly ago: (time: Date, now: Date) => string;
 }
 
-/** As in the messages of the other tools. */
+/** The units are decimal, as in the output of the other tools. */
 const byteUnits = ["B", "kB", "MB", "GB", "TB"] as const;
 
 const timeUnits = [

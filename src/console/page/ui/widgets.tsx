@@ -160,7 +160,7 @@ interface SelectProps<Value extends string> {
   readonly hasFocus?: boolean;
 }
 
-/** One of many options. */
+/** A drop-down list with a label. */
 export function Select<Value extends string>(props: SelectProps<Value>) {
   const { label, options, value, onChange, hasFocus } = props;
   const id = useId();
