@@ -12,7 +12,7 @@ type Methods<Service extends keyof typeof services> = {
   readonly [Name in keyof (typeof services)[Service]]: Access;
 };
 
-/** A method that is missing here does not compile. */
+/** The type requires an entry for every method, so a new method cannot be left without an access rule. */
 const access: { readonly [Service in keyof typeof services]: Methods<Service> } = {
   "etcdserverpb.KV": {
     Range: "per request",
@@ -85,7 +85,7 @@ for (const [service, methods] of Object.entries(access)) {
   }
 }
 
-/** undefined if the method is open or its handler checks permissions. */
+/** Returns undefined if the method is open to everyone, or if its handler checks the permissions. */
 export function requiredPermission({ path }: Pick<MethodDescriptor, "path">): RequiredPermission | undefined {
   return needs.get(path);
 }

@@ -20,7 +20,7 @@
 import type { KeyRange } from "../../store/auth/index.ts";
 import { rangesIn } from "./requested-keys.ts";
 
-/** Number of ranges in a line. */
+/** The maximum number of key ranges that a line lists. Further ranges are only counted. */
 const listedMax = 16;
 /** Keys and names are truncated to this many bytes; "…" marks the cut. */
 const shownBytesMax = 256;
@@ -71,7 +71,7 @@ function formatRange({ key, end }: KeyRange): ShownKeys {
   return Object.fromEntries(isPrefix ? [field("prefix", key)] : [field("key", key), field("end", end)]);
 }
 
-/** Fields of requests with names and IDs, by service, and their names in a line. */
+/** For each service, maps the request fields that hold a name or an ID to their field names in the audit line. */
 const namedIn: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "etcdserverpb.Auth": { name: "name", user: "user", role: "role" },
   "etcdserverpb.Lease": { id: "lease" },

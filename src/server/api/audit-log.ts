@@ -42,7 +42,7 @@ interface AuditDeps {
 interface AuditRecord {
   readonly user: string | undefined;
   readonly subject: Subject;
-  /** For a lease revocation: the member's revision when the call began. */
+  /** The member's revision when the call began. It is set only for a lease revocation. */
   readonly startRevision: number | undefined;
   /** The revision in the response. */
   revision?: number | undefined;
@@ -96,9 +96,9 @@ export class AuditLog {
     };
   }
 
-  /** Wraps a stream of requests, to remember its first one and to write a line for each new watch. */
+  /** Wraps a bidirectional call, to record its first request and to write a line for each new watch. */
   wrapStream(path: string, call: BidiCall<unknown, unknown>): BidiCall<unknown, unknown> {
-    /** The request for a watch. Its response is sent before its listener returns. */
+    /** The watch request being handled. A response that is sent before the listener returns belongs to it. */
     let watchRequest: unknown;
     return interceptStream(call, {
       onMessage: (listener) =>
@@ -153,7 +153,7 @@ export class AuditLog {
     return note;
   }
 
-  /** undefined without a user, or if the token is unknown. */
+  /** Returns undefined if the call has no user, or if its token is unknown. */
   #userOf(call: Client): string | undefined {
     try {
       return truncateName(this.#deps.identify(call).user);
@@ -200,7 +200,7 @@ function formatLine(line: AuditLine): string {
   return JSON.stringify(line).replace(lineBreaks, toEscape);
 }
 
-/** undefined if it has none, like responses about the cluster. */
+/** Returns undefined if the response has no revision, as is the case for the Cluster service. */
 function revisionIn(response: unknown): number | undefined {
   if (response instanceof LargeMessage) {
     const { source } = response;

@@ -4,8 +4,8 @@ import type { MemberKv } from "../core/index.ts";
 type Listener = Parameters<MemberKv["onChanges"]>[0];
 
 /**
- * `MemberKv.onChanges` for a call. Listeners run while an entry is applied, where an exception stops the member; this
- * one's aborts the call.
+ * Subscribes to `MemberKv.onChanges` on behalf of a call. Listeners run while an entry is applied, where an exception
+ * would stop the member. An exception from `listener` therefore aborts only the call.
  * @returns a function that unsubscribes
  */
 export function onChangesFor(

@@ -10,7 +10,7 @@ interface CountedMethod {
   readonly meter: TrafficMeter;
 }
 
-/** Counts calls like etcd: grpc_server_* for each method, and the bytes of all. */
+/** Updates the same metrics as upstream: grpc_server_* for each method, and the total traffic in bytes. */
 export function callMetrics(
   metrics: Metrics,
   methods: readonly MethodDescriptor[],

@@ -12,7 +12,7 @@ import { onChangesFor } from "./call-changes.ts";
 const { RangeRequest, RequestOp, PutRequest, Compare } = etcdserverpb;
 const { CompareResult, CompareTarget, SortOrder, SortTarget } = etcdserverpb;
 
-/** A candidate that waits for those before it. */
+/** A candidate that waits until all older candidates are gone. */
 interface Waiter {
   readonly name: Buffer;
   readonly revision: number;
@@ -55,7 +55,7 @@ export function putOperation(
   return RequestOp.create({ requestPut: PutRequest.create({ key, value, lease }) });
 }
 
-/** True if the key was created at `revision`; 0 stands for a missing key. */
+/** Builds a comparison that holds if the key was created at `revision`. Revision 0 stands for a missing key. */
 export function createdAt(key: Buffer, revision: number): etcdserverpb.Compare {
   return Compare.create({
     result: CompareResult.EQUAL,
@@ -74,7 +74,9 @@ export async function waitForPredecessors(member: Member, { name, revision, call
   }
 }
 
-/** It has no views of the store's pages, which a long wait would keep in memory. */
+/**
+ * The next older candidate. Its key is a copy, because a view would keep a page of the store in memory during the wait.
+ */
 interface Predecessor {
   readonly key: string;
   readonly createRevision: mvccpb.KeyValue["createRevision"];

@@ -20,7 +20,7 @@ export function checkRange(request: etcdserverpb.RangeRequest): void {
 export function checkRangeStream(request: etcdserverpb.RangeRequest): void {
   checkRange(request);
   const isDescending = request.sortOrder === SortOrder.DESCEND;
-  // As in etcd, another target is accepted if no order is set.
+  // As in etcd, a sort target other than the key is accepted if no sort order is set.
   if (isDescending || (request.sortTarget !== SortTarget.KEY && request.sortOrder !== SortOrder.NONE)) {
     throw unimplemented("RangeStream does not support custom sort orders");
   }
@@ -49,10 +49,10 @@ export function checkTxn(request: etcdserverpb.TxnRequest, operationsMax: number
 }
 
 /**
- * A put that keeps the value or lease of a key cannot follow an open-ended delete of that key. The check for duplicate
+ * Rejects a put that keeps the value or lease of a key after an open-ended delete of that key. The check for duplicate
  * keys does not cover such deletes, and upstream members panic when they apply the put.
- * @param deletedFrom - the lowest key from which everything may have been deleted before the transaction
- * @returns the same after it
+ * @param deletedFrom - the lowest start key of an open-ended delete that may run before this transaction
+ * @returns the lowest such key after this transaction
  */
 function checkKeptKeys(
   { success, failure }: etcdserverpb.TxnRequest,

@@ -48,13 +48,13 @@ interface ClientServerOptions {
   readonly receiveBytesMax: number;
   readonly concurrentStreamsMax: number;
   readonly keepalive: Partial<KeepaliveOptions>;
-  /** Slower unary calls are logged. */
+  /** Unary calls that take longer than this are logged. */
   readonly warnUnaryMs: number;
-  /** undefined: there is no limits file. */
+  /** The per-user limits, or undefined if there is no limits file. */
   readonly limits: UserLimits | undefined;
-  /** undefined: there is no audit log. */
+  /** The output of the audit log, or undefined if the audit log is disabled. */
   readonly audit: AuditOutput | undefined;
-  /** Sees every call when it has ended; undefined: none is traced. */
+  /** Is notified of every call that ends. It is undefined if tracing is disabled. */
   readonly traces: Required<Pick<CallHooks, "onCallEnd">> | undefined;
 }
 

@@ -20,7 +20,10 @@ const { Snapshot, Status } = services["etcdserverpb.Maintenance"];
  */
 const servedByLearners: ReadonlySet<string> = new Set([Range.path, Status.path, Snapshot.path]);
 
-/** Versions that are counted separately, as clients choose the text. Further ones count as unknown. */
+/**
+ * The maximum number of client versions with their own metric label. Clients can send any text as their version, so
+ * further versions are counted as "unknown".
+ */
 const clientVersionsMax = 100;
 
 interface GateDeps {
@@ -30,6 +33,10 @@ interface GateDeps {
   readonly metrics: Pick<EtcdMetrics, "etcd_server_client_requests_total">;
 }
 
+/**
+ * Applies the checks that all methods share, before the handler runs: whether a learner may serve the method, whether
+ * there is a leader if the client requires one, and whether the caller has the method's permission.
+ */
 export class Gate {
   readonly #deps: GateDeps;
   readonly #counters = { unary: new Map<string, Counter>(), stream: new Map<string, Counter>() };

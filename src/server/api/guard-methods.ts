@@ -11,7 +11,7 @@ import {
 import type { AuditLog } from "./audit-log.ts";
 import type { Gate } from "./gate.ts";
 
-/** @param audit - undefined if there is no audit log, which then costs nothing */
+/** @param audit - undefined if the audit log is disabled; the handlers are then not wrapped for it */
 export function guardMethods(methods: readonly ServiceMethod[], gate: Gate, audit?: AuditLog): readonly ServerMethod[] {
   return methods.map((method) => {
     const served = guardMethod(method, gate, audit);

@@ -15,10 +15,10 @@ type RenewingMember = Pick<Member, "header"> & {
   readonly leases: Pick<Member["leases"], "renew">;
 };
 
-/** The same for all streams of a member. */
+/** The state that all keep-alive streams of a member share. */
 interface SharedState {
   readonly member: RenewingMember;
-  /** Renewals in progress besides the first of each stream. */
+  /** The number of renewals in progress, not counting the first one of each stream. */
   extraCount: number;
 }
 
@@ -36,7 +36,7 @@ class RenewalStream {
   /** Resolves when all requests so far have their responses. */
   #responded: Promise<void> = Promise.resolve();
   #pendingCount = 0;
-  /** The client does not read its responses. */
+  /** Whether the send queue is full because the client is not reading its responses. */
   #isFull = false;
   #isEnded = false;
 
@@ -74,7 +74,10 @@ class RenewalStream {
     return etcdserverpb.LeaseKeepAliveResponse.create({ header, id, ttl });
   }
 
-  /** A stream takes further places only while it has fewer than are free, so one cannot take them all. */
+  /**
+   * Whether the stream may start another renewal. It may only while its pending renewals do not outnumber the free
+   * shared slots, so that a single stream cannot take all slots.
+   */
   get #hasRoom(): boolean {
     return !this.#isFull && this.#pendingCount <= Math.max(0, extraRenewalsMax - this.#shared.extraCount);
   }

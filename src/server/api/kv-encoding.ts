@@ -98,7 +98,7 @@ interface Writing {
   readonly end: number;
 }
 
-/** Stored key-values count in a size, but only a `ResponseSource` writes them. */
+/** Key-values that are still in the store count towards the size, although only a `ResponseSource` writes them. */
 function sizeStored({ stored }: RangeResult | PutResult | DeleteRangeResult): number {
   return stored?.bytes ?? 0;
 }
@@ -227,7 +227,7 @@ function writeResultBefore(result: OperationResult, into: Buffer, end: number): 
   }
 }
 
-/** Precedes a result of `bytes` bytes in the response of a transaction. */
+/** Encodes the tags and lengths that precede a result of `bytes` bytes in a TxnResponse. */
 export function operationHead({ kind }: OperationResult, bytes: number): Buffer {
   const head = Buffer.alloc(20);
   const end = head.length;

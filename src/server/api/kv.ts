@@ -51,7 +51,7 @@ export function kvService(
     const length = response.size(whole);
     const stored = [...listStored(result)];
     if (stored.length === 0 && (length <= largeResponseBytes || isSingle(result))) {
-      // From here on, the stream counts it.
+      // From here on, the HTTP/2 stream accounts for the memory of the response.
       memory.shrink(reservedBytes);
       return whole;
     }
@@ -123,7 +123,7 @@ function sizeInMemory(length: number, stored: readonly StoredPayloads[]): number
   return encodedBytes + sliceBytes;
 }
 
-/** One key-value cannot be sliced. */
+/** Whether the result has a single key-value, which cannot be split into slices. */
 function isSingle(result: OperationResult): boolean {
   return result.kind === "put" || (result.kind === "range" && result.payloads.length === 1);
 }

@@ -29,7 +29,10 @@ export class LargeRevisionSender {
     return this.#large !== undefined;
   }
 
-  /** Reads each response when the one before has left the process. @throws {EtcdError | BackendError} */
+  /**
+   * Sends a revision. To bound memory, each response is read only after the previous one has been written.
+   * @throws {EtcdError | BackendError}
+   */
   async send(large: LargeRevision): Promise<void> {
     const { kv, call } = this.#deps;
     this.#large = large;
@@ -52,7 +55,11 @@ export class LargeRevisionSender {
   }
 }
 
-/** A function of its own, so that no response is kept while the client reads it. @returns false at the end */
+/**
+ * Sends the next response. This is a separate function so that no variable keeps the response in memory while the
+ * caller waits for the client.
+ * @returns false if there are no more responses
+ */
 async function sendNext(
   reader: { next(): LargeOutput | undefined | Promise<LargeOutput | undefined> },
   call: SenderDeps["call"],

@@ -9,11 +9,14 @@ interface List<Item, Response> {
   /** The response without its list. */
   readonly rest: Response;
   readonly memory: Pick<Reservation, "tryGrow">;
-  /** The fields for the list. */
+  /** Returns the response fields that hold the given items. */
   fields(some: readonly Item[]): Partial<Response>;
 }
 
-/** Responses with a list that may have a million items, such as the keys of a lease: a long one is encoded in parts. */
+/**
+ * Builds responses whose list may have a million items, such as the keys of a lease. A long list is encoded in parts,
+ * so that it does not block the event loop.
+ */
 export class LongLists {
   readonly #clock: Pick<Clock, "yield">;
 
@@ -21,7 +24,7 @@ export class LongLists {
     this.#clock = clock;
   }
 
-  /** @throws {EtcdError} RequestTooManyRequests if there is no memory for a long one */
+  /** @throws {EtcdError} RequestTooManyRequests if the memory budget has no room for a long list */
   async respond<Item, Response>(
     codec: Codec<Response>,
     { items, rest, fields, memory }: List<Item, Response>,

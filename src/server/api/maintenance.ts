@@ -22,8 +22,8 @@ const shapes = services["etcdserverpb.Maintenance"];
 
 /** etcdserverpb.Maintenance: operations on a single member. */
 export function maintenanceService(member: Member, version: string): readonly ServiceMethod[] {
-  // These read the whole store and cannot be cancelled, and compactions wait for them. So only one of each is under
-  // way.
+  // Hashing and defragmenting read the whole store, cannot be cancelled, and delay compactions. Therefore only one hash
+  // and one defragmentation run at a time.
   const hashes = new Semaphore(1);
   const defragmentations = new SharedRuns<"store", void>();
   return [

@@ -14,14 +14,14 @@ interface Observation {
   readonly request: v3electionpb.LeaderRequest;
   readonly call: ServerCall;
   readonly clock: Clock;
-  /** False if the client is slow. Until it reads again, changes are merged into the latest state. */
+  /** Returns false if the send queue is full. Changes are then skipped, and the latest state is sent later. */
   readonly send: (response: v3electionpb.LeaderResponse) => boolean;
 }
 
 /**
- * v3electionpb.Election/Observe: the leader's current key-value, then every value that it proclaims; after its key is
- * deleted, the next leader's.
- * @returns a function to call when there is room again.
+ * Implements v3electionpb.Election/Observe. It sends the leader's key-value and then every value that the leader
+ * proclaims. When the leader's key is deleted, it continues with the next leader.
+ * @returns a function to call when the send queue has drained
  */
 export async function observe(member: Member, observation: Observation): Promise<() => void> {
   const observer = new ElectionObserver(member, observation);
@@ -42,7 +42,7 @@ class ElectionObserver {
   /** The last revision that touched a candidate. */
   #changedAt = 0;
   #hasRoom = true;
-  /** A value was not sent. It is read again later, so that a slow client holds none. */
+  /** Whether an update was skipped. The value is read again later, so that none is buffered for a slow client. */
   #isBehind = false;
   readonly #room: StreamRoom;
 
@@ -70,14 +70,14 @@ class ElectionObserver {
         if (kind === "put") this.#show(decodePayload(payload), revision);
         else this.#leader = undefined;
       }
-      // As in etcd, a failed search ends nothing: the next change starts another one.
+      // As in etcd, a failed search does not end the stream. The next change starts another search.
       if (this.#leader !== undefined || this.#changedAt !== revision) return;
       if (this.#hasRoom && !this.#room.isWaiting) this.findLeader().catch(() => undefined);
       else this.#isBehind = true;
     });
   }
 
-  /** Finds and shows the current leader. */
+  /** Finds the current leader and sends its key-value to the client. */
   async findLeader(): Promise<void> {
     if (this.#isSearching) return;
     this.#isSearching = true;
@@ -86,7 +86,7 @@ class ElectionObserver {
       for (;;) {
         const found = await this.#member.kv.range(oldestCandidate(request.name), this.#identity);
         if (call.isCancelled) return;
-        // The result lacks changes since the range was read.
+        // A candidate has changed since the range was read, so the result is stale.
         if (this.#changedAt > found.revision) continue;
         const oldest = found.payloads[0];
         if (oldest === undefined) return;

@@ -1,5 +1,5 @@
-// KV.RangeStream: the response of Range in parts, for ranges of any size. Merged in order, the messages are that
-// response.
+// KV.RangeStream sends a range of any size as a series of messages. Merging the messages in order yields the response
+// that Range would return.
 import { freeMemory } from "../../platform/base/index.ts";
 import { type ResponseStream, type ServerCall, type ServiceMethod, serverStreaming } from "../../wire/grpc/index.ts";
 import { services } from "../../wire/protobuf/index.ts";
@@ -20,7 +20,7 @@ interface RangeStreamDeps {
 export function rangeStreamMethod({ member, stamp }: RangeStreamDeps): ServiceMethod {
   return serverStreaming(shape, async (request, call) => {
     checkRangeStream(request);
-    // For the part that is being read. The stream counts those that are queued.
+    // This reserves memory for the part being read. The stream itself accounts for the queued parts.
     await call.memory.grow(heldStepBytes);
     const parts = await member.kv.rangeParts(request, identify(member, call), call);
     const pace = new FlowControl(call);
@@ -44,7 +44,7 @@ async function sendNext(parts: Parts, { call, pace, stamp }: Sending): Promise<b
   const message = Buffer.allocUnsafeSlow(rangeStreamResponse.size(response));
   rangeStreamResponse.writeBefore(response, message, message.length);
   pace.sent(call.sendEncoded([message]));
-  // Otherwise garbage collection pauses everything for some milliseconds every 16 MB.
+  // The buffer is freed explicitly. Left to the garbage collector, every 16 MB would cause a pause of some ms.
   call.onceWritten(() => {
     freeMemory(message.buffer);
     pace.written();
@@ -71,7 +71,7 @@ class FlowControl {
     return this.#isOver;
   }
 
-  /** @param hasRoom - false: the next part has to wait until all are written */
+  /** @param hasRoom - if false, the next part waits until all queued parts are written */
   sent(hasRoom: boolean): void {
     this.#aheadMax = hasRoom ? partsAheadMax : 1;
     this.#ahead++;

@@ -42,7 +42,7 @@ function* rangesOfTxn(request: BoundedTxn): Iterable<KeyRange> {
 
 type Find<Request, Found> = (request: Request) => Iterable<Found>;
 
-/** A table row: how to search the requests of a method. */
+/** Builds a map entry from a method's path to the function that extracts items from its requests. */
 export function row<Request, Found>(
   { path }: MethodDescriptor<Request, unknown>,
   find: Find<Request, Found>,

@@ -19,7 +19,7 @@ function describePut(key: Buffer, value: Buffer): RequestedPut {
   return { key: key.toString("latin1"), bytes: key.length + value.length };
 }
 
-/** Stands for the IDs of leases that the server will create. Real IDs are positive. */
+/** A negative stand-in for the ID of a lease that the server has yet to create. Generated IDs are positive. */
 let placeholderLease = 0n;
 
 /**

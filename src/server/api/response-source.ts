@@ -19,7 +19,7 @@ import { nextSlice, SliceSource } from "./slice-source.ts";
 
 /** Larger responses are sent in slices. */
 export const largeResponseBytes = 256 * 1024;
-/** Bytes of key-values in memory that are encoded into one buffer. */
+/** Key-values that are already in memory are encoded into slices of about this size. */
 const sliceBytes = 64 * 1024;
 
 /** Key-values that are still in the store, and how they become a slice. */
@@ -38,9 +38,11 @@ interface SourceOptions {
   onClose(): void;
 }
 
-/** What is in memory is encoded at once: a payload would keep its whole page, even after the cache has evicted it. */
+/**
+ * Produces a large response slice by slice. Key-values that are already in memory are encoded immediately, because each
+ * would otherwise keep its whole page alive, even after the cache has evicted that page.
+ */
 export class ResponseSource extends SliceSource {
-  /** The response's header. */
   readonly response: Pick<Response<unknown>, "header">;
 
   constructor(response: Response<OperationResult>, { length, kv, onClose }: SourceOptions) {
@@ -49,7 +51,7 @@ export class ResponseSource extends SliceSource {
   }
 }
 
-/** @param parts - last first */
+/** @param parts - the parts in reverse order, because they are popped from the end */
 function readParts(parts: (Buffer | StoredPart)[], kv: SourceOptions["kv"]): () => Buffer | Promise<Buffer> {
   let leftCount = 0;
   let nextStored: () => Buffer | Promise<Buffer>;

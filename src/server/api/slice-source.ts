@@ -4,7 +4,10 @@ import type { PullSource } from "../../wire/http2/index.ts";
 interface Slices {
   /** Bytes of all slices together. */
   readonly length: number;
-  /** The next slice; a promise only if it must wait. It is freed once it is sent, so the producer must not keep it. */
+  /**
+   * Returns the next slice, or a promise if it is not ready. The producer must not keep a slice, because its memory is
+   * freed once it is sent.
+   */
   next(): Buffer | Promise<Buffer>;
   /** Called once, when everything was read or is no longer wanted. */
   onClose(): void;
@@ -61,7 +64,7 @@ export class SliceSource implements PullSource {
   }
 }
 
-/** The next item of a reader that must have one, converted to a slice. */
+/** Reads the next item and encodes it as a slice. The reader must not be at its end. */
 export function nextSlice<Item>(
   reader: { next(): Item | undefined | Promise<Item | undefined> },
   encode: (item: Item) => Buffer,

@@ -26,8 +26,9 @@ export interface SlowCallLog {
 }
 
 /**
- * Logs slow calls in the format of etcd 3.5 (logUnaryRequestStats), without the request's content, but with the stage
- * that took most of the time; for each method, once in a burst. Streams last as long as their clients like.
+ * Logs slow calls in the format of etcd 3.5 (logUnaryRequestStats). A line omits the request's content, and adds the
+ * stage that took the most time. Lines are rate-limited per method. Streaming calls are never logged, because their
+ * clients decide how long they last.
  */
 export function slowCallLog({ clock, logger, methods, stages, warnMs }: SlowCallDeps): SlowCallLog {
   const limiter = new LogRateLimiter(clock);

@@ -32,8 +32,8 @@ interface SnapshotDeps {
 }
 
 /**
- * Maintenance.Snapshot. A client that disconnects, or reads nothing for `snapshotStallMs`, no longer holds a state of
- * the store.
+ * Implements Maintenance.Snapshot. If the client disconnects or stalls for `snapshotStallMs`, the snapshot is closed,
+ * which releases its view of the store.
  */
 export function snapshotMethod(deps: SnapshotDeps): ServiceMethod {
   const shape = services["etcdserverpb.Maintenance"].Snapshot;
@@ -83,7 +83,7 @@ class SnapshotStreamer {
         leftBytes -= blob.length;
         this.#sendPiece(blob, leftBytes);
       }
-      // Otherwise garbage collection pauses everything for some milliseconds every 16 MB.
+      // The buffer is freed explicitly. Left to the garbage collector, every 16 MB would cause a pause of some ms.
       this.#call.onceWritten(() => freeMemory(chunk.buffer));
       await this.#room.waitForRoom();
       if (this.#call.isCancelled) {
@@ -127,7 +127,7 @@ function blobField(length: number): Buffer {
   return Buffer.from(bytes);
 }
 
-/** Waits for the client, which has `snapshotStallMs` to read half of the largest queue. */
+/** Waits for the send queue to drain, and aborts the call if that takes longer than `snapshotStallMs`. */
 class SendWindow {
   readonly #call: Call;
   readonly #clock: Clock;

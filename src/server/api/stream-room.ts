@@ -1,12 +1,12 @@
 import type { Clock, Reservation, Timer } from "../../platform/base/index.ts";
 
-/** Room that was granted and is not used within this time is given back: its watcher may have been cancelled. */
+/** Granted memory is released if it is not used within this time, because its watcher may have been cancelled. */
 const unusedMs = 1_000;
 
 interface RoomDeps {
   readonly memory: Pick<Reservation, "tryGrow" | "grow" | "shrink">;
   readonly clock: Pick<Clock, "after">;
-  /** The next call of `has` succeeds. */
+  /** Called when the memory has been granted, so that the next call of `has` succeeds. */
   onReady(): void;
   onFailure(error: unknown): void;
 }
@@ -46,7 +46,7 @@ export class StreamRoom {
     return false;
   }
 
-  /** @returns whether room had been granted */
+  /** Releases the granted memory, and returns whether there was any. */
   #giveBack(): boolean {
     const granted = this.#granted;
     if (granted === undefined) return false;

@@ -16,17 +16,17 @@ const name = "etcdserverpb.TxnRequest";
 const noFields = { name, fields: [] };
 
 /**
- * Comparisons and operations in a whole tree of transactions, whatever each level may have: four levels of 32 are a
- * million leaves. Grows with `--max-txn-ops`.
+ * Returns the maximum number of comparisons and operations in a transaction, including all nested ones. The limit per
+ * level is not enough, because four levels of 32 operations make a million.
  */
 export function operationsInAllMax(operationsMax: number): number {
   return Math.max(10_000, 4 * operationsMax);
 }
 
 /**
- * Levels of transactions inside a transaction: 48. In a log entry, each level takes two levels of messages, and the
- * outermost transaction, its operation and the request in it take three. Released members skip an entry that is nested
- * more deeply.
+ * The maximum nesting depth of transactions, which is 48. In a log entry, each nested transaction adds two levels of
+ * protobuf messages, and the outermost transaction, its operation and the request in it take three. Members of earlier
+ * releases skip an entry that is nested more deeply.
  */
 export const txnDepthMax = Math.floor((nestingDepthMax - 3) / 2);
 
@@ -79,9 +79,9 @@ class OperationCount {
   }
 
   /**
-   * Whether each kind has at most `operationsMax` on this level, and nested transactions at most what the largest kind
-   * left.
-   * @throws {ProtobufError} If the bytes are not such a message.
+   * Returns whether the lists `compare`, `success` and `failure` each have at most `operationsMax` items. For nested
+   * transactions, the limit is reduced by the length of the longest list.
+   * @throws {ProtobufError} if the bytes are not a TxnRequest
    */
   fits({ start, end, depth }: Span, operationsMax: number): boolean {
     const operations: Span[] = [];

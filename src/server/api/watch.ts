@@ -25,7 +25,7 @@ export function watchService(member: Member, { clock, metrics, limits }: WatchDe
     streaming(services["etcdserverpb.Watch"].Watch, (call) => {
       const sender = new LargeRevisionSender({ kv: member.kv, call });
       const fail = (error: unknown): void => call.abort(toResumable(error));
-      /** A create request that waits for room. */
+      /** A create request that is waiting for memory. */
       let waiting: etcdserverpb.WatchRequest | undefined;
       const resume = (): void => {
         if (sender.isSending || room.isWaiting || call.isCancelled) return;
@@ -77,7 +77,10 @@ export function watchService(member: Member, { clock, metrics, limits }: WatchDe
   ];
 }
 
-/** Clients resume a watch after Unavailable. If its revision was compacted meanwhile, they learn that then. */
+/**
+ * Converts an `EtcdError` to Unavailable, after which clients resume their watches. A client whose revision has been
+ * compacted learns of that when it resumes.
+ */
 function toResumable(error: unknown): unknown {
   return error instanceof EtcdError ? new StatusError(StatusCode.unavailable, error.message) : error;
 }
@@ -87,7 +90,7 @@ function checkWatchPermission(
   request: etcdserverpb.WatchCreateRequest,
   { member, call }: { readonly member: Member; readonly call: ServerCall },
 ): string | undefined {
-  // Rejected later, whatever the permissions.
+  // A negative revision is rejected later, regardless of the permissions.
   if (request.startRevision < 0n) return undefined;
   try {
     member.users.check(identify(member, call), { to: "read", ...watchedRange(request) });

@@ -14,17 +14,20 @@ export interface Registration {
 
 export interface Registrations {
   readonly members: readonly Registration[];
-  /** The service's revision or index at that time. */
+  /** The service's revision or index when the registrations were read. */
   readonly position: number;
 }
 
 /** The service's data for one cluster. */
 export interface DiscoveryService {
-  /** For messages: the address and the token, or the URL. */
+  /** Identifies the service in messages, by its address and token or by its URL. */
   readonly name: string;
   /** The token from which the cluster's IDs are made. */
   readonly token: string;
-  /** The cluster's size as written there; undefined if there is none. @throws {TransientDiscoveryError} */
+  /**
+   * Returns the cluster size that is stored at the service, or undefined if there is none.
+   * @throws {TransientDiscoveryError}
+   */
   size(): Promise<string | undefined>;
   /** @throws {TransientDiscoveryError} */
   registrations(): Promise<Registrations>;
@@ -110,7 +113,7 @@ function inOrder({ members }: Registrations): Registration[] {
   return [...members].sort((a, b) => a.order - b.order);
 }
 
-/** Rejects a member that is not among the first in a full cluster, registered or not. */
+/** Throws if the first `size` registrations exist and this member is not among them. */
 function rejectFull(
   registrations: Registrations,
   { own, size, service }: { own: string; size: number; service: DiscoveryService },

@@ -29,7 +29,7 @@ export interface BootstrapDeps extends JoinDeps {
   readonly sha1: Sha1;
   /** Peer URLs of members that this one knew before it lost its data. */
   readonly knownPeerUrls?: readonly string[];
-  /** Whether --initial-cluster-token differs from what it was then; undefined if that is unknown. */
+  /** Whether --initial-cluster-token differs from the token in the peers file, or undefined if that is unknown. */
   readonly isTokenChanged?: boolean | undefined;
 }
 
@@ -65,7 +65,7 @@ export async function findCluster(resolved: Resolved, deps: BootstrapDeps): Prom
   }
 }
 
-/** The members known before a discovery service is queried: with one, only this member. */
+/** Returns the members from the settings or DNS. If a discovery service is used, only this member is known yet. */
 async function listedCluster(
   settings: Settings,
   deps: BootstrapDeps,
@@ -156,7 +156,8 @@ function hasOtherToken(
   const plannedIds = members.map(({ id }) => id);
   if (running.clusterId === computeClusterId(plannedIds, sha1)) return false;
   if (running.members.some(({ id, peerUrls }) => id === computeMemberId({ peerUrls, token }, sha1))) return false;
-  // A restored cluster, or one whose first members are gone, shows no token either. If the peers file does not settle
-  // it, only a member that cannot serve alone may start: the running cluster rejects it, and it has no quorum.
+  // The IDs do not reveal the token of a restored cluster, or of one whose first members are gone. If the peers file
+  // does not say whether the token changed, this member may start only if it has no quorum on its own. It then cannot
+  // serve alone, and the running cluster rejects it.
   return isTokenChanged ?? members.length > 1;
 }

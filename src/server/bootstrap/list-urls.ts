@@ -24,7 +24,7 @@ export async function listUrls(settings: Settings, deps: ListDeps): Promise<List
   return { peerUrls: listPeerUrls(initialCluster), clientUrls: [] };
 }
 
-/** Records for members have peer URLs, those for clients have client URLs. Either is enough. */
+/** The etcd-server records yield peer URLs, and the etcd-client records client URLs. Either kind is enough. */
 async function srvUrls({ discoverySrv, discoverySrvName }: Settings, deps: ListDeps): Promise<ListedUrls> {
   const suffix = discoverySrvName === "" ? "" : `-${discoverySrvName}`;
   const query = async (service: string): Promise<readonly string[]> => {

@@ -1,4 +1,5 @@
-// Queries of a member without data before it has joined: to the others' peer URLs, without an identity of its own.
+// The queries that a member without data sends to the peer URLs of other members. It has not joined yet, so the queries
+// carry no member identity.
 import type { Logger } from "../../platform/base/index.ts";
 import type { ClusterMember } from "../../store/membership/index.ts";
 import { describeError } from "./bootstrap-error.ts";

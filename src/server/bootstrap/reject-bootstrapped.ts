@@ -1,4 +1,5 @@
-// --initial-cluster-state new with an empty directory: the cluster may already run, and this member's data may be lost.
+// Guards a start with --initial-cluster-state new and an empty data directory. The cluster may already be running, and
+// this member may have lost its data.
 
 import { includesUrl } from "../../platform/address/index.ts";
 import { formatHexId, type Logger } from "../../platform/base/index.ts";
@@ -16,7 +17,10 @@ interface NewMember {
   readonly ownPeerUrls: readonly string[];
   /** The peer URLs of all other members. */
   readonly peerUrls: readonly string[];
-  /** Whether the new cluster replaces this one at the same URLs. @default never */
+  /**
+   * Whether the new cluster is meant to replace `running` at the same URLs.
+   * @default never
+   */
   isReplaced?(running: RunningCluster): boolean;
 }
 

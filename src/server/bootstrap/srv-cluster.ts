@@ -88,7 +88,7 @@ function bareHost(name: string): string {
   return name.replace(/\.$/, "");
 }
 
-/** Those of `urls` that lead to this member; addresses are compared only if no URL is written identically. */
+/** Returns the `urls` that belong to this member. Host names are resolved only if no URL matches literally. */
 async function listUrls(
   ownUrls: readonly string[],
   urls: readonly string[],
@@ -106,7 +106,7 @@ async function listUrls(
   return found;
 }
 
-/** Names from 0 on, without this member's. */
+/** Names the members "0", "1" and so on, skipping this member's own name. */
 function numbered(urls: readonly string[], ownName: string): ListedMember[] {
   const names = [...urls.keys(), urls.length].map(String).filter((name) => name !== ownName);
   return urls.map((url, n) => ({ name: names[n]!, peerUrls: [url] }));

@@ -19,7 +19,7 @@ import {
 
 /** Timeout for a response, except to a long poll. */
 const responseTimeoutMs = 30_000;
-/** Far more than the members of a cluster need. */
+/** The maximum size of a response. The registrations of a cluster need far less. */
 const responseBytesMax = 1024 * 1024;
 /** As in Go's HTTP client. */
 const redirectsMax = 10;
@@ -59,7 +59,7 @@ class UrlDiscovery implements DiscoveryService {
   readonly #headers: Readonly<Record<string, string>>;
   readonly #closing = new AbortController();
   readonly #proxy: URL | undefined;
-  /** By protocol, as a redirect may change it. */
+  /** There is one agent per protocol, because a redirect may change the protocol. */
   readonly #agents = new Map<string, Agent>();
 
   constructor(url: string, proxy: URL | undefined) {
@@ -71,7 +71,7 @@ class UrlDiscovery implements DiscoveryService {
     const hasUser = username !== "" || password !== "";
     const credentials = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
     this.#headers = hasUser ? { Authorization: `Basic ${Buffer.from(credentials).toString("base64")}` } : {};
-    // Errors name this URL.
+    // The credentials are removed because this URL appears in error messages.
     this.#base = (hasUser ? urlWithoutUser(parsed) : url).replace(/\/+$/, "");
   }
 
@@ -127,7 +127,9 @@ class UrlDiscovery implements DiscoveryService {
     }
   }
 
-  /** A PUT if there is a form. Follows redirects; the credentials go only to the first origin. */
+  /**
+   * Sends a PUT if there is a form, else a GET. It follows redirects, but sends credentials only to the first origin.
+   */
   async #send(
     first: URL,
     { form, signal }: { readonly form: URLSearchParams | undefined; readonly signal: AbortSignal },
@@ -140,7 +142,7 @@ class UrlDiscovery implements DiscoveryService {
         ...(form && { "content-type": "application/x-www-form-urlencoded" }),
       };
       const outgoing = request(url, { method: form ? "PUT" : "GET", agent, headers, signal });
-      // Later errors also end the response.
+      // An error after the response has begun can be ignored here, because it also ends the response.
       outgoing.on("error", () => undefined).end(form?.toString());
       const [response] = (await once(outgoing, "response")) as [IncomingMessage];
       const {

@@ -73,7 +73,7 @@ async function certify(request: Request, { ca: local, clock, logger, hasLeader }
     if (isCurrent(ca)) await ca.confirm(certificate, holder);
     if (publicKey === undefined) return describeTrust(ca);
     if (ca.isRenewalLimited(holder, clock.wallMs())) {
-      // An error status would also keep revocations and rotations from the proxy.
+      // The rejection is sent with status 200, so that the proxy still receives the current CAs and CRL.
       const rejection = `${holder.machineId} has reached the limit of ${renewalsPerDayMax} certificates in a day`;
       return { ...describeTrust(ca), rejection };
     }
@@ -97,7 +97,7 @@ function identifyProxy(
   }
   if (!isValidAt(certificate, nowMs)) throw new Rejection(403, "the certificate has expired or is not valid yet");
   if (ca.isRevoked(certificate, machineId)) throw new Rejection(403, "the certificate is revoked");
-  // The response would take the new CA of a rotation away from the proxy again.
+  // During a rotation the proxy may be ahead of this member, whose response would make it drop the new CA.
   if (!areAmong(ca.known, parseCertificates(trusted))) {
     throw new Rejection(409, "the proxy trusts a CA that this member does not know");
   }

@@ -8,7 +8,7 @@ export function chooseLifetimeMs(certificate: X509Certificate, issuer: X509Certi
   return isChosen ? measureLifetimeMs(certificate) : defaultDays * dayMs;
 }
 
-/** The time from which on it should be renewed; infinite if a renewal would not extend it. */
+/** Returns the time at which the certificate is due for renewal, or infinity if a renewal would not extend it. */
 export function findRenewalMs(certificate: X509Certificate, signing: X509Certificate): number {
   if (!certificate.verify(signing.publicKey)) return 0;
   if (certificate.validToDate >= signing.validToDate) return Number.POSITIVE_INFINITY;
@@ -28,7 +28,7 @@ export function isValidAt({ validFromDate, validToDate }: X509Certificate, nowMs
   return validFromDate.getTime() <= nowMs && nowMs < validToDate.getTime();
 }
 
-/** `--days` is at least 1. */
+/** `--days` is at least 1, so only a provisional certificate is issued for less than a day. */
 function isProvisional(certificate: X509Certificate): boolean {
   return measureLifetimeMs(certificate) < dayMs;
 }

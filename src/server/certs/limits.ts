@@ -1,21 +1,21 @@
-/** How often a member looks at its files and the clock. */
+/** The interval at which a member or proxy checks whether its TLS files need an update. */
 export const pollIntervalMs = 600;
 
-/** After a failure, the pause before the next attempt doubles between these. */
+/** The bounds of the exponential backoff after a failed renewal. */
 export const retryMinMs = 1_000;
 export const retryMaxMs = 3_600_000;
 
-/** A member compares its CA with another one's after each change, and this often without one. */
+/** A member compares its copy of the CA with those of the other members after each change, and at this interval. */
 export const compareIntervalMs = 60_000;
-/** Pause after a member did not respond. */
+/** The delay before the CA is sent again to a member after a failed request. */
 export const resendMs = 1_000;
 
-/** Lifetime of a certificate that a member issues to itself without a leader, since its own is unusable. */
+/** The lifetime of a provisional certificate. A member issues one if its own is unusable and it has no leader. */
 export const provisionalLifetimeMs = 3_600_000;
 
-/** A proxy's request, and the member's response with the CRL. */
+/** The maximum sizes of a proxy's request and of the member's response, which includes the CRL. */
 export const proxyRequestBytesMax = 64 * 1024;
 export const proxyResponseBytesMax = 16 * 1024 * 1024;
 export const proxyTimeoutMs = 15_000;
-/** Pause of a proxy after no member has responded, unless its refresh interval is shorter. */
+/** The delay before a proxy retries a failed update, unless its refresh interval is shorter. */
 export const proxyRetryMs = 5_000;

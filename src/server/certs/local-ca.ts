@@ -30,7 +30,7 @@ export class LocalCa {
     return this.#last;
   }
 
-  /** Of `last`; empty without a copy. */
+  /** The digest of `last`, or "" if this member has no copy. */
   get digest(): string {
     return this.#digest;
   }
@@ -57,7 +57,8 @@ export class LocalCa {
   }
 
   /**
-   * A copy proves itself: it contains the key of a CA that this member trusts.
+   * Merges another member's copy of the CA. The copy is authentic if it contains the key of a CA that this member
+   * trusts.
    * @throws {Error} for a copy of another CA, or of one that a rotation has retired
    */
   async merge(text: string): Promise<void> {

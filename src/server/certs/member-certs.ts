@@ -31,7 +31,7 @@ interface Running {
 }
 
 export class MemberCerts {
-  /** Undefined if the peer port also accepts others than members. */
+  /** Receives copies of the CA from other members. It is undefined unless the peer port accepts only members. */
   readonly sharedCa: SharedCaHandler | undefined;
   readonly proxyCertificates: HttpHandler;
   readonly #host: HostSettings;
@@ -44,7 +44,7 @@ export class MemberCerts {
   #isBusy = false;
   #retry: { readonly atMs: number; readonly pauseMs: number; readonly error: string } | undefined;
 
-  /** Replaces certificates that are unusable. Undefined, with a warning, if the files cannot be replaced. */
+  /** Replaces unusable certificates first. If the files cannot be replaced, it warns and returns undefined. */
   static async open(settings: Settings, deps: CertsDeps): Promise<MemberCerts | undefined> {
     const { trustedCaFile, certFile, peerCertAllowedHostname: allowed } = settings;
     if (!isReplaceable(trustedCaFile) || !isReplaceable(certFile)) {
@@ -125,7 +125,7 @@ export class MemberCerts {
     [this.#isBusy, this.#isChanged] = [true, false];
     try {
       const result = await this.#ca.use(async (ca) => {
-        // Otherwise each attempt would record certificates that nobody has.
+        // Write access is checked first, or each attempt would record a certificate in the CA that is never written.
         for (const { cert } of this.#host.files.pairs) await access(dirname(cert), constants.W_OK);
         return renewMember(ca, { host: this.#host, nowMs: clock.wallMs(), hasLeader: this.#hasLeader });
       });

@@ -7,7 +7,7 @@ import { type KeyObject, sign, verify, X509Certificate } from "node:crypto";
 
 export const certificatePath = "/appliance/certificate";
 
-/** All as PEM. */
+/** All fields are in PEM format. */
 export interface ProxyRequest {
   readonly certificate: string;
   readonly trusted: string;
@@ -15,9 +15,9 @@ export interface ProxyRequest {
 }
 
 export interface ProxyResponse {
-  /** The signing CA first. */
+  /** The trusted CAs in PEM format, starting with the signing CA. */
   readonly trusted: string;
-  /** DER, as base64. */
+  /** The CRL in DER format, encoded as base64. */
   readonly revocationList: string;
   readonly certificate?: string;
   /** Why there is no certificate for the new key. */

@@ -27,13 +27,15 @@ export class ProxyRenewer {
   readonly #deps: RenewerDeps;
   #timer: Timer | undefined;
   #isStopped = false;
-  /** When to query a member: by the monotonic clock, or earlier if the certificate is due by the wall clock. */
+  /**
+   * The next query is due at `queryMs` on the monotonic clock or at `renewalMs` on the wall clock, whichever is first.
+   */
   #next = { queryMs: 0, renewalMs: Number.POSITIVE_INFINITY };
   #failures = 0;
-  /** By the monotonic clock; see `findHoldMs`. */
+  /** Until this monotonic time, the certificate is not renewed because of its age. See `findHoldMs`. */
   #heldUntilMs = 0;
 
-  /** Undefined, with a warning, for files that cannot be replaced atomically. */
+  /** Logs a warning and returns undefined if the certificate and key cannot be replaced atomically. */
   static start(settings: Settings, deps: RenewerDeps): ProxyRenewer | undefined {
     const { clientCertFile: cert, clientKeyFile: key, trustedCaFile, clientCrlFile } = settings;
     if (cert === "" || cert !== key) {
@@ -87,7 +89,7 @@ export class ProxyRenewer {
     const [own, trusted] = [await readFile(path), await readFile(caBundle[0]!, "utf8")];
     const [[certificate], [signing]] = [parseCertificates(own), parseCertificates(trusted)];
     if (certificate === undefined || signing === undefined) throw new Error(`${path} or its CA cannot be read`);
-    // A rotation of the CA does not depend on the clock.
+    // The hold guards against a wrong clock, so it does not apply after a rotation of the CA.
     const isHeld = clock.monotonicMs() < this.#heldUntilMs && certificate.verify(signing.publicKey);
     const renewalMs = isHeld ? Number.POSITIVE_INFINITY : findRenewalMs(certificate, signing);
     const next = clock.wallMs() >= renewalMs ? generateKey() : undefined;
@@ -113,7 +115,10 @@ export class ProxyRenewer {
     return { isChanged: written.length > 0, renewalMs };
   }
 
-  /** Tries the members in a fixed order, as each has a CRL with other bytes. @throws {Error} with all failures */
+  /**
+   * Tries the members in a fixed order, because their CRLs are not byte-identical.
+   * @throws {Error} that lists all failures
+   */
   async #query(body: Buffer): Promise<ProxyResponse> {
     const { clock, env, proxy, tls } = this.#deps;
     const { dial, close } = peerDialer({ env, tls: tls.http1 });

@@ -23,7 +23,7 @@ import { provisionalLifetimeMs } from "./limits.ts";
 interface RenewalOptions {
   readonly host: Pick<HostSettings, "name" | "hosts" | "files">;
   readonly nowMs: number;
-  /** Shows that the other members accept this one, which therefore is not revoked. */
+  /** Having a leader shows that the other members accept this member, so it is not revoked. */
   readonly hasLeader: boolean;
 }
 
@@ -33,7 +33,7 @@ export interface RenewalResult {
   readonly renewed: X509Certificate | undefined;
   /** What the operator has to correct. */
   readonly problems: readonly string[];
-  /** Whether there is more to do, if no file has changed. */
+  /** Whether another renewal is due at this time, assuming that no file has changed. */
   isDue(nowMs: number, hasLeader: boolean): boolean;
 }
 
@@ -61,7 +61,7 @@ export async function renewMember(ca: Ca, { host, nowMs, hasLeader }: RenewalOpt
     // A clock that is far off would only replace a valid certificate by an invalid one.
     if (!isValidAt(signing, atMs)) return false;
     if (certificate === undefined || !isValidAt(certificate, atMs)) return true;
-    // One from the time when the CA was offline has no machine ID.
+    // A certificate that was issued while the CA was kept offline has no machine ID.
     const isOutdated = findMachineId(certificate) === undefined || atMs >= findRenewalMs(certificate, signing);
     return mayRenew && isOutdated && !ca.isRenewalLimited(holder, atMs);
   };
@@ -89,7 +89,7 @@ function idle(problem: string): RenewalResult {
   return { written: [], renewed: undefined, problems: [problem], isDue: () => false };
 }
 
-/** A file with content of another CA stays, without keeping the others from being renewed. */
+/** Leaves out files that belong to another CA and adds them to `problems`, so that the rest can still be renewed. */
 async function selectReplaceable(files: HolderFiles, ca: Ca, problems: string[]): Promise<HolderFiles> {
   const select = async <Role extends keyof HolderFiles>(role: Role): Promise<HolderFiles[Role][number][]> => {
     const kept = [];
@@ -106,7 +106,10 @@ async function selectReplaceable(files: HolderFiles, ca: Ca, problems: string[])
   return { pairs: await select("pairs"), caBundle: await select("caBundle"), revoked: await select("revoked") };
 }
 
-/** The member's own is last: once it is of a new CA, a rotation takes the identities to be so too. */
+/**
+ * The member's own certificate comes last. Once it is from a new CA, a rotation assumes that the machine's other
+ * identities have been renewed too.
+ */
 async function loadSlots(host: RenewalOptions["host"], own: X509Certificate): Promise<readonly Slot[]> {
   const machineId = findMachineId(own) ?? createMachineId(host.name);
   const name = parseMachineName(machineId);

@@ -75,7 +75,7 @@ function conclusion(role: "member" | "proxy", problems: number): string {
   return `No ${role} can start with these settings: ${problems} ${problems === 1 ? "problem" : "problems"}.`;
 }
 
-/** The exit code of a start, which reports the first error. */
+/** Returns the exit code that a real start would have, which is that of the first error. */
 function startExitCode({ errors }: SettingsCheck): number {
   return errors[0]?.exitCode ?? 1;
 }

@@ -78,7 +78,6 @@ interface ContentContext {
   readonly wantsProxy?: boolean;
 }
 
-/** Pure. */
 export function examineContent(dataDir: string, report: DataDirReport, context: ContentContext): Finding[] {
   const findings: Finding[] = [];
   if (report.looseMode !== undefined) {
@@ -129,7 +128,7 @@ async function examineRights(
   ];
 }
 
-/** Why nobody could use or create a directory there. */
+/** Returns why no user at all could use or create a directory at `path`, or undefined. */
 async function findPathError(path: string): Promise<string | undefined> {
   try {
     let existing = resolve(path);
@@ -150,7 +149,7 @@ async function nearestExisting(path: string): Promise<{ existing: string; isMiss
   return { existing, isMissing };
 }
 
-/** Whether a process holds the lock, according to the kernel: taking it, even briefly, would stop a start. */
+/** Looks the lock up in /proc/locks. Taking the lock to test it, even briefly, could make a concurrent start fail. */
 async function isLocked(path: string): Promise<boolean> {
   const file = await stat(path).catch(() => undefined);
   if (file === undefined) return false;
@@ -158,7 +157,7 @@ async function isLocked(path: string): Promise<boolean> {
   return locks.split("\n").some((line) => lockedInode(line) === file.ino);
 }
 
-/** For a line such as `1: POSIX  ADVISORY  WRITE 1234 08:01:131077 0 EOF`. */
+/** Parses the inode from a line of /proc/locks, such as `1: POSIX  ADVISORY  WRITE 1234 08:01:131077 0 EOF`. */
 function lockedInode(line: string): number | undefined {
   const match = /^\d+: \S+ +\S+ +WRITE +\d+ [0-9a-f]+:[0-9a-f]+:(\d+) /.exec(line);
   return match === null ? undefined : Number(match[1]);
@@ -180,7 +179,6 @@ async function storeBytes(path: string): Promise<number> {
 /** The quota does not include the WAL: eight segments of 64 MiB and some snapshots are usual. */
 const walBytes = 512 * 1024 ** 2;
 
-/** Pure. */
 export function examineFreeSpace(room: {
   readonly freeBytes: number;
   readonly usedBytes: number;

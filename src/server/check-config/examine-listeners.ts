@@ -88,7 +88,7 @@ async function examineSocketPath(
   return finding("socket-path-occupied", about, { url: href });
 }
 
-/** Whether others can reach plain HTTP, and use the advertised URLs. Pure. */
+/** Reports plain HTTP listeners on network addresses, and advertised URLs that other machines cannot use. */
 export function examineReach(settings: Settings): Finding[] {
   const plain = plainListeners(settings).map(({ flag, url }) => finding("listen-unencrypted", `--${flag}`, { url }));
   const isCluster = settings.initialCluster.length > 1;

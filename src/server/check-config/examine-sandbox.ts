@@ -18,7 +18,7 @@ const properties = [
   "PrivateTmp",
 ];
 
-/** Names of the unit's properties and their values; undefined without systemd. */
+/** The properties of a systemd unit, by name. */
 type UnitProperties = ReadonlyMap<string, string>;
 
 async function readUnitProperties(unit: string): Promise<UnitProperties | undefined> {
@@ -62,7 +62,6 @@ function listWritable(unit: UnitProperties): string[] {
   ];
 }
 
-/** Pure. */
 export function examineWritable(
   settings: Pick<Settings, "dataDir" | "walDir" | "logOutputs"> & {
     readonly auditLog?: string;

@@ -116,7 +116,7 @@ interface PemPair {
   readonly advertised: readonly EtcdUrl[];
 }
 
-/** Reads no file and no clock. */
+/** Checks that a certificate is valid at `now`, and that it matches its key and the advertised hosts. */
 export function examinePair({ cert, key, advertised }: PemPair, now: Date): Finding[] {
   const findings: Finding[] = [];
   const certificates = cert && parseOrReport(findings, cert, certificatesIn);

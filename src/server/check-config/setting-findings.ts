@@ -1,4 +1,4 @@
-// Errors in the settings themselves, as findings. Pure.
+// Converts errors and warnings about the settings to findings.
 import type { Finding } from "../../platform/base/index.ts";
 import { type ConfigError, type ConfigWarning, describeSource } from "../../platform/config/index.ts";
 import { finding } from "./catalog.ts";

@@ -1,4 +1,4 @@
-// Bitnami's image ignores ETCD_DATA_DIR, so a file that was written for it may name a directory that was never used.
+// Bitnami's image ignores ETCD_DATA_DIR, so a configuration for that image may name a directory that was never used.
 
 export const bitnamiDataDir = "/bitnami/etcd/data";
 

@@ -15,7 +15,7 @@ import {
 } from "../../platform/host/index.ts";
 import type { NeededPaths } from "./needed-paths.ts";
 
-/** As in Bitnami's image. Files owned by group 0 support platforms that assign an arbitrary user. */
+/** The IDs are those of Bitnami's image. Files owned by group 0 support platforms that assign an arbitrary user. */
 export const ownUser = { uid: 1001, gid: 1001 } as const;
 
 /**
@@ -72,7 +72,11 @@ interface Probe {
   probe(path: string): Promise<void>;
 }
 
-/** Root does not write where the user could redirect it: the server then reports the error. @throws {Error} */
+/**
+ * Checks that the account can write to the path. A failure is ignored if the account owns a part of the path, because
+ * it could then redirect what root writes. The server drops root and reports the error itself.
+ * @throws {Error} if the server has to stay root to write there
+ */
 async function checkWritable({ path, probe }: Probe, account: Account): Promise<void> {
   await actAs(account, () => probe(path)).catch(async (error: unknown) => {
     const found = await resolveTrusted(path).catch(() => undefined);
@@ -84,7 +88,7 @@ async function probeDirectory(directory: string): Promise<void> {
   await rmdir(await mkdtemp(join(directory, ".probe-")));
 }
 
-/** Creates nothing, and does not wait for the reader of a pipe. */
+/** Tests whether a log can be written, without creating the file or waiting for the reader of a pipe. */
 async function probeOutput(path: string): Promise<void> {
   try {
     await (await open(path, constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK)).close();
@@ -95,14 +99,14 @@ async function probeOutput(path: string): Promise<void> {
   }
 }
 
-/** @throws {Error} if only root may listen on one of them */
+/** @throws {Error} if only root may listen on one of the ports */
 async function checkPorts(ports: readonly number[]): Promise<void> {
   const first = Number(await readFile("/proc/sys/net/ipv4/ip_unprivileged_port_start", "utf8").catch(() => 1024));
   const privileged = ports.find((port) => port < first);
   if (privileged !== undefined) throw new Error(`only root may listen on port ${privileged}`);
 }
 
-/** Whether its owner has all permissions. */
+/** Whether the directory's owner has all permissions. */
 function isUsable({ mode }: Stats): boolean {
   return (mode & dataDirMode) === dataDirMode;
 }

@@ -15,7 +15,7 @@ import { isAlias, isMap, isScalar, LineCounter, type Pair, parseDocument, type S
 import { replacementCharacter } from "../../platform/config/index.ts";
 import type { Limits, LimitsTable, PrefixLimits } from "../api/index.ts";
 
-/** Prefixes with limits, of all users together: the size of each is tracked. */
+/** The maximum number of prefixes with limits, across all users. The member has to track the size of each. */
 const prefixesMax = 1_000;
 
 const unitBytes: Readonly<Record<string, number>> = { "": 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 };
@@ -84,7 +84,7 @@ class Reader {
 
   constructor(text: string, path: string) {
     this.#path = path;
-    // The parser compares each key with all others, which takes minutes for a hundred thousand users: see `#unique`.
+    // The parser's check for duplicate keys is quadratic, and takes minutes for 100,000 users. `#unique` replaces it.
     const options = { lineCounter: this.#lines, logLevel: "error", uniqueKeys: false } as const;
     this.#document = parseDocument(text, options);
     const [error] = this.#document.errors;
@@ -137,7 +137,7 @@ class Reader {
     }, initial);
   }
 
-  /** undefined for `none` */
+  /** Parses a limit. Returns undefined for `none`. */
   number(pair: Pair, { unit, expected }: { readonly unit: RegExp; readonly expected: string }): number | undefined {
     const given = isScalar(pair.value) ? String(pair.value.source ?? pair.value.value) : "";
     if (given === "none") return undefined;

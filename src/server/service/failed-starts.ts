@@ -91,7 +91,7 @@ export class FailedStarts {
     stop();
   }
 
-  /** Call it before the process exits. */
+  /** Records a failed start. It must be called before the process exits. */
   add(reason: string): void {
     const line = reason.replaceAll("\n", " ").replace(/^Cannot start: /, "");
     this.#notify.status(`cannot start: ${line}`);
@@ -100,7 +100,7 @@ export class FailedStarts {
     writeFileSync(this.#path, reasons.map((text) => `${text}\n`).join(""));
   }
 
-  /** Call it when a start has succeeded. */
+  /** Resets the backoff, such as after a successful start. */
   forget(): void {
     if (this.#path !== undefined) rmSync(this.#path, { force: true });
   }

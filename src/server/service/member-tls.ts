@@ -27,7 +27,7 @@ export interface MemberTls {
   readonly clients: TlsAcceptor | undefined;
   readonly peers: TlsAcceptor | undefined;
   readonly peerRoutes: PeerRoutes;
-  /** For the status line. */
+  /** Describes the invalid certificates, for systemd's status line. */
   listInvalidCertificates(): readonly string[];
   /** Reads all files now, changed or not. */
   reload(): Promise<void>;
@@ -42,7 +42,7 @@ export interface TlsDeps {
 
 export type Resolved = Pick<RunResolution, "settings" | "provenance">;
 
-/** The settings and files of one side. */
+/** The TLS settings and files for either client traffic or peer traffic. */
 export interface Side {
   readonly side: "client" | "peer";
   readonly reloader: CertReloader;
@@ -90,14 +90,17 @@ export async function openMemberTls(resolved: Resolved, deps: TlsDeps): Promise<
   };
 }
 
-/** For calls to the client ports of other members: with the client certificate, or else that of the listener. */
+/**
+ * Returns the TLS options for calls to other members' client ports. Without a client certificate, the listener's
+ * certificate is used.
+ */
 export function tlsAsClient(settings: Settings): TlsOptions {
   const { certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, autoTls } = settings;
   const [cert, key] = clientCertFile === "" ? [certFile, keyFile] : [clientCertFile, clientKeyFile];
   return {
     ...(cert !== "" && { certFile: cert, keyFile: key }),
     ...(trustedCaFile !== "" && { caFile: trustedCaFile }),
-    // Members with self-signed certificates cannot know each other's.
+    // Members cannot verify each other's self-signed certificates.
     insecureSkipVerify: autoTls && certFile === "",
   };
 }
@@ -122,7 +125,10 @@ const fileSettings = {
   },
 } as const satisfies Record<Side["side"], Record<keyof TlsFiles, keyof Settings>>;
 
-/** Upstream members do not request certificates from each other if these are self-signed. */
+/**
+ * Loads and watches the TLS files of one side. As in upstream, peers with self-signed certificates do not request
+ * certificates from each other.
+ */
 export async function openSide(side: Side["side"], { settings, provenance }: Resolved, deps: TlsDeps): Promise<Side> {
   const { clock, logger, metrics } = deps;
   const named = Object.entries(fileSettings[side]).flatMap(([role, name]) =>

@@ -1,7 +1,7 @@
 import type { MemberOptions } from "../core/index.ts";
 
 const mib = 1024 * 1024;
-/** What a member needs besides its caches: the runtime, its code, and LevelDB. */
+/** The memory that a member needs in addition to its caches, for the runtime, its code and LevelDB. */
 export const runtimeBytes = 96 * mib;
 /** The kernel caches the segments too, so this need not grow with the database. */
 const pageCache = { share: 1 / 8, min: 4 * mib, max: 64 * mib };

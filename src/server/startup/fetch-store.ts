@@ -13,9 +13,9 @@ export interface StoreSources {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly ownPeerUrls: readonly string[];
-  /** For peer URLs. */
+  /** The TLS and HTTP proxy settings for connections to peer URLs. */
   readonly routes: PeerRoutes | undefined;
-  /** For client URLs. */
+  /** The TLS options for connections to client URLs. */
   readonly tls: TlsOptions | undefined;
 }
 

@@ -53,13 +53,13 @@ interface ListenersDeps {
   readonly tls: MemberTls;
   /** See `createClientServer`. */
   readonly audit: AuditOutput | undefined;
-  /** undefined: there is no limits file. */
+  /** The per-user limits, or undefined if there is no limits file. */
   readonly limits: WatchedLimits | undefined;
-  /** undefined: profiles are disabled. */
+  /** This is undefined if profiling is disabled. */
   readonly profiler: Profiler | undefined;
-  /** undefined: no call is traced. */
+  /** This is undefined if tracing is disabled. */
   readonly traces: Tracing | undefined;
-  /** undefined: this member shares no CA. */
+  /** Renews the certificates of proxies. It is undefined if this member does not share a CA. */
   readonly proxyCertificates: HttpHandler | undefined;
   /** Creates the console, which sends its requests through the gateway; undefined if the console is disabled. */
   readonly console: ((gateway: HttpHandler) => HttpHandler) | undefined;
@@ -123,7 +123,7 @@ interface Bound {
  * changed; connections wait until the member serves.
  */
 export class Listeners {
-  /** Recorded at the client listeners, and served at the peer listeners. */
+  /** The proxies that have contacted the client listeners. The list is served at the peer listeners. */
   readonly proxyContacts: ProxyContacts;
   readonly #listeners: Bound[] = [];
   readonly #peerListeners: Bound[] = [];
@@ -165,7 +165,10 @@ export class Listeners {
     return bound;
   }
 
-  /** Says why the member does not serve. Without HTTP/2, gRPC clients cannot connect, and use other members. */
+  /**
+   * Serves only status endpoints while a repair delays the start. They do not speak HTTP/2, so gRPC clients fail to
+   * connect and use other members.
+   */
   serveRepairing(
     settings: Settings,
     deps: Pick<ListenersDeps, "logger" | "tls" | "clock" | "metrics"> & { condition(): DataCondition },
@@ -192,7 +195,9 @@ export class Listeners {
     }
   }
 
-  /** Serves other members long before clients, as nothing starts without them. */
+  /**
+   * Starts serving peers. This happens long before clients are served, because the member needs its peers to get ready.
+   */
   servePeers(accept: Accept, { logger, tls, clock }: Pick<ListenersDeps, "logger" | "tls" | "clock">): void {
     this.#peers.open({ accept, tls: tls.peers, clock });
     for (const { listener } of this.#peerListeners) logger.info("serving peer traffic", { address: listener.url });

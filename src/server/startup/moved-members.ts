@@ -29,7 +29,10 @@ export class MovedMembers {
     this.#moved = new Map(Object.entries(moved).map(([id, peer]) => [BigInt(`0x${id}`), peer]));
   }
 
-  /** Undefined if none has moved. @throws {Error} */
+  /**
+   * Returns undefined if no member has moved.
+   * @throws {Error}
+   */
   static async read(dataDir: string): Promise<MovedMembers | undefined> {
     const moved = await readMovedPeers(dataDir);
     return moved === undefined ? undefined : new MovedMembers(dataDir, moved);

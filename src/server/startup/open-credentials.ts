@@ -3,7 +3,7 @@ import type { Settings } from "../../platform/config/index.ts";
 import type { Credentials } from "../core/index.ts";
 import { BcryptPasswords, JwtTokens } from "../tokens/index.ts";
 
-/** As in upstream etcd, for a setting of 0. */
+/** The TTL that applies if the setting is 0, as in upstream etcd. */
 const tokenTtlSecondsDefault = 300;
 
 const bcryptCostMin = 4;
@@ -25,7 +25,7 @@ export async function openCredentials(
   };
 }
 
-/** Like upstream etcd, continues with the default. */
+/** An invalid cost falls back to the default, as in upstream etcd. */
 function usableCost(given: number, logger: Logger): number {
   if (given >= bcryptCostMin && given <= bcryptCostMax) return given;
   logger.warn("use default bcrypt cost instead of the invalid given cost", {

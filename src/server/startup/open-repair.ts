@@ -64,12 +64,12 @@ export async function openRepair(settings: Settings, deps: OpenRepairDeps): Prom
 
 function connectSources(settings: Settings, { clock, logger, tls, moved }: OpenRepairDeps): RepairSources {
   const routes = tls.peerRoutes;
-  // Its requests use no pool, so there is nothing to close.
+  // These requests use no connection pool, so the dialer does not have to be closed.
   const { dial } = peerDialer(routes);
   const ownPeerUrls = settings.initialAdvertisePeerUrls.map(({ href }) => href);
   return {
     inspect: (peerUrls, query) => fetchDataReport(peerUrls, query, { clock, dial }),
-    // Uses the library for streaming calls, which few members need.
+    // The module is loaded lazily, because it needs the full client library and few members ever fetch a store.
     async *fetch(own, from) {
       const { fetchStore } = await import("./fetch-store.ts");
       const sources = { clock, logger, ownPeerUrls, routes, tls: tlsAsClient(settings) };

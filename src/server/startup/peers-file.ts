@@ -54,7 +54,7 @@ export function maintainPeersFile(
   return save;
 }
 
-/** What this member knew before it lost its data; nothing without a peers file. */
+/** Reads what this member knew about its cluster before it lost its data. A missing file is treated as empty. */
 export async function readPeersFile({
   dataDir,
   initialClusterToken,

@@ -2,7 +2,7 @@ import { type Clock, humanBytes, type Logger } from "../../platform/base/index.t
 import type { MigrationProgress } from "../../store/backend/index.ts";
 
 const reportIntervalMs = 2_000;
-/** The start may take this much longer after each report. That includes the removal of the old data after the last. */
+/** Each report extends systemd's start timeout by this much. It must also cover removing the old data at the end. */
 const extendMs = 30 * 60_000;
 
 interface ReportDeps {

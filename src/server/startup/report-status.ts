@@ -31,12 +31,12 @@ export function reportStatus(
 }
 
 /**
- * Problems first, then role, leader, warnings, revision, size, and the running release, which after an upgrade is
- * not the installed one.
+ * Formats systemd's status line: problems, role, leader, warnings, revision, database size and running release. After
+ * an upgrade, the running release may differ from the installed one.
  */
 export function statusLine({ member, conditions, tls, isReady }: StatusSource): string {
   const { raft } = member;
-  // The line has more details about these two than the conditions, which anyone may request.
+  // The line describes these two problems itself. Conditions have less detail, because anyone may request them.
   const found = conditions.list().filter(({ code }) => code !== "server-no-leader" && code !== "certificate-expired");
   const describe = (wanted: Severity): string[] =>
     found.filter(({ severity }) => severity === wanted).map(({ text }) => `${wanted.toUpperCase()}: ${text}`);
@@ -62,7 +62,7 @@ function describeNoLeader(member: StatusSource["member"]): string {
   return `no leader, waiting for a quorum: needs ${reasons.sort().join(" or ")}`;
 }
 
-/** The transport's error, in an operator's words where there are any. */
+/** Rephrases common transport errors for an operator. */
 function explain(failure = "no response yet"): string {
   if (failure.includes("ECONNREFUSED")) return "not running";
   if (/socket hang up|ECONNRESET/.test(failure))

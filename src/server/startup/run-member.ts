@@ -96,7 +96,7 @@ async function serve(
   if (process.env.LISTEN_FDNAMES) new SocketStore(process.env, logger).releaseUnused();
   const fault = takeInheritedFault();
   let isAlive = (): boolean => true;
-  // To systemd this is still the process that was ready, so it expects pings.
+  // After a restart for a repair, systemd still considers this process ready and expects watchdog pings.
   if (fault !== undefined) notify.startWatchdog(() => isAlive());
   const metrics = createMetrics(settings);
   const audit = openAuditLog(settings, { log, clock, metrics });
@@ -201,7 +201,8 @@ async function serve(
   });
   const status = { member, tls, conditions, isReady: () => isReady };
   reportStatus(status, { clock, notify });
-  // Loaded while waiting for the others. Once the member serves, an upgrade may replace files that are not loaded yet.
+  // The modules for /metrics are loaded while the member waits for its peers. If they were loaded on first use, an
+  // upgrade could have replaced their files by then.
   const prepared = metrics.prepare().catch(({ message }: Error) => {
     logger.warn("cannot load the modules for /metrics", { error: message });
   });
@@ -216,7 +217,7 @@ async function serve(
   if (rootPassword !== "") {
     const isStopping = (): boolean => stopping !== undefined;
     await requireLogins(member, rootPassword, { clock, logger, isStopping });
-    // Authentication may still be disabled.
+    // A stop may have interrupted `requireLogins`, and clients must not be served without authentication.
     if (isStopping()) return;
   }
   listeners.serve(settings, {
@@ -264,7 +265,7 @@ function createMetrics(settings: Settings): Metrics {
   return metrics;
 }
 
-/** The fields about the member in journal entries. */
+/** Adds the member's IDs, term and revision to its journal entries. */
 function describeMember(log: Log, member: Member): void {
   log.describeMember(() => ({
     member: member.id.toString(16),

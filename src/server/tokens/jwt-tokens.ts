@@ -3,7 +3,7 @@ import { type Clock, EtcdError, type Logger, parseGoDuration } from "../../platf
 import { FileWatcher } from "../../platform/reload/index.ts";
 import { JwtKeys } from "./jwt.ts";
 
-/** Cache of verified tokens: clients send theirs with every request, and verifying one takes up to 0.1 ms. */
+/** The size of the cache of verified tokens. Every request carries a token, and verifying one takes up to 0.1 ms. */
 const verifiedMax = 10_000;
 /** Interval at which the key files are polled for changes. */
 const pollIntervalMs = 1_000;
@@ -148,7 +148,7 @@ function keyFiles({ publicKey, privateKey }: JwtOptions): string[] {
   return [publicKey, privateKey].filter((path) => path !== undefined);
 }
 
-/** @throws {Error} if `JwtTokens.open` would */
+/** @throws {Error} if the options or the keys cannot be used */
 export async function checkJwtKeys(authToken: string): Promise<void> {
   await readKeys(parseJwtOptions(authToken));
 }

@@ -16,7 +16,7 @@ import { readKey, readPublicKey, type TlsFile } from "../../platform/pem/index.t
 
 interface SignMethod {
   readonly family: "RSA" | "ECDSA" | "EdDSA" | "HMAC";
-  /** Node's name for it; null if the method implies it. */
+  /** Node's name for the hash algorithm, or null if the signing method implies it. */
   readonly digest: string | null;
   /** Node's names for the type of the key and its curve. */
   readonly keyType: string;
@@ -128,7 +128,7 @@ export class JwtKeys {
   #isGenuine(signed: Buffer, signature: Buffer): boolean {
     const { digest, options } = this.#method;
     if (this.#public !== undefined) {
-      // Others may use a longer salt than necessary.
+      // Other implementations may sign with a longer PSS salt than necessary.
       const salt = options?.padding && { saltLength: constants.RSA_PSS_SALTLEN_AUTO };
       return verify(digest, signed, { key: this.#public, ...options, ...salt }, signature);
     }

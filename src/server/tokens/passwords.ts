@@ -7,17 +7,17 @@ import { availableParallelism } from "node:os";
 import bcrypt from "bcrypt";
 import { Semaphore } from "../../platform/base/index.ts";
 
-/** bcrypt ignores the rest. */
+/** bcrypt ignores the bytes of a password beyond this length. */
 const passwordBytesMax = 72;
 /**
- * Clients may store a hash with any cost, and one of 31 would occupy a thread for days. A hash whose cost is above both
- * this, which takes seconds, and `--bcrypt-cost` matches no password.
+ * Clients may store a hash with any cost, and cost 31 would occupy a thread for days. A hash therefore matches no
+ * password if its cost exceeds both `--bcrypt-cost` and this limit, which already takes seconds.
  */
 const storedCostMax = 16;
 const costMin = 4;
 const hashForm = /^\$2[aby]?\$(\d\d)\$([./A-Za-z0-9]{22})([./A-Za-z0-9]{31})$/;
 const checksumChars = 31;
-/** libuv's, without UV_THREADPOOL_SIZE. */
+/** The size of libuv's thread pool if UV_THREADPOOL_SIZE is not set. */
 const poolThreadsDefault = 4;
 
 /** One CPU is left for the member, and half of the pool for the WAL and the backend. */
@@ -33,7 +33,7 @@ export function countHashThreads({
 
 export class BcryptPasswords {
   readonly #cost: number;
-  /** Callers limit how many wait. */
+  /** Limits concurrent hashing. The callers are responsible for limiting how many requests wait here. */
   readonly #threads = new Semaphore(
     countHashThreads({
       cpus: availableParallelism(),
@@ -54,19 +54,20 @@ export class BcryptPasswords {
   async matches(password: string, hash: string | undefined): Promise<boolean> {
     const [, cost, salt, checksum = ""] = hashForm.exec(hash ?? "") ?? [];
     const isKnown = Number(cost) >= costMin && Number(cost) <= Math.max(this.#cost, storedCostMax);
-    // Not the library's comparison, which rejects version 2y and does not take constant time. Upstream computes all
-    // versions alike.
+    // The library's own comparison is not used, because it rejects version 2y and is not constant-time. Like upstream,
+    // this computes the hash in the same way for all versions.
     const found = await this.#hashWith(password, isKnown ? `$2a$${cost}$${salt}` : this.#newSalt());
     return isKnown && timingSafeEqual(Buffer.from(found.slice(-checksumChars)), Buffer.from(checksum));
   }
 
-  /** With version and cost. Upstream writes version 2a. */
+  /** Generates a salt, prefixed with the version and cost. The version is 2a, as in upstream. */
   #newSalt(): string {
     return bcrypt.genSaltSync(this.#cost, "a");
   }
 
   #hashWith(password: string, salt: string): Promise<string> {
-    // For version 2a, the library takes the length modulo 256. One character more keeps a surrogate pair whole.
+    // The password is truncated here because the library takes its length modulo 256 for version 2a. The slice has one
+    // extra character so that it does not split a surrogate pair.
     const bytes = Buffer.from(password.slice(0, passwordBytesMax + 1)).subarray(0, passwordBytesMax);
     return this.#threads.run(() => bcrypt.hash(bytes, salt));
   }

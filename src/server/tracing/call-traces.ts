@@ -15,7 +15,7 @@ interface CallTracesOptions {
 const million = 1_000_000;
 const noParent = Buffer.alloc(0);
 
-/** Errors of the server, not of the request. */
+/** These codes mark a span as failed, because they indicate a fault of the server and not of the request. */
 const failures: ReadonlySet<number> = new Set([
   StatusCode.unknown,
   StatusCode.deadlineExceeded,
@@ -69,14 +69,14 @@ function toAttributes({ path, code }: CallReport, { peer }: ServerCall): SpanAtt
   };
 }
 
-/** `INVALID_ARGUMENT` */
+/** Formats a status code like `INVALID_ARGUMENT`. */
 function statusText(code: number): string {
   if (code === StatusCode.cancelled) return "CANCELLED";
   const name = statusNames[code] ?? String(code);
   return name.replace(/(?<=[a-z])(?=[A-Z])/g, "_").toUpperCase();
 }
 
-/** None for a unix socket. */
+/** Returns no attributes for a unix socket. */
 function addressAttributes(address: string, host: string, port: string): SpanAttributes {
   const parsed = parseHostPort(address);
   return parsed === undefined ? {} : { [host]: parsed.host, [port]: parsed.port };

@@ -36,7 +36,7 @@ export class Exporter {
   readonly #logLimiter: LogRateLimiter;
   readonly #queue: Span[] = [];
   #dropped = 0;
-  /** The pause after the last attempt; 0 if that one needs no retry. */
+  /** The delay before the next retry, or 0 if the last export needs no retry. */
   #retryMs = 0;
   #timer: Timer | undefined;
   #sending: Promise<void> | undefined;
@@ -58,7 +58,7 @@ export class Exporter {
     this.#schedule();
   }
 
-  /** Flushes the queued spans. */
+  /** Stops the exporter after one last attempt to send a batch of the queued spans. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
@@ -67,7 +67,7 @@ export class Exporter {
     this.#client.close();
   }
 
-  /** One message at a time: the next one follows when it has been accepted. */
+  /** Schedules the next export. Only one export is in flight at a time. */
   #schedule(): void {
     if (this.#isStopped || this.#sending !== undefined || this.#queue.length === 0) return;
     if (this.#retryMs === 0 && this.#queue.length >= tracingLimits.batchSpansMax) this.#send();

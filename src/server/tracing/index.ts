@@ -18,7 +18,7 @@ interface TracingOptions {
 
 export interface Tracing {
   readonly onCallEnd: NonNullable<CallHooks["onCallEnd"]>;
-  /** Flushes the queued spans. */
+  /** Stops tracing after one last attempt to send a batch of the queued spans. */
   stop(): Promise<void>;
 }
 

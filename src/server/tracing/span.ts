@@ -1,4 +1,3 @@
-/** Strings or integers. */
 export type SpanAttributes = Readonly<Record<string, string | number>>;
 
 /** A call, as the collector gets it. */
@@ -10,7 +9,7 @@ export interface Span {
   /** Empty for the first span of a trace. */
   readonly parentSpanId: Buffer;
   readonly name: string;
-  /** Since 1970. */
+  /** Nanoseconds since the Unix epoch. */
   readonly startNs: bigint;
   readonly endNs: bigint;
   readonly attributes: SpanAttributes;

@@ -16,7 +16,10 @@ const kinds: readonly (readonly [RegExp, MemoryKind])[] = [
   [/Maintenance\/Snapshot$/, "snapshots"],
 ];
 
-/** Renewals, compaction, health checks and an administrator's commands. Logins are what any client may send. */
+/**
+ * Lease renewals, compaction, health checks and administrative commands are essential. Authenticate is not, because any
+ * client may call it.
+ */
 const essential = /LeaseKeepAlive$|KV\/Compact$|\.Health\/|\.Cluster\/|\.Maintenance\/|\.Auth\/(?!Authenticate$)/;
 
 const classes = new Map<string, CallClass>();

@@ -27,14 +27,14 @@ export interface RejectedCall extends Pick<ServerCall, "path" | "metadata" | "pe
   readonly code: StatusCode;
 }
 
-/** Counts the messages of a call as they pass, as a stream may last for days. Sizes are without prefixes. */
+/** Counts messages as they pass, because a stream may last for days. Sizes exclude the message prefix. */
 export interface TrafficMeter {
   received(bytes: number): void;
   sent(bytes: number): void;
 }
 
 export interface CallHooks {
-  /** Such a request gets neither `onCallStart` nor `onCallEnd`. Its path is any text that the client chose. */
+  /** A rejected request gets neither `onCallStart` nor `onCallEnd`. Its path can be any text that the client chose. */
   readonly onCallRejected?: (call: RejectedCall) => void;
   readonly onCallStart?: (path: string) => void;
   /** Called once for each call. */
@@ -62,22 +62,25 @@ export interface CallHead {
 }
 
 /**
- * "client": it reset the stream, or the connection is lost. "deadline": the client's deadline has passed, and it was
- * sent that status. "server": `abort` was called.
+ * Why a call was cancelled. "client" means that the client reset the stream or the connection was lost, "deadline" that
+ * the client's deadline passed, and "server" that `abort` was called.
  */
 export type CancelReason = "client" | "deadline" | "server";
 
 /** A handler's view of its call. */
 export interface ServerCall {
-  /** `/etcdserverpb.KV/Put` */
+  /** The method's path, such as `/etcdserverpb.KV/Put`. */
   readonly path: string;
   readonly metadata: Metadata;
   readonly peer: Peer;
-  /** On the server's clock, a little after the client's; undefined: no deadline. */
+  /** The deadline on the server's clock, if the client set one. It is slightly later than the client's own. */
   readonly deadlineMs: MonotonicMs | undefined;
-  /** For what the handler keeps besides the request and queued responses. It is released when the call is closed. */
+  /**
+   * The handler reserves memory here for anything it keeps other than the request and queued responses. The reservation
+   * is released when the call is closed.
+   */
   readonly memory: Reservation;
-  /** Message bytes so far. */
+  /** The total size of the messages received so far. */
   readonly receivedBytes: number;
   /** The caller no longer waits for the response; sending does nothing. */
   readonly isCancelled: boolean;
@@ -89,19 +92,22 @@ export interface ServerCall {
   onClosed(listener: () => void): void;
   /** Ends the call with this error without waiting for its handler, which sees a cancellation. */
   abort(error: unknown): void;
-  /** The same as an AbortSignal, for interfaces that want one. */
+  /** Returns an AbortSignal that fires when the call is cancelled. */
   signal(): AbortSignal;
   /** Adds metadata to the head of the response; no effect once that is sent. */
   addHeader(pair: HeaderPair): void;
   /** Adds metadata to the trailers. */
   addTrailer(pair: HeaderPair): void;
-  /** The source of a large message had no data, and now has. */
+  /** Signals that the source of a large message has data again. */
   wake(): void;
 }
 
 const none: readonly HeaderPair[] = [];
 
-/** The part that all kinds of calls share: deadline, cancellation, metadata, completion. */
+/**
+ * The base class of unary and streaming calls, which handles the deadline, cancellation and metadata. A call ends only
+ * once, in `settle`, which also reports it to the hooks.
+ */
 export abstract class Call implements ServerCall {
   readonly deadlineMs: MonotonicMs | undefined;
   protected readonly stream: Http2Stream;
@@ -156,7 +162,7 @@ export abstract class Call implements ServerCall {
     return this.#cancelled !== undefined;
   }
 
-  /** Completed, failed or cancelled. */
+  /** Whether the call has completed, failed or been cancelled. */
   protected get isOver(): boolean {
     return this.#isOver;
   }
@@ -201,7 +207,7 @@ export abstract class Call implements ServerCall {
     this.stream.wake();
   }
 
-  // StreamReceiver, partly
+  // The part of StreamReceiver that all calls share
 
   onReset(): void {
     if (!this.#isOver) this.#cancel("client");
@@ -229,7 +235,7 @@ export abstract class Call implements ServerCall {
     this.#meter?.sent(bytes);
   }
 
-  /** Starts the deadline's timer: for calls that do not end in the tick in which they began. */
+  /** Starts the deadline timer. A call that ends in the tick in which it began does not need one. */
   protected armDeadline(): void {
     if (this.deadlineMs === undefined || this.#isOver || this.#deadlineTimer !== undefined) return;
     const leftMs = Math.max(0, this.deadlineMs - this.context.clock.monotonicMs());
@@ -304,7 +310,7 @@ export abstract class Call implements ServerCall {
     return new StatusError(StatusCode.unknown, "internal error");
   }
 
-  /** Without an error the client is gone and gets no status. */
+  /** Without `error`, no status is sent, because the client is gone. */
   #cancel(reason: CancelReason, error?: StatusError): void {
     if (this.#cancelled !== undefined) return;
     this.#cancelled = reason;

@@ -14,9 +14,9 @@ import { prefixBytes, writePrefix } from "./message-prefix.ts";
 import type { ServerMethod } from "./server-method.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
-/** Limit for requests that the method has not read. Beyond it the sender waits. */
+/** The sender waits while the method has more than this many bytes of unread requests. */
 const unreadBytesMax = 64 * 1024;
-/** Responses that a call may queue before its method must wait. */
+/** The method is told to wait when more than this many bytes of responses are queued. */
 const queuedBytesMax = 1024 * 1024;
 /** Bytes of a large response that are built at a time. */
 const sliceBytes = 64 * 1024;
@@ -28,14 +28,14 @@ export interface LocalHead extends Pick<CallHead, "metadata" | "timeoutMs"> {
 }
 
 /**
- * An encoded response. A large one is built while its slices are read, which must happen before the next response is
- * requested. If the call fails meanwhile, they end with its `StatusError`.
+ * An encoded response. A large response is built as its slices are read, and they must all be read before the next
+ * response is requested. If the call fails in between, the iteration throws the call's `StatusError`.
  */
 export type LocalResponse = Buffer | { readonly length: number; readonly slices: AsyncIterable<Buffer> };
 
 interface QueuedResponse {
   readonly response: LocalResponse;
-  /** What is charged for it. */
+  /** The bytes charged to the memory budget for this response. */
   readonly bytes: number;
   readonly onWritten: (() => void)[];
 }
@@ -45,7 +45,7 @@ type End = { readonly error: StatusError | undefined };
 /** The caller must call `cancel` when it is done with the call, however it ended. */
 export class LocalCall implements StreamHost {
   readonly peer: Peer;
-  /** There is no connection. */
+  /** This is always 0, because a local call has no connection. */
   readonly queuedBytes = 0;
   readonly #context: CallContext;
   readonly #memory: Reservation;
@@ -148,7 +148,7 @@ export class LocalCall implements StreamHost {
     assert(this.#source === undefined, "nothing is sent before a large response is complete");
     const [prefix, ...rest] = pieces;
     assert(prefix?.length === prefixBytes, "a message begins with its prefix");
-    // A prefix alone announces a source.
+    // A prefix without a body belongs to a large message, which follows through `sendSource`.
     if (this.#end === undefined && rest.length > 0) this.#push(Buffer.concat(rest));
   }
 
@@ -214,7 +214,7 @@ export class LocalCall implements StreamHost {
   }
 
   #push(response: LocalResponse): void {
-    // Of a large response, the caller holds a slice and what it makes of it.
+    // For a large response, the caller holds one slice and its converted form at a time.
     const bytes = Buffer.isBuffer(response) ? response.length : 2 * sliceBytes;
     this.#responses.push({ response, bytes, onWritten: [] });
     this.#responseBytes += bytes;

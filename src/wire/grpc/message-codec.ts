@@ -13,7 +13,10 @@ export interface MessageEncoder<T> {
 export interface MessageCodec<T> extends MessageEncoder<T> {
   /** May keep views of `bytes`. @throws if the bytes are not such a message */
   decode(bytes: Buffer, start: number, end: number): T;
-  /** Stricter than `decode`, for messages with strings. @default decode */
+  /**
+   * Like `decode`, but also rejects strings that are not valid UTF-8.
+   * @default decode
+   */
   decodeRequest?(bytes: Buffer, start: number, end: number): T;
   /** The memory that the objects of a decoded request take. A unary call is charged for it. @default 0 */
   decodedBytes?(message: T): number;

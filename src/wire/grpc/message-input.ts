@@ -3,16 +3,16 @@ import { decompressMessage } from "./gzip.ts";
 import { prefixBytes, prefixLength } from "./message-prefix.ts";
 import { StatusCode, StatusError } from "./status.ts";
 
-/** A request is held as it arrived, and once more in what the server makes of it, such as a log entry. */
+/** A request is in memory twice: as the received bytes, and in a derived form such as a log entry. */
 export const requestCopies = 2;
 
-/** What a waiting chunk takes besides its bytes: a client may send one byte per frame. */
+/** The memory overhead of a queued chunk. It is charged because a client may send one byte per frame. */
 const chunkBytes = 128;
 
 export interface MessageSink {
-  /** One message: `bytes[start..end)`, which never changes. If this throws, `onInputError` follows. */
+  /** Receives a message in `bytes[start..end)`, which never changes. If this throws, `onInputError` is called. */
   onMessage(bytes: Buffer, start: number, end: number): void;
-  /** The body has ended, and all its messages were delivered. `isCut`: it ended within another one. */
+  /** Called when the body has ended and all messages are delivered. `isCut` means that it ended inside a message. */
   onInputEnd(isCut: boolean): void;
   onInputError(error: unknown): void;
 }
@@ -48,10 +48,10 @@ interface Expected {
 }
 
 /**
- * Splits a request's body into messages. A message is reserved from the memory budget as a whole before it is read, so
- * half-read messages cannot block each other. While one waits, or the input is paused, the stream's window stays
- * closed. The first message stays reserved until the call ends, as handlers keep it; later ones only until they are
- * delivered.
+ * Splits a request's body into messages. The memory for a whole message is reserved before it is read, so half-read
+ * messages cannot block each other. While a message waits for memory or the input is paused, the stream's flow-control
+ * window is not replenished. The first message stays reserved until the call ends, because handlers keep it. Later
+ * messages are released as soon as they are delivered.
  */
 export class MessageInput {
   readonly #sink: MessageSink;
@@ -119,7 +119,7 @@ export class MessageInput {
     }
   }
 
-  /** Takes one step. False if that needs more of the body. */
+  /** Performs one parsing step. Returns false if more of the body has to arrive first. */
   #advance(): boolean {
     const expected = this.#expected;
     const chunk = this.#chunks.first;
@@ -223,7 +223,8 @@ export class MessageInput {
     this.#expected = undefined;
     memory.awaitClient(false);
     if (isCompressed) {
-      // Its size is known only now, and waiting would hold it outside the budget.
+      // The decompressed size is known only now. The call fails instead of waiting for memory, because the message
+      // would be held outside the budget during the wait.
       const message = decompressMessage(bytes.subarray(start, start + length), this.#options.maxBytes);
       if (!memory.tryGrow(requestCopies * message.length)) throw etcdError("RequestTooManyRequests");
       reservedBytes += requestCopies * message.length;

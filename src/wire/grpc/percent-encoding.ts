@@ -1,6 +1,9 @@
 const plain = /^[\x20-\x24\x26-\x7e]*$/;
 
-/** `grpc-message`: UTF-8 with everything but printable ASCII, and "%", as %XX (gRPC over HTTP/2, "Status-Message"). */
+/**
+ * Encodes a `grpc-message` value. "%" and all UTF-8 bytes other than printable ASCII become %XX (gRPC over HTTP/2,
+ * "Status-Message").
+ */
 export function percentEncode(text: string): string {
   if (plain.test(text)) return text;
   let encoded = "";

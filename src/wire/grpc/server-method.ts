@@ -19,13 +19,13 @@ export type UnaryHandler<Request, Response> = (
 export interface ResponseStream<Response> extends ServerCall {
   /** Sends the response's head now, for clients that wait for it; otherwise it is sent with the first message. */
   sendHead(): void;
-  /** False: the client is slower than the handler; wait for `onDrain` before sending much more. */
+  /** Returns false if the send queue is full. The handler should then wait for `onDrain` before it sends much more. */
   send(message: Response): boolean;
   /**
    * Like `send`, for an encoded message. Its pieces now belong to the call and must not change before they are written.
    */
   sendEncoded(pieces: readonly Buffer[]): boolean;
-  /** Sends a message in slices. Nothing else may be sent until its source is closed, which happens in any case. */
+  /** Sends a message in slices. Nothing else may be sent until the source is closed, which also happens on failure. */
   sendLarge(message: LargeMessage): void;
   /** `written` runs when everything sent so far has left the process; never if the call ends before. */
   onceWritten(written: () => void): void;

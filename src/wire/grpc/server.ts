@@ -108,7 +108,7 @@ export class GrpcServer implements RequestHandler {
     return this.#http2.connectionCount;
   }
 
-  /** Adds methods; only before the first connection. */
+  /** Adds methods. This must happen before the first connection is accepted. */
   addService(methods: readonly ServerMethod[]): this {
     for (const method of methods) {
       this.#methods.set(method.path, method);
@@ -132,7 +132,7 @@ export class GrpcServer implements RequestHandler {
     return this.#http2.stop();
   }
 
-  /** RequestHandler */
+  /** Implements `RequestHandler`. */
   onRequest(stream: Http2Stream, head: RequestHead, isLast: boolean): StreamReceiver {
     if (!(head.reading instanceof CachedClassification)) head.reading = new CachedClassification(this.#read(head));
     const { reading } = head.reading as CachedClassification;

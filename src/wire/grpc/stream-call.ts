@@ -38,7 +38,10 @@ export function streaming<Request, Response>(
   };
 }
 
-/** A method with one request and a stream of responses; the handler calls `end`. Its promise may only reject. */
+/**
+ * Creates a method with one request and a stream of responses. The handler must call `end`. A rejection of its promise
+ * fails the call, but fulfilling the promise does not end it.
+ */
 export function serverStreaming<Request, Response>(
   shape: MethodShape<Request, Response>,
   handle: ServerStreamHandler<Request, Response>,

@@ -42,7 +42,7 @@ interface UnaryMethod<Request, Response> {
 
 class UnaryCall<Request, Response> extends Call implements StreamReceiver, MessageSink {
   readonly #method: UnaryMethod<Request, Response>;
-  /** Not needed for a request that arrives in one frame. */
+  /** This is created lazily, because a request that arrives in one frame usually does not need it. */
   #input: MessageInput | undefined;
   /** The complete request; it is handled when the client has ended its body. */
   #bytes: Buffer | undefined;
@@ -88,7 +88,7 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver, Messa
 
   onDrain(): void {}
 
-  /** The client has ended the request; without a body if nothing arrived before. */
+  /** Called when the client has ended its request, which may have had no body. */
   onEnd(): void {
     this.#openInput().end();
   }
@@ -184,7 +184,8 @@ class UnaryCall<Request, Response> extends Call implements StreamReceiver, Messa
     const size = this.#method.response.size(response);
     if (!this.#checkSize(size)) return;
     const { stream } = this;
-    // A write has been applied by now. "Too many requests" would invite a retry; a timeout leaves the outcome open.
+    // A write has already been applied at this point. "Too many requests" would invite the client to repeat it, whereas
+    // a timeout tells the client that the outcome is unknown.
     if (size > smallCallBytes && !this.memory.canCharge(size)) throw etcdError("Timeout");
     this.countSent(size);
     if (this.head.isGzipped && size <= gzipBytesMax) {

@@ -37,7 +37,7 @@ export function hostRejection(
   };
 }
 
-/** @param origin the request's, if it has one */
+/** @param origin - the request's Origin header, if it has one */
 export function corsHeaders(
   rules: Pick<AccessRules, "corsOrigins">,
   origin: string | undefined,

@@ -1,13 +1,13 @@
 import type { Reservation } from "../../platform/base/index.ts";
 import type { HttpRequest } from "./http-handler.ts";
 
-/** A body is held as chunks, joined, and decoded. */
+/** A body is in memory three times: as its chunks, as their concatenation, and in decoded form. */
 const bodyCopies = 3;
 
 /** Reserves the memory for a request's body, or for one message of it, as it arrives. */
 export class BodyMemory {
   readonly #memory: Reservation;
-  /** Reserved with the first bytes, so that half-read bodies cannot block each other. */
+  /** The Content-Length. All of it is reserved with the first bytes, so half-read bodies cannot block each other. */
   #declaredBytes: number;
   #reservedBytes = 0;
 
@@ -31,12 +31,12 @@ export class BodyMemory {
     return this.#memory.grow(lackingBytes).then(() => this.#onReserved(lackingBytes));
   }
 
-  /** The body or the message has arrived. */
+  /** Called when the body or message has arrived completely. */
   complete(): void {
     this.#memory.awaitClient(false);
   }
 
-  /** The message is no longer held. */
+  /** Releases the memory of a message that is no longer held. */
   release(): void {
     this.#memory.shrink(this.#reservedBytes);
     this.#reservedBytes = this.#declaredBytes = 0;

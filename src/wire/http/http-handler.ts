@@ -6,12 +6,12 @@ import type { Peer } from "../http2/index.ts";
 /** A plain HTTP request, over HTTP/1.1 or HTTP/2. */
 export interface HttpRequest {
   readonly method: string;
-  /** Without the query. */
+  /** The path without the query. */
   readonly path: string;
   readonly query: URLSearchParams;
   /** The query as sent, without the question mark. */
   readonly rawQuery: string;
-  /** Names in lower case. */
+  /** The header names are in lower case. */
   readonly headers: ReadonlyMap<string, string>;
   /** The `Host` header or `:authority`, port included. */
   readonly host: string;
@@ -19,7 +19,7 @@ export interface HttpRequest {
   readonly peer: Peer;
   /** Chunks are Buffers. Handlers may leave it unread. */
   readonly body: Readable;
-  /** For what the handler keeps. It is released when the response is sent or dropped. */
+  /** The handler reserves memory here for what it keeps. It is released when the response is sent or dropped. */
   readonly memory: Reservation;
   /** The request represents an accepted websocket. Most of its headers are dropped. */
   readonly isWebsocket?: boolean;
@@ -59,7 +59,8 @@ export function isAborted(body: Readable): boolean {
 }
 
 /**
- * A streamed response has failed after its head, for example by a compaction. Only a disconnect can tell the client.
+ * Whether this is an expected failure of a call, such as a compaction, and not a bug. After the response's head has
+ * been sent, the client can only be told of it by aborting the response.
  */
 export function isCallError(error: unknown): boolean {
   return error instanceof EtcdError || error instanceof StatusError;

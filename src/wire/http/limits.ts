@@ -13,7 +13,7 @@ export const decodingLanes = [
   { aboveBytes: 256 * 1024, requestsMax: 2 },
   { aboveBytes: 4 * 1024, requestsMax: 8 },
 ] as const;
-/** Responses up to this size are sent whole, larger ones in pieces of it. */
+/** Responses up to this size are sent whole. Larger ones are sent in pieces of about this size. */
 export const pieceBytes = 64 * 1024;
 /** Time spent on JSON per event loop tick. */
 export const sliceMs = 2;
@@ -27,5 +27,5 @@ export const websocketMessageBytesMax = 64 * 1024 ** 2;
 
 /** A line of a JSON stream is collected up to this size, so that it can be sent as one HTTP/1.1 chunk. */
 export const wholeLineBytesMax = 64 << 20;
-/** What a request or a websocket takes besides its body and response: its parser, streams and generators. */
+/** The memory overhead of a request or websocket, for its parser, streams and generators. */
 export const requestStateBytes = 12 * 1024;

@@ -31,7 +31,7 @@ export interface ClusterReport {
   readonly isLearner: boolean;
   /** See `rateImpairment`. Release 1.0 does not report it. */
   readonly impairment?: number;
-  /** Log indexes. */
+  /** `committed` and `applied` are raft log indexes. */
   readonly committed: number;
   readonly applied: number;
   readonly revision: number;
@@ -83,7 +83,7 @@ function parseCount(value: unknown): number {
   throw new Error(`${JSON.stringify(value)} is not a count`);
 }
 
-/** Skips what cannot be dialled: one member's wrong URL must not hide the others. */
+/** Skips URLs that cannot be parsed, so that one member's invalid URL does not invalidate the whole report. */
 function parseUrls(value: unknown): string[] {
   if (!Array.isArray(value)) throw new Error(`${JSON.stringify(value)} is not a list of URLs`);
   return value.filter((url) => typeof url === "string" && URL.canParse(url));

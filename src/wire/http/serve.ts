@@ -32,7 +32,7 @@ import { wholeLines, writeLine } from "./whole-lines.ts";
 interface HeadTimeout {
   /** How long a client may take to send a request's head. */
   readonly timeoutMs: number;
-  /** How often Node checks that. */
+  /** The interval at which Node checks the timeout. */
   readonly checkMs: number;
 }
 
@@ -63,7 +63,7 @@ interface ServeOptions {
 }
 
 interface Http1Options extends ServeOptions {
-  /** For tests, as Node's server cannot use another clock. */
+  /** Tests can shorten the timeout here, because Node's server cannot use a fake clock. */
   readonly headTimeout?: HeadTimeout;
 }
 
@@ -97,7 +97,7 @@ export function http1Server(
       const { socket } = incoming;
       const memory = findAccount(socket).reserve({ drop: () => socket.destroy() }, "http");
       memory.charge(requestStateBytes + findReadAheadBytes(incoming));
-      // A whole response is still in the socket when `serve` returns.
+      // The reservation lasts until the response closes, because it may still be in the socket when `serve` returns.
       memory.retain();
       if (socket.destroyed) memory.close();
       else outgoing.once("close", () => memory.close());
@@ -202,7 +202,7 @@ async function callHandler(
   }
 }
 
-/** Node reads the start of a body before anybody asks for it. */
+/** Estimates how much of a body Node buffers before the handler reads it. */
 function findReadAheadBytes({ headers }: IncomingMessage): number {
   return Math.min(2 * pieceBytes, Number(headers["content-length"]) || 0);
 }
@@ -218,7 +218,7 @@ function discardRest(body: Readable, turns: Turns | undefined): void {
   body.resume();
 }
 
-/** Until it is served, a request counts as part of its connection. */
+/** The request uses its connection's memory reservation until the caller gives it one of its own. */
 function fromHttp1(incoming: IncomingMessage, onGone: HttpRequest["onGone"]): HttpRequest {
   const headers = new Map<string, string>();
   for (const [name, value] of Object.entries(incoming.headers)) {

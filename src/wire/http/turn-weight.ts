@@ -1,7 +1,10 @@
 import type { TurnWeight } from "../../platform/base/index.ts";
 import type { HttpRequest } from "./http-handler.ts";
 
-/** One HTTP/2 connection can begin thousands of requests in its own turn. It is heavy while it holds more than this. */
+/**
+ * Requests are scheduled as heavy while their connection holds more memory than this, because a single HTTP/2
+ * connection can start thousands of requests in one turn.
+ */
 const lightConnectionBytes = 256 * 1024;
 
 const essentialPaths = /^\/(health|livez|readyz)\b|\/lease\/keepalive$/;

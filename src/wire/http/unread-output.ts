@@ -8,7 +8,7 @@ export interface Output {
   readonly turns: Turns | undefined;
 }
 
-/** Charges output to a request until the client has read it, and it is the request's turn to produce more. */
+/** Charges output to the request's memory until the client has read it, and then waits for the request's next turn. */
 export async function whileUnread(
   read: Promise<void>,
   { memory, turns, bytes }: Output & { readonly bytes: number },

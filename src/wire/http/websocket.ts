@@ -72,7 +72,10 @@ export class Websockets {
   }
 }
 
-/** `ws` collects each message before it can be refused, so input is charged as it arrives, and until it is read. */
+/**
+ * Turns a websocket's messages into a request body. `ws` buffers a whole message before it can be rejected, so input is
+ * charged to the memory budget from its arrival until it is read.
+ */
 function createBody(
   websocket: WebSocket,
   { socket, memory, turns }: Output & { readonly socket: Duplex },
@@ -105,7 +108,8 @@ function createBody(
     memory.charge(data.length);
     websocket.pause();
   });
-  // Pings must not add up on an idle websocket. One between the fragments of a message does not release them.
+  // The bytes of a ping or pong are released, or they would accumulate on an idle websocket. Only that frame's bytes
+  // are released, because it may arrive between the fragments of a message.
   const onControl = ({ length }: Buffer): void => {
     const frameBytes = Math.min(arrivingBytes, length + controlHeadBytes);
     arrivingBytes -= frameBytes;

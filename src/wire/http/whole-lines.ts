@@ -29,7 +29,7 @@ export async function* wholeLines(
       const end = bytes.indexOf(newline, start) + 1 || bytes.length;
       parts.push(bytes.subarray(start, end));
       heldBytes += end - start;
-      // The parts are held until they have been joined.
+      // The size counts twice, because the parts and the joined line are in memory at the same time.
       const wantedBytes = 2 * (end - start);
       start = end;
       if (bytes[end - 1] === newline || heldBytes >= bytesMax || !memory.tryGrow(wantedBytes)) yield takeParts();

@@ -48,13 +48,13 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
   readonly #blocks: HeaderBlocks;
   readonly #resets: ResetPacer;
   /**
-   * The server has refused a stream and accepted no later one, for example because responses that a client does not
-   * read fill its queue.
+   * The last stream that the server refused, until it responds on a later one. A server may refuse streams because
+   * unread responses fill its queue.
    */
   #refusedId: number | undefined;
   #state: State = "greeting";
   #nextStreamId = 1;
-  /** Streams from here on have not been passed to the socket. */
+  /** Streams with this ID or a higher one have not been written to the socket, so the server cannot have seen them. */
   #unsentFromId = 1;
   #streamsMax = Number.POSITIVE_INFINITY;
   #isFlushDue = false;
@@ -108,7 +108,7 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
     return this.#streams.size;
   }
 
-  /** Grows whenever something arrives: a sign of life. */
+  /** The number of chunks received. An increase shows that the server is alive. */
   get receivedChunks(): number {
     return this.#receivedChunks;
   }
@@ -396,7 +396,7 @@ export class Http2ClientConnection implements FrameSink, SenderHost, StreamHost 
     }
   }
 
-  // Ends
+  // Closing streams and the connection
 
   /** The response is complete. A server that has not read the whole request does not need the rest. */
   #endRemote(stream: Exchange): void {

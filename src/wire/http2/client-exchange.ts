@@ -2,11 +2,11 @@ import type { ResponseHead } from "./response-head.ts";
 import { Http2Stream, type StreamHost, type StreamReceiver } from "./stream.ts";
 
 /**
- * Receives a response. `onReset` with REFUSED_STREAM: the server has not processed the request, so that any request may
- * be repeated. `onTrailers` is not called, as trailers come to `onHead`.
+ * Receives a response. `onReset` with REFUSED_STREAM means that the server has not processed the request, so it is safe
+ * to retry. `onTrailers` is never called, because trailers are passed to `onHead`.
  */
 export interface ResponseReceiver extends StreamReceiver {
-  /** The response's head, or its trailers. `isLast`: nothing follows. */
+  /** Receives the response's head or its trailers. `isLast` means that the response ends here. */
   onHead(head: ResponseHead, isLast: boolean): void;
   /** The response is malformed; `onReset` follows. */
   onViolation?(reason: string): void;

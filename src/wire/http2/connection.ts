@@ -20,7 +20,7 @@ import { findAccount } from "./socket-account.ts";
 import type { Http2Stream } from "./stream.ts";
 import { ConnectionTimeouts } from "./timeouts.ts";
 
-/** The same for all connections of a server. */
+/** The options that all connections of a server share. */
 export interface ConnectionOptions {
   readonly clock: Clock;
   readonly limits: Http2Limits;
@@ -30,16 +30,16 @@ export interface ConnectionOptions {
   readonly onInternalError: OnInternalError;
   readonly firstHeads: FirstHeads<RequestHead>;
   readonly keepalive: KeepaliveOptions;
-  /** 2^32-1: limited only by `limits.openStreams`, and not announced to the client. */
+  /** The value 2^32-1 is not announced to the client. Only `limits.openStreams` applies in that case. */
   readonly maxConcurrentStreams: number;
   /** Called once, when the socket is closed. `error` says which rule or limit the peer broke, if it did. */
   readonly onClosed: (connection: Http2Connection, error: ConnectionError | undefined) => void;
 }
 
 /**
- * "open": accepts new streams. "leaving": the client was told to open no more; "draining": the final GOAWAY is sent and
- * open streams finish. "closing": the last bytes are passed to the socket, input is ignored. "closed": the socket is
- * closed.
+ * An "open" connection accepts new streams. It is "leaving" after the first GOAWAY has told the client to open no more,
+ * and "draining" after the final GOAWAY, while open streams finish. While "closing", it writes its last bytes and
+ * ignores input. It is "closed" when its socket is.
  */
 type ConnectionState = "open" | "leaving" | "draining" | "closing" | "closed";
 
@@ -52,7 +52,10 @@ function protocolError(message: string): ConnectionError {
   return new ConnectionError(ErrorCode.protocolError, message);
 }
 
-/** One client's HTTP/2 connection, from its SETTINGS on: the preface was read before. */
+/**
+ * The server side of an HTTP/2 connection whose preface has already been read. It handles connection-level frames,
+ * timeouts and shutdown. `Requests` handles the frames of streams, and `Sender` handles the output.
+ */
 export class Http2Connection implements FrameSink, SenderHost, PacedInput {
   readonly peer: Peer;
   readonly #socket: Duplex;
@@ -70,7 +73,7 @@ export class Http2Connection implements FrameSink, SenderHost, PacedInput {
   #error: ConnectionError | undefined;
   #hasSettings = false;
   #isReading = false;
-  /** What `#memory` has for unfinished input, and for output in the socket. */
+  /** The bytes currently charged to `#memory` for unprocessed input, and for output buffered in the socket. */
   #inputBytes = 0;
   #backlogBytes = 0;
   #isFlushDue = false;
@@ -311,7 +314,7 @@ export class Http2Connection implements FrameSink, SenderHost, PacedInput {
     return read;
   }
 
-  /** The client sends nothing more. */
+  /** Called when the client has closed its side of the socket. */
   readonly #onEnd = (): void => {
     const { turns } = this.#options;
     if (turns.admits()) this.#hangUp();
@@ -335,7 +338,7 @@ export class Http2Connection implements FrameSink, SenderHost, PacedInput {
     this.#sender.flush();
     this.#countMemory();
     if (this.#sender.isCongested === wasCongested) return;
-    // Any flush may find that the congestion is over, not only that after "drain": the socket sends its writes in turn.
+    // The socket completes its writes one by one, so any flush may find the congestion over, even before "drain".
     if (!wasCongested) this.#socket.pause();
     else if (!this.#pacer.isWaiting) this.#socket.resume();
   }
@@ -377,7 +380,7 @@ export class Http2Connection implements FrameSink, SenderHost, PacedInput {
     this.#options.onClosed(this, this.#error);
   };
 
-  // Closing
+  // Opening and closing
 
   #sendOpening(): void {
     const limits = this.#limits;
@@ -438,7 +441,7 @@ export class Http2Connection implements FrameSink, SenderHost, PacedInput {
   sweep(): void {
     if (this.#state === "closed") return;
     this.#floods.leak();
-    // A small backlog ends without an event.
+    // The socket emits no "drain" for a small backlog, so the memory is recounted here.
     this.#countMemory();
     this.#timeouts.sweep();
     if (this.#state === "closing") {
@@ -454,7 +457,7 @@ export class Http2Connection implements FrameSink, SenderHost, PacedInput {
     }
   }
 
-  /** Half a frame, no SETTINGS, or silence. */
+  /** Checks the timeouts for an incomplete frame, for missing SETTINGS and for a silent client. */
   #sweepInput(): void {
     const unfinished = this.#requests.unfinishedBlock ?? this.#reader.unfinishedFrame;
     const silence = this.#timeouts.checkInput({ hasSettings: this.#hasSettings, unfinished });
@@ -462,7 +465,7 @@ export class Http2Connection implements FrameSink, SenderHost, PacedInput {
     else if (silence === "ping") this.#sender.control(FrameType.ping, 0, keepalivePing);
   }
 
-  /** Output that the peer does not accept: a socket that does not drain, and streams without a window. */
+  /** Checks the timeouts for a socket that does not drain, and for streams that cannot send. */
   #sweepOutput(): void {
     this.#timeouts.checkOutput({ hasBacklog: this.#socket.writableNeedDrain, sentFrames: this.#sender.sentFrames });
     for (const stream of [...this.#sender.waitingStreams()]) {

@@ -2,8 +2,8 @@ import { ConnectionError, ErrorCode } from "./error-code.ts";
 import type { Http2Limits } from "./limits.ts";
 
 /**
- * Limits how often a client may send frames that cost the server something but do nothing useful. All methods but
- * `leak` count one.
+ * Limits how often a client may send frames that cause work but achieve nothing. Every method except `leak` counts one
+ * such frame.
  * @throws {ConnectionError} ENHANCE_YOUR_CALM when the limit is exceeded
  */
 export class FloodGuard {
@@ -27,22 +27,22 @@ export class FloodGuard {
     this.#idleFrames = Math.max(0, this.#idleFrames - this.#limits.idleFramesPerSecond);
   }
 
-  /** SETTINGS or PING. */
+  /** Counts a SETTINGS or PING frame. */
   control(): void {
     if (++this.#controls > this.#limits.controlBurst) throw tooMany("SETTINGS or PING frames");
   }
 
-  /** A stream is reset because of a client error, or before its request was complete. */
+  /** Counts a stream that is reset because of a client error, or before its request was complete. */
   reset(): void {
     if (++this.#resets > this.#limits.resetBurst) throw tooMany("stream resets");
   }
 
-  /** A request is cancelled before its response, for example after a timeout. */
+  /** Counts a request that is cancelled before its response, for example after a timeout. */
   cancel(): void {
     if (++this.#cancels > this.#limits.cancelBurst) throw tooMany("cancelled requests");
   }
 
-  /** A frame without content. */
+  /** Counts a frame that has no effect. */
   idleFrame(): void {
     if (++this.#idleFrames > this.#limits.idleFrameBurst) {
       throw tooMany("frames without effect");

@@ -3,13 +3,13 @@ import { frameHeaderBytes, uint24, uint31 } from "./frame.ts";
 
 export interface FrameSink {
   /**
-   * One whole frame: its payload is `bytes[start..end)`. The bytes never change, so the sink may keep views of them
-   * (which keep the whole chunk in memory). Returns false to read no further.
+   * Receives a whole frame with its payload in `bytes[start..end)`. The bytes never change, so the sink may keep views
+   * of them, although a view keeps the whole chunk in memory. Returning false stops the reader.
    */
   onFrame(type: number, flags: number, streamId: number, bytes: Buffer, start: number, end: number): boolean;
 }
 
-/** Splits socket chunks into frames. Frames within a chunk are not copied; one that spans chunks is, once. */
+/** Splits socket chunks into frames. A frame is copied only if it spans chunks. */
 export class FrameReader {
   readonly #sink: FrameSink;
   readonly #frameBytes: number;
@@ -21,7 +21,7 @@ export class FrameReader {
   #payload: Buffer | undefined;
   #payloadFilled = 0;
 
-  /** `frameBytes`: the largest payload accepted. */
+  /** @param frameBytes - the largest payload that is accepted */
   constructor(sink: FrameSink, frameBytes: number) {
     this.#sink = sink;
     this.#frameBytes = frameBytes;

@@ -9,7 +9,7 @@ interface CachedHead<Head> {
 
 /** Number of heads cached per connection; a client repeats a handful of methods. A power of two. */
 const cachedHeads = 16;
-/** Longer blocks contain literals that rarely repeat. */
+/** Longer header blocks are not cached, because they contain literals that rarely repeat. */
 const cachedBlockBytes = 256;
 
 /** FNV-1a over the block, reduced to the number of slots. */

@@ -13,7 +13,7 @@ export class HeaderAssembly {
   readonly #pieces: Buffer[] = [];
   #bytes = 0;
 
-  /** `isLast`: the HEADERS frame had END_STREAM. */
+  /** `frame.isLast` says whether the HEADERS frame had the END_STREAM flag. */
   constructor(limits: AssemblyLimits, frame: { streamId: number; isLast: boolean }) {
     this.#limits = limits;
     this.streamId = frame.streamId;

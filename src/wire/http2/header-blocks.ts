@@ -4,7 +4,7 @@ import { paddingBytes } from "./frame-fields.ts";
 import { HeaderAssembly } from "./header-assembly.ts";
 import type { Http2Limits } from "./limits.ts";
 
-/** `bytes[start..end)` */
+/** A header block, located at `bytes[start..end)`. */
 export interface BlockBytes {
   readonly bytes: Buffer;
   readonly start: number;

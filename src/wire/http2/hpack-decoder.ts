@@ -16,7 +16,7 @@ export interface HeaderList {
   readonly fields: readonly HeaderField[];
   /** RFC 9113 section 6.5.2: sum of name + value + 32. Includes fields left out if `isTooLarge`. */
   readonly bytes: number;
-  /** Over the limit: `fields` is truncated, but the dynamic table was updated with the whole block. */
+  /** Whether the list exceeds the limit. `fields` is then truncated, but the dynamic table is still fully updated. */
   readonly isTooLarge: boolean;
 }
 
@@ -47,7 +47,7 @@ class DynamicTable {
     return this.#ring[(this.#newest + length - index) % length];
   }
 
-  /** Oldest first. */
+  /** Returns the fields, oldest first. */
   fields(): readonly HeaderField[] {
     return Array.from({ length: this.#count }, (_, n) => this.at(this.#count - 1 - n)!);
   }
@@ -104,7 +104,7 @@ function compressionError(message: string): ConnectionError {
 
 const noBytes = Buffer.alloc(0);
 
-/** One per connection and direction; blocks must be decoded in the order they arrived. */
+/** Decodes the header blocks of one connection. They share a dynamic table, so they must be decoded in order. */
 export class HpackDecoder {
   readonly #limits: HpackLimits;
   readonly #table: DynamicTable;
@@ -224,5 +224,5 @@ export class HpackDecoder {
   }
 }
 
-/** Buffer for decoding strings, one at a time; never larger than a header block may make it. */
+/** All decoders share this buffer for Huffman strings. The limit on header blocks bounds its size. */
 let scratch: Buffer = Buffer.allocUnsafeSlow(4096);

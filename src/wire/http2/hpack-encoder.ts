@@ -18,7 +18,7 @@ export class ConstantHeaders {
   }
 }
 
-/** For the block being written, one at a time: thousands of idle connections need no buffer of their own. */
+/** All encoders share this buffer for the block being written, so that idle connections need none of their own. */
 let scratch: Buffer = Buffer.allocUnsafeSlow(4096);
 
 /** Names are lower case; names and values are latin1, one char per byte. */
@@ -39,7 +39,7 @@ export class HpackEncoder {
   #isSizeUpdateDue = false;
   #at = 0;
 
-  /** `tableBytes`: the maximum that this side uses, at most RFC 7541's default of 4096. */
+  /** @param tableBytes - the largest dynamic table that this side uses, at most RFC 7541's default of 4096 */
   constructor(tableBytes: number) {
     this.#ownTableBytes = tableBytes;
     this.#tableBytesMax = tableBytes;
@@ -56,7 +56,7 @@ export class HpackEncoder {
     this.#isSizeUpdateDue = true;
   }
 
-  /** The block is valid until the next call, of any encoder. */
+  /** The returned block is only valid until the next `encode` call on any encoder, because they share a buffer. */
   encode(headers: OutgoingHeaders): Buffer {
     if (!(headers instanceof ConstantHeaders)) return this.#encodeFields(headers, false);
     const known = this.#blocks[headers.slot];

@@ -1,13 +1,13 @@
 import type { Duplex } from "node:stream";
 import type { Clock, MonotonicMs, Turns } from "../../platform/base/index.ts";
 
-/** A frame counts as one more frame per this many bytes: it may hold a transaction of a hundred puts. */
+/** A frame counts once more for each multiple of this size, because a large frame may hold a hundred puts. */
 const countedFrameBytes = 512;
 /** A connection's turn also ends after this time, as one small request may take a millisecond to serve. */
 const turnMs = 2;
 /** The clock is read once per this many frames. */
 const framesPerCheck = 4;
-/** An essential connection keeps its rank while its turn leaves no more than this unread: about 170 lease renewals. */
+/** An essential connection keeps its priority while a turn leaves at most this much unread, about 170 renewals. */
 const essentialBytesMax = 4 * 1024;
 
 export interface PacedInput {
@@ -28,7 +28,10 @@ interface PacerOptions {
   readonly turnFrames: number;
 }
 
-/** Decides when a connection's input is read: in turns, between those of other connections. */
+/**
+ * Decides when a connection's input is processed. Connections take turns, each limited in frames and in time, so that
+ * one busy client cannot starve the others.
+ */
 export class InputPacer {
   readonly #input: PacedInput;
   readonly #socket: Duplex;
@@ -71,7 +74,8 @@ export class InputPacer {
     }
     this.#unread.push(chunk);
     this.#unreadBytes += chunk.length;
-    // Pausing takes two system calls, which a client that sends one request at a time need not cost.
+    // Pausing costs two system calls, so it happens only when a second chunk arrives during the wait. A client that
+    // sends one request at a time never causes it.
     if (this.#isWaiting) this.#socket.pause();
     else this.#awaitTurn();
   }
@@ -126,9 +130,7 @@ export class InputPacer {
     if (!this.#isWaiting && !this.#input.isCongested) this.#socket.resume();
   }
 
-  /**
-   * Resets the count in the next tick. Not called after only a few frames, as that would cost more than reading them.
-   */
+  /** Refills the frame allowance in the next tick. After only a few frames, that would cost more than reading them. */
   #resetSoon(): void {
     if (this.#isResetDue) return;
     this.#isResetDue = true;

@@ -7,7 +7,7 @@ import type { Logger } from "../../platform/base/index.ts";
  */
 export type OnInternalError = (error: unknown, path?: string) => void;
 
-/** For servers without metrics. */
+/** Returns a handler that only logs the error, for servers that have no metrics. */
 export function logInternalErrors(logger: Pick<Logger, "error">): OnInternalError {
   return (error, path) => {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -15,7 +15,7 @@ export function logInternalErrors(logger: Pick<Logger, "error">): OnInternalErro
   };
 }
 
-/** For owners that give no `OnInternalError`: the error becomes an uncaught exception, so it is never lost. */
+/** The default `OnInternalError`. It rethrows the error as an uncaught exception, so that the error is never lost. */
 export const throwLater: OnInternalError = (error) =>
   queueMicrotask(() => {
     throw error;

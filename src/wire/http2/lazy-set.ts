@@ -17,7 +17,6 @@ export class LazySet<T> implements Iterable<T> {
     this.#members.add(member);
   }
 
-  /** False if it was not there. */
   delete(member: T): boolean {
     return this.#members?.delete(member) === true;
   }

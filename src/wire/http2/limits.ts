@@ -4,40 +4,42 @@ const kib = 1024;
 const mib = 1024 * kib;
 
 /**
- * All limits of the engine. They bound what a peer can make this process hold or do; past one, the stream or the
- * connection ends with the named error. "Burst" and "per second" are a leaky bucket: a burst is allowed at once, then
- * the sustained rate.
+ * The limits of the HTTP/2 implementation, which bound the memory and work that a peer can cause. If a limit is
+ * exceeded, the stream or connection ends with the error code named in parentheses. Each pair of `...Burst` and
+ * `...PerSecond` configures a leaky bucket with that capacity and sustained rate.
  */
 export interface Http2Limits {
   /** How often time-based limits are checked; also the resolution of every `...Seconds` below. */
   readonly sweepMs: number;
-  /** From accept to the end of the client preface and its SETTINGS; TLS handshakes come before. */
+  /** The timeout for the client preface, and again for the client's SETTINGS. The TLS handshake is not included. */
   readonly prefaceSeconds: number;
-  /** For the rest of a frame or header block: slow-loris. PROTOCOL_ERROR. */
+  /** The timeout for completing a frame or header block, which stops slowloris attacks (PROTOCOL_ERROR). */
   readonly partialFrameSeconds: number;
-  /** Pending output of which the peer accepts nothing (zero window, or a TCP peer that does not read). */
+  /** The timeout for a peer that accepts no output, because its window is zero or it does not read the socket. */
   readonly sendStallSeconds: number;
-  /** From GOAWAY after an error to the forced close of the socket. */
+  /** How long to wait for the peer to acknowledge a shutdown, or to close its side after the final GOAWAY. */
   readonly lingerSeconds: number;
-  /** Largest frame payload accepted; RFC 9113's default, which is also all that gRPC clients send. FRAME_SIZE_ERROR. */
+  /** The largest frame payload accepted. gRPC clients do not exceed RFC 9113's default (FRAME_SIZE_ERROR). */
   readonly frameBytes: number;
   /**
-   * Sum of name + value + 32 per field (RFC 9113 6.5.2): room for tokens; grpc-go's limit is 16 MiB. Rejected with 431.
+   * The maximum size of a header list, counted as name + value + 32 per field (RFC 9113 6.5.2). It leaves room for auth
+   * tokens, although grpc-go allows 16 MiB. Larger lists are rejected with status 431.
    */
   readonly headerListBytes: number;
-  /** Compressed header block over all its frames; larger than `headerListBytes` so that 431 can be sent. */
+  /** The maximum size of a compressed header block. It exceeds `headerListBytes` so that a 431 can still be sent. */
   readonly headerBlockBytes: number;
-  /** CONTINUATION frames per header block (CVE-2024-27316 class). ENHANCE_YOUR_CALM. */
+  /** The maximum number of CONTINUATION frames per header block, against CVE-2024-27316 (ENHANCE_YOUR_CALM). */
   readonly continuationFrames: number;
   /** Dynamic table size allowed to the peer's encoder, and the maximum for the local encoder; RFC 7541's default. */
   readonly headerTableBytes: number;
   /**
-   * Open streams, whatever `maxConcurrentStreams` allows: they all end in one tick if the socket does. REFUSED_STREAM.
+   * The maximum number of open streams, even if `maxConcurrentStreams` allows more. It is limited because all streams
+   * end in a single tick when the socket closes (REFUSED_STREAM).
    */
   readonly openStreams: number;
-  /** Receive window of a connection. A server returns it as the bytes arrive. FLOW_CONTROL_ERROR. */
+  /** The receive window of a connection. A server replenishes it as the bytes arrive (FLOW_CONTROL_ERROR). */
   readonly connectionWindowBytes: number;
-  /** Receive window of a stream: unread request bytes of one stream. FLOW_CONTROL_ERROR. */
+  /** The receive window of a stream, which bounds its unread bytes (FLOW_CONTROL_ERROR). */
   readonly streamWindowBytes: number;
   /** Response bytes queued on one stream beyond which its producer is told to wait for `onDrain`. */
   readonly streamQueuedBytes: number;
@@ -48,24 +50,31 @@ export interface Http2Limits {
   /** Frames read before yielding to the event loop: a client may send thousands of small requests at once. */
   readonly turnFrames: number;
   /**
-   * Streams reset by the peer before their request was complete, or by the server because of a peer error
-   * (CVE-2023-44487, CVE-2025-8671). ENHANCE_YOUR_CALM.
+   * Limits the streams that the peer resets before their request is complete, or that the server resets because of a
+   * peer error. See CVE-2023-44487 and CVE-2025-8671 (ENHANCE_YOUR_CALM).
    */
   readonly resetBurst: number;
   readonly resetsPerSecond: number;
   /**
-   * Complete requests that the peer cancels before the response: as many as may be open, since their deadlines may be
-   * the same. Streams reset after a response do not count. ENHANCE_YOUR_CALM.
+   * Limits the complete requests that the peer cancels before their response. The burst equals `openStreams`, because
+   * all requests may have the same deadline. Resets of open streams whose response has begun do not count
+   * (ENHANCE_YOUR_CALM).
    */
   readonly cancelBurst: number;
   readonly cancelsPerSecond: number;
-  /** PING and SETTINGS frames, which the server must acknowledge (CVE-2019-9512, CVE-2019-9515). ENHANCE_YOUR_CALM. */
+  /**
+   * Limits PING and SETTINGS frames, which the server must acknowledge. See CVE-2019-9512 and CVE-2019-9515
+   * (ENHANCE_YOUR_CALM).
+   */
   readonly controlBurst: number;
   readonly controlsPerSecond: number;
-  /** Frames without effect: empty DATA, PRIORITY, frames on closed streams (CVE-2019-9518). ENHANCE_YOUR_CALM. */
+  /**
+   * Limits frames without effect, such as empty DATA, PRIORITY and frames on closed streams. See CVE-2019-9518
+   * (ENHANCE_YOUR_CALM).
+   */
   readonly idleFrameBurst: number;
   readonly idleFramesPerSecond: number;
-  /** Ids of streams reset by the server, remembered to distinguish late frames from protocol errors. */
+  /** How many IDs of reset streams the server remembers, to distinguish late frames from protocol errors. */
   readonly rememberedResets: number;
 }
 

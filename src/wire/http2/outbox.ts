@@ -5,14 +5,15 @@ const slabBytes = 64 * 1024;
  * Buffers from this size on are passed to the socket without a copy; smaller ones are copied next to their neighbours.
  */
 const appendBytesMin = 8 * 1024;
-/** Up to this size, scattered pieces are joined in one write: cheaper than a vector of them. */
+/** Up to this total size, pieces are copied into one buffer, which is cheaper than a `writev`. */
 const joinBytesMax = 16 * 1024;
 
 const nothing: Buffer = Buffer.alloc(0);
 
 /**
- * Output memory shared by all connections of a server, so that idle ones use none. Its bytes are written only once, so
- * buffers still held by a socket never change. A full slab is left to the holders of its pieces.
+ * An output buffer that all connections of a server share, so that idle connections need none. Each byte is written
+ * only once, so the views that a socket still holds never change. A full buffer is replaced, and is garbage collected
+ * when its last view is gone.
  */
 export class Slab {
   bytes: Buffer = Buffer.allocUnsafeSlow(slabBytes);
@@ -100,7 +101,7 @@ export class Outbox {
     else writeVector(socket, pieces);
   }
 
-  /** Drops everything: the socket is closed. */
+  /** Drops all pending output after the socket has closed. */
   clear(): void {
     this.#pieces = [];
     this.#written = [];
@@ -108,7 +109,7 @@ export class Outbox {
     this.#pendingBytes = 0;
   }
 
-  /** Like the other flush, with an empty write at the end, which completes when everything before it is written. */
+  /** Flushes and appends an empty write, whose callback runs when everything before it has been written. */
   #flushWithCallbacks(socket: Duplex): void {
     const heard = this.#written;
     this.#written = [];

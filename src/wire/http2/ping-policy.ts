@@ -9,12 +9,9 @@ export interface KeepaliveOptions {
   readonly minTimeMs: number;
   /** Whether `minTimeMs` also applies to pings without open streams, instead of two hours. */
   readonly permitWithoutStream: boolean;
-  /** A connection silent for this long is pinged; 0: never. etcd's --grpc-keepalive-interval. */
+  /** A connection that is silent for this long is pinged (--grpc-keepalive-interval). 0 disables these pings. */
   readonly intervalMs: number;
-  /**
-   * If nothing arrives within this time after such a ping, the connection is closed; 0: never. etcd's
-   * --grpc-keepalive-timeout.
-   */
+  /** The connection is closed if nothing arrives this long after a ping (--grpc-keepalive-timeout). 0 disables this. */
   readonly timeoutMs: number;
 }
 
@@ -38,7 +35,7 @@ export class PingPolicy {
     this.#options = options;
   }
 
-  /** Call this for every ping. False: the client pings too often and must be disconnected with `too_many_pings`. */
+  /** Records a ping. Returns false if the client pings too often and must be disconnected with `too_many_pings`. */
   allows(nowMs: MonotonicMs, since: { hasSent: boolean; hasStreams: boolean }): boolean {
     const lastMs = this.#lastPingMs;
     this.#lastPingMs = nowMs;

@@ -8,7 +8,7 @@ interface PrefaceOptions {
   readonly onHttp2: (rest: Buffer) => void;
   /** The socket uses another protocol; all its bytes can still be read from it. */
   readonly onOther: () => void;
-  /** Called once in any case, before the others. */
+  /** Called once, before `onHttp2` or `onOther`, or when the socket closes first. */
   readonly onDone: () => void;
 }
 

@@ -6,7 +6,8 @@ interface WindowSender {
 }
 
 /**
- * How much a client may still send on all streams together (RFC 9113 section 5.2). Returned in quarters of the whole.
+ * The connection-level receive window (RFC 9113 section 5.2). A WINDOW_UPDATE is sent whenever a quarter of the window
+ * has been consumed.
  */
 export class ReceiveWindow {
   readonly #wholeBytes: number;
@@ -20,7 +21,10 @@ export class ReceiveWindow {
     this.#sender = sender;
   }
 
-  /** The client has sent this much. @throws {ConnectionError} FLOW_CONTROL_ERROR if that is more than allowed */
+  /**
+   * Deducts received bytes from the window.
+   * @throws {ConnectionError} FLOW_CONTROL_ERROR if they exceed it
+   */
   take(bytes: number): void {
     this.#leftBytes -= bytes;
     if (this.#leftBytes >= 0) return;

@@ -16,7 +16,7 @@ export class RequestHead {
   readonly contentLength: number | undefined;
   /** All regular fields, in order. */
   readonly fields: readonly HeaderField[];
-  /** RFC 9113 section 6.5.2 size. */
+  /** The size of the header list, as defined in RFC 9113 section 6.5.2. */
   readonly bytes: number;
   /**
    * For the layer above: its interpretation of this head, cached so that equal header blocks are interpreted only once.

@@ -17,7 +17,6 @@ import { checkTrailers, type RequestHead, readRequestHead } from "./request-head
 import type { Sender } from "./sender.ts";
 import { Http2Stream, type InPlaceBody, type PullSource, type StreamHost, type StreamReceiver } from "./stream.ts";
 
-/** Handles requests. */
 export interface RequestHandler {
   /**
    * A request's header block is complete. The returned receiver gets the rest; if `isLast` there is no body, and only a
@@ -27,7 +26,7 @@ export interface RequestHandler {
 }
 
 interface RequestsHost {
-  /** The last stream of a connection that accepts no more has ended. */
+  /** Called when the last open stream has ended after `refuseMore`. */
   onDrained(): void;
 }
 
@@ -44,7 +43,7 @@ interface RequestsOptions {
   readonly onInternalError: OnInternalError;
 }
 
-/** What an open stream and its call take, besides headers and messages. */
+/** The memory overhead of an open stream and its call, excluding headers and messages. */
 const streamBytes = 3 * 1024;
 
 const headersTooLarge = new ConstantHeaders([[":status", "431"]]);
@@ -54,8 +53,8 @@ function protocolError(message: string): ConnectionError {
 }
 
 /**
- * The streams of a connection: what the client sends on them, and who receives it. An exception in a receiver resets
- * only its stream.
+ * Manages the streams of a server connection. It validates their frames, enforces flow control, and passes the content
+ * to each stream's receiver. An exception in a receiver resets only its own stream.
  */
 export class Requests implements StreamHost {
   readonly peer: Peer;
@@ -75,7 +74,7 @@ export class Requests implements StreamHost {
   readonly #window: ReceiveWindow;
   #assembly: HeaderAssembly | undefined;
   #lastStreamId = 0;
-  /** Later streams are not accepted any more: the final GOAWAY named this one. */
+  /** The last stream ID in the final GOAWAY. Streams with a higher ID are ignored. */
   #refuseAfterId = Number.MAX_SAFE_INTEGER;
 
   constructor(options: RequestsOptions) {
@@ -107,7 +106,7 @@ export class Requests implements StreamHost {
     return this.#assembly !== undefined;
   }
 
-  /** Identifies that header block. */
+  /** An object that identifies the unfinished header block, if there is one. */
   get unfinishedBlock(): object | undefined {
     return this.#assembly;
   }
@@ -163,7 +162,8 @@ export class Requests implements StreamHost {
 
   onData(flags: number, streamId: number, bytes: Buffer, start: number, end: number): void {
     const frameBytes = end - start;
-    // The streams' windows and the memory budget limit the input. So streams that wait cannot block the others.
+    // The connection window is replenished immediately, so that waiting streams cannot block the others. The streams'
+    // own windows and the memory budget limit the input.
     this.#window.take(frameBytes);
     this.#window.consume(frameBytes);
     if ((flags & Flag.padded) !== 0) {
@@ -208,15 +208,15 @@ export class Requests implements StreamHost {
   }
 
   /**
-   * The client has accepted no bytes of this stream for long, although there are some to send. After INTERNAL_ERROR
-   * clients resume their watches, after ENHANCE_YOUR_CALM they do not; REFUSED_STREAM would repeat a put that was
-   * executed.
+   * Resets a stream whose client has accepted no output for too long. The code is INTERNAL_ERROR because clients then
+   * resume their watches, which they do not after ENHANCE_YOUR_CALM. REFUSED_STREAM would make them repeat a put that
+   * was already executed.
    */
   failStalled(stream: Http2Stream): void {
     this.#fail(stream, ErrorCode.internalError);
   }
 
-  /** The code that serves this stream has thrown. */
+  /** Resets a stream whose handler has thrown. */
   failInternally(stream: Http2Stream, error: unknown, path?: string): void {
     if (!(error instanceof EtcdError)) this.#onInternalError(error, path);
     if (stream.isClosed) return;
@@ -299,7 +299,7 @@ export class Requests implements StreamHost {
     return this.#account.reserve(stream, "http");
   }
 
-  /** See `failStalled` for the code. */
+  /** Resets a stream at the request of the memory budget. `failStalled` explains the choice of error code. */
   drop(stream: Http2Stream): void {
     if (stream.isClosed) return;
     this.#sendReset(stream.id, ErrorCode.internalError);

@@ -4,9 +4,9 @@ import type { Http2Limits } from "./limits.ts";
 const intervalMs = 1_000;
 
 /**
- * Delays resets of unfinished requests to half of what a `FloodGuard` allows. A server closes a connection with too
- * many, and on a shared connection one client's resets would then fail the requests of all. The queue is no longer than
- * the streams that the server has open.
+ * Limits the rate at which a client resets unfinished requests to half of what a `FloodGuard` allows. A server closes a
+ * connection that has too many resets, so on a shared connection one client could otherwise fail the requests of all.
+ * The queue is bounded by the number of streams that are open at the server.
  */
 export class ResetPacer {
   readonly #clock: Pick<Clock, "after">;
@@ -21,7 +21,7 @@ export class ResetPacer {
     this.#limits = limits;
   }
 
-  /** Streams that are still open at the server. */
+  /** The number of delayed resets. The server still counts their streams as open. */
   get waitingCount(): number {
     return this.#waiting.length;
   }
@@ -33,7 +33,7 @@ export class ResetPacer {
     this.#sendDue();
   }
 
-  /** The connection is closed. */
+  /** Drops the delayed resets after the connection has closed. */
   clear(): void {
     this.#waiting.length = 0;
     this.#timer?.cancel();

@@ -19,9 +19,9 @@ import { Outbox, type Slab } from "./outbox.ts";
 import type { Http2Stream, InPlaceBody, PullSource } from "./stream.ts";
 
 export interface SenderHost {
-  /** There is output: `flush` must be called before this event loop tick ends. */
+  /** Asks the host to call `flush` before this event loop tick ends. */
   scheduleFlush(): void;
-  /** `pump` must be called in a later tick. "heavy": because the output of this turn has reached its limit. */
+  /** Asks the host to call `pump` in a later tick. The weight is "heavy" if this turn has reached its output limit. */
   schedulePump(weight: TurnWeight): void;
   /** END_STREAM of the response was sent. */
   onOutputEnd(stream: Http2Stream): void;
@@ -33,11 +33,11 @@ interface SenderOptions {
   readonly socket: Duplex;
   readonly slab: Slab;
   readonly limits: Http2Limits;
-  /** A client has none. */
+  /** Client connections have no memory budget. */
   readonly budget?: Pick<MemoryBudget, "isShort">;
 }
 
-/** Replaces the limits for the socket and for a turn while the memory budget is short. */
+/** While the memory budget is short, a turn's output is limited to this, and the socket's backlog to twice this. */
 const shortBacklogBytes = 64 * 1024;
 
 /**
@@ -67,8 +67,8 @@ export class Sender {
   #queuedBytes = 0;
   #isCongested = false;
   #sentFrames = 0;
-  // The last DATA frame since the last flush: its stream, its position, and the buffer, which is undefined if there is
-  // none.
+  // These fields locate the last DATA frame since the last flush, so that END_STREAM can be set on it instead of being
+  // sent in an extra frame. `#dataBytes` is undefined if there is no such frame.
   #dataStreamId = 0;
   #dataAt = 0;
   #dataBytes: Buffer | undefined;
@@ -119,7 +119,7 @@ export class Sender {
     this.#encoder.setPeerTableBytes(bytes);
   }
 
-  /** RFC 9113 6.9.2: moves the windows of all open streams. False if one would overflow. */
+  /** Adjusts the windows of all open streams (RFC 9113 6.9.2). Returns false if a window overflows. */
   setPeerStreamWindow(bytes: number, streams: Iterable<Http2Stream>): boolean {
     const delta = bytes - this.#peerStreamWindowBytes;
     this.#peerStreamWindowBytes = bytes;
@@ -268,7 +268,10 @@ export class Sender {
     }
   }
 
-  /** They leave half of the window to the others, which a steady flow of small messages would otherwise starve. */
+  /**
+   * Serves the streams with small messages. They use only about half of the connection window, so that a steady flow of
+   * small messages cannot starve bulk data.
+   */
   #pumpOvertaking(): void {
     const reservedBytes = this.#windowBytes / 2;
     for (const stream of this.#overtaking) {
@@ -279,7 +282,7 @@ export class Sender {
     }
   }
 
-  /** If not, something calls `pump` later: a window update, the socket's "drain", or the next tick. */
+  /** If this returns false, `pump` runs again after a window update or the socket's "drain", or in a later tick. */
   #canPump(): boolean {
     if (this.#windowBytes <= 0 || this.#isCongested) return false;
     if (this.#outbox.pendingBytes < this.#turnBytes) return true;
@@ -289,7 +292,7 @@ export class Sender {
 
   #takeTurn(stream: Http2Stream): void {
     if (!this.#sendSome(stream)) return;
-    // Its producer may have sent more from `onDrain`.
+    // The producer may have sent more from `onDrain`, which can put the stream back into `#overtaking`.
     this.#overtaking.delete(stream);
     this.#ready.add(stream);
   }
@@ -301,7 +304,7 @@ export class Sender {
     this.#isCongested = this.#socket.writableLength > bytesMax;
   }
 
-  /** Nothing can be sent any more. */
+  /** Drops all output after the socket has closed. */
   clear(): void {
     this.#outbox.clear();
     this.#overtaking.clear();
@@ -436,7 +439,7 @@ export class Sender {
     return true;
   }
 
-  /** Only the header of a DATA frame: the payload is appended in pieces. */
+  /** Writes only the header of a DATA frame. The caller appends the payload. */
   #dataFrameHead(stream: Http2Stream, length: number): void {
     this.#countData(stream, length);
     const at = this.#outbox.reserve(frameHeaderBytes);

@@ -30,7 +30,7 @@ export interface Http2ServerOptions {
   /** Only tests and benchmarks should need other limits. */
   readonly limits?: Partial<Http2Limits>;
   readonly onConnection?: (connection: Http2Connection) => void;
-  /** `error`: which rule or limit the client broke, if it did. */
+  /** `error` is set if the client violated the protocol or a limit. */
   readonly onConnectionClosed?: (connection: Http2Connection, error: ConnectionError | undefined) => void;
 }
 
@@ -65,7 +65,7 @@ export class Http2Server {
     };
   }
 
-  /** Connections past their preface. */
+  /** The number of connections that have sent the HTTP/2 preface. */
   get connectionCount(): number {
     return this.#connections.size;
   }

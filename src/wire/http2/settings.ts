@@ -15,7 +15,7 @@ export function encodeSettings(entries: readonly (readonly [id: number, value: n
   return payload;
 }
 
-/** The peer's settings that matter here; undefined: not sent. */
+/** The peer's settings that this implementation uses. A field is undefined if the peer did not send it. */
 interface PeerSettings {
   headerTableBytes?: number;
   streamWindowBytes?: number;

@@ -8,7 +8,7 @@ import {
 } from "../../platform/base/index.ts";
 import { describePeer } from "./peer.ts";
 
-/** What an idle connection takes, measured as RSS. OpenSSL's state and buffers are most of it with TLS. */
+/** The memory of an idle connection, measured as RSS. With TLS, most of it is OpenSSL's state and buffers. */
 const idleBytes = { plain: 12 * 1024, encrypted: 64 * 1024 };
 
 const accounts = new WeakMap<Duplex, MemoryAccount>();

@@ -7,8 +7,8 @@ import type { Peer } from "./peer.ts";
 /** Receives what the peer sends on a stream. Calls come in order, while a chunk is being read. */
 export interface StreamReceiver {
   /**
-   * `bytes[start..end)` of the request body. Views of `bytes` may be kept. Call `stream.consume` when done with them,
-   * or the window stays closed.
+   * Receives `bytes[start..end)` of the body, of which views may be kept. The receiver must call `stream.consume` when
+   * it is done with the bytes, or the flow-control window is not replenished.
    */
   onData(bytes: Buffer, start: number, end: number, isLast: boolean): void;
   /** The body ended with trailers instead of a last DATA. */
@@ -17,7 +17,7 @@ export interface StreamReceiver {
    * The stream ended before its response was complete: reset by the peer, or the connection is lost. Nothing follows.
    */
   onReset(code: ErrorCode): void;
-  /** After a send returned false: the queue is short again. */
+  /** Called when the send queue has room again after a send has returned false. */
   onDrain(): void;
 }
 
@@ -38,9 +38,9 @@ export interface PullSource {
   /** Total length of all pulls. */
   readonly length: number;
   /**
-   * The next 1 to `maxBytes` bytes, which must never change again; undefined: none yet, `stream.wake()` will follow. An
-   * error resets the stream with INTERNAL_ERROR, as the announced length cannot be kept. An `EtcdError` is expected,
-   * and any other is reported as a bug.
+   * Returns the next 1 to `maxBytes` bytes, which must never change afterwards. If none are ready, it returns undefined
+   * and the source calls `wake` later. An exception resets the stream with INTERNAL_ERROR, because the announced length
+   * cannot be delivered. Any exception other than an `EtcdError` is also reported as a bug.
    */
   pull(maxBytes: number): Buffer | undefined;
   /** A buffer that the last pull has used up and that nothing else refers to. It may be freed once it is written. */
@@ -77,7 +77,7 @@ export interface StreamHost {
   consume(stream: Http2Stream, bytes: number): void;
   /** The reservation of a new stream. The host closes it. */
   reserve(stream: Http2Stream): Reservation;
-  /** Only a server's connection has these. */
+  /** Only server connections implement `expect` and `drop`. */
   expect?(stream: Http2Stream, bytes: number): void;
   drop?(stream: Http2Stream): void;
   wake(stream: Http2Stream): void;
@@ -90,14 +90,15 @@ export interface StreamHost {
 export class Http2Stream implements MemoryHolder {
   readonly id: number;
   /**
-   * The connection charges unconsumed input and queued output to it; the stream's owner reserves what else it keeps.
+   * The connection charges unconsumed input and queued output to this reservation. The stream's owner reserves anything
+   * else that it keeps.
    */
   readonly memory: Reservation;
   readonly #host: StreamHost;
 
   // The fields below are only changed by the connection.
   receiver: StreamReceiver | undefined = undefined;
-  /** "ending": `finish` was called, and queued bytes are sent first. */
+  /** "ending" means that `finish` was called, but queued bytes still have to be sent. */
   output: "none" | "open" | "ending" | "ended" = "none";
   isRemoteEnded = false;
   isClosed = false;
@@ -107,14 +108,14 @@ export class Http2Stream implements MemoryHolder {
   unreadBytes = 0;
   /** Consumed and not yet returned by WINDOW_UPDATE. */
   consumedBytes = 0;
-  /** Body bytes still expected by content-length; -1: not announced. */
+  /** The body bytes still expected according to content-length, or -1 if there was no such header. */
   expectedBytes = -1;
   queue: (Buffer | QueuedSource | QueuedCallback)[] = [];
   /** Size of the Buffers in `queue`; sources do not count. */
   queuedBytes = 0;
   trailers: OutgoingHeaders | undefined = undefined;
   isDrainWanted = false;
-  /** Number of sweeps in which it had output but no window. */
+  /** The number of consecutive sweeps in which the stream had output but could not send any. */
   stalledSweeps = 0;
   #closeListeners: (() => void)[] | undefined;
 
@@ -144,7 +145,7 @@ export class Http2Stream implements MemoryHolder {
     else this.#closeListeners.push(listener);
   }
 
-  /** For the connection, after it has set `isClosed`. */
+  /** Runs the close listeners. The connection calls this after it has set `isClosed`. */
   notifyClosed(): void {
     const listeners = this.#closeListeners;
     if (listeners === undefined) return;
@@ -161,7 +162,7 @@ export class Http2Stream implements MemoryHolder {
     this.#host.sendHeaders(this, headers);
   }
 
-  /** Sends the pieces in order; they must not change any more. False: the queue is long, wait for `onDrain`. */
+  /** Sends the pieces, which must not change afterwards. Returns false if the caller should wait for `onDrain`. */
   sendPieces(pieces: readonly Buffer[]): boolean {
     this.#host.sendPieces(this, pieces);
     return !this.isDrainWanted;
@@ -210,12 +211,12 @@ export class Http2Stream implements MemoryHolder {
     this.#host.expect?.(this, bytes);
   }
 
-  /** MemoryHolder */
+  /** Implements `MemoryHolder`. */
   drop(): void {
     this.#host.drop?.(this);
   }
 
-  /** A source that had no data now has some. */
+  /** Signals that the stream's pull source has data again. */
   wake(): void {
     this.#host.wake(this);
   }

@@ -43,9 +43,9 @@ export class ConnectionTimeouts {
   }
 
   /**
-   * Call this once per sweep. `unfinished`: the frame or header block received in part. On a slow link there is nearly
-   * always one, but a different one each time.
-   * @throws {ConnectionError} if it does not end, or the peer's SETTINGS do not arrive
+   * Call this once per sweep. `unfinished` identifies the partly received frame or header block. A slow link nearly
+   * always has one, so only the time spent on the same one counts.
+   * @throws {ConnectionError} if that frame or block, or the peer's SETTINGS, take too long to arrive
    */
   checkInput({ hasSettings, unfinished }: { readonly hasSettings: boolean; readonly unfinished: unknown }): Silence {
     if (!hasSettings && this.#isOver(this.#stateSweeps, this.#limits.prefaceSeconds)) {
@@ -72,9 +72,9 @@ export class ConnectionTimeouts {
   }
 
   /**
-   * Call this once per sweep. `sentFrames`: since the connection began.
-   * @throws {ConnectionError} if the socket has accepted nothing for too long. The machine may have slept: clients
-   * reconnect after NO_ERROR.
+   * Call this once per sweep, with the total number of frames sent on the connection.
+   * @throws {ConnectionError} if the socket has accepted nothing for too long. The code is NO_ERROR, after which
+   * clients reconnect, because the client's machine may only have been suspended.
    */
   checkOutput({ hasBacklog, sentFrames }: { readonly hasBacklog: boolean; readonly sentFrames: number }): void {
     const isStuck = hasBacklog && sentFrames === this.#sentFrames;

@@ -41,7 +41,7 @@ function indexFieldNames(fields: readonly FieldDescriptor[]): ReadonlyMap<string
   );
 }
 
-/** As protoc derives it: `range_end` becomes `rangeEnd`, `peerURLs` stays. */
+/** Derives the JSON name as protoc does: `range_end` becomes `rangeEnd`, and `peerURLs` is unchanged. */
 export function jsonName({ protoName }: FieldDescriptor): string {
   return protoName.replace(/_+([a-z]?)/g, (_, letter: string) => letter.toUpperCase());
 }

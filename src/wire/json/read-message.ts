@@ -16,10 +16,10 @@ import { parseString, type Token, TokenReader } from "./token-reader.ts";
 const itemsPerYield = 200;
 
 /**
- * Yields regularly, so that the caller can pause.
+ * Parses a message from JSON. It yields regularly, so that the caller can pause.
  * @param value - a complete JSON value, checked by `ValueScanner`
- * @param options.itemsMax - limit for the items of all lists together: three bytes of JSON can become an object of a
- * hundred
+ * @param options.itemsMax - limits the items of all lists together, because three bytes of JSON can become an object of
+ * a hundred bytes
  * @throws {JsonError} with protojson's message
  */
 export function* readMessage<T extends AnyMessage>(
@@ -193,7 +193,7 @@ function readBase64(text: string): Buffer | undefined {
   }
   if (isPadded ? digits.length % 4 !== 0 : count % 4 === 1) return undefined;
   const bytes = Buffer.from(digits, "base64");
-  // Node ignores invalid characters.
+  // Node skips invalid characters, so a short result shows that there were some.
   return bytes.length === Math.floor((count * 3) / 4) ? bytes : undefined;
 }
 

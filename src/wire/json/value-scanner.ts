@@ -28,7 +28,7 @@ const State = {
 } as const;
 type State = (typeof State)[keyof typeof State];
 
-/** The innermost open object or array: before a key's colon, after it, or an array. */
+/** The position within an open object or array: before a key's colon, after that colon, or in an array. */
 const Inside = { key: 0, member: 1, array: 2 } as const;
 
 const quote = 0x22;

@@ -8,10 +8,10 @@ import { isOmitted, messageText, valueText } from "./message-text.ts";
 
 /** Larger fields are converted in parts. This size takes less than a millisecond. */
 const wholeBytesMax = 64 * 1024;
-/** A tag, and a length or a number. */
+/** The maximum size of a field's tag together with its length or numeric value. */
 const fieldHeadBytesMax = 15;
 
-/** JSON, or undefined if more bytes are needed. */
+/** Yields pieces of JSON, or undefined when it needs more bytes. */
 type Pieces = Generator<string | undefined, void>;
 
 /**
@@ -50,7 +50,7 @@ export class MessageWriter {
     return this.#bytes.length - this.#at;
   }
 
-  /** A reader of the next bytes, which count as read. */
+  /** Consumes the next `length` bytes, and returns a reader for them. */
   #take(length: number): Reader {
     this.#at += length;
     return new Reader(this.#bytes, this.#at - length, this.#at);
@@ -97,7 +97,7 @@ export class MessageWriter {
   *#base64(length: number): Pieces {
     yield '"';
     for (let left = length; left > 0; ) {
-      // Three bytes make four characters, so only the last part may have another length.
+      // Base64 encodes groups of three bytes, so every part but the last must be a multiple of three bytes long.
       const part = Math.min(left, 3 * (wholeBytesMax / 4));
       while (this.#availableBytes < part) yield undefined;
       yield this.#bytes.toString("base64", this.#at, this.#at + part);
@@ -108,7 +108,7 @@ export class MessageWriter {
   }
 }
 
-/** The punctuation of an object, and its small fields until their place is reached. */
+/** Writes the names and punctuation of a JSON object, and buffers small fields to emit them in .proto order. */
 class JsonObject {
   readonly #fields: readonly FieldDescriptor[];
   readonly #kept = new Map<FieldDescriptor, string>();
@@ -136,7 +136,7 @@ class JsonObject {
     return this.#written.size === 0 ? "{}" : `${rest}}`;
   }
 
-  /** Ends the open list, and writes the kept ones of the first `count` fields. */
+  /** Closes the open list, and writes the buffered values among the first `count` fields. */
   #flush(count: number): string {
     let text = this.#list === undefined ? "" : "]";
     for (const field of this.#fields.slice(0, count)) {

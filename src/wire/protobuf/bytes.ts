@@ -12,7 +12,7 @@ export function writeRawBefore(bytes: Buffer, into: Buffer, end: number): number
   return start;
 }
 
-/** The same, preceded by the length. */
+/** Like `writeRawBefore`, but prefixes the bytes with their length. */
 export function writeBytesBefore(bytes: Buffer, into: Buffer, end: number): number {
   return writeVarintBefore(bytes.length, into, writeRawBefore(bytes, into, end));
 }

@@ -31,7 +31,7 @@ interface CodecParts<T> {
 export interface Codec<T> extends CodecParts<T> {
   /** Writes `message` from `at` on and returns the end. `into` must have room for `size(message)` bytes. */
   write(message: T, into: Buffer, at: number): number;
-  /** A new buffer, possibly from Node's shared pool. */
+  /** Encodes into a new buffer, which may come from Node's shared pool. */
   encode(message: T): Buffer;
   /**
    * Reads `bytes[start..end)`. Byte fields and `unknown` are zero-copy views of `bytes`: copy them to keep them after
@@ -54,8 +54,8 @@ interface FieldBase {
   readonly number: number;
   readonly repeated: boolean;
   /**
-   * When a singular field is written. implicit: unless zero or empty. explicit: when not undefined. always: always.
-   * Singular messages are explicit or always.
+   * Decides when a singular field is written. An "implicit" field is omitted if it is zero or empty, an "explicit"
+   * field if it is undefined, and an "always" field never. Message fields are not "implicit".
    */
   readonly presence: "implicit" | "explicit" | "always";
   /** The oneof it belongs to. */
@@ -68,7 +68,7 @@ interface ScalarField extends FieldBase {
 
 interface WideField extends FieldBase {
   readonly type: "int64" | "uint64";
-  /** Its type in JavaScript: numbers beyond 2^53 - 1 are rejected. */
+  /** The field's JavaScript type. For "number", values beyond 2^53 - 1 are rejected. */
   readonly held: "number" | "bigint";
 }
 
@@ -80,7 +80,7 @@ interface EnumField extends FieldBase {
 
 export interface MessageField extends FieldBase {
   readonly type: "message";
-  /** A function, as messages may contain themselves. */
+  /** This is a function because a message type may contain itself. */
   readonly codec: () => AnyCodec;
   /** The entries of a map: messages with `key` and `value`. */
   readonly mapEntries?: true;
@@ -97,7 +97,7 @@ export function fieldValue(message: AnyMessage, field: FieldDescriptor): unknown
 export interface MethodDescriptor<Request = AnyMessage, Response = AnyMessage> {
   /** Full name, `etcdserverpb.KV`. */
   readonly service: string;
-  /** `Put`. */
+  /** The method's name, such as `Put`. */
   readonly name: string;
   /** The HTTP/2 `:path`, `/etcdserverpb.KV/Put`. */
   readonly path: string;

@@ -1,4 +1,4 @@
-/** The name of a value in the API: `NOSPACE`; its number if this version has none. */
+/** Returns the name of an enum value, such as `NOSPACE`, or its number if this version has no name for it. */
 export function enumName(values: Readonly<Record<string, number>>, value: number): string {
   return Object.entries(values).find(([, known]) => known === value)?.[0] ?? String(value);
 }

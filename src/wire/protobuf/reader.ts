@@ -8,7 +8,7 @@ import { highWord, lowWord, signed, unsigned, words } from "./words.ts";
 const twoTo31 = 0x8000_0000;
 const twoTo32 = 0x1_0000_0000;
 
-/** The fields of a message type; a Codec is one. */
+/** The part of a Codec that lists the fields of its message type. */
 interface KnownFields {
   readonly name: string;
   readonly fields: readonly { readonly protoName: string; readonly number: number }[];
@@ -53,7 +53,7 @@ export class Reader {
   #deferred: (() => void)[] | undefined;
   #depth = 0;
   #tagAt = 0;
-  /** The last varint. */
+  /** The low and high 32 bits of the last varint that was read. */
   #low = 0;
   #high = 0;
 
@@ -91,7 +91,7 @@ export class Reader {
     return message;
   }
 
-  /** The outermost message stays strict: that distinguishes the two kinds of log entries. */
+  /** The outermost message is always read strictly, because a failure there is how a v2 log entry is recognized. */
   get #isLenient(): boolean {
     return this.#mode === "committed" && this.#depth > 0;
   }
@@ -140,7 +140,10 @@ export class Reader {
     return this.#high === 0 ? this.#low : this.#longTag(where);
   }
 
-  /** Upstream preserves such a field only if it is unknown: it gets the highest field number. */
+  /**
+   * Handles a tag of more than 32 bits. Upstream preserves such a field only if it is unknown, so the tag is mapped to
+   * the highest field number, which makes it unknown here too.
+   */
   #longTag(where: string): number {
     if (!this.#isLenient) this.#fail("tag over 32 bits", where);
     return (this.#low | ~7) >>> 0;
@@ -219,7 +222,7 @@ export class Reader {
     return value;
   }
 
-  /** A length that fits into the open message. */
+  /** Reads a length, and checks that it fits into the open message. */
   #length(where: string): number {
     this.#varint(where);
     const length = this.#low;

@@ -29,17 +29,17 @@ import { checksHandler, type HealthSource, healthHandler } from "./health.ts";
 export interface EndpointSource {
   readonly health: HealthSource;
   readonly serverVersion: string;
-  /** `not_decided` until the cluster has agreed on one. */
+  /** Returns `not_decided` until the members have agreed on a cluster version. */
   clusterVersion(): string;
   /** `unknown` as long as the cluster has no version. */
   storageVersion(): string;
-  /** Prometheus text. */
+  /** Returns the metrics in the Prometheus text format. */
   metrics(): Promise<string>;
   debugVars(): Promise<Record<string, unknown>>;
   conditions(): ConditionReport;
   dataCondition(): DataCondition;
   clusterReport(): Promise<ClusterReport>;
-  /** Records the proxies that request that report. */
+  /** Records which proxies request the cluster report. */
   readonly proxyContacts?: ProxyContacts;
   /** Handles paths below `/v3/`; undefined if the gateway is disabled. */
   readonly gateway: HttpHandler | undefined;
@@ -116,7 +116,7 @@ function dropProxyIdentity(request: HttpRequest): HttpRequest {
   return { ...request, peer: { ...request.peer, commonNames: [] } };
 }
 
-/** One variable a line, as Go's expvar prints them. */
+/** Formats one variable per line, as Go's expvar does. */
 function variables(values: Record<string, unknown>): HttpResponse {
   const lines = Object.entries(values).map(([name, value]) => `${JSON.stringify(name)}: ${JSON.stringify(value)}`);
   return {
@@ -170,7 +170,7 @@ function monitoringRoutes(source: MonitoringSource): Record<string, HttpHandler>
   };
 }
 
-/** Exact paths; health checks also serve the paths below theirs. */
+/** Routes requests by their exact path. `/livez` and `/readyz` also handle their subpaths. */
 function route(routes: Readonly<Record<string, HttpHandler>>): HttpHandler {
   const deep = ["/livez", "/readyz"];
   return (request) => {

@@ -2,7 +2,7 @@ import { type Finding, rateImpairment } from "../../../platform/base/index.ts";
 import type { ClusterReport } from "../../../wire/http/index.ts";
 import type { Member } from "../../core/index.ts";
 
-/** What proxies poll. It is read locally, so a member without a quorum responds too. */
+/** Builds the report that proxies poll. It uses only local state, so a member without a quorum can respond too. */
 export async function reportCluster(member: Member, conditions: readonly Finding[]): Promise<ClusterReport> {
   const { restoredAtMs, origin, ancestors } = await member.status.lineage();
   const members = await member.members.list({ linearizable: false });

@@ -28,7 +28,10 @@ export interface HealthSource {
 /** Why a member is unhealthy, in etcd's words; "" for a healthy one. */
 type Reason = string;
 
-/** `/health`: alarms, then a leader, then a read. `?exclude=NOSPACE` and `?serializable=true` as in etcd. */
+/**
+ * Handles `/health`, which checks the alarms, the disk, the leader and a read, in this order. `?exclude=NOSPACE` and
+ * `?serializable=true` work as in etcd.
+ */
 export function healthHandler(source: HealthSource): HttpHandler {
   return async (request) => {
     if (request.method !== "GET") return methodNotAllowed("GET");

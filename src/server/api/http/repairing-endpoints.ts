@@ -7,7 +7,10 @@ interface RepairingSource {
   metrics(): Promise<string>;
 }
 
-/** What a member serves while a repair delays its start. It is alive, so that no probe interrupts the repair. */
+/**
+ * The endpoints of a member whose start is delayed by a repair. `/livez` succeeds, so that a liveness probe does not
+ * restart the member during the repair.
+ */
 export function repairingEndpoints(source: RepairingSource, rules: AccessRules | undefined): HttpEndpoints {
   const handle: HttpEndpoints["handle"] = async ({ path }) => {
     if (path === integrityPath) return jsonResponse(200, source.condition());

@@ -3,7 +3,8 @@ import { largeResponseBytes } from "../response-source.ts";
 import { limitExceeded, type User } from "./user-load.ts";
 
 /**
- * The room to leave for a stream's next response: a part of a range that ends with a value of the default maximum size.
+ * The expected upper size of a stream's next response. It covers a part of a range that ends with a value of the
+ * default maximum size.
  */
 const nextResponseBytes = 2 * 1024 * 1024;
 
@@ -19,13 +20,13 @@ interface LimitedStream {
 export function limitResponses(call: ResponseStream<unknown>, { user, shape }: LimitedStream): ResponseStream<unknown> {
   const { bytesInFlight: max = Infinity } = user.limits;
   let unreadBytes = 0;
-  /** The part of `unreadBytes` that is in the user's load: all or nothing. */
+  /** How much of `unreadBytes` is included in the user's load. It is either 0 or all of them. */
   let countedBytes = 0;
   let isDrainOwed = false;
   let isClosed = false;
   let onDrain: (() => void) | undefined;
 
-  /** The user's bytes in flight if this stream had so many unread ones. */
+  /** Returns what the user's bytes in flight would be if this stream had `bytes` unread bytes. */
   const loadWith = (bytes: number): number => user.load.bytesInFlight - countedBytes + countable(bytes);
   const countable = (bytes: number): number => (bytes > largeResponseBytes && !isClosed ? bytes : 0);
   const recount = (bytes: number): void => {

@@ -19,8 +19,8 @@ interface Reservation {
 }
 
 /**
- * The size of a prefix, including the puts that were admitted and are not applied yet, so that concurrent requests see
- * each other.
+ * Enforces the limits of a prefix. Puts that are admitted but not yet applied count towards its size, so that
+ * concurrent requests cannot exceed a limit together.
  */
 export class PrefixQuota {
   readonly #shownPrefix: string;
@@ -48,7 +48,7 @@ export class PrefixQuota {
       const added = { key, keys: 1 - stored.keys, bytes: Math.max(0, bytes - stored.bytes) };
       if (added.keys > 0 || added.bytes > 0) growth.push(added);
     }
-    // No await from here on: check and reservation are one step.
+    // There must be no await from here on, so that the check and the reservation are atomic.
     let [keys, bytes] = [0, 0];
     for (const put of growth) {
       const pending = this.#pending.get(put.key);
@@ -73,7 +73,7 @@ export class PrefixQuota {
     this.#size.stop();
   }
 
-  /** Changes the pending puts of a key, and the sums with them. */
+  /** Applies `change` to the pending puts of a key, and updates the totals. */
   #change(key: string, change: (puts: PendingPuts) => void): void {
     const puts = this.#pending.get(key) ?? new PendingPuts();
     const { keys, bytes } = puts;
@@ -85,7 +85,7 @@ export class PrefixQuota {
   }
 }
 
-/** The pending puts of one key. Together they add as much as the largest one. */
+/** The pending puts of one key. They overwrite each other, so together they add only as much as the largest. */
 class PendingPuts {
   count = 0;
   #creating = 0;
@@ -96,7 +96,7 @@ class PendingPuts {
     return Math.min(1, this.#creating);
   }
 
-  /** An upper bound: the largest put may have left already. */
+  /** This is an upper bound, because the largest put may have finished already. */
   get bytes(): number {
     return Math.min(this.#bytesMax, this.#bytesSum);
   }

@@ -24,8 +24,8 @@ const { Authenticate, AuthStatus } = services["etcdserverpb.Auth"];
 const { Observe } = services["v3electionpb.Election"];
 
 /**
- * Methods without limits. A lease that cannot be renewed would expire, and its keys with it. Before a login there is no
- * user.
+ * Limits do not apply to these methods. A rejected renewal would let a lease expire with its keys, and a client that
+ * has not logged in has no user to charge.
  */
 const exemptMethods: ReadonlySet<string> = new Set(
   [
@@ -66,7 +66,7 @@ export class UserLimits {
   readonly #loads = new Map<string, UserLoad>();
   #loadsMax = usersMin;
   #table: LimitsTable = { default: unlimited, users: new Map() };
-  /** For all prefixes with limits. */
+  /** The quota of each prefix that has a limit for any user. */
   #quotas = new Map<string, PrefixQuota>();
 
   constructor(deps: LimitDeps, table: LimitsTable) {
@@ -168,18 +168,18 @@ export class UserLimits {
     return { name, limits, load };
   }
 
-  /** Empty without a user. While authentication is disabled, the certificate's CN is used. */
+  /** Returns the caller's user name, or "". While authentication is disabled, the certificate's CN is used. */
   #nameOf(call: ServerCall): string {
     if (!this.#deps.member.users.isAuthEnabled) {
-      // A gateway or proxy hides the name, and so can any client. That must not bypass the limits that the file gives
-      // this name.
+      // Gateways and proxies send a header that hides the CN, and any client can send it too. The header must not
+      // bypass the limits that the file sets for this CN.
       const name = findCommonName(call.peer) ?? "";
       return this.#table.users.has(name) ? name : (extractCredentials(call).commonName() ?? "");
     }
     try {
       return identify(this.#deps.member, call).user;
     } catch (error) {
-      // An invalid token: the handler returns this error.
+      // The token is invalid. The handler will report that error itself.
       if (error instanceof EtcdError) return "";
       throw error;
     }
@@ -197,7 +197,7 @@ export class UserLimits {
   ): Promise<void> {
     const all = [...putsIn(path, request)];
     if (all.length === 0) return;
-    // The table may be replaced meanwhile.
+    // `use` may replace the quotas during an await below.
     const quotas = this.#quotas;
     for (const [prefix, prefixLimits] of limits.prefixes) {
       const puts = new Map<string, number>();
@@ -210,7 +210,10 @@ export class UserLimits {
   }
 }
 
-/** Counts a large response until the client has read it. It is not encoded yet. @throws {StatusError} */
+/**
+ * Counts a large response, which is not encoded yet, as bytes in flight until the client has read it.
+ * @throws {StatusError} if that exceeds the user's limit
+ */
 function holdResponse(
   user: User,
   { shape, response, call }: { shape: ServiceMethod["shape"]; response: unknown; call: ServerCall },

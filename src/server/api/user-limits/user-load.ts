@@ -62,7 +62,7 @@ export class UserLoad {
   /** Open watch streams. */
   readonly streams = new Set<{ readonly size: number }>();
   bytesInFlight = 0;
-  /** A token bucket that holds the requests of one second. */
+  /** The tokens left in a token bucket whose capacity is one second of requests. */
   #left = Number.POSITIVE_INFINITY;
   #countedMs: MonotonicMs = 0;
 

@@ -4,9 +4,9 @@ import { dirname, join } from "node:path";
 import { applianceVersion } from "../../../platform/base/index.ts";
 
 export interface MachineFacts {
-  /** Of the fullest disk, as `df` shows it. Undefined if it is unknown. */
+  /** The usage of the fullest disk, as `df` shows it, or undefined if it is unknown. */
   readonly space: { readonly usedPercent: number; readonly freeBytes: number } | undefined;
-  /** The release that a restart would run. Null: the program was replaced by an unknown one. */
+  /** The release that a restart would run. It is null if the program was replaced by an unknown release. */
   readonly installed: string | null;
 }
 
@@ -24,7 +24,10 @@ async function readSpace(path: string): Promise<MachineFacts["space"]> {
   return { usedPercent: Math.floor((100 * used) / (used + bavail)), freeBytes: bavail * bsize };
 }
 
-/** A build records its release beside its Node. The single executable has no other file. */
+/**
+ * A build records its release in a package.json next to its Node binary. The single executable has no such file, so it
+ * can only detect that it has been replaced.
+ */
 async function readInstalledRelease(): Promise<string | null> {
   if (process.getBuiltinModule("node:sea").isSea()) {
     return (await readlink("/proc/self/exe")).endsWith(" (deleted)") ? null : applianceVersion;

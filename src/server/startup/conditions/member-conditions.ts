@@ -21,12 +21,15 @@ const { AlarmType } = etcdserverpb;
 
 const pollIntervalMs = 3_000;
 const usedPercentMax = 90;
-/** The limit for the mean of the latest fsyncs. One slow fsync is no slow disk, so a mean needs several. */
+/**
+ * A disk is slow if the mean of its recent fsyncs exceeds this. The mean covers at least `fsyncsMin` fsyncs, because a
+ * single slow one says little about the disk.
+ */
 const fsyncMsMax = 250;
 const fsyncsMin = 3;
 /** An idle member forgets the mean after this time. */
 const fsyncValidMs = 60_000;
-/** A WAL write that hangs is in no mean yet. */
+/** A WAL write that is pending for longer than this is reported directly, because it is not in the mean yet. */
 const pendingMsMax = 2_000;
 
 interface ConditionSources {

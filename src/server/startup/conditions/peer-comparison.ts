@@ -16,7 +16,10 @@ const probeValidMs = 15_000;
 
 type Sample = PeerProbe & { readonly name: string };
 
-/** The release, and the settings with which a client's result would depend on the member or on the leader. */
+/**
+ * Lists the release and the settings that should be equal on all members. If they differ, a client's result depends on
+ * which member it calls or on which member leads.
+ */
 export function listTraits(settings: Settings): ProbeListener["traits"] {
   const retention = settings.autoCompactionRetention;
   const kept = retention.kind === "revision" ? String(retention.revisions) : "0";
@@ -77,7 +80,10 @@ export class PeerComparison implements ProbeListener {
   }
 }
 
-/** The members that differ from this one. None if this one is in the majority: the others then report themselves. */
+/**
+ * Returns the members that differ from this member. It returns none if this member is in the majority, because the
+ * others then report the difference themselves.
+ */
 function findOpponents(samples: readonly Sample[], differs: (sample: Sample) => boolean): Sample[] {
   const opponents = samples.filter(differs);
   return 2 * opponents.length > samples.length ? opponents : [];

@@ -48,7 +48,7 @@ interface MemberApiDeps extends MemberConsoleDeps {
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
-/** About 300,000 requests. Reading them is interleaved with the member's other work. */
+/** The maximum number of bytes read from the audit log, about 300,000 requests. Other work runs in between. */
 const auditBytesMax = 64 * 1024 * 1024;
 
 const elsewhere = "a member's console can only manage that member; use etcdctl console for the others";

@@ -47,10 +47,10 @@ export function jsonGateway(options: GatewayOptions): HttpHandler {
   return (request) => new GatewayCall(request, shared).respond();
 }
 
-/** For clients that have disconnected. */
+/** The response for a client that has already disconnected. */
 const clientClosedResponse: HttpResponse = { status: 499, headers: {}, body: "" };
 
-/** undefined for an unexpected error. */
+/** Converts an error to a gRPC status. Returns undefined for an unexpected error. */
 function findStatus(error: unknown): Pick<StatusError, "code" | "message"> | undefined {
   if (error instanceof StatusError) return error;
   if (error instanceof EtcdError) return { code: error.code as StatusCode, message: error.message };
@@ -202,7 +202,8 @@ class GatewayCall {
           isMidLine = true;
         }
         isMidLine = false;
-        // This generator would keep it while the stream is idle, when it no longer counts in the memory budget.
+        // The buffer is freed explicitly. Otherwise this generator would keep it while the stream is idle, although it
+        // no longer counts in the memory budget.
         if (Buffer.isBuffer(next) && next.length > pieceBytes) freeBuffer(next);
         yield "}\n";
       }

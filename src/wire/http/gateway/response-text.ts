@@ -23,7 +23,7 @@ export function messageText(codec: AnyCodec, message: LocalResponse, clock: Cloc
   return isSmall ? streamText(writeMessage(codec, message), clock) : largeText(codec, message, clock);
 }
 
-/** Even the first slice waits for a turn, as one write may give a thousand watchers an event. */
+/** Yields to the event loop even before the first slice, because one write may wake a thousand watchers. */
 async function* largeText(codec: AnyCodec, message: LocalResponse, clock: Clock): AsyncGenerator<string> {
   const writer = new MessageWriter(codec, message.length);
   for await (const slice of Buffer.isBuffer(message) ? [message] : message.slices) {

@@ -6,7 +6,7 @@ type Names = readonly string[] | null;
 
 export interface V2User {
   readonly user: string;
-  /** Hashed, when it is stored. */
+  /** A stored user has the hash of the password here, and a request has the plain text. */
   readonly password: string;
   readonly roles: Names;
   readonly grant: Names;
@@ -27,7 +27,7 @@ export interface V2Role {
 
 const noPermissions: V2Permissions = { read: null, write: null };
 
-/** May do everything, and cannot be changed. */
+/** The root role has all permissions and cannot be changed. */
 export const rootRole: V2Role = {
   role: "root",
   permissions: { read: ["/*"], write: ["/*"] },
@@ -125,7 +125,7 @@ export function isEmpty(permissions: V2Permissions | undefined): boolean {
   return !permissions?.read?.length && !permissions?.write?.length;
 }
 
-/** @param isRecursive - the key and everything below it, for which only a pattern with `*` is enough */
+/** @param isRecursive - whether the request also covers the keys below `key`, which only a `*` pattern permits */
 export function mayUse({ role, permissions }: V2Role, { key, isWrite, isRecursive }: KeyUse): boolean {
   if (role === rootRole.role) return true;
   const patterns = (isWrite ? permissions.write : permissions.read) ?? [];

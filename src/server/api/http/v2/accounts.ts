@@ -271,7 +271,7 @@ function isMissing(error: unknown): boolean {
   return isOfKind(error, "keyNotFound");
 }
 
-/** A function that returns or throws like the promise. */
+/** Awaits the promise, and returns a function that returns its value or throws its error. */
 async function settled<Result>(promise: Promise<Result>): Promise<() => Result> {
   try {
     const result = await promise;
@@ -301,7 +301,7 @@ function asRole(name: string, read: () => NodeSnapshot): V2Role {
   }
 }
 
-/** The user "root" always has that role. */
+/** The user "root" always has the root role. */
 function withRootRole(user: V2User): V2User {
   const roles = user.roles ?? [];
   const isComplete = user.user !== rootRole.role || roles.includes(rootRole.role);

@@ -41,7 +41,7 @@ const percent = "%".charCodeAt(0);
 const plus = "+".charCodeAt(0);
 const space = " ".charCodeAt(0);
 
-/** Adds the fields that are not there yet. Errors go to `failures`, the decisive one first. */
+/** Adds the fields of `text` that `form` does not have yet. Errors go to `failures`, whose first is reported. */
 function parse(text: Buffer, form: Map<string, string>, failures: string[]): void {
   for (let start = 0, fields = 0; start < text.length; fields++) {
     if (fields === formFieldsMax) {
@@ -64,7 +64,7 @@ function parse(text: Buffer, form: Map<string, string>, failures: string[]): voi
   }
 }
 
-/** undefined, with a failure, if a percent sign stands alone. */
+/** Decodes a form field. For an invalid percent escape, it adds an error to `failures` and returns undefined. */
 function unescaped(text: Buffer, failures: string[]): string | undefined {
   if (!text.includes(percent) && !text.includes(plus)) return text.toString();
   const into = Buffer.allocUnsafe(text.length);

@@ -38,7 +38,7 @@ export class KeyMetrics {
     this.#metrics.etcd_debugging_store_watch_requests_total.inc();
   }
 
-  /** Call the result with the status of the response. */
+  /** Counts a request, and returns a function that must be called with the HTTP status of the response. */
   received({ method, quorum }: etcdserverpb.Request): (status: number) => void {
     const { etcd_http_received_total, etcd_http_failed_total } = this.#metrics;
     const name = method === "GET" && quorum ? "QGET" : method;

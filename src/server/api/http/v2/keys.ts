@@ -35,7 +35,7 @@ export interface V2UserLimits {
 interface KeyDeps {
   readonly member: Pick<Member, "clusterId" | "limits" | "raft" | "v2">;
   readonly users: Pick<V2Users, "authorizeKey">;
-  /** undefined: there is no limits file. */
+  /** The per-user limits, or undefined if there is no limits file. */
   readonly userLimits: V2UserLimits | undefined;
   readonly waits: KeyWaits;
   readonly clock: Clock;
@@ -49,7 +49,7 @@ interface KeyRequest {
   readonly isBrief: boolean;
 }
 
-/** @param path - decoded and clean */
+/** @param path - the request's path, percent-decoded and normalized */
 export async function serveKeys(deps: KeyDeps, request: HttpRequest, path: string): Promise<HttpResponse> {
   const rejection = rejectMethod(request.method, "HEAD", "GET", "PUT", "POST", "DELETE");
   if (rejection !== undefined) return rejection;
@@ -166,7 +166,10 @@ const yes = new Set(["1", "t", "T", "TRUE", "true", "True"]);
 const no = new Set(["0", "f", "F", "FALSE", "false", "False"]);
 const numberMax = 2n ** 64n - 1n;
 
-/** undefined if the form does not have it. @throws {V2Error} */
+/**
+ * Returns undefined if the form does not have the field.
+ * @throws {V2Error} if the value is not a boolean
+ */
 function optionalFlag(form: Form, name: string, shown = `"${name}"`): boolean | undefined {
   const value = form.get(name);
   if (value === undefined) return undefined;
@@ -180,7 +183,10 @@ function flagIn(form: Form, name: string): boolean {
   return optionalFlag(form, name) ?? false;
 }
 
-/** 0 if the form does not have it. @throws {V2Error} of the kind */
+/**
+ * Returns 0 if the form does not have the field.
+ * @throws {V2Error} of the given `kind`, if the value is not an unsigned 64-bit integer
+ */
 function numberIn(form: Form, name: string, kind: V2ErrorKind): bigint {
   const value = form.get(name) ?? "0";
   const number = /^\d+$/.test(value) ? BigInt(value) : numberMax + 1n;

@@ -15,7 +15,7 @@ interface MembersDeps {
   readonly users: Pick<V2Users, "mayAdminister">;
 }
 
-/** @param path - decoded and clean */
+/** @param path - the request's path, percent-decoded and normalized */
 export async function serveMembers(deps: MembersDeps, request: HttpRequest, path: string): Promise<HttpResponse> {
   const { member, users } = deps;
   const rejection = rejectMethod(request.method, "GET", "POST", "DELETE", "PUT");

@@ -12,7 +12,7 @@ export function formatRejection({ status, message }: Rejection): readonly [numbe
   return [status, message];
 }
 
-/** The URLs in order, or what is wrong with them. */
+/** Returns the sorted URLs, or the reason why the request is rejected. */
 export async function readPeerUrls(request: HttpRequest): Promise<string[] | Rejection> {
   const sent = request.headers.get("content-type") ?? "";
   const type = sent.includes(";") ? sent.split(";", 1)[0]!.toLowerCase().trim() : sent;
@@ -27,7 +27,7 @@ export async function readPeerUrls(request: HttpRequest): Promise<string[] | Rej
   return message === undefined ? urls.sort() : { status: 400, message };
 }
 
-/** The list, or what is wrong with the JSON. */
+/** Returns the URLs, or an error message if the JSON is invalid. */
 function parseUrlList(text: string): string[] | string {
   let json: unknown;
   try {

@@ -24,8 +24,8 @@ export function jsonLine(status: number, json: string, headers: Headers = {}): H
 }
 
 /**
- * An `EtcdError` becomes "Raft Internal Error", with its text.
- * @throws {Error} if it is neither that nor a `V2Error`
+ * Converts an error to a v2 error response. An `EtcdError` becomes "Raft Internal Error" with its message.
+ * @throws {Error} the given error, if it is neither an `EtcdError` nor a `V2Error`
  */
 export function keyError(error: unknown, headers: Headers): HttpResponse {
   const rejection = error instanceof EtcdError ? new V2Error("raftInternal", error.message) : error;
@@ -44,7 +44,7 @@ export function messageResponse(status: number, message: string, headers: Header
   };
 }
 
-/** undefined if the method is one of these. */
+/** Returns a 405 response, or undefined if the method is allowed. */
 export function rejectMethod(method: string, ...allowed: string[]): HttpResponse | undefined {
   if (allowed.includes(method)) return undefined;
   const response = textResponse(405, "Method Not Allowed\n");

@@ -20,7 +20,7 @@ interface V2Deps {
   readonly metrics: Pick<Metrics, "etcd">;
   /** `--client-cert-auth` */
   readonly areCertificatesUsers: boolean;
-  /** undefined: there is no limits file. */
+  /** The per-user limits, or undefined if there is no limits file. */
   readonly userLimits: V2UserLimits | undefined;
 }
 
@@ -47,7 +47,7 @@ export function v2Endpoints(deps: V2Deps): HttpHandler {
     const isAt = (root: string): boolean => path === root || path.startsWith(`${root}/`);
     if (isAt(keysPath)) return serveKeys(keys, request, path);
     if (isAt(membersPath)) return serveMembers({ member, users }, request, path).catch(unavailable);
-    // With its invalid bytes replaced, a name would be that of another user or role.
+    // Decoding replaces invalid bytes with U+FFFD, which could produce the name of another user or role.
     if (isAt(usersPath) && !isUtf8(bytes)) return messageResponse(400, "Invalid path: the name is not UTF-8");
     if (isAt(usersPath)) return (await users.serve(request, path).catch(unavailable)) ?? notFound;
     if (isAt(statsPath)) return serveStats(deps, request, path);
@@ -56,7 +56,7 @@ export function v2Endpoints(deps: V2Deps): HttpHandler {
   };
 }
 
-/** For a request whose password could not be checked, as too many checks are queued. */
+/** Responds with 503 to a request whose password could not be checked because too many checks are queued. */
 function unavailable(error: unknown): HttpResponse {
   if (error instanceof EtcdError) return messageResponse(503, error.message);
   throw error;
@@ -71,7 +71,7 @@ async function serveMachines({ members }: Member, method: string): Promise<HttpR
   return { status: 200, headers, body: urls.join(", ") };
 }
 
-/** undefined if a percent sign stands alone. */
+/** Returns undefined if a percent sign is not followed by two hex digits. */
 function percentDecode(path: string): Buffer | undefined {
   if (!path.includes("%")) return Buffer.from(path);
   if (/%(?![0-9a-fA-F]{2})/.test(path)) return undefined;
@@ -79,7 +79,7 @@ function percentDecode(path: string): Buffer | undefined {
   return Buffer.from(bytes, "latin1");
 }
 
-/** Without doubled slashes and dots; a last slash stays. */
+/** Removes repeated slashes and resolves `.` and `..`. A trailing slash is kept. */
 function cleaned(path: string): string {
   const parts: string[] = [];
   for (const part of path.split("/")) {

@@ -1,4 +1,4 @@
-// /v2/stats: what this member has done.
+// /v2/stats serves statistics about the v2 store and this member's raft traffic.
 import { type Clock, formatGoDuration, formatHexId } from "../../../../platform/base/index.ts";
 import { type HttpRequest, type HttpResponse, notFound } from "../../../../wire/http/index.ts";
 import type { Member } from "../../../core/index.ts";
@@ -36,7 +36,7 @@ function json(body: string): HttpResponse {
   return { status: 200, headers: { "Content-Type": "application/json" }, body };
 }
 
-/** Rates are left out if there are none. */
+/** Formats the response of /v2/stats/self. Rates that are zero are omitted. */
 function ownJson({ member, name, clock }: StatsDeps): string {
   const { appendStats, id, raft } = member;
   const { leader, startedMs, sent, received } = appendStats;
@@ -61,7 +61,7 @@ function ownJson({ member, name, clock }: StatsDeps): string {
   });
 }
 
-/** Go's initial minimum, which stays until a follower has responded. */
+/** The minimum latency that upstream reports until a follower has responded. */
 const noMinimum = "9223372036854775808";
 
 function followerJson({ appendStats }: StatsDeps["member"], id: bigint): string {

@@ -71,7 +71,7 @@ export class V2Users {
     return (await this.#accounts.login(name, password, caller)) ?? "refused";
   }
 
-  /** The first certificate of the chain that names a user. */
+  /** Returns the first existing user whose name is a CN in the client's certificate chain. */
   #namedBy({ peer }: HttpRequest): V2User | undefined {
     for (const name of peer.commonNames) {
       const user = name === undefined ? undefined : orNone(() => this.#accounts.user(name));
@@ -86,7 +86,7 @@ export class V2Users {
 
   // Requests
 
-  /** @param path - decoded and clean */
+  /** @param path - the request's path, percent-decoded and normalized */
   async serve(request: HttpRequest, path: string): Promise<HttpResponse | undefined> {
     const [what, name, ...more] = path
       .slice(usersPath.length + 1)
@@ -223,7 +223,10 @@ function isRead({ method }: HttpRequest): boolean {
   return method === "GET" || method === "HEAD";
 }
 
-/** Empty if there are none, or if they are not text: invalid bytes must not match a password with U+FFFD. */
+/**
+ * Decodes the `user:password` of Basic authentication. Returns "" if it is missing or is not UTF-8, because invalid
+ * bytes must not match a password that contains U+FFFD.
+ */
 function basicCredentials(authorization: string): string {
   const [, encoded = ""] = /^basic (.*)$/i.exec(authorization) ?? [];
   const bytes = decodeBase64(encoded);

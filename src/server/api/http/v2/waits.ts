@@ -6,7 +6,7 @@ import type { Member } from "../../../core/index.ts";
 import { waitingBytesMax, waitingEventsMax } from "./limits.ts";
 import { type Headers, raftHeaders } from "./responses.ts";
 
-/** Serves clients that wait for changes of keys: with the next one, or with all as a stream of lines. */
+/** Serves v2 watches. A client receives either the next event, or a stream with one event per line. */
 export class KeyWaits {
   readonly #member: Pick<Member, "raft" | "v2">;
   readonly #clock: Clock;
@@ -51,7 +51,7 @@ function countBytes({ node, previous }: V2Event): number {
   return 2 * ((node.value?.length ?? 0) + (previous?.value?.length ?? 0));
 }
 
-/** Buffers events for a client that may be slow. Its stream ends when there is no room for one. */
+/** Buffers events for a client that may be slow. The client's stream ends if an event does not fit. */
 class EventQueue {
   readonly #events: V2Event[] = [];
   readonly #memory: Reservation;
@@ -100,7 +100,7 @@ class EventQueue {
         }
         const event = this.#events.shift()!;
         this.#queuedBytes -= countBytes(event);
-        // One write may give a thousand clients an event.
+        // One write may wake a thousand clients, so each yields to the event loop before it encodes a large event.
         if (countBytes(event) > smallCallBytes) await clock.yield();
         this.#memory.shrink(countBytes(event));
         yield `${eventJson(event, keysRoot)}\n`;
