@@ -24,7 +24,7 @@ export async function checkConf(args: readonly string[], env: Environment): Prom
   const child = spawn(program, [...before, "--check-config=json", ...args], {
     env: {
       ...Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith("ETCD_"))),
-      // The single executable is every program.
+      // The single executable contains all programs, and this variable selects which one runs.
       APPLIANCE_PROGRAM: "etcd",
     },
     stdio: ["ignore", "pipe", "pipe"],
@@ -52,7 +52,7 @@ function checkFailure(reason: string): AdminError {
   return new AdminError(`cannot run etcd --check-config: ${reason}${advice}`);
 }
 
-/** This executable, or next to this program, built or as source; otherwise from the PATH. */
+/** Returns the command for etcd: the single executable, etcd.js or etcd.ts next to this program, or etcd in PATH. */
 function etcdProgram(): [string, ...string[]] {
   if (process.getBuiltinModule("node:sea").isSea()) return [process.execPath];
   const directory = dirname(process.argv[1] ?? "");

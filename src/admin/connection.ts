@@ -1,4 +1,4 @@
-// Clients for the duration of an operation.
+// Opens a client for the duration of an operation, and closes it afterwards.
 import {
   type CallOptions,
   ClientError,
@@ -11,9 +11,9 @@ import { AdminError, type AdminErrorKind, invalidArgument } from "./error.ts";
 
 /** How to reach a cluster. */
 export interface ConnectOptions {
-  /** For a client of all endpoints. */
+  /** The options for a client that uses all endpoints. */
   readonly clientOptions: ClientOptions;
-  /** For each call. */
+  /** The options to pass with each call. */
   readonly options: CallOptions;
 }
 
@@ -26,7 +26,11 @@ export function withCaller<T>(
   return withAuthenticated(connect, () => new LightClient({ ...connect.clientOptions, endpoints }), work);
 }
 
-/** Runs `work` with a client for one endpoint. If that rejects the credentials, the calls fail. @throws {AdminError} */
+/**
+ * Runs `work` with a client for one endpoint. It does not log in beforehand, so rejected credentials show up as errors
+ * of the individual calls.
+ * @throws {AdminError}
+ */
 export async function withEndpoint<T>(
   { clientOptions }: ConnectOptions,
   endpoint: string,

@@ -3,7 +3,7 @@ import type { X509Certificate } from "node:crypto";
 import { type ClientOptions, httpGet, resolveClientSettings } from "../client/light/index.ts";
 import { findMachineId, parseSans } from "../platform/tls/index.ts";
 
-/** Far above the largest page that a server sends. */
+/** This limit is far above the size of the largest page that a server sends. */
 const pageBytesMax = 16 * 1024 * 1024;
 
 export interface Page {

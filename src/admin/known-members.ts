@@ -1,5 +1,5 @@
-// The members of this machine's cluster. ETCD_INITIAL_CLUSTER is outdated by the first membership change, so it is the
-// last resort. Needs neither a quorum nor a user.
+// Finds the members of this machine's cluster, without needing a quorum or a login. ETCD_INITIAL_CLUSTER is used only
+// as a last resort, because the first membership change makes it outdated.
 
 import { includesUrl } from "../platform/address/index.ts";
 import { type ClusterMember, formatHexId } from "../platform/base/index.ts";
@@ -50,7 +50,7 @@ export async function findKnownMembers(settings: Settings): Promise<KnownMembers
   return newest === undefined ? known : fromReport(newest);
 }
 
-/** For messages: "the members according to ...". */
+/** Returns a phrase that names the source in messages. */
 export function describeMembersSource(source: MembersSource): string {
   switch (source.kind) {
     case "member":
@@ -87,7 +87,10 @@ async function recall(settings: Settings): Promise<KnownMembers> {
   return { members: listConfigured(settings), source: { kind: "settings" } };
 }
 
-/** With the new peer URLs of members that moved while all were down. @throws {Error} */
+/**
+ * Reads the members from the stopped member's data, and applies the new peer URLs of an offline move.
+ * @throws {Error}
+ */
 async function readStoredMembers(dataDir: string): Promise<KnownMember[]> {
   const members = await (await import("../store/datadir/index.ts")).stoppedMembers(dataDir);
   const moved = await readMovedPeers(dataDir);
@@ -104,7 +107,7 @@ function hasOwnPeerUrl({ initialAdvertisePeerUrls }: Settings, { peerUrls }: Kno
   return initialAdvertisePeerUrls.some(({ href }) => includesUrl(peerUrls, href));
 }
 
-/** A member that has not started has no name, and one that is moving has other URLs. */
+/** Matches by name, since a move changes the URLs. A member that has not started has no name and is matched by URL. */
 function isOwn(settings: Settings, member: KnownMember): boolean {
   return member.name === "" ? hasOwnPeerUrl(settings, member) : member.name === settings.name;
 }
@@ -116,8 +119,9 @@ function isFromOwnMember(settings: Settings, { members, state }: Report): boolea
 }
 
 /**
- * An old address may now belong to another cluster, or to one restored from this one. Neither has a member ID in common
- * with it. Where no ID is known, the cluster must list this machine's member, by name and peer URL.
+ * Whether the report is from this machine's cluster. An old address may now belong to an unrelated or a restored
+ * cluster, and neither shares a member ID with this cluster. If no IDs are known, the report must list this machine's
+ * member by name and peer URL.
  */
 function isSameCluster(
   { members }: Report,

@@ -60,7 +60,7 @@ export interface PeerState {
     readonly raisedTo?: number;
     readonly token: string;
     readonly name: string;
-    /** As in `--initial-cluster`, sorted. Absent in older releases. */
+    /** The restored members in the form of `--initial-cluster`, sorted. Absent in older releases. */
     readonly members?: string;
   };
   /** Members that requested this member's vote, with their last log position at that time. Absent in older releases. */
@@ -73,7 +73,7 @@ export interface PeerState {
   readonly clusterId: string;
 }
 
-/** "silent": no response. "unknown": the member does not report its state, as with upstream etcd. */
+/** Returns "silent" without a response, and "unknown" if the member does not report its state, like upstream etcd. */
 export async function queryPeerState(
   tls: PeerTls | undefined,
   peerUrl: string,

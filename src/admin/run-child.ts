@@ -11,12 +11,12 @@ type ChildExit =
   | { readonly kind: "failed"; readonly exitCode: number; readonly text: string }
   | { readonly kind: "not started"; readonly text: string };
 
-/** Go's exit code for a process killed by a signal is -1, which a shell sees as this. */
+/** Go's exit code for a process that was killed by a signal is -1, which a shell sees as 255. */
 const signaledExitCode = 255;
 
 /**
- * Runs a program with etcdctl's output and without input.
- * @param options.isDiagnostic - Sends all its output to standard error, apart from the command's result.
+ * Runs a program that inherits etcdctl's standard output and standard error, and gets no input.
+ * @param options.isDiagnostic - sends all its output to standard error, to keep it out of etcdctl's result
  */
 export function runChild(
   [program, ...args]: readonly [string, ...string[]],

@@ -8,7 +8,7 @@ import { WaitNotes } from "./waiting.ts";
 const statusIntervalMs = 2_000;
 
 export interface Service {
-  /** `etcd` or `etcd@NAME` */
+  /** The name of the unit, which is `etcd` or `etcd@NAME`. */
   readonly name: string;
   isFailed(): Promise<boolean>;
   /** Resolves when the service has stopped. @throws {Error} */
@@ -24,7 +24,7 @@ export function findUnitName(file: string): string | undefined {
   return isInstance ? `etcd@${basename(file, ".conf")}` : undefined;
 }
 
-/** What `etcd@NAME` sets before it reads this settings file; nothing for another file. */
+/** Returns the variables that the unit `etcd@NAME` sets before it reads this file, or none for other files. */
 export function listInstanceVariables(file: string): Record<string, string> {
   const name = findUnitName(file)?.match(/^etcd@(.+)/)?.[1];
   return name === undefined ? {} : { ETCD_NAME: name, ETCD_DATA_DIR: `/var/lib/etcd/${name}` };
@@ -81,7 +81,7 @@ interface SystemctlResult {
   readonly stderr: string;
 }
 
-/** Exit code 127 if there is no such program. */
+/** Runs systemctl. The exit code is 127 if it cannot be started. */
 function systemctl(args: readonly string[]): Promise<SystemctlResult> {
   return new Promise((resolve) => {
     const child = spawn("systemctl", args, { stdio: ["ignore", "pipe", "pipe"] });

@@ -7,7 +7,7 @@ import { type Account, actAs, findOwnerOfName, hostDisk, makeNamesDurable } from
 const sumBytes = 32;
 /** The size of the database is a multiple of this, the smallest sector of a disk. */
 const sectorBytes = 512;
-/** Owner only: a snapshot contains all secrets of the cluster. */
+/** Only the owner may read the file, because a snapshot contains all secrets of the cluster. */
 const fileMode = 0o600;
 
 interface SaveOptions {
@@ -26,7 +26,7 @@ export async function saveSnapshotFile(
   { onOpened, owner }: SaveOptions,
 ): Promise<number> {
   const partPath = `${path}.part`;
-  // Not throughout: the connection may need a key that only root can read.
+  // Root switches accounts only for file operations, because the connection may need a key that only root can read.
   const account = owner ?? (await findOwnerOfName(path));
   const file = await actAs(account, () => openPart(partPath));
   try {
@@ -96,7 +96,7 @@ async function writeAll(file: FileHandle, bytes: Buffer): Promise<void> {
   }
 }
 
-/** The C library's message, which Go's errors end in too: Node's are `ENOSPC: no space left on device, write`. */
+/** Reduces Node's message, such as `ENOSPC: no space left on device, write`, to the description that Go prints. */
 function describeErrno(error: unknown): string {
   return (error as Error).message.replace(/^E[A-Z0-9]+: /, "").replace(/, \w+( '.*')?$/, "");
 }

@@ -1,7 +1,7 @@
 // Tells the operator what a command is waiting for, without passing a reporter to every function that may wait.
 import { AsyncLocalStorage } from "node:async_hooks";
 
-/** Shorter waits are normal. Also the shortest pause between two lines. */
+/** A wait is reported only after this time, which is also the shortest interval between two lines. */
 const noteIntervalMs = 3_000;
 
 type PrintLine = (line: string) => void;
@@ -15,7 +15,7 @@ export function withWaitNotes<T>(print: PrintLine, work: () => T): T {
 
 /** Reports one wait: after a few seconds, and when its reason changes. The owner must call `end`. */
 export class WaitNotes {
-  /** Why it has not happened yet; empty if unknown. */
+  /** Why the awaited event has not happened yet, or empty if that is unknown. */
   reason = "";
   readonly #timer: NodeJS.Timeout;
 
@@ -24,7 +24,7 @@ export class WaitNotes {
     const print = printers.getStore();
     let printed: string | undefined;
     this.#timer = setInterval(() => {
-      // A count that changes, such as the lag of a member, is the same reason.
+      // Numbers are ignored in the comparison, so that a changing count, such as a member's lag, prints no new line.
       const kind = this.reason.replace(/(?<=^| )\d+(?= )/g, "");
       if (kind !== printed) print?.(`waiting for ${what}${this.reason && `: ${this.reason}`}`);
       printed = kind;

@@ -54,7 +54,7 @@ async function main(): Promise<void> {
   process.execve!(join(programs, "etcd"), ["etcd", ...argv], Object.fromEntries(defined));
 }
 
-/** undefined if no server starts. The server itself reports configuration errors. */
+/** Returns undefined if the arguments start no server or are invalid. The server itself reports such errors. */
 async function resolveRunSettings(argv: readonly string[], env: Environment): Promise<RunResolution | undefined> {
   try {
     const resolution = await resolveSettings({ argv, env, readFile });
@@ -89,7 +89,7 @@ async function prepare(resolution: RunResolution, given: Environment): Promise<E
 
 /** Returns the variables with the data directory that Bitnami's image would have used, if that matters. */
 async function withBitnamiDataDir(env: Environment, resolution: RunResolution | undefined): Promise<Environment> {
-  // A flag or a configuration file applies in that image too.
+  // Bitnami's image ignores only the variable. It honors a data directory from a flag or a configuration file.
   if (resolution?.provenance.dataDir.source.kind !== "environment") return env;
   const { dataDir } = resolution.settings;
   const reason = await findDataDirOverride(resolve(dataDir), {
@@ -186,7 +186,7 @@ function restoreSnapshot(settings: Settings, given: Environment): void {
   if (status !== 0) throw new Error(`Cannot start from the snapshot ${file}: see above`);
 }
 
-// No socket is open between two attempts to join a cluster.
+// No socket is open between two attempts to join a cluster, so the process must be kept from exiting then.
 keepAliveDuring(main()).catch((error: Error) => {
   logger.fatal("cannot start", { error: error.message });
   log.flushNow();

@@ -1,4 +1,4 @@
-// argv -> settings -> member or proxy. No top-level await: the built program is CommonJS, which starts faster.
+// The entry point of etcd. It avoids top-level await because the built program is CommonJS, which starts faster.
 import { runToEnd } from "../platform/cli/index.ts";
 import { runEtcd } from "./etcd/run-etcd.ts";
 

@@ -1,4 +1,4 @@
-// argv -> command table -> exit code. No top-level await: the built program is CommonJS, which starts faster.
+// The entry point of etcdctl. It avoids top-level await because the built program is CommonJS, which starts faster.
 import { processIo, redactSecrets, runToEnd } from "../platform/cli/index.ts";
 import { runEtcdctl } from "./etcdctl/index.ts";
 

@@ -18,7 +18,8 @@ function main(): void {
     process.exitCode = 1;
     return;
   }
-  // Node has renamed its main thread. The file is absent without /proc, and not writable in some sandboxes.
+  // This restores the process name, which Node has changed. A failure is ignored, because /proc may be missing, or
+  // read-only in a sandbox.
   try {
     writeFileSync("/proc/self/comm", chosen.processName);
   } catch {}

@@ -21,7 +21,7 @@ interface ApplyOptions {
 
 interface Context extends ApplyOptions {
   readonly isEnabled: boolean;
-  /** The names that the cluster has. */
+  /** The names of the roles and users that exist in the cluster. */
   readonly roles: readonly string[];
   readonly users: readonly string[];
 }
@@ -38,7 +38,7 @@ export async function planAuth(file: AuthFile, options: ApplyOptions): Promise<T
   for (const [name, wanted] of file.roles) {
     if (wanted !== "absent") steps.push(...(await planRole(context, { name, wanted })));
   }
-  // A new password ends the login of this command, so its own user comes last.
+  // A password change invalidates the user's tokens, so the user that this command runs as is changed last.
   const ownSteps: Step[] = [];
   for (const [name, wanted] of file.users) {
     (name === ownUser ? ownSteps : steps).push(...(await planUser(context, { name, wanted, file })));
@@ -127,7 +127,7 @@ async function planUser(
     const request = pb.AuthUserGrantRoleRequest.create({ user: name, role });
     steps.push(step(`grant the role ${role} to ${name}`, () => call(auth.UserGrantRole, request)));
   }
-  // The deletion of a role also takes it from its users.
+  // Deleting a role also revokes it from its users, so such a role needs no step here.
   for (const role of present.filter((one) => !roles.includes(one) && file.roles.get(one) !== "absent")) {
     const request = pb.AuthUserRevokeRoleRequest.create({ name, role });
     steps.push(step(`revoke the role ${role} from ${name}`, () => call(auth.UserRevokeRole, request)));
@@ -139,7 +139,10 @@ async function planUser(
   return steps;
 }
 
-/** Only a login can tell, and only while authentication is enabled. Setting it anyway would end the user's sessions. */
+/**
+ * Checks a password by logging in, which works only while authentication is enabled. The check is needed because
+ * setting a password, even the same one, invalidates the user's tokens.
+ */
 async function hasPassword({ call, isEnabled }: Context, login: { name: string; password: string }): Promise<boolean> {
   if (!isEnabled) return false;
   try {

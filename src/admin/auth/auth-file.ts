@@ -15,7 +15,7 @@ import { authpb } from "../../wire/protobuf/index.ts";
 import { invalidArgument } from "../error.ts";
 
 export interface WantedUser {
-  /** Undefined: a new user logs in only by certificate, and an existing one keeps its password. */
+  /** Without a password, a new user can log in only by certificate, and an existing user keeps its password. */
   readonly password: string | undefined;
   readonly roles: readonly string[];
 }
@@ -25,7 +25,7 @@ export interface AuthFile {
   readonly users: ReadonlyMap<string, WantedUser | "absent">;
 }
 
-/** bcrypt cannot hash more. */
+/** bcrypt uses at most 72 bytes of a password. */
 const passwordBytesMax = 72;
 const zeroByte = Buffer.of(0);
 const accessTypes = new Map(Object.entries(authpb.PermissionType).map(([name, type]) => [name.toLowerCase(), type]));
@@ -66,7 +66,7 @@ function readRole(value: unknown, where: string): authpb.Permission[] {
   return permissions;
 }
 
-/** A role has at most one permission for each range. */
+/** Whether two permissions cover the same key range. A role has at most one permission for each range. */
 export function hasRange(a: authpb.Permission, b: authpb.Permission): boolean {
   return a.key.equals(b.key) && a.rangeEnd.equals(b.rangeEnd);
 }

@@ -40,8 +40,8 @@ const backupNames = /^\.?etcd-/;
 
 /**
  * Creates the directory if it is missing, durably.
- * @returns the account that root has to use it as, which now owns the backups in it; undefined if there is none to
- * switch to
+ * @returns the account that root must act as in the directory, and that now owns the backups; undefined if the process
+ *   keeps its own account
  */
 export async function prepareBackupDirectory(path: string): Promise<Account | undefined> {
   const account = await findOwner(path);
@@ -49,7 +49,7 @@ export async function prepareBackupDirectory(path: string): Promise<Account | un
     await handOver(path, { account, names: backupNames });
     const found = await stat(path);
     if (found.uid !== account.uid && !hasPermission(account, found, "write")) {
-      // A directory of root with unrelated files in it.
+      // The directory belongs to root and contains unrelated files, so it was not handed over to the account.
       await rejectUntrustedLinks(path);
       return undefined;
     }
@@ -59,8 +59,8 @@ export async function prepareBackupDirectory(path: string): Promise<Account | un
 }
 
 /**
- * If root could not act as the directory's owner, this gives that owner the backups afterwards. No lock may be held in
- * it.
+ * Gives the backups to the directory's owner after root has written them under its own account. The caller must not
+ * hold a lock in the directory.
  */
 export async function handOverBackups(path: string): Promise<void> {
   const found = await stat(path);
@@ -70,19 +70,22 @@ export async function handOverBackups(path: string): Promise<void> {
 
 export interface BackupDirectory {
   readonly path: string;
-  /** The account to use its files as: see `actAs`. The methods do that themselves. */
+  /** The account that must access the files (see `actAs`). The methods below switch to it themselves. */
   readonly owner: Account | undefined;
-  /** The snapshot that is not verified yet. */
+  /** The path of the downloaded snapshot until it is accepted as a backup. */
   readonly unverified: string;
   /** Directory of the test restore. */
   readonly restored: string;
-  /** A file that is encrypted and about to be copied. */
+  /** The path of a temporary file that holds the content of a copy while it is uploaded. */
   readonly staged: string;
   /** Existing backups, the newest first. */
   list(): Promise<Backup[]>;
-  /** @throws {Error} if less space is free */
+  /** @throws {Error} if the file system has less than `bytes` of free space */
   requireSpace(bytes: number, what: string): Promise<void>;
-  /** Turns the snapshot into a backup, durably. @param doubt - the reason for its marker */
+  /**
+   * Turns the snapshot into a backup, durably.
+   * @param facts.doubt - why the backup is not verified, which is written to its marker file
+   */
   accept(backup: Backup, facts: { readonly takenAt: Date; readonly doubt?: string | undefined }): Promise<void>;
   /** Removes a backup, durably. */
   remove(backup: Backup): Promise<void>;
@@ -99,7 +102,7 @@ export async function openBackupDirectory(path: string): Promise<BackupDirectory
   const asOwner = <T>(work: () => Promise<T>): Promise<T> => actAs(owner, work);
   const lock = await asOwner(async () => acquireLock(path));
   const scratch = join(path, scratchName);
-  // An interrupted restore may still be writing.
+  // The removal is retried because an interrupted test restore may still be creating files.
   const clear = () => asOwner(() => rm(scratch, { recursive: true, force: true, maxRetries: clearRetriesMax }));
   try {
     await clear();
@@ -154,12 +157,12 @@ async function removeMarkers(directory: string, name: string): Promise<void> {
   for (const marker of markers) await rm(join(directory, markerName(name, marker)), { force: true });
 }
 
-/** The backup that recorded changes continue; undefined if there is none. */
+/** Returns the newest backup that is not stale, if there is one. Changes are recorded from that backup on. */
 export async function newestBackup(directory: string): Promise<Backup | undefined> {
   return (await listBackups(directory)).find(isInOrder);
 }
 
-/** With its size, and its real time if the name is ahead of that. */
+/** Adds the file's size. If the time in the name is later than the file's mtime, the mtime is used instead. */
 export async function describeBackup(
   directory: string,
   backup: Backup,
@@ -168,13 +171,13 @@ export async function describeBackup(
   return { ...backup, sizeBytes: size, takenAtMs: Math.min(backup.takenAtMs, Math.floor(mtimeMs)) };
 }
 
-/** Why the backup is not verified; undefined if it is. */
+/** Returns the reason why the backup is not verified, or undefined for a verified backup. */
 export async function readDoubt(directory: string, { name, marker }: Backup): Promise<string | undefined> {
   if (marker === undefined) return undefined;
   return (await readTrusted(join(directory, markerName(name, marker)))).toString() || "no majority confirmed its hash";
 }
 
-/** The content of the directory, without creating anything in it. */
+/** Lists the backups, newest first, without creating anything in the directory. */
 async function listBackups(path: string): Promise<Backup[]> {
   const entries = await readdir(path, { withFileTypes: true });
   return parseBackups(entries.filter((entry) => entry.isFile()).map(({ name }) => name));
@@ -271,7 +274,10 @@ export function parseStem(name: string): Backup | undefined {
   return parseBackupName(`${name.split(".")[0]}.db`);
 }
 
-/** By the time in the name, which ascends whatever the clock does. Files of other tools have only their own time. */
+/**
+ * Sorts by the time in the name, which increases with every backup even if the clock is set back. Snapshots of other
+ * tools have no such name and are sorted by `takenAtMs`.
+ */
 export function newestFirst<B extends Backup>(backups: readonly B[]): B[] {
   const placeOf = (backup: B): number => (parseBackupName(backup.name) ?? backup).takenAtMs;
   return backups.toSorted((a, b) => placeOf(b) - placeOf(a) || b.revision - a.revision);

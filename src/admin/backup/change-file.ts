@@ -13,9 +13,9 @@ import { etcdserverpb, type mvccpb } from "../../wire/protobuf/index.ts";
 import { frameBytesMax, readBlockBytes } from "./limits.ts";
 
 export type ChangeFrame =
-  /** The first frame: the cluster ID and the revision of the backup. */
+  /** The first frame of a file. It holds the cluster ID and the revision that precedes the file's changes. */
   | { readonly kind: "begin"; readonly clusterId: bigint; readonly after: number }
-  /** Whole revisions, in order. Late: written at an unknown time since the frame before. */
+  /** Whole revisions, in order. If `isLate` is set, they were written at an unknown time since the previous frame. */
   | {
       readonly kind: "changes";
       readonly atMs: number;
@@ -148,7 +148,7 @@ export class ChangeWriter {
     this.#sizeBytes = sizeBytes;
   }
 
-  /** A new file, whose name is durable when it resolves. One that was left empty by a crash is replaced. */
+  /** Creates a change file and makes its name durable. A file that a crash has left empty is replaced. */
   static async create(path: string, begin: ChangeFrame & { kind: "begin" }): Promise<ChangeWriter> {
     const file = await open(path, "w", fileMode);
     const writer = new ChangeWriter(path, file, 0);
@@ -204,7 +204,7 @@ export class ChangeWriter {
 
 export interface ChangeFileName {
   readonly name: string;
-  /** `etcd-2030-06-15T021503Z-r48211` */
+  /** The name of the backup without its extension, such as `etcd-2030-06-15T021503Z-r48211`. */
   readonly backup: string;
   readonly firstRevision: number;
 }
@@ -219,7 +219,7 @@ export function changeFilePath(directory: string, { backup, firstRevision }: Omi
   return join(directory, `${backup}.${String(firstRevision).padStart(16, "0")}.changes`);
 }
 
-/** Undefined if it is not the name of such a file. */
+/** Returns undefined if the name is not that of a change file. */
 export function parseChangeFileName(name: string): ChangeFileName | undefined {
   const match = form.exec(name);
   if (match === null) return undefined;

@@ -10,7 +10,7 @@ import { openTrusted } from "../../platform/host/index.ts";
 import { decodeFrame, parseChangeFileName, type RawFrame, readRawFrames } from "./change-file.ts";
 
 export interface Piece {
-  /** Of the copy. */
+  /** The name of the piece in the copy store. */
   readonly name: string;
   /** The name of the change file. */
   readonly file: string;
@@ -31,7 +31,7 @@ export function parseOffset(position: string): number {
   return Number.parseInt(position, 10);
 }
 
-/** The pieces among these copies by change file, in order of their start. */
+/** Selects the names that are pieces, and groups them by change file in order of their start position. */
 export function groupPieces(names: Iterable<string>): Map<string, Piece[]> {
   const pieces = [...names].sort().flatMap((name): Piece[] => {
     const [, stem, from = "", to = "", revision] = form.exec(name) ?? [];
@@ -40,7 +40,7 @@ export function groupPieces(names: Iterable<string>): Map<string, Piece[]> {
   return Map.groupBy(pieces, ({ file }) => file);
 }
 
-/** The pieces that are connected to the start of the file, by their end. */
+/** Returns the pieces that can be reached from the start of the file without a gap, keyed by their end position. */
 function connect(pieces: readonly Piece[]): Map<string, Piece> {
   const ends = new Map<string, Piece>();
   for (const piece of pieces) {
@@ -49,7 +49,7 @@ function connect(pieces: readonly Piece[]): Map<string, Piece> {
   return ends;
 }
 
-/** The sequence of pieces that reaches the highest revision, but only as far as `revisionMax` needs it. */
+/** Returns the chain of pieces that reaches the highest revision, up to the piece that contains `revisionMax`. */
 export function findChain(pieces: readonly Piece[], revisionMax: number): Piece[] {
   const ends = connect(pieces);
   const [last] = [...ends.values()].sort((a, b) => b.revision - a.revision || parseOffset(b.to) - parseOffset(a.to));
@@ -63,7 +63,7 @@ export function reachesSize(pieces: readonly Piece[], sizeBytes: number): boolea
   return [...connect(pieces).keys()].some((end) => parseOffset(end) === sizeBytes);
 }
 
-/** The complete frames of the local file that the copied pieces lack; undefined if there are none. */
+/** Describes a piece with all complete frames that are not copied yet. Returns undefined if there are none. */
 export async function findNextPiece(
   path: string,
   { file, copied }: { readonly file: string; readonly copied: readonly Piece[] },
@@ -75,7 +75,8 @@ export async function findNextPiece(
   const handle = await openTrusted(path);
   try {
     for await (const frame of readRawFrames(handle)) {
-      // Names are not encrypted, so this covers only the time or ID that each frame begins with.
+      // The checksum appears in the name, which is not encrypted. To reveal nothing about keys and values, it covers
+      // only the time or ID in the first 8 bytes of each frame.
       [end, checksum] = [frame.end, crc32c(checksum, frame.body, 0, 8)];
       if (offsets.has(end) && ends.has(formatPosition(end, checksum))) from = formatPosition(end, checksum);
       if (frame.kind === "changes" || frame.kind === "late changes") lastChanges = frame;

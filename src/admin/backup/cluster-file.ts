@@ -1,5 +1,5 @@
-// What new machines need besides the data. It contains the CA's key, so it exists only as an encrypted copy, named
-// after the newest backup:
+// A cluster file holds what new machines need, besides the data, to rebuild the cluster. It contains the CA's key, so
+// it exists only as an encrypted copy, named after the newest backup:
 //
 //   etcd-<time>-r<revision>.v<number>-<digest>.cluster.age
 //
@@ -19,7 +19,7 @@ export interface ClusterFile {
   readonly members: readonly Omit<RememberedMember, "id">[];
   /** The text of authority.json; absent if the machine could not read one. */
   readonly caState?: string;
-  /** What the operator has chosen for the machine's member; absent if nothing, and in the files of release 1.0. */
+  /** The operator's settings for the machine's member. Absent if there are none, and in files of release 1.0. */
   readonly settings?: PortableSettings;
 }
 
@@ -32,7 +32,7 @@ export function selectClusterFiles(copies: Iterable<string>): string[] {
   return [...copies].filter((name) => name.endsWith(suffix) && parseStem(name) !== undefined).sort();
 }
 
-/** The name of the backup's last cluster file if that has this text, and otherwise the next name. */
+/** Returns the name of the backup's newest cluster file if the text is unchanged, or else that of the next version. */
 export function nameClusterFile(
   text: string,
   { backup, copies }: { backup: Backup; copies: Iterable<string> },
@@ -54,7 +54,7 @@ export async function formatClusterFile(
   return JSON.stringify({ members, caState, ...(Object.keys(settings).length > 0 && { settings }) });
 }
 
-/** An offline CA is not there. */
+/** Returns undefined if the file is missing or inaccessible, as it is when the cluster uses an offline CA. */
 async function readCa(path: string): Promise<string | undefined> {
   try {
     return (await readTrusted(path)).toString();

@@ -1,4 +1,5 @@
-// Copies backups and recorded changes elsewhere, encrypted if there are recipients. No copy is ever replaced.
+// Copies backups and recorded changes to the copy store, and encrypts them if age recipients are configured. A copy is
+// never replaced.
 import { createReadStream } from "node:fs";
 import { readdir, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -20,7 +21,7 @@ interface CopierOptions {
   readonly owner: Account | undefined;
   /** A temporary file, which no other process uses. */
   readonly staged: string;
-  /** The recorder leaves snapshots to a backup that is running. */
+  /** Set by the recorder, which skips the snapshots while a backup is running, since that backup copies them. */
   readonly isRecorder?: boolean;
 }
 
@@ -28,7 +29,7 @@ interface CopierOptions {
 interface Round {
   readonly store: CopyStore;
   readonly encryption: Encryption | undefined;
-  /** Of the names of the copies. */
+  /** The suffix of the copies' names, which is empty unless they are encrypted. */
   readonly suffix: string;
   readonly copied: string[];
   readonly failures: string[];
@@ -36,17 +37,21 @@ interface Round {
 
 export class Copier {
   readonly #options: CopierOptions;
-  /** The copies, with their sizes if known. A listing takes many requests, so it serves for several rounds. */
+  /** The names and sizes of the stored copies. A listing takes many requests, so it is cached for several rounds. */
   #there = new Map<string, number | undefined>();
   #roundsUntilListing = 0;
-  /** The last copy that failed, of which a command may have left a part. */
+  /** The name of the last failed upload. A copy command may have left a partial file under that name. */
   #failedName: string | undefined;
 
   constructor(options: CopierOptions) {
     this.#options = options;
   }
 
-  /** Copies what is missing, the newest first. @returns the names of the copies @throws {Error} after trying all */
+  /**
+   * Uploads everything that the store lacks, newest first.
+   * @returns the names of the new copies
+   * @throws {Error} if an upload failed, but only after all uploads were attempted
+   */
   async copy(machine: MachineFacts): Promise<string[]> {
     const { directory, isRecorder } = this.#options;
     const entries = await readdir(directory, { withFileTypes: true });
@@ -55,7 +60,7 @@ export class Copier {
     const round = await this.#begin(backups);
     const attempt = (name: string, work: Promise<void>): Promise<void> =>
       work.catch(async (error: Error) => {
-        // A backup may have removed it meanwhile.
+        // A concurrent backup may have pruned the file, which is not a failure.
         if (await pathExists(join(directory, name))) round.failures.push(`${name}: ${error.message}`);
       });
     for (const backup of backups) {
@@ -81,11 +86,11 @@ export class Copier {
     const encryption = copies.recipients?.length ? await openEncryption(copies.recipients) : undefined;
     const suffix = encryption === undefined ? "" : encryptedSuffix;
     const store = await openCopyStore(copies, owner);
-    // The process that made a backup has probably copied it.
+    // If the cached listing lacks a backup, list again: the process that made the backup has probably copied it.
     if (this.#roundsUntilListing-- <= 0 || backups.some(({ name }) => !this.#there.has(name + suffix))) {
       await this.#list(store);
     }
-    // A rebuilt machine may lack the setting, and would upload what it has just decrypted.
+    // A rebuilt machine may lack the encryption setting, and would then upload the restored backups in plaintext.
     if (encryption === undefined && selectClusterFiles(this.#there.keys()).length > 0) {
       throw new Error(
         `${store.place} has encrypted backups; set ETCD_BACKUP_ENCRYPT_TO, or use another place for unencrypted ones`,
@@ -103,7 +108,7 @@ export class Copier {
     this.#roundsUntilListing = roundsPerListingMax;
   }
 
-  /** A restore finds only what is listed. */
+  /** Checks that the store lists the new copies, because a restore can find only copies that are listed. */
   async #confirm({ store, copied }: Round): Promise<void> {
     await this.#list(store);
     const missing = copied.find((name) => !this.#there.has(name));
@@ -111,7 +116,10 @@ export class Copier {
     throw new Error(`${store.place} accepted ${missing}, but does not list it; check ETCD_BACKUP_COPY_TO`);
   }
 
-  /** The newest first. Without a snapshot of their own lineage, changes would seem to continue the previous one. */
+  /**
+   * Returns the change files to copy, newest first. Files written after a restore or recovery are held back until a
+   * snapshot from after that event is copied. Otherwise they would seem to continue a snapshot of the old history.
+   */
   async #selectChangeFiles(names: readonly string[]): Promise<string[]> {
     const sinceMs = (await readClusterState(this.#options.directory))?.historySinceMs ?? 0;
     const copied = parseBackups([...this.#there.keys()].map(withoutEncryptedSuffix));
@@ -126,7 +134,7 @@ export class Copier {
   async #copyBackup(round: Round, { name, marker }: Backup): Promise<void> {
     const { encryption, suffix } = round;
     const from = join(this.#options.directory, name);
-    // The marker comes first, as the snapshot would count as verified without it. Its copy is empty.
+    // The marker is copied first, as an empty file, because the snapshot would count as verified without it.
     if (marker !== undefined)
       await this.#put(round, { name: markerName(name, marker), source: (to) => writeNew(to, "") });
     await this.#put(round, {
@@ -142,7 +150,7 @@ export class Copier {
     const { encryption, suffix } = round;
     const from = join(this.#options.directory, file);
     const { size } = await stat(from);
-    // Release 1.0 copied whole files.
+    // Release 1.0 copied whole files instead of pieces, so a whole copy of the right size also counts.
     if (reachesSize(copied, size) || this.#there.get(file + suffix) === (encryption?.encryptedSize(size) ?? size))
       return;
     const piece = await actAs(this.#options.owner, () => findNextPiece(from, { file, copied }));
@@ -154,7 +162,7 @@ export class Copier {
     await this.#put(round, { name: piece.name + suffix, source });
   }
 
-  /** Under a new name whenever the members, the CA or the settings have changed. */
+  /** Uploads a new version of the cluster file if the members, the CA or the settings have changed. */
   async #copyClusterFile(round: Round, { backup, machine }: { backup: Backup; machine: MachineFacts }): Promise<void> {
     const { encryption } = round;
     if (encryption === undefined) return;

@@ -14,15 +14,15 @@ export interface CopySettings {
   readonly to: string;
   readonly region: string;
   readonly isVirtualHost: boolean;
-  /** Empty: the public CAs. */
+  /** The CAs that verify the bucket's server. If this is empty, the public CAs are used. */
   readonly caFile: string;
   /** Empty if none is configured. See s3-credentials.ts. */
   readonly credentialsFile: string;
   /** The profile to read from that file, instead of the default one. */
   readonly profile?: string | undefined;
-  /** Names the HTTP proxy. @default none */
+  /** The environment variables that select an HTTP proxy. By default, no proxy is used. */
   readonly env?: Environment;
-  /** Public keys of age that the copies are encrypted to. @default none */
+  /** The age public keys that the copies are encrypted to. By default, copies are not encrypted. */
   readonly recipients?: readonly string[];
 }
 

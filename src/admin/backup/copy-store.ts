@@ -5,12 +5,12 @@ import { attemptsMax, commandMsMax, copyRetryMs, listingBytesMax } from "./limit
 
 /** Remote storage for backups: an S3 bucket, or a command. */
 export interface CopyStore {
-  /** For messages. */
+  /** The bucket's URL or the command's path, for use in messages. */
   readonly place: string;
   /** Whether several downloads may run at once. */
   readonly isConcurrent?: boolean;
   list(): Promise<readonly Copy[]>;
-  /** A name always stands for the same content. */
+  /** Uploads a file. Callers never use one name for different contents. */
   put(path: string, name: string): Promise<void>;
   /** Writes a new file, which is complete when it resolves. */
   get(name: string, path: string): Promise<void>;
@@ -18,7 +18,7 @@ export interface CopyStore {
 
 export interface Copy {
   readonly name: string;
-  /** Undefined: unknown. */
+  /** Undefined if the store does not report sizes. */
   readonly sizeBytes: number | undefined;
 }
 

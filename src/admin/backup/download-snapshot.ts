@@ -1,4 +1,4 @@
-// Gets a snapshot that passes its test restore, and does not contradict the majority of the members.
+// Downloads a snapshot that passes its test restore and whose hash does not contradict a majority of the members.
 import { rm } from "node:fs/promises";
 import { Client } from "../../client/core/index.ts";
 import { actAs } from "../../platform/host/index.ts";
@@ -61,7 +61,10 @@ export async function downloadSnapshot(directory: BackupDirectory, options: Down
   throw new Error(signal.aborted ? "interrupted" : `no endpoint returned a snapshot: ${rejections.join("; ")}`);
 }
 
-/** This precedes the test restore, which takes long enough for the members to be compacted meanwhile. */
+/**
+ * Downloads a snapshot and compares its hash with those of the members. This happens before the test restore, which
+ * takes so long that the members might compact the snapshot's revision meanwhile.
+ */
 async function downloadAndCompare(
   source: Source,
   { directory, target, signal }: DownloadOptions & { readonly directory: BackupDirectory },
@@ -98,7 +101,7 @@ function rethrowAsDamaged(error: Error): never {
   throw new Error(`the test restore failed, so the snapshot is not kept: ${formatCauses(error)}`, { cause: error });
 }
 
-/** An error with its cause: only the database's cause says that a disk is full. */
+/** Formats an error with its causes, because the database reports a full disk only in the cause of its error. */
 function formatCauses({ message, cause }: Error): string {
   return cause instanceof Error ? `${message}: ${formatCauses(cause)}` : message;
 }

@@ -19,21 +19,24 @@ interface ByteRange {
 
 interface Paths {
   readonly from: string;
-  /** Replaced, and durable afterwards. */
+  /** The output file. An existing file is replaced, and the content is synced to disk. */
   readonly to: string;
 }
 
 export interface Encryption {
-  /** The size of the encrypted file for one of this size. */
+  /** Returns the size that a file of `sizeBytes` has after encryption. */
   encryptedSize(sizeBytes: number): number;
   encryptFile(paths: Paths, range?: ByteRange): Promise<void>;
   encryptText(text: string, to: string): Promise<void>;
 }
 
 export interface Decryption {
-  /** @param name - for messages @throws {Error} if no key fits, or the file is damaged or truncated */
+  /**
+   * @param name - the name of the copy, for error messages
+   * @throws {Error} if no key matches, or the file is damaged or truncated
+   */
   decryptFile(name: string, paths: Paths): Promise<void>;
-  /** In memory. @throws like `decryptFile` */
+  /** Like `decryptFile`, but decrypts in memory. */
   decryptText(name: string, bytes: Uint8Array): Promise<string>;
 }
 
@@ -55,7 +58,10 @@ export async function openEncryption(recipients: readonly string[]): Promise<Enc
   };
 }
 
-/** @param identityFile - as age-keygen writes it. Errors never quote it. @throws {Error} */
+/**
+ * @param identityFile - a private key file as written by age-keygen. Errors never quote its content.
+ * @throws {Error}
+ */
 export async function openDecryption(identityFile: string): Promise<Decryption> {
   const decrypter = new (await import("age-encryption")).Decrypter();
   const lines = (await readFile(identityFile, "utf8")).split("\n").map((line) => line.trim());

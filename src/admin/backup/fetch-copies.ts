@@ -17,7 +17,7 @@ interface FetchOptions {
   readonly store: CopyStore;
   /** The result of `store.list`. */
   readonly copies: readonly Copy[];
-  /** Undefined: encrypted copies are skipped. */
+  /** If this is undefined, encrypted copies are skipped. */
   readonly decryption?: Decryption | undefined;
 }
 
@@ -26,7 +26,7 @@ interface Fetched {
   readonly names: string[];
   /** The names of encrypted copies that are needed, and missing locally. */
   readonly skipped: string[];
-  /** The names of pieces that are needed, but follow one that is missing. */
+  /** The names of needed pieces that cannot be used because an earlier piece is missing. */
   readonly disconnected: string[];
 }
 
@@ -37,9 +37,10 @@ interface Fetch extends FetchOptions {
 }
 
 /**
- * Changes come first: they decide which snapshot is needed, and an interrupted download must not leave a backup that
- * looks like the latest state.
- * @returns also the point, or why there is none; valid only if nothing was skipped
+ * Downloads the change files first, and then the snapshot. The changes determine which snapshot is needed, and an
+ * interrupted download must not leave a snapshot that seems to be the latest state because its changes are missing.
+ * @returns what was fetched, and the restore point or the error of choosing it. `chosen` is valid only if no copy was
+ *   skipped.
  * @throws {Error} if a download fails
  */
 export async function fetchForRestore(
@@ -56,7 +57,7 @@ export async function fetchForRestore(
   const revisionMax = target.kind === "revision" ? target.revision : Number.POSITIVE_INFINITY;
   for (const file of elsewhere.sort().flatMap((name) => parseChangeFileName(name) ?? [])) {
     if (!isNeeded(file) || file.firstRevision > revisionMax) continue;
-    // Release 1.0 copied whole files.
+    // Release 1.0 copied whole files instead of pieces, so both forms are tried.
     await fetchWhole(file.name, fetch);
     await fetchPieces(file.name, { ...fetch, pieces: pieces.get(file.name) ?? [], revisionMax });
   }
@@ -86,7 +87,7 @@ async function fetchBackup({ name, marker }: Backup, fetch: Fetch): Promise<void
 async function fetchWhole(name: string, fetch: Fetch): Promise<void> {
   for (const copy of [name, name + encryptedSuffix].flatMap((candidate) => fetch.byName.get(candidate) ?? [])) {
     const ownBytes = await readSize(name, fetch);
-    // A snapshot never grows, and a change file may have grown since it was copied.
+    // An existing snapshot is always complete. An existing change file is fetched only if its copy is larger.
     if (ownBytes >= (name.endsWith(".db") ? 0 : (copy.sizeBytes ?? Number.POSITIVE_INFINITY))) continue;
     if (isReadable(copy, fetch))
       await install(name, { ...fetch, write: (scratch) => download(copy.name, { ...fetch, scratch }) });
@@ -146,7 +147,7 @@ function isReadable({ name }: { readonly name: string }, { decryption }: Fetch):
   return decryption !== undefined || !name.endsWith(encryptedSuffix);
 }
 
-/** -1 if the local file is missing. */
+/** Returns the size of the local file, or -1 if it is missing. */
 async function readSize(name: string, { directory }: Fetch): Promise<number> {
   const path = join(directory, name);
   return (await pathExists(path)) ? (await stat(path)).size : -1;

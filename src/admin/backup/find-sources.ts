@@ -27,17 +27,17 @@ export interface BackupTarget {
   readonly connect: ConnectOptions;
   /** Whether the endpoints are those of this machine's member, which stays in its cluster when it moves. */
   readonly isOwnMember: boolean;
-  /** Of this machine's member; undefined if there is none. */
+  /** The data directory of this machine's member, or undefined if the machine has no member. */
   readonly dataDir: string | undefined;
-  /** The cluster's CA on this machine, which need not exist; undefined without TLS. */
+  /** The path of the shared CA's file on this machine, which need not exist. Undefined without TLS. */
   readonly sharedCaFile: string | undefined;
-  /** For the machines of a rebuilt cluster; undefined without a settings file. */
+  /** The settings to save for the machines of a rebuilt cluster. Undefined if there is no settings file. */
   readonly settings?: PortableSettings | undefined;
 }
 
 export interface Source {
   readonly endpoint: string;
-  /** For a client of this endpoint alone. */
+  /** The options for a client that connects only to this endpoint. */
   readonly connect: ConnectOptions;
   /** Undefined if the endpoint does not identify its cluster. */
   readonly view: ClusterView | undefined;
@@ -46,8 +46,9 @@ export interface Source {
 }
 
 /**
- * Yields the members with a quorum first, and queries each only when it is needed. A configured endpoint may belong to
- * any cluster; the others must belong to that one, or to the one that is remembered in `directory`.
+ * Yields the members that have a quorum first, and probes each endpoint only when the caller needs another source. A
+ * configured endpoint may belong to any cluster. Any other endpoint must belong to the cluster of a configured
+ * endpoint, or to the cluster that `directory` or this machine's member remembers.
  */
 export async function* findSources(
   target: BackupTarget,
@@ -84,8 +85,9 @@ export async function queryView(caller: UnaryCaller, options: CallOptions): Prom
 }
 
 /**
- * Why writes that were saved from `before` may be missing from `after`; undefined if it is the same history. A recovery
- * keeps the cluster ID, and one member. Other changes that leave one cost a needless backup.
+ * Returns the reason why writes saved from `before` may be missing from `after`, or undefined if both have the same
+ * history. A recovery keeps the cluster ID, so it is recognized by the loss of all voters but one. Other membership
+ * changes that look the same only cause an unnecessary backup.
  */
 export function describeBreak(before: ClusterView | undefined, after: ClusterView | undefined): string | undefined {
   if (before === undefined || after === undefined) return undefined;
@@ -111,13 +113,16 @@ function withoutScheme(endpoint: string): string {
   return endpoint.replace(/^\w+:\/\//, "");
 }
 
-/** Endpoints that were not seen before may be meant for another cluster. */
+/** Whether the remembered state applies to this target. Endpoints not seen before may belong to another cluster. */
 function isForTarget({ configured, view }: ClusterState, { connect, isOwnMember }: BackupTarget): boolean {
   const seen = [...configured, ...(view?.members ?? []).flatMap(({ clientUrls }) => clientUrls)].map(withoutScheme);
   return isOwnMember || connect.clientOptions.endpoints.some((endpoint) => seen.includes(withoutScheme(endpoint)));
 }
 
-/** Learners serve no watches. Credentials that are meant for TLS are never sent in the clear. */
+/**
+ * Returns the client URLs to try besides the configured ones. Learners are left out because they serve no watches. If a
+ * configured endpoint uses TLS, plaintext URLs are left out too, so that credentials are never sent in the clear.
+ */
 export function listClientUrls(members: readonly RememberedMember[], configured: readonly string[]): string[] {
   const isSecure = (url: string): boolean => /^(https|unixs):/.test(url);
   const urls = members.filter(({ isLearner }) => !isLearner).flatMap(({ clientUrls }) => clientUrls);
@@ -129,11 +134,14 @@ export function listClientUrls(members: readonly RememberedMember[], configured:
 
 interface Knowledge {
   readonly remembered: ClusterView | undefined;
-  /** What this machine's member last knew. */
+  /** The members that are recorded in the data directory of this machine's member. */
   readonly recorded: readonly RememberedMember[];
 }
 
-/** The same cluster, or one that was restored on its machines. An old address may have been reused. */
+/**
+ * Whether the view is of the known cluster, or of a cluster that was restored on the same machines. A known address
+ * alone proves nothing, because an unrelated cluster may have reused it.
+ */
 function isRelated(view: ClusterView | undefined, { remembered, recorded }: Knowledge): boolean {
   if (view === undefined) return false;
   if (view.clusterId === remembered?.clusterId) return true;
@@ -178,14 +186,14 @@ export function ignoreClientError(error: unknown): undefined {
   if (!(error instanceof ClientError)) throw error;
 }
 
-/** The error of a server or connection; undefined for all other errors. */
+/** Returns the message of a server or connection error, and undefined for all other errors. */
 export function describeRejection(error: unknown): string | undefined {
   // `withAuthenticated` has converted the client's errors.
   if (!(error instanceof AdminError)) return undefined;
   return error.cause instanceof ClientError ? describeInnermost(error.cause) : error.message;
 }
 
-/** The root cause, which is more specific than an unreachable endpoint. */
+/** Describes the root cause, which says more than the outer error that the endpoint is unreachable. */
 function describeInnermost(error: ClientError): string {
   return error.cause instanceof ClientError ? describeInnermost(error.cause) : formatUpstreamError(error);
 }

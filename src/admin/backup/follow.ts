@@ -19,7 +19,7 @@ import { GapError, WatchSession } from "./watch-session.ts";
 const stagedName = ".etcd-backup-changes-copy";
 
 export interface FollowReporter extends Reporter {
-  /** Changes were lost: some revisions cannot be restored. */
+  /** Reports that changes were lost, so that some revisions cannot be restored. */
   error(line: string): void;
 }
 
@@ -40,7 +40,8 @@ async function follow(options: FollowOptions): Promise<void> {
   await nameProcess("etcdctl");
   const owner = await prepareBackupDirectory(directory);
   if (owner !== undefined) {
-    // Permanently, as recording, copying and backups overlap. The account may be unable to read this program's files.
+    // The process switches to the account permanently, because recording, copying and backups overlap. The modules are
+    // loaded first, since the account may be unable to read this program's files.
     await import("../../store/datadir/index.ts");
     if (copies?.recipients?.length) await import("age-encryption");
     becomeAccount(owner);
@@ -54,13 +55,17 @@ async function follow(options: FollowOptions): Promise<void> {
   }
 }
 
+/**
+ * Runs one `WatchSession` after another, and retries failures with exponential backoff. Changes can be restored only if
+ * they follow a backup without a gap, so the recorder makes a backup itself if there is none, and after every gap.
+ */
 class Recorder {
   readonly #options: FollowOptions;
   readonly #status: RecorderStatus;
   #waitMs: number = retryMs.first;
   /** The endpoint whose watch has failed last, which is used only if no other has a quorum. */
   #failedEndpoint: string | undefined;
-  /** Reported once, however often it recurs. */
+  /** The last failure, which is remembered so that its repetitions are not reported. */
   #failure: string | undefined;
   /** Whether the recording has made no progress since the last gap. */
   #isAfterGap = false;
@@ -105,7 +110,7 @@ class Recorder {
         const isRepeated = this.#isAfterGap;
         [this.#isAfterGap, this.#failedEndpoint] = [true, undefined];
         const waitMsMax = await this.#backUp({ isNewHistory: true });
-        // Backups in a tight loop would soon displace all older ones.
+        // Back off if gaps repeat, because backups in a tight loop would soon cause all older ones to be pruned.
         return isRepeated ? backupRetryMsMax : waitMsMax;
       }
       await this.#fail("cannot record changes", error);
@@ -116,7 +121,7 @@ class Recorder {
   /** @returns the longest pause before the next attempt */
   async #backUp({ isNewHistory }: { readonly isNewHistory: boolean }): Promise<number> {
     const { signal } = this.#options;
-    // Copied in the background, so that a bucket that is down does not delay the recording.
+    // The backup is copied in the background, so that an unreachable bucket does not delay the recording.
     const options = { ...this.#options, skipsCopy: true, isNewHistory };
     try {
       await this.#status.update({ isBackingUp: true });
@@ -137,7 +142,10 @@ class Recorder {
     await this.#status.update({ failure });
   }
 
-  /** A member that has everything which was committed before. @throws {Error} with the reason for every endpoint */
+  /**
+   * Returns a member that has just served a linearizable read, and thus has all earlier commits.
+   * @throws {Error} with the reason for every endpoint
+   */
   async #chooseSource(): Promise<Source> {
     const { settings, signal, findTarget } = this.#options;
     const failures: string[] = [];
@@ -167,7 +175,7 @@ class Recorder {
     };
     const onProgress = async (revision: number, currentAtMs: number | undefined): Promise<boolean> => {
       const seen = await queryView(client, { ...connect.options, signal }).catch(ignoreClientError);
-      // The client may have reconnected for that call. The next session examines such a change.
+      // The client may have reconnected to a restored cluster. End the session, so that the next one checks for a gap.
       if (describeBreak(view, seen) !== undefined) return true;
       view = seen ?? view;
       [this.#waitMs, this.#failure, this.#failedEndpoint] = [retryMs.first, undefined, undefined];
@@ -200,7 +208,7 @@ class Recorder {
     return setInterval(() => void this.#copy(), copyChangesEveryMs);
   }
 
-  /** Never rejects. */
+  /** Runs a round of copying, or schedules another round if one is running. Never rejects. */
   async #copy(): Promise<void> {
     const { findTarget, reporter, signal } = this.#options;
     if (this.#copier === undefined) return;

@@ -15,18 +15,18 @@ export const silenceMsMax = 30_000;
 export const retryMs = { first: 500, most: 5_000 } as const;
 /** Longest pause between attempts at a backup that the recorder needs. */
 export const backupRetryMsMax = 300_000;
-/** A recorder that is further behind is reported. */
+/** The recorder is reported as lagging once it is more than this far behind the cluster. */
 export const recorderLagMsMax = 60_000;
 /** Maximum number of leases tracked as having a recorded TTL. */
 export const knownLeasesMax = 1_000_000;
 /** Maximum number of concurrent lease TTL requests. */
 export const leaseRequestsMax = 100;
 
-/** A time that is further ahead of this machine's clock comes from a wrong clock. */
+/** A timestamp that is more than this far ahead of this machine's clock is attributed to a wrong clock. */
 export const clockErrorMsMax = 60_000;
-/** Timeout for a member's hash, for which it reads its whole database. */
+/** The timeout of a HashKV request. It is long because the member reads its whole database. */
 export const hashMsMax = 600_000;
-/** Snapshots taken from one member if compactions prevent the comparison of their hashes. */
+/** The maximum number of snapshots to take from one member while compactions prevent comparing the hashes. */
 export const snapshotAttemptsMax = 3;
 
 // Limits of remote copies.
@@ -35,7 +35,7 @@ export const snapshotAttemptsMax = 3;
 export const partBytes = 16 << 20;
 export const attemptsMax = 5;
 export const copyRetryMs = { first: 500, most: 10_000 } as const;
-/** After this time, the retry of a failed copy also makes a new backup. A daily one may have failed. */
+/** If the uncopied backup is older than this, a retry makes a new backup, since the daily one may have failed. */
 export const copyRetryAgeMsMax = 23 * 60 * 60 * 1_000;
 /** Idle timeout of a connection. */
 export const idleMsMax = 60_000;
@@ -43,7 +43,7 @@ export const idleMsMax = 60_000;
 export const responseBytesMax = 16 << 20;
 /** Maximum size of the listing of all copies, which is enough for the pieces of about a year. */
 export const listingBytesMax = 256 << 20;
-/** How long a backup waits for the listing before it chooses its name. */
+/** How long a backup waits for the listing of the copies, which it uses to choose a name that sorts last. */
 export const namingWaitMsMax = 15_000;
 /** The recorder lists the copies again after this many rounds. */
 export const roundsPerListingMax = 60;

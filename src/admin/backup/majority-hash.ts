@@ -14,19 +14,19 @@ export interface Hash {
   readonly compactRevision: number;
 }
 
-/** `absent`: the member has everything that was committed, but not this revision. */
+/** A member votes `absent` if it has applied everything that was committed and still lacks the revision. */
 type Vote = Hash | "compacted" | "absent";
 
 interface Votes {
   readonly voters: number;
-  /** At most one for each voter. */
+  /** Each voter has at most one vote. */
   readonly votes: readonly Vote[];
   readonly failures: readonly string[];
 }
 
 export type Comparison =
   | { readonly kind: "verified" }
-  /** `compacted`: a later snapshot may be comparable. */
+  /** `compacted` means that a compaction prevented the comparison, so a new snapshot may succeed. */
   | { readonly kind: "diverged" | "compacted" | "unknown"; readonly reason: string };
 
 export function compareWithMajority(own: Hash, { voters, votes, failures }: Votes): Comparison {
@@ -34,7 +34,7 @@ export function compareWithMajority(own: Hash, { voters, votes, failures }: Vote
   if (majority !== undefined && isSame(majority, own)) return { kind: "verified" };
   const isComparable = (vote: Vote): boolean =>
     vote === "absent" || (vote !== "compacted" && vote.compactRevision === own.compactRevision);
-  // The snapshot of a single member is all that there is.
+  // A single member's snapshot is never discarded as diverged, because no other member could supply a better one.
   if (majority !== undefined && isComparable(majority) && voters > 1) {
     return { kind: "diverged", reason: "its data differs from that of the majority" };
   }
@@ -62,7 +62,10 @@ interface VoteOptions {
   readonly signal: AbortSignal;
 }
 
-/** Queries the voters until a majority agrees. A vote belongs to the member in its header, whatever the endpoint. */
+/**
+ * Queries the voters until a majority agrees. A vote is attributed to the member ID in the response header, because an
+ * endpoint may be a proxy.
+ */
 export async function collectVotes(source: Source, { revision, configured, signal }: VoteOptions): Promise<Votes> {
   const { connect, failure, view } = source;
   if (failure !== undefined) return { voters: 0, votes: [], failures: ["its member had no quorum"] };
@@ -84,7 +87,7 @@ export async function collectVotes(source: Source, { revision, configured, signa
       if (id === undefined || queried.has(id)) return;
       queried.add(id);
       const cast = await queryVote(caller, { header, revision, options });
-      // A proxy may have changed its member between the calls.
+      // A proxy may have switched to another member between the two calls.
       const voter = findVoter(cast.header);
       if (voter !== undefined) votes.set(voter, cast.vote);
       if (findMajority([...votes.values()], voters.length) !== undefined) decided.abort();

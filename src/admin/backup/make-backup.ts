@@ -44,10 +44,10 @@ export interface BackupOptions {
   findTarget(): Promise<BackupTarget>;
   readonly clock: OperationClock;
   readonly reporter: Reporter;
-  /** For the test restore. */
+  /** Receives the log of the test restore. */
   readonly storeLog: StoreLog;
   readonly signal: AbortSignal;
-  /** Set if the cluster is known not to continue what was recorded. */
+  /** Set if the cluster's history is known not to continue the recorded changes. */
   readonly isNewHistory?: boolean;
   /** Set if the caller copies the backup. */
   readonly skipsCopy?: boolean;
@@ -58,7 +58,7 @@ export function createBackup(options: BackupOptions): Promise<BackupResult> {
   return saveAfterRecorder(options).catch(rethrowAsFailedBackup);
 }
 
-/** The recorder makes backups at times that nobody chooses, so those are waited for. */
+/** Waits if the recorder is making a backup. The operator cannot foresee those, so they must not cause a failure. */
 async function saveAfterRecorder(options: BackupOptions): Promise<BackupResult> {
   const { settings, reporter, signal } = options;
   const isRecorderBusy = async () => (await readRecorderState(settings.directory))?.isBackingUp === true;
@@ -96,9 +96,9 @@ export async function saveBackup(options: BackupOptions): Promise<BackupResult> 
 }
 
 /**
- * If only the copy of a recent backup has failed, this repeats it. A new backup at each retry would displace all older
- * ones within hours, and they would never be copied.
- * @returns whether that was the case
+ * Repeats only the copy if a recent backup was saved but not copied. If every retry made a new backup, the older
+ * backups would be pruned within hours, before they were ever copied.
+ * @returns whether the copy was repeated
  * @throws {AdminError}
  */
 export async function retryCopy(options: BackupOptions): Promise<boolean> {
@@ -119,7 +119,7 @@ export async function retryCopy(options: BackupOptions): Promise<boolean> {
   }
 }
 
-/** Records the result for doctor and the metrics. */
+/** Copies the backups to the copy store, and records the outcome for `etcdctl doctor` and the metrics. */
 async function copyBackups(
   { path, owner, staged }: BackupDirectory,
   { settings: { copies }, target, signal, saved }: Attempt & { readonly saved: Backup },
@@ -137,7 +137,7 @@ async function copyBackups(
   }
 }
 
-/** After continuous backup was turned off, its recorder must not be reported as lagging for ever. */
+/** Removes the recorder's state and metrics once continuous backup is off, so that no lag is reported forever. */
 async function forgetRecorder({ path, owner }: BackupDirectory, { metricsFile }: BackupSettings): Promise<void> {
   if ((await readRecorderState(path)) === undefined) return;
   const lock = await actAs(owner, async () => tryLock(join(path, recorderLockName)));
@@ -218,7 +218,7 @@ async function makeBackup(directory: BackupDirectory, options: Attempt): Promise
     ...(doubt === undefined ? {} : { marker: isStale ? "stale" : "unverified" }),
   };
   if (!isStale) {
-    // First, so that the recorder never takes the new backup for a part of the old history.
+    // The state is written first, so that the recorder never mistakes the new backup for part of the old history.
     await actAs(directory.owner, () =>
       writeClusterState(directory.path, {
         view: source.view ?? (isNewHistory ? undefined : state?.view),
@@ -245,8 +245,8 @@ interface Attempt extends BackupOptions {
 }
 
 /**
- * The backups among the copies, which another machine with another clock may have made. A bucket that is down prevents
- * no backup, and is reported by the attempt to copy.
+ * Lists the backups in the copy store, which may come from a machine with a different clock. Errors are ignored here:
+ * an unreachable bucket must not prevent the backup, and the later attempt to copy reports it.
  */
 async function listCopiedBackups(
   { owner }: BackupDirectory,

@@ -14,7 +14,7 @@ interface BackupState {
   readonly run: { readonly isSuccess: boolean; readonly endedAt: Date; readonly durationMs: number };
 }
 
-/** Gauges, by name. */
+/** The help text of each gauge, by metric name. */
 export const backupMetrics = {
   etcd_backup_last_success_timestamp_seconds:
     "When the newest verified backup was taken, since 1970; 0 if there is none.",
@@ -43,7 +43,7 @@ export function formatBackupMetrics({ directory, kept, isLastVerified, isCopied,
   return formatGauges(backupMetrics, values, directory);
 }
 
-/** Gauges, by name. The lag is the age of a timestamp, so that it also grows when the recorder is dead. */
+/** The help text of each gauge. Lag is exported as a timestamp, whose age keeps growing if the recorder dies. */
 export const recorderMetrics = {
   etcd_backup_changes_current_timestamp_seconds:
     "Everything written until this time is recorded, since 1970; the recorder's lag is its age.",
@@ -60,7 +60,7 @@ export function formatRecorderMetrics(directory: string, state: RecorderState): 
   return formatGauges(recorderMetrics, values, directory);
 }
 
-/** Beside the file of the backups. */
+/** Returns the path of the recorder's metrics file, which is next to the metrics file of the backups. */
 export function recorderMetricsPath(metricsFile: string): string {
   return metricsFile.replace(/\.prom$/, ".changes.prom");
 }
@@ -80,10 +80,10 @@ function escaped(value: string): string {
   return value.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n");
 }
 
-/** Readable by all: it contains nothing from the cluster. */
+/** The file is world-readable because it contains no keys or values of the cluster. */
 const fileMode = 0o644;
 
-/** Replaced atomically. The collector ignores files whose names do not end in .prom. */
+/** Replaces the file atomically. The collector ignores the temporary file, whose name does not end in .prom. */
 export async function writeMetricsFile(path: string, text: string): Promise<void> {
   try {
     await asOwnerOfName(path, () => replaceFile(path, text, { mode: fileMode }));

@@ -19,7 +19,10 @@ export function isOperationalError(error: unknown): error is Error {
   return error instanceof Error && !(error instanceof InvariantError || error instanceof TypeError);
 }
 
-/** A restore cannot be interrupted: the process exits, and the next run removes the leftover files. */
+/**
+ * Rejects as soon as the signal aborts, without stopping `work`. This is for work that cannot be canceled, such as a
+ * restore: the process exits, and the next run removes the leftover files.
+ */
 export function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   const { promise: aborted, reject: abort } = Promise.withResolvers<never>();
   const onAbort = (): void => abort(new Error("interrupted"));

@@ -1,4 +1,5 @@
-// Whether another backup is needed. The revision cannot tell, because users, leases and v2 keys change without it.
+// Decides by age whether another backup is needed. An unchanged revision would not prove that a backup is current,
+// because users, leases and v2 keys change without a new revision.
 import { pathExists } from "../../platform/host/index.ts";
 import { type Backup, describeBackup, isVerified, newestBackup } from "./backup-directory.ts";
 import { readCopyFailure } from "./state-files.ts";

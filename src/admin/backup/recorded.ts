@@ -16,7 +16,7 @@ import {
 import { findRevisionAt, formatGap, formatTime, selectTimeWindow } from "./revision-at-time.ts";
 import { readClusterState } from "./state-files.ts";
 
-/** In order of backup and revision. */
+/** Lists the change files, ordered by backup and then by first revision. */
 export async function listChangeFiles(directory: string): Promise<ChangeFileName[]> {
   const names = await readdir(directory);
   return names.sort().flatMap((name) => parseChangeFileName(name) ?? []);
@@ -37,7 +37,7 @@ interface ProgressOptions {
   readonly opened?: ReadonlyMap<string, FileHandle> | undefined;
 }
 
-/** The files of the backup before this one, unless that belongs to an earlier history of the cluster. */
+/** Returns the change files of the previous backup, unless it was made before the last restore or recovery. */
 export function selectPreviousFiles(
   files: readonly ChangeFileName[],
   { backup, historySinceMs }: { readonly backup: Backup; readonly historySinceMs: number },
@@ -61,8 +61,8 @@ async function listFilesAfter(directory: string, backup: Backup): Promise<string
 }
 
 /**
- * All that was recorded after the backup, also in the files of later backups.
- * @throws {Error} naming the revisions that are missing, if something follows them
+ * Yields everything that was recorded after the backup, including what is in the change files of later backups.
+ * @throws {Error} that names the missing revisions, if the recording has a gap
  */
 async function* progressAfter(
   directory: string,
@@ -92,7 +92,7 @@ async function* progressAfter(
       const isLate = frame.kind === "changes" && frame.isLate;
       const all = frame.kind === "changes" ? groupByRevision(frame.events) : [];
       const revisions = all.filter(({ revision }) => revision > last);
-      // The file of an earlier backup has covered that time.
+      // This frame repeats a time span that the change file of an earlier backup has already covered.
       if (revisions.length === 0 && atMs < (lastMs ?? 0)) continue;
       const next = revisions[0]?.revision ?? last + 1;
       if (next !== last + 1) throw new Error(formatGap({ from: last + 1, to: next - 1, lastMs, atMs }));
@@ -128,7 +128,7 @@ export interface ChosenPoint {
   readonly point: Point;
 }
 
-/** The backup whose changes lead to the target, of these backups with the newest first. */
+/** Returns the backup from which changes are replayed to reach the target. `backups` must be sorted newest first. */
 export function findBase(backups: readonly Backup[], target: RestoreTarget): Backup | undefined {
   return backups.find(
     (backup) => isInOrder(backup) && (target.kind !== "revision" || backup.revision <= target.revision),
@@ -153,7 +153,7 @@ export async function choosePoint(
   if (backups.length === 0) throw new Error(`${directory} has no backup`);
   if (target.kind === "time") return atTime(directory, names, target.atMs);
   const base = findBase(backups, target);
-  // A stale backup is used only for a revision that nothing else of its lineage reaches.
+  // A stale backup is used only for a revision that the base backup and its recorded changes do not reach.
   const stale = backups
     .slice(0, base && backups.indexOf(base))
     .filter((backup) => !isInOrder(backup) && (target.kind === "latest" || backup.revision === target.revision))
@@ -210,7 +210,7 @@ async function atTime(directory: string, names: readonly string[], atMs: number)
   }
   if (found.kind !== "found") throw new Error(`cannot determine the revision at ${formatTime(atMs)}: ${found.reason}`);
   const { file, revision } = found.step;
-  // A later backup may belong to another lineage, unless it continues in that file.
+  // A backup made after `file` was started may belong to another history, unless its own changes are in `file`.
   const newest = backups.find(isInOrder)!;
   const isContinued =
     newest.takenAtMs <= atMs && (await listFilesAfter(directory, newest)).includes(join(directory, file.name));

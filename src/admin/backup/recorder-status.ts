@@ -33,12 +33,12 @@ export class RecorderStatus {
     return status;
   }
 
-  /** Everything that was written until `currentAtMs`, a moment ago, is recorded. */
+  /** Publishes that all writes up to `currentAtMs` are recorded. That time must be only a moment ago. */
   confirm(progress: Pick<RecorderState, "currentAtMs" | "revision" | "backup" | "view">): Promise<void> {
     return this.update({ ...progress, currentAtUptimeMs: uptimeMs(), failure: undefined });
   }
 
-  /** Never rejects: recording goes on without these files. */
+  /** Writes the state and metrics files. Never rejects, because recording can continue without them. */
   update(change: Partial<RecorderState>): Promise<void> {
     this.#state = { ...this.#state, ...change };
     this.#writing = this.#writing.then(async () => {

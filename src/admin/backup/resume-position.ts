@@ -10,9 +10,9 @@ import { listChangeFiles, selectPreviousFiles } from "./recorded.ts";
 export interface ResumePosition {
   /** The last recorded revision, or that of the backup. */
   readonly last: number;
-  /** The events of that revision; empty if they are not in the last file. */
+  /** The events of revision `last`, or none if the newest change file does not contain them. */
   readonly lastEvents: readonly mvccpb.Event[];
-  /** Undefined: nothing was recorded yet. */
+  /** The change file to append to, or undefined if nothing was recorded yet. */
   readonly file: { readonly path: string; readonly end: number; readonly clusterId: bigint } | undefined;
 }
 
@@ -49,9 +49,10 @@ function lastRevisionIn(frame: ChangeFrame): number | undefined {
 }
 
 /**
- * Changes recorded during a backup belong to both it and the previous one. They are copied with their timestamps, since
- * the server may have compacted them. The file is renamed into place when complete.
- * @returns its path; undefined if there are no such changes
+ * Copies the changes after the backup's revision from the previous backup's files, where they were recorded while the
+ * backup ran. Copying keeps their timestamps, and works even if the server has compacted them. The new file is renamed
+ * into place when it is complete.
+ * @returns the path of the new file, or undefined if there are no such changes
  */
 async function carryOver(
   paths: readonly string[],

@@ -12,32 +12,33 @@ export interface Retention {
 
 /** What to do with earlier backups after a new one. */
 export type Pruning =
-  /** `spared` would be surplus, but is the last backup with revisions that the cluster has lost. */
+  /** `spared` exceeds the retention, but is kept as the newest backup with revisions that the cluster has lost. */
   | { readonly kind: "remove"; readonly surplus: readonly Backup[]; readonly spared?: Backup }
   /**
-   * An earlier backup is ahead of the new one: they are from different clusters, or the cluster was restored to an
-   * earlier state.
+   * Nothing is removed, because an earlier backup has a higher revision than the new one. Either they are from
+   * different clusters, or the cluster was restored to an earlier state.
    */
   | { readonly kind: "hold"; readonly ahead: Backup };
 
 /**
- * The new backup counts, and is never removed. If the cluster has lost revisions nothing is removed: the old backups
- * may be the last ones that contain them. That ends when the later backups alone fill the retention, except for the
- * newest backup that is ahead. Only a verified backup displaces the last verified one.
+ * The new backup counts towards the limits and is never removed. If the cluster has lost revisions, nothing is removed,
+ * because only the old backups may still contain them. Pruning resumes once the backups made since the loss fill the
+ * retention, but it spares the newest backup with a higher revision. The newest verified backup is always kept.
  */
 export function planPruning(
   added: Backup,
   earlier: readonly Backup[],
   { countMax, ageMsMax, countMin }: Retention,
 ): Pruning {
-  // A stale backup says nothing about the cluster's revision, and displaces only its like.
+  // A stale backup does not show the cluster's real revision, so it can displace only other stale backups.
   const sorted = newestFirst(earlier).filter(
     (backup) => isInOrder(added) || (!isInOrder(backup) && backup.revision <= added.revision),
   );
   const lastVerified = [added, ...sorted].find(isVerified);
   const at = sorted.findIndex(({ revision }) => revision > added.revision);
   const ahead = sorted[at];
-  // The later backups are those before `at`, and the new one, which never ends the hold that it begins.
+  // `at + 1` backups were made since the loss, including the new one. The minimum of 2 ensures that the first backup
+  // after a loss never removes anything.
   if (ahead !== undefined && at + 1 < Math.max(countMax || countMin, 2)) return { kind: "hold", ahead };
   const surplus = sorted.filter((backup, n) => {
     const place = n + 1;

@@ -1,11 +1,12 @@
-// Finds the revision that the cluster had at a time. The record is in order of revisions, but its times come from a
-// clock that may have jumped. So every place where they pass that time is a candidate, and doubt is an error.
+// Finds the revision that the cluster had at a given time. The changes are recorded in revision order, but their
+// timestamps come from a clock that may have jumped. Every place where the timestamps cross the given time is therefore
+// a candidate, and an ambiguous result is an error.
 import { join } from "node:path";
 import { isInOrder, nameStepMs, parseBackups } from "./backup-directory.ts";
 import { backupStem, type ChangeFileName, parseChangeFileName, readFrames } from "./change-file.ts";
 import { clockErrorMsMax } from "./limits.ts";
 
-/** A clock that is set back by less is treated as if it had stood still. */
+/** A clock that is set back by at most this much is treated as if it had stood still. */
 const setBackMsMax = 2_000;
 
 export function formatTime(ms: number): string {
@@ -26,8 +27,8 @@ export function formatGap({ from, to, lastMs, atMs }: Gap): string {
 }
 
 /**
- * The stems of the change files that may cover this time. The name of a backup narrows the search, unless it is in the
- * future, or was placed just after the previous one.
+ * Returns the stems of the backups whose change files may cover this time. The times in the backups' names narrow the
+ * search. A time is not trusted if it is in the future, or was adjusted to sort just after the previous backup.
  */
 export function selectTimeWindow(names: readonly string[], atMs: number): Set<string> {
   const backups = parseBackups(names)
@@ -46,7 +47,7 @@ export function selectTimeWindow(names: readonly string[], atMs: number): Set<st
   );
 }
 
-/** At `atMs`, the record went from revision `before` to `revision`. */
+/** At `atMs`, the recording advanced from revision `before` to `revision`. */
 interface Step {
   readonly file: ChangeFileName;
   readonly clusterId: bigint;
@@ -73,10 +74,10 @@ async function* readSteps(directory: string, files: readonly ChangeFileName[]): 
 
 type Search =
   | { readonly kind: "found"; readonly step: Step }
-  /** `early`: nothing was recorded until that time. */
+  /** `early` means that the recording had not begun at the requested time. */
   | { readonly kind: "unknown" | "early"; readonly reason: string };
 
-/** Two consecutive steps, with the time between them. */
+/** Two consecutive steps whose timestamps enclose the requested time. */
 type Crossing = readonly [Step, Step];
 
 export async function findRevisionAt(
@@ -88,9 +89,10 @@ export async function findRevisionAt(
   let last: Step | undefined;
   let wasSetBack = false;
   for await (let step of readSteps(directory, files)) {
-    // The files of a backup begin by repeating the end of the previous ones.
+    // A backup's files begin by repeating the end of the previous backup's files. Repeated steps are no clock jump.
     if (last !== undefined && step.before >= last.revision && step.atMs < last.atMs) {
-      // A step without changes has the time of its request, which changes may have overtaken.
+      // A step without changes has the time at which its progress request was sent. Changes may have arrived before the
+      // response, so such a step gets a larger tolerance.
       if (last.atMs - step.atMs > (step.before === step.revision ? clockErrorMsMax : setBackMsMax)) wasSetBack = true;
       else step = { ...step, atMs: last.atMs };
     }

@@ -11,7 +11,7 @@ import { parse as parseIni } from "ini";
 import { decodeFileText } from "../../platform/config/index.ts";
 import type { S3Credentials } from "./s3-signature.ts";
 
-/** Every value of each key, in file order. `ini` converts "true", "false" and "null". */
+/** All values of each key, in file order. Not all are strings, since `ini` converts "true", "false" and "null". */
 type Profile = Readonly<Record<string, readonly unknown[] | undefined>>;
 
 /** @throws {Error} if the file is unreadable, accessible to all users, or lacks the profile or a key */
@@ -24,7 +24,7 @@ export async function readS3Credentials(path: string, profile?: string): Promise
 }
 
 interface Source {
-  /** For messages. */
+  /** The path of the file, for error messages. */
   readonly path: string;
   /** The value of `AWS_PROFILE`. */
   readonly profile?: string | undefined;
@@ -82,7 +82,7 @@ function escapeLine(raw: string): string {
   if (section !== undefined) return `[${JSON.stringify(`:${section.replaceAll(".", "\\.")}`)}]`;
   // A comment after a value must follow whitespace.
   const [, key, value] = /^(?:export\s+)?(\w+)\s*=\s*(.*?)(?:\s+[;#].*)?$/.exec(line) ?? [];
-  // Files for a shell have quotes, which AWS's SDK for Go removes too.
+  // Files that are also sourced by a shell quote their values. AWS's SDK for Go removes these quotes too.
   const bare = value?.replace(/^(["'])(.*)\1$/, "$2");
   // With "[]" a repeated key keeps all its values, so that the first one applies.
   return key === undefined ? "" : `${key.toLowerCase()}[]=${JSON.stringify(bare)}`;

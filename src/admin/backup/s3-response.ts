@@ -1,4 +1,4 @@
-// Reads the responses of S3, and decides what follows from an error, by the rules of AWS's SDKs.
+// Reads S3 responses, and decides by the rules of AWS's SDKs which errors are retried.
 import type { IncomingMessage } from "node:http";
 import { responseBytesMax } from "./limits.ts";
 
@@ -17,9 +17,9 @@ const transientCodes = new Set([
 export class S3Error extends Error {
   override readonly name = "S3Error";
   readonly isTransient: boolean;
-  /** Where the bucket is, if the server says so. */
+  /** The bucket's region, if the server reports it. */
   readonly region: string | undefined;
-  /** The server's time, if the request was rejected for its own. */
+  /** The server's time, if the request was rejected because of clock skew. */
   readonly serverMs: number | undefined;
 
   constructor({ statusCode: status = 0, headers }: IncomingMessage, xml: string) {
@@ -27,7 +27,7 @@ export class S3Error extends Error {
     const code = findElement(xml, "Code");
     this.isTransient = status >= 500 || [307, 408, 429].includes(status) || transientCodes.has(code);
     const region = String(headers["x-amz-bucket-region"] ?? findElement(xml, "Region"));
-    // It may become part of a host name.
+    // The region is validated because it may become part of a host name.
     this.region = /^[a-z0-9-]{1,63}$/.test(region) ? region : undefined;
     const serverMs = code === "RequestTimeTooSkewed" ? Date.parse(headers.date ?? "") : Number.NaN;
     this.serverMs = Number.isNaN(serverMs) ? undefined : serverMs;
@@ -40,7 +40,10 @@ export async function rejectFailure(response: IncomingMessage): Promise<void> {
   if (status < 200 || status >= 300) throw new S3Error(response, await readBody(response));
 }
 
-/** AWS has a host for each region. Other servers keep theirs: a response never names the host that gets the data. */
+/**
+ * Returns the AWS host name for a region, and leaves other host names unchanged. The name is derived here instead of
+ * read from a redirect, so that a response cannot send the data to an arbitrary host.
+ */
 export function hostInRegion(hostname: string, region: string): string {
   const aws = /^(s3(?:-fips)?(?:\.dualstack)?)(?:[.-](?!accelerate)[a-z0-9-]+)?(\.amazonaws\.com(?:\.cn)?)$/;
   return hostname.replace(aws, `$1.${region}$2`);
@@ -57,7 +60,7 @@ export async function readBody(response: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString();
 }
 
-/** `NoSuchBucket: The specified bucket does not exist` */
+/** Formats an error response, for example as `NoSuchBucket: The specified bucket does not exist`. */
 function formatError(xml: string, status: number): string {
   const parts = [findElement(xml, "Code"), findElement(xml, "Message")].filter((part) => part !== "");
   return parts.length === 0 ? `status ${status}` : parts.join(": ");

@@ -21,15 +21,15 @@ interface S3Target {
   readonly region: string;
   /** Whether the bucket is part of the host name instead of the path. */
   readonly isVirtualHost: boolean;
-  /** undefined: the public CAs. */
+  /** The CAs that verify the server. If this is undefined, the public CAs are used. */
   readonly trust: TrustStore | undefined;
   readonly credentials: S3Credentials;
 }
 
 interface S3Network {
-  /** Finds the address of a host. @default the system's */
+  /** Resolves host names. By default, the system's resolver is used. */
   readonly lookup?: LookupFunction;
-  /** Names the HTTP proxy. @default none */
+  /** The environment variables that select an HTTP proxy. By default, no proxy is used. */
   readonly env?: Environment;
 }
 
@@ -48,9 +48,9 @@ interface S3Response {
 
 export class S3Store implements CopyStore {
   readonly place: string;
-  /** Follows the bucket to its region. */
+  /** The target is updated when the server reports that the bucket is in another region. */
   #target: S3Target;
-  /** How far the server's clock is ahead, once it has rejected a request for that. */
+  /** How far the server's clock is ahead of the local clock. It is set when a request is rejected for clock skew. */
   #skewMs = 0;
   readonly #lookup: LookupFunction | undefined;
   readonly #env: Environment;
@@ -129,7 +129,8 @@ export class S3Store implements CopyStore {
       if (size <= partBytes) await this.#request({ method: "PUT", key, body: await read(0) });
       else await this.#putParts(key, { size, read });
     } catch (error) {
-      // A write-once bucket rejects a retry whose first attempt has arrived, and the slower of two processes.
+      // A write-once bucket rejects the upload if an earlier attempt or another process has already stored the object.
+      // That counts as success if the stored object has the right size.
       const { cause } = error as Error;
       const stored = cause instanceof S3Error && !cause.isTransient ? await this.#list(key).catch(() => []) : [];
       if (!stored.some((copy) => copy.name === name && copy.sizeBytes === size)) throw error;
@@ -194,13 +195,16 @@ export class S3Store implements CopyStore {
         }
         if (isAdjusted) continue;
       }
-      // With jitter, so that throttled machines do not return together.
+      // The jitter keeps throttled machines from retrying at the same moment.
       await pause(waitMs * (0.5 + Math.random() / 2));
       waitMs = Math.min(2 * waitMs, copyRetryMs.most);
     }
   }
 
-  /** @returns whether the next request differs in its region or time */
+  /**
+   * Adopts the region or the time that the server has reported.
+   * @returns whether that changes the next request
+   */
   #adjustTo({ region, serverMs }: S3Error): boolean {
     if (serverMs !== undefined) this.#skewMs = serverMs - Date.now();
     if (region === undefined) return serverMs !== undefined;

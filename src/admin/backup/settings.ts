@@ -20,11 +20,11 @@ export function backupVariable(flagName: string): string {
 export interface BackupSettings {
   readonly directory: string;
   readonly retention: Retention;
-  /** Undefined: no metrics. */
+  /** If this is undefined, no metrics are written. */
   readonly metricsFile: string | undefined;
   /** Whether changes between the backups are recorded. */
   readonly isContinuous: boolean;
-  /** Undefined: no copies elsewhere. */
+  /** If this is undefined, backups are not copied to remote storage. */
   readonly copies: CopySettings | undefined;
 }
 
@@ -60,7 +60,10 @@ export function parseCopySettings(settingOf: (name: string) => string, env: Envi
   };
 }
 
-/** Their checksums are verified when they are used. Errors do not quote the value, which may be a private key. */
+/**
+ * Checks only the format of the keys; their checksums are verified when they are used. The error does not quote the
+ * value, which may be a private key given by mistake.
+ */
 function parseRecipients(text: string): string[] {
   const recipients = text.split(/[\s,]+/).filter((word) => word !== "");
   if (recipients.every((word) => /^age1[a-z0-9]+$/.test(word))) return recipients;

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { readTrusted, replaceFile } from "../../platform/host/index.ts";
 
 export interface RememberedMember {
-  /** Hex. */
+  /** The member ID in hexadecimal. */
   readonly id: string;
   readonly name: string;
   readonly peerUrls: readonly string[];
@@ -18,7 +18,7 @@ export interface RememberedMember {
 }
 
 export interface ClusterView {
-  /** Hex. */
+  /** The cluster ID in hexadecimal. */
   readonly clusterId: string;
   readonly members: readonly RememberedMember[];
 }
@@ -26,9 +26,9 @@ export interface ClusterView {
 export interface ClusterState {
   /** Undefined if the server did not identify its cluster. */
   readonly view?: ClusterView | undefined;
-  /** What was configured then: the members are no substitute for other endpoints. */
+  /** The endpoints that were configured for the backup. `view` is no fallback for unrelated endpoints. */
   readonly configured: readonly string[];
-  /** The name of the backup that wrote this. */
+  /** The name of the backup for which this state was written. */
   readonly backup: string;
   /** The time of the first backup after the last restore or recovery. Earlier changes do not continue later backups. */
   readonly historySinceMs: number;
@@ -39,7 +39,7 @@ export interface RecorderState {
   readonly isStopped: boolean;
   /** Set while the recorder makes a backup of its own. */
   readonly isBackingUp?: boolean;
-  /** All writes until this time are recorded. Until that is first true, the recorder's start. */
+  /** All writes up to this time are recorded. Before the first confirmation, it is the recorder's start time. */
   readonly currentAtMs: number;
   /** The machine's uptime at `currentAtMs`, which does not jump with the wall clock. */
   readonly currentAtUptimeMs: number;

@@ -1,5 +1,5 @@
-// One watch on all keys at one member, from the last recorded revision on. Every write produces one revision and at
-// least one event, so consecutive revisions prove that nothing is missing.
+// A session records changes through one watch on all keys at one member, starting at the last recorded revision. Every
+// write produces one revision and at least one event, so consecutive revisions prove that nothing is missing.
 import type { Client } from "../../client/core/index.ts";
 import { ClientError, Status } from "../../client/light/index.ts";
 import { etcdserverpb, type mvccpb, services } from "../../wire/protobuf/index.ts";
@@ -49,7 +49,7 @@ export class WatchSession {
   /** Changes up to this revision were made before the watch began. */
   #lateUntil = 0;
   #clusterId = 0n;
-  /** Set if the watch has to start after the last recorded revision. */
+  /** Set if the last recorded revision was compacted, so that the watch had to start at the next one. */
   #isLastCompacted = false;
   /** The pending progress request. */
   #pendingProgress: { readonly atMs: number; readonly nowMs: number } | undefined;
@@ -62,12 +62,12 @@ export class WatchSession {
   /** Returns when `onProgress` says so, or the signal aborts. @throws {GapError | ClientError | Error} */
   async run(): Promise<void> {
     const { client, signal, clock } = this.#options;
-    // A member that is cut off from the others would otherwise report that nothing is written.
+    // Without `requiresLeader`, a partitioned member would keep reporting that nothing has been written.
     const stream = await client.stream(Watch, { signal, requiresLeader: true });
     const leave = (): void => stream.cancel();
     signal.addEventListener("abort", leave);
-    // The last revision is watched again: to compare it, and because a watch that starts in the future gets no response
-    // to progress requests.
+    // The watch starts at the last recorded revision, so that its events can be compared with the recording. Also, a
+    // watch that starts at a future revision gets no response to progress requests.
     stream.send(watchEverything(this.#last));
     let requestedMs = Number.NEGATIVE_INFINITY;
     let syncedMs = clock.nowMs();
@@ -127,7 +127,11 @@ export class WatchSession {
     this.#options.onRecording(this.#last);
   }
 
-  /** A cluster that was set back may have other writes at the same revisions. @throws {GapError} */
+  /**
+   * Drops the events of the last recorded revision after comparing them with the recording. A cluster that was restored
+   * to an earlier state may have different writes at the same revision.
+   * @throws {GapError} if the events differ
+   */
   #withoutRecorded(events: readonly mvccpb.Event[]): readonly mvccpb.Event[] {
     const { last, lastEvents } = this.#options.position;
     const repeated = events.filter(({ kv }) => kv!.modRevision === last);

@@ -1,4 +1,4 @@
-// How the admin identity of this machine reaches its cluster.
+// Finds the endpoint, CA bundle and admin certificate with which etcdctl connects to this machine's cluster.
 
 import { canonicalHost, urlHost } from "../../platform/address/index.ts";
 import { readTrusted } from "../../platform/host/index.ts";
@@ -6,15 +6,15 @@ import { type HostSettings, readHostSettings, readMemberSettings } from "./host-
 import { identityFile } from "./identity-files.ts";
 
 interface AdminAccess {
-  /** Of this machine's member. */
+  /** The client URL of this machine's member. */
   readonly endpoint: string;
   readonly caFile: string;
   readonly identityFile: string;
 }
 
 /**
- * Undefined if this user cannot read the settings or the identity, or if an endpoint is not a member's with TLS: other
- * servers have other CAs.
+ * Returns undefined if this user cannot read the settings or the admin identity. It also returns undefined unless all
+ * endpoints are HTTPS URLs of members, because other servers use other CAs.
  */
 export async function findAdminAccess(
   settingsFile: string,
@@ -25,7 +25,7 @@ export async function findAdminAccess(
   if (host === undefined || endpoint === undefined) return undefined;
   const caFile = host.files.caBundle[0]!;
   const file = identityFile("admin", { name: host.name, trustedCaFile: caFile });
-  // The service could put a link to one of root's keys there.
+  // `readTrusted` is needed because the service account could replace the file with a link to one of root's keys.
   const isReadable = await readTrusted(file).then(
     () => true,
     () => false,

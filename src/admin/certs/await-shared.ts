@@ -11,7 +11,7 @@ import { digestCaState } from "./ca-state.ts";
 
 const timeoutMs = 10_000;
 
-/** Call it without the CA's lock. Members that are down get the change later. */
+/** The caller must not hold the CA's lock. Members that are down are not awaited, and get the change later. */
 export async function awaitShared(ca: Ca, settings: Settings, reporter: Reporter): Promise<void> {
   const { members, source } = await findKnownMembers(settings);
   if (source.kind !== "member" || !source.isLocal) {

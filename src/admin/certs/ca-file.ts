@@ -15,7 +15,7 @@ const lockRetryMs = 20;
 
 export interface CaPlace {
   readonly directory: string;
-  /** Whether members copy it to each other and renew certificates with it. Otherwise it is offline. */
+  /** Whether members replicate the CA among themselves and renew certificates with it. Otherwise it is offline. */
   readonly isShared: boolean;
   readonly writer: FileWriter;
 }
@@ -31,7 +31,7 @@ export class CaFile {
     this.path = join(place.directory, caFileName);
   }
 
-  /** Needs no lock. Undefined if the file does not exist. */
+  /** Returns undefined if the file does not exist. No lock is needed, because the file is replaced atomically. */
   async read(): Promise<CaState | undefined> {
     let text: string;
     try {

@@ -16,7 +16,7 @@ export interface KeyPair {
 export type HolderKind = "member" | "proxy" | "client";
 
 export interface Issued {
-  /** Of the member, proxy or client. The identities of a member's machine have the member's name. */
+  /** The name of the member, proxy or client. Admin and backup identities have the name of their machine's member. */
   readonly name: string;
   readonly kind: HolderKind | IdentityKind;
   readonly hosts: readonly string[];
@@ -26,13 +26,13 @@ export interface Issued {
   readonly from: string;
   readonly to: string;
   readonly revokedAt?: string;
-  /** Its files are not written yet. */
+  /** Set until the certificate and its key have been written to the holder's files. */
   readonly isPending?: boolean;
-  /** Higher than that of all certificates that its issuer knew. Absent in files of earlier releases. */
+  /** Orders the records: it exceeds every sequence that the issuing copy of the CA knew. Older files lack it. */
   readonly sequence?: number;
   /** See machine-id.ts. Only a shared CA sets it. */
   readonly machineId?: string;
-  /** The last rotation step that a holder which renews itself has followed with this certificate. */
+  /** The last rotation step that the holder confirmed with this certificate. Only self-renewing holders confirm. */
   readonly confirmedStep?: number;
 }
 
@@ -40,20 +40,20 @@ export interface CaState {
   readonly signing: KeyPair;
   readonly next?: KeyPair;
   readonly former?: string;
-  /** Certificates of earlier CAs: files that they signed may be replaced. */
+  /** The certificates of retired CAs. They are kept to recognize files that they signed, which may be replaced. */
   readonly past: readonly string[];
   /** The number of rotation steps so far. @default 0 */
   readonly step?: number;
-  /** The newest first. */
+  /** The issued certificates, newest first. */
   readonly issued: readonly Issued[];
   /** The time of revocation by machine ID. It also applies to certificates that become known later. */
   readonly revokedMachines?: Readonly<Record<string, string>>;
-  /** Each copy has its own CRL. */
+  /** The CRL. It is not merged: each copy of the state generates its own. */
   readonly list: {
     readonly number: number;
-    /** As base64. */
+    /** The DER encoding of the CRL, in base64. */
     readonly der: string;
-    /** How many machines it revokes. Release 1.0 lists none. @default 0 */
+    /** The number of machines that the CRL revokes. Release 1.0 omits it, which counts as 0. */
     readonly machines?: number;
   };
 }
@@ -69,7 +69,7 @@ export function parseCaState(text: string): CaState {
   return state;
 }
 
-/** What a revocation addresses: the machine ID, or else the name. */
+/** Returns the ID by which a certificate is revoked: its machine ID, or its name if it has no machine ID. */
 export function findOwnerId({ machineId, name }: Issued): string {
   return machineId ?? name;
 }
@@ -94,8 +94,9 @@ export function mergeCaStates(own: CaState, other: CaState): CaState {
 }
 
 /**
- * Of two rotations that began at the same time on different machines, all copies choose the same. That counts as a
- * step, since some proxies may have confirmed the other one, whose CA is retired.
+ * Keeps the rotation that is further advanced. If two machines began a rotation concurrently, all copies choose the
+ * same winner. That choice counts as a further step, because some proxies may have confirmed the losing rotation, whose
+ * CA is retired.
  */
 function mergeRotations(a: CaState, b: CaState): CaState {
   const [stepA, stepB, trustedA, trustedB] = [a.step ?? 0, b.step ?? 0, formatTrusted(a), formatTrusted(b)];
@@ -132,7 +133,7 @@ export function applyRevocations(state: CaState): CaState {
   return { ...state, issued };
 }
 
-/** Equal for copies that have nothing to learn from each other. */
+/** Returns a digest that is equal for two copies of the state if they do not need to be merged. */
 export function digestCaState(state: CaState): string {
   const records = state.issued.map(({ serialNumber, revokedAt, isPending, confirmedStep }) =>
     [serialNumber, revokedAt !== undefined, isPending === true, confirmedStep].join(),

@@ -20,7 +20,7 @@ import { backdatedMs, createSigner, dayMs, generateKey, type Holder, sign, withN
 /** Progress of a CA rotation. */
 type Rotation = "none" | "introduced" | "replaced";
 
-/** The newest certificate of a member, proxy or client. */
+/** The record of a certificate of a member, proxy or client, as opposed to an admin or backup identity. */
 export type HolderRecord = Issued & { readonly kind: HolderKind };
 
 interface OpenOptions {
@@ -31,12 +31,19 @@ interface OpenOptions {
 
 const probeMs = 600_000;
 
-/** Certificates of one kind that a machine may get in a day. Each stays in every copy of the CA until it expires. */
+/**
+ * The maximum number of certificates of one kind that a machine may get in a day. It bounds the size of the CA's state,
+ * since every copy keeps the record of a certificate until it expires.
+ */
 export const renewalsPerDayMax = 8;
 
+/**
+ * An open CA. It holds the lock of the CA's file from `open` to `close`, except during `whileUnlocked`. Every change is
+ * written to the file before the method returns, and the CRL is regenerated whenever revocations change.
+ */
 export class Ca {
   readonly place: CaPlace;
-  /** Whether this process has created it. */
+  /** Whether the CA's file was created when this object was opened. */
   readonly isNew: boolean;
   readonly #now: Date;
   readonly #file: CaFile;
@@ -74,7 +81,10 @@ export class Ca {
     this.#file.unlock();
   }
 
-  /** Lets the member of this machine change the CA while `work` waits for it. @throws {AdminError} */
+  /**
+   * Releases the lock while `work` runs, so that this machine's member can change the CA, and then rereads the state.
+   * @throws {AdminError}
+   */
   async whileUnlocked<T>(work: () => Promise<T>): Promise<T> {
     this.#file.unlock();
     const result = await work();
@@ -151,7 +161,10 @@ export class Ca {
     return record?.revokedAt !== undefined || revokedMachines[machineId ?? ""] !== undefined;
   }
 
-  /** Whether the machine has to wait with a renewal. Only the signing CA counts, so that a rotation never waits. */
+  /**
+   * Whether the machine has reached `renewalsPerDayMax`. Only certificates of the signing CA count, so that the limit
+   * never delays a rotation.
+   */
   isRenewalLimited({ machineId, kind }: Holder, nowMs: number): boolean {
     const recent = this.#state.issued.filter(
       (one) => one.machineId === machineId && one.kind === kind && Date.parse(one.from) + backdatedMs > nowMs - dayMs,
@@ -161,7 +174,7 @@ export class Ca {
     return recent.filter(({ issuer }) => issuer === serialNumber).length >= renewalsPerDayMax;
   }
 
-  /** Like `certify`, with a new key. Call `markWritten` when its files are written. */
+  /** Like `certify`, but generates a new key. Call `markWritten` once the holder's files are written. */
   async issue(holder: Holder, lifetimeMs: number): Promise<KeyPair> {
     const { publicKey, pem } = generateKey();
     const certificate = await sign(this.#state.signing, { holder, publicKey, lifetimeMs, now: this.#now });
@@ -218,7 +231,7 @@ export class Ca {
     });
   }
 
-  /** Takes over what another copy of this CA knows. */
+  /** Merges another copy of this CA's state into this one, and saves the result. */
   async merge(other: CaState): Promise<void> {
     await this.#save(mergeCaStates(this.#state, other));
   }
@@ -270,12 +283,12 @@ export class Ca {
   }
 }
 
-/** Whether the CRL lacks revoked machines. Their set only grows, so the count decides. */
+/** Whether the CRL lacks revoked machines. The set of them only grows, so comparing the counts is enough. */
 function lacksMachines({ revokedMachines = {}, list }: CaState): boolean {
   return Object.keys(revokedMachines).length !== (list.machines ?? 0);
 }
 
-/** What a CRL depends on, besides the revoked machines. */
+/** Returns a string that changes whenever the signing CA or the set of revoked serial numbers changes. */
 function describeList({ signing, issued }: CaState): string {
   const revoked = issued.flatMap(({ serialNumber, revokedAt }) => (revokedAt === undefined ? [] : [serialNumber]));
   return signing.certificate + revoked.sort().join();

@@ -68,7 +68,7 @@ export class Distributor {
     return (kind === "proxy" ? proxyFilesIn : filesIn)(join(this.directoryOf(holder), "pki"), name);
   }
 
-  /** Only members have identities. */
+  /** Returns the files of the admin and backup identities, which only members have. */
   identitiesOf(holder: Named): ReturnType<typeof listIdentities> {
     return holder.kind === "member" ? listIdentities(holder.name, this.filesOf(holder)) : [];
   }
@@ -78,7 +78,10 @@ export class Distributor {
     return join(this.#paths.caDirectory, directories[kind], name);
   }
 
-  /** Call it before changing anything. @throws {AdminError} if a file of the holder may not be replaced */
+  /**
+   * Checks the holder's existing files. Call this before changing anything.
+   * @throws {AdminError} if a file of the holder may not be replaced
+   */
   async check(holder: Named): Promise<void> {
     await checkFiles(this.filesOf(holder), this.#ca.known);
   }
@@ -103,7 +106,7 @@ export class Distributor {
     });
   }
 
-  /** tar preserves owners and modes. */
+  /** Returns the command that copies files to the holder. It uses tar, which preserves owners and modes. */
   copyCommand(holder: Recipient, names: readonly string[]): string {
     const target = dirname(certificateDirectory(this.#paths.settingsFile));
     const host = holder.hosts[0] ?? holder.name;

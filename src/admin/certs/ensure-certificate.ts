@@ -14,7 +14,7 @@ export interface HolderRequest extends Recipient {
 }
 
 export interface Outcome {
-  /** One line. */
+  /** A one-line summary for the operator. */
   readonly text: string;
   readonly written: readonly string[];
 }
@@ -40,7 +40,7 @@ export async function ensureCertificate(request: HolderRequest, options: IssueOp
     holder.isPending !== true &&
     holder.issuer === ca.certificate.serialNumber &&
     (holder.machineId !== undefined) === hasMachineId(request, ca) &&
-    // Files that another machine already uses may be wanted for its successor, which must not share its key.
+    // If another machine already uses these files, the request may be for its replacement, which needs its own key.
     (holder.confirmedStep === undefined || distributor.isLocal(holder)) &&
     holder.hosts.join() === request.hosts.join() &&
     !isDue(holder, now) &&
@@ -74,7 +74,10 @@ async function issueAll(
   return { end: new X509Certificate(made.certificate).validToDate, written };
 }
 
-/** This machine keeps its ID unless it is revoked. Files for another one may be for a successor, so get a new ID. */
+/**
+ * This machine keeps its ID unless the ID is revoked. Files for another machine always get a new ID, because they may
+ * be meant for a replacement with the same name.
+ */
 async function chooseMachineId(recipient: Recipient, { ca, distributor }: IssueOptions): Promise<string> {
   const { name } = recipient;
   const isLocal = distributor.isLocal(recipient);

@@ -15,30 +15,30 @@ import {
 } from "../../platform/host/index.ts";
 import { ioFailure } from "../error.ts";
 
-/** What the writers of one command have changed. */
+/** Collects the paths that the `FileWriter`s of one command have changed. */
 export interface WriteLog {
-  /** If true, they only record what they would write. */
+  /** If true, the writers only record the paths that they would write. */
   readonly isDryRun: boolean;
   readonly paths: Set<string>;
 }
 
 export class FileWriter {
-  /** Undefined: the current user. */
+  /** The owner of new files. If this is undefined, they belong to the current user. */
   readonly #owner: Account | undefined;
   readonly #asOwner: typeof asOwnerOfName;
   readonly #log: WriteLog | undefined;
 
-  /** For etcdctl's files of the current user. */
+  /** Returns a writer with which etcdctl creates files that belong to the current user. */
   static forUser(log?: WriteLog): FileWriter {
     return new FileWriter(undefined, { asOwner: asOwnerOfName, log });
   }
 
-  /** For etcdctl's files of the service. */
+  /** Returns a writer with which etcdctl, if it runs as root, creates files that belong to the service account. */
   static async forService(log?: WriteLog): Promise<FileWriter> {
     return new FileWriter(await findServiceAccount(), { asOwner: asOwnerOfName, log });
   }
 
-  /** A server that root has started stays root: switching the user would affect all its threads. */
+  /** Returns a writer for use in the server. It never switches accounts, since that would affect all threads. */
   static async inServer(): Promise<FileWriter> {
     return new FileWriter(await findServiceAccount(), { asOwner: (_, work) => work(), log: undefined });
   }
@@ -73,7 +73,7 @@ export class FileWriter {
     }
   }
 
-  /** An existing directory keeps its mode, and its owner unless the service must be able to replace files in it. */
+  /** An existing directory keeps its mode. With `isHandedOver`, the service becomes its owner, to replace files. */
   async makeDirectory(path: string, { isHandedOver = false }: { readonly isHandedOver?: boolean } = {}): Promise<void> {
     const account = this.#owner;
     if (await pathExists(path)) {
@@ -81,7 +81,7 @@ export class FileWriter {
       return;
     }
     await this.#asOwner(path, async () => {
-      // Only the last directory is private: the service must be able to reach it.
+      // Only the last directory is private, because the service must be able to traverse its parents.
       if (isHandedOver) await makeDurableDirectory(dirname(path));
       await makeDurableDirectory(path, { mode: 0o700 });
       if (account !== undefined) await lchown(path, account.uid, account.gids[0]!);

@@ -10,13 +10,13 @@ import type { KeyPair } from "./ca-state.ts";
 import type { FileWriter } from "./file-writer.ts";
 import { type IdentityKind, identityFile } from "./identity-files.ts";
 
-/** Both may be the same file. */
+/** The paths of a certificate and its key, which may be the same file. */
 export interface PairFiles {
   readonly cert: string;
   readonly key: string;
 }
 
-/** Paths without duplicates: several settings may have the same one. */
+/** The paths of a holder's files. A path is listed once, even if several settings name it. */
 export interface HolderFiles {
   readonly pairs: readonly PairFiles[];
   readonly caBundle: readonly string[];
@@ -32,7 +32,7 @@ export function filesIn(directory: string, name: string): HolderFiles {
   };
 }
 
-/** A proxy cannot repair a certificate that a crash has separated from its key, so both are in one file. */
+/** A proxy keeps its certificate and key in one file, as it could not recover from a crash between two writes. */
 export function proxyFilesIn(directory: string, name: string): HolderFiles {
   const path = join(directory, `${name}-proxy.pem`);
   return { ...filesIn(directory, name), pairs: [{ cert: path, key: path }] };
@@ -95,7 +95,7 @@ async function checkReplaceable(path: string, isOwn: (bytes: Buffer) => boolean)
   throw new AdminError(`${path} was not issued by this CA and will not be replaced: ${advice}`);
 }
 
-/** Empty if the text has none, or a damaged one. */
+/** Returns an empty list if the text contains no certificate or a damaged one. */
 export function parseCertificates(text: Buffer | string): readonly X509Certificate[] {
   try {
     return readCertificates({ setting: "", path: "" }, Buffer.from(text));

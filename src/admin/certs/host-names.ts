@@ -10,7 +10,11 @@ const label = "(?!-)[a-z0-9_-]{1,63}";
 const dnsName = new RegExp(`^(\\*\\.)?${label}(\\.${label})*$`, "i");
 const dnsNameLengthMax = 253;
 
-/** Converts brackets, IPv6 with a dotted end and international names. @throws {AdminError} for what is no host */
+/**
+ * Returns the form of a host that goes into a SAN: an IP address in canonical form without brackets, or a DNS name in
+ * ASCII without a trailing dot.
+ * @throws {AdminError} if the host is invalid or reserved
+ */
 export function normalizeHost(given: string): string {
   const address = parseIp(unbracketHost(given));
   if (address !== undefined) return formatIp(address);

@@ -48,7 +48,7 @@ export function certificateDirectory(settingsFile: string): string {
   return join(dirname(resolve(settingsFile)), "pki");
 }
 
-/** Settings to use these files, and to require certificates of clients and members. */
+/** Returns the settings that make a member use these files and require certificates from clients and peers. */
 export function tlsSettings({ pairs, caBundle, revoked }: HolderFiles, renews: boolean): [string, string][] {
   const [{ cert, key }] = pairs as [HolderFiles["pairs"][number]];
   const sides = ["", "PEER_"].flatMap((side): [string, string][] => [
@@ -69,7 +69,7 @@ export async function readHostSettings(file: string): Promise<HostSettings | und
   return settings.proxy === "off" ? describeHost(settings, certificateDirectory(file)) : undefined;
 }
 
-/** @param directory - For the files that the settings do not name. */
+/** @param directory - the location of any files whose paths are not configured */
 export function describeHost(settings: Settings, directory: string): HostSettings {
   const { name, advertiseClientUrls, initialCluster } = settings;
   const urls = [
@@ -94,7 +94,10 @@ export function describeHost(settings: Settings, directory: string): HostSetting
   };
 }
 
-/** Everything that a member with this settings file uses. @throws {AdminError} for invalid settings */
+/**
+ * Returns the effective settings of a member that starts with this settings file.
+ * @throws {AdminError} for invalid settings
+ */
 export async function readMemberSettings(file: string): Promise<Settings> {
   return (await resolveMemberSettings(file)).settings;
 }
@@ -121,7 +124,7 @@ function listHosts(urls: readonly EtcdUrl[]): string[] {
   return [...new Set(hosts)].filter((host) => !isWildcard(host));
 }
 
-/** Paths of systemd credentials are copies, which systemd makes from other files. */
+/** Files in /run/credentials cannot be replaced, because they are copies that systemd makes of other files. */
 export function isReplaceable(path: string): boolean {
   return path !== "" && !path.startsWith("/run/credentials/");
 }

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 /** `admin` is for root's etcdctl, `backup` for the backup services. Both are the user root, which always exists. */
 export type IdentityKind = "admin" | "backup";
 
-/** Beside the member's trusted CAs, and named after the member, since several may share a machine. */
+/** The file is next to the member's CA bundle. It is named after the member, since members may share a machine. */
 export function identityFile(
   kind: IdentityKind,
   { name, trustedCaFile }: { readonly name: string; readonly trustedCaFile: string },

@@ -11,11 +11,11 @@ import { loadCertificates } from "./holder-files.ts";
 import type { HostSettings } from "./host-settings.ts";
 
 type MachineState =
-  /** The machine of this command, or of a running member. */
+  /** The machine runs this command or a member that responds. */
   | "current"
-  /** It was a member's, and the cluster no longer has that member, or has it on another machine. */
+  /** The machine ran a member that has since been removed or now runs on another machine. */
   | "lost"
-  /** Its files are newer than those in use, and may be on their way to a new member. */
+  /** The machine's certificates are newer than those in use, so they may be meant for a member that is being added. */
   | "unused"
   | "revoked"
   /** A proxy, a client, or a member that does not respond. */
@@ -29,21 +29,24 @@ export interface Machine {
   readonly kind: HolderKind;
   readonly hosts: readonly string[];
   readonly state: MachineState;
-  /** Whether it has renewed itself. A member that has done so holds the CA's key. */
+  /** Whether the machine has confirmed that it renews its own certificate. Such a member holds the CA's key. */
   readonly isConfirmed: boolean;
 }
 
 /** Which certificates the cluster uses. */
 export interface Usage {
-  /** Of this machine, and of the members that respond. */
+  /** The certificates of this machine and of the members that respond. */
   readonly certificates: readonly { readonly serialNumber: string; readonly machineId: string | undefined }[];
-  /** Undefined unless a running member has listed them. */
+  /** The members of the cluster, or undefined if no running member supplied the list. */
   readonly members: readonly { readonly name: string; readonly isIdentified: boolean }[] | undefined;
 }
 
 export const unknownUsage: Usage = { certificates: [], members: undefined };
 
-/** Call it without the CA's lock, and after reading the state: a machine that joins meanwhile is then not in that. */
+/**
+ * Asks each member which certificate it presents. The caller must not hold the CA's lock. It must read `state` first,
+ * so that a machine that joins during the query is not in `state` and cannot be classified as lost.
+ */
 export async function queryUsage(state: CaState, host: HostSettings | undefined): Promise<Usage> {
   if (host === undefined) return unknownUsage;
   const { settings, files } = host;
@@ -73,7 +76,7 @@ function findOwner({ issued }: CaState, certificate: Usage["certificates"][numbe
 /** Sorted by name, then the newest first. */
 export function listMachines(state: CaState, { certificates, members }: Usage): Machine[] {
   const inUse = new Set(certificates.map((one) => findOwner(state, one)));
-  // Records are ordered from the newest, so a machine is as old as its last one.
+  // Records are ordered newest first, so the index of a machine's last record gives its relative age.
   const all = [...Map.groupBy(state.issued, findOwnerId)]
     .map(([id, records]) => ({ ...describeRecords(id, records), age: state.issued.indexOf(records.at(-1)!) }))
     .sort((a, b) => a.age - b.age);
@@ -81,7 +84,7 @@ export function listMachines(state: CaState, { certificates, members }: Usage): 
   const classify = ({ id, name, kind, isConfirmed, isRevoked, age }: (typeof all)[number]): MachineState => {
     if (isRevoked) return "revoked";
     if (inUse.has(id)) return "current";
-    // A member that has not started has no name yet, and may be any machine.
+    // A member that has not started has no name yet, so it could be on any of the machines.
     const mayBeSilent = members?.some((one) => !one.isIdentified && (one.name === name || one.name === "")) ?? true;
     if (kind !== "member" || mayBeSilent) return "unknown";
     const reference = current.findLast((one) => one.name === name) ?? current.at(-1);

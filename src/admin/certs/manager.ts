@@ -24,7 +24,7 @@ interface ManagerOptions extends CertPaths {
 }
 
 interface RenewOptions {
-  /** If empty, the certificates that are due for renewal, or all of them with `all`. */
+  /** The holders to renew. If this is empty, all holders that are due are renewed, or every holder with `all`. */
   readonly names: readonly string[];
   readonly all: boolean;
   readonly days: number;
@@ -34,11 +34,11 @@ interface RotateOptions {
   readonly days: number;
   /** Skips the check that all members have the files of the previous step. */
   readonly force: boolean;
-  /** Client URLs for that check. Undefined: those of this machine's member. */
+  /** The client URLs for checking the members. They default to the URLs of this machine's member. */
   readonly endpoints: readonly string[] | undefined;
 }
 
-/** All methods throw `AdminError`. */
+/** Implements the `etcdctl certs` commands that change the CA, which it locks. All methods throw `AdminError`. */
 export class CertManager {
   readonly ca: Ca;
   /** Undefined if this machine has no member. */
@@ -87,7 +87,10 @@ export class CertManager {
     return this.#distributor.steps();
   }
 
-  /** @param endpoints - Undefined: those of this machine's cluster, once its member has started. */
+  /**
+   * Checks that the running cluster trusts this CA.
+   * @param endpoints - defaults to the client URLs of this machine's cluster, if its member has ever started
+   */
   async checkTrusted(endpoints: readonly string[] | undefined): Promise<void> {
     const urls = endpoints ?? (await this.#findMembers())?.flatMap(({ clientUrls }) => clientUrls);
     if (urls !== undefined) await this.ca.whileUnlocked(() => checkClusterTrustsCa(this.ca, urls));
@@ -218,7 +221,7 @@ export class CertManager {
     throw invalidArgument(`${name} has no valid certificate. Valid certificates: ${names}`);
   }
 
-  /** With a shared CA, a proxy does so from its first start on. */
+  /** Whether the holder renews its own certificate. With a shared CA, every proxy does so from its first start. */
   #renewsItself({ name, kind }: HolderRecord): boolean {
     return (kind === "proxy" && this.ca.place.isShared) || this.ca.findConfirmedStep(name) !== undefined;
   }

@@ -11,7 +11,7 @@ import { certificateDirectory } from "./host-settings.ts";
 
 export interface CertPaths {
   readonly settingsFile: string;
-  /** For an offline CA, and for the files of other machines and clients. Absolute. */
+  /** The absolute path of the directory that holds an offline CA and the files for other machines and clients. */
   readonly caDirectory: string;
   /** Whether a new CA is offline, even in the default directory. */
   readonly isOffline?: boolean;
@@ -23,7 +23,7 @@ export function resolveCaDirectory(settingsFile: string, given: string): string 
   return resolve(given || join(dirname(settingsFile), "ca"));
 }
 
-/** The place of this machine's CA, or of a new one. */
+/** Returns where this machine's CA is stored or, if there is none, where a new CA would be created. */
 export async function locateCa({
   settingsFile,
   caDirectory,

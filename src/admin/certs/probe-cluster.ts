@@ -27,7 +27,10 @@ interface ReadinessOptions {
   readonly mustUseNewCa: boolean;
 }
 
-/** Call it without the CA's lock. @throws {AdminError} with all members or proxies that are not ready, and why */
+/**
+ * The caller must not hold the CA's lock.
+ * @throws {AdminError} that lists the members or proxies that are not ready, with the reasons
+ */
 export async function checkRotationReady(ca: Ca, { endpoints, mustUseNewCa }: ReadinessOptions): Promise<void> {
   await withProbe(ca, { mustUseNewCa }, async (tls) => {
     const options: ClientOptions = { endpoints, tls, whenUnreachable: "fail" };
@@ -43,7 +46,7 @@ export async function checkRotationReady(ca: Ca, { endpoints, mustUseNewCa }: Re
   if (ca.place.isShared) await awaitProxies(ca);
 }
 
-/** A proxy that misses a step can no longer connect to fetch the next one. */
+/** Waits until all proxies confirm the current step. A proxy that missed a step could not connect for the next one. */
 async function awaitProxies(ca: Ca): Promise<void> {
   await pollUntil({
     what: "the proxies to follow the previous step",
@@ -59,7 +62,8 @@ async function awaitProxies(ca: Ca): Promise<void> {
 }
 
 /**
- * Passes if no member responds. One with a certificate of another CA may still trust this one.
+ * The check passes if no member responds. A member whose own certificate is from another CA may still trust this CA, so
+ * the request is then repeated without verifying the server.
  * @throws {AdminError} if the first member that responds rejects certificates of this CA
  */
 export async function checkClusterTrustsCa(ca: Ca, endpoints: readonly string[]): Promise<void> {

@@ -1,4 +1,4 @@
-// What `certs revoke` revokes. A revocation cannot be undone, so all operands are checked before the first one.
+// Selects the machines for `certs revoke`. A revocation cannot be undone, so all operands are checked beforehand.
 
 import { isMachineId } from "../../platform/tls/index.ts";
 import { AdminError, invalidArgument } from "../error.ts";
@@ -31,7 +31,10 @@ export function selectMachines(
   return [...new Set([...selected, ...machines.filter((one) => lost && one.state === "lost")])];
 }
 
-/** A CA from a backup lacks the machines that were added later, and every CA those whose certificates have expired. */
+/**
+ * Describes a machine that the CA has no record of, so that --force can revoke it. A CA restored from a backup lacks
+ * the machines that were added later, and every CA forgets machines whose certificates have expired.
+ */
 function describeUnknown(
   id: string,
   { machines, force }: { readonly machines: readonly Machine[]; readonly force: boolean },
@@ -56,7 +59,7 @@ function checkUnambiguous(operand: string, found: readonly Machine[]): void {
   throw new AdminError(`${operand} is a current member, which a revocation would cut off: ${advice}`);
 }
 
-/** A member that does not show its certificate may be on any of the machines. */
+/** Requires the certificate of every member, since a member that presents none might run on any of the machines. */
 function checkAllIdentified({ members }: Usage): void {
   const advice = "start all members, or give the IDs that etcdctl certs show lists";
   if (members === undefined) throw new AdminError(`cannot tell which machines are lost: no member responds; ${advice}`);

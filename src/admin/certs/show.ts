@@ -32,7 +32,7 @@ interface ListOptions extends CertPaths {
 interface CertificateReport {
   readonly hasCa: boolean;
   readonly certificates: readonly CertificateInfo[];
-  /** Those with a machine ID, and lost ones without. */
+  /** The machines that have a machine ID or are lost. */
   readonly machines: readonly Omit<Machine, "isConfirmed">[];
   /** Sorted by severity, without those that are "fine". */
   readonly findings: readonly Finding[];

@@ -17,7 +17,7 @@ export const memberSan = "etcd-member";
 
 export const dayMs: number = 24 * 3_600_000;
 export const defaultDays = 365;
-/** For machines whose clock is behind. */
+/** Certificates are backdated by this much, so that machines whose clock is behind accept them. */
 export const backdatedMs = 3_600_000;
 const caDays = 3_650;
 
@@ -45,7 +45,7 @@ interface SigningRequest {
   readonly holder: Holder;
   readonly publicKey: KeyObject;
   readonly now: Date;
-  /** No certificate outlives its CA. */
+  /** The lifetime is shortened if the certificate would otherwise outlive its CA. */
   readonly lifetimeMs: number;
 }
 
@@ -85,8 +85,8 @@ export function isProxyCertificate({ subject }: X509Certificate): boolean {
 }
 
 /**
- * The known certificates of a revoked machine are listed too, for members that check only serial numbers. A CRL is
- * valid until it is replaced, so it expires with the CA.
+ * Returns the state with a new CRL. Besides each revoked machine, the CRL lists its known certificates, for members
+ * that check only serial numbers. A CRL has to stay valid until it is replaced, so it expires with the CA.
  */
 export function withNewList(state: CaState, now: Date): CaState {
   const { signing, issued, revokedMachines = {}, list } = state;

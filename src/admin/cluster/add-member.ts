@@ -11,7 +11,7 @@ import type { Step } from "./steps.ts";
 
 const { MemberAdd, MemberPromote, MemberRemove, MemberUpdate } = services["etcdserverpb.Cluster"];
 
-/** The learner has not started, or not caught up; or the cluster is changing. */
+/** Matches the errors that occur while the learner starts or catches up, or the cluster is briefly unavailable. */
 const retryableError =
   /in sync with leader|unhealthy cluster|not enough started|timed out|no leader|leader changed|stopped|connect|deadline|transport|EOF/i;
 
@@ -31,7 +31,7 @@ export async function addLearner(access: ClusterAccess, peerUrl: string): Promis
   }
 }
 
-/** @throws {AdminError} if it is still a member */
+/** @throws {AdminError} if the member is still in the cluster afterwards */
 export async function removeMember(access: ClusterAccess, { id }: MemberReport): Promise<void> {
   try {
     await access.change(MemberRemove, etcdserverpb.MemberRemoveRequest.create({ id }));
@@ -63,8 +63,8 @@ export function hasStarted({ clientUrls, status }: MemberReport): boolean {
 /** Waits until the learner has started and caught up, then promotes it. @throws {AdminError} */
 export async function promoteLearner(access: ClusterAccess, id: bigint, timeoutMs: number): Promise<undefined> {
   const deadlineMs = performance.now() + timeoutMs;
-  // It can catch up before it is listed as started. A repeated command would then mistake a voter for a new member, and
-  // set its data aside.
+  // A learner can catch up before it is listed as started. If it were promoted that early, a repeated command would
+  // mistake the voter for a new member and set its data aside.
   await pollUntil({
     what: "the new member to start",
     timeoutMs,

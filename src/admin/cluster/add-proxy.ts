@@ -96,7 +96,7 @@ async function selectCurrentFiles(
       ca ??= await new CaFile(await locateCa(options)).read();
       proxies ??= (await listProxies(members, options)).proxies;
       const record = ca && findUsableRecord(file, { ca, now: options.now() });
-      // If the proxy that used the file is gone, the file is wanted for its successor, which must not share its key.
+      // If the proxy that used the file is gone, the request is for its replacement, which needs its own key.
       const isConnected = proxies.some((proxy) => proxy.name === name && proxy.isConnected);
       if (record === undefined || (record.confirmedStep !== undefined && !isConnected)) continue;
     }

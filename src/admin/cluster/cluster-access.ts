@@ -22,7 +22,7 @@ const entriesBehindMax = 500;
 export interface MemberReport {
   readonly id: bigint;
   readonly name: string;
-  /** "m1 (10.0.0.1)" */
+  /** How messages name the member, such as "m1 (10.0.0.1)". */
   readonly shown: string;
   /** The host of the member's client URL or, before it has started, of its peer URL. */
   readonly host: string;
@@ -37,16 +37,21 @@ export interface MemberReport {
 }
 
 export interface ProcessInfo {
-  /** Differs after each restart. */
+  /** The start time of the process, which is used to detect a restart. */
   readonly startedAtSeconds: number;
   readonly isAppliance: boolean;
   /** The appliance's release; undefined for upstream etcd and for releases that do not report it. */
   readonly release: string | undefined;
 }
 
+/**
+ * The client that cluster operations use to query members, change the membership and wait for health. Each call opens
+ * its own connection. The endpoints of members that respond are remembered, so that an operation can continue while the
+ * member at the original endpoint is down.
+ */
 export class ClusterAccess {
   readonly #connect: ConnectOptions;
-  /** Endpoints from the command line come first: advertised ones may be on other networks. */
+  /** The endpoints from the command line come first, because advertised URLs may be on an unreachable network. */
   readonly #endpoints: Set<string>;
 
   constructor(connect: ConnectOptions) {
@@ -108,7 +113,11 @@ export class ClusterAccess {
     throw new AdminError(formatUpstreamError(outcome.rejection!));
   }
 
-  /** @param linearizable - false also works without a quorum. @throws {AdminError} if no endpoint responds */
+  /**
+   * Lists the members and queries the status of each.
+   * @param linearizable - pass false to get a list even without a quorum
+   * @throws {AdminError} if no endpoint responds
+   */
   async members(linearizable = true): Promise<readonly MemberReport[]> {
     const request = etcdserverpb.MemberListRequest.create({ linearizable });
     const list = await this.call(MemberList, request).catch((error: unknown) => {
@@ -129,7 +138,7 @@ export class ClusterAccess {
     );
   }
 
-  /** A member may advertise an address that leads elsewhere from here, such as localhost. */
+  /** Tries the member's client URLs. The ID is checked because a URL such as localhost may reach another server. */
   async #find({ id, clientUrls }: etcdserverpb.Member): Promise<Seen> {
     let failure = clientUrls.length === 0 ? "it has not started yet" : "it does not respond";
     for (const url of clientUrls) {
@@ -176,7 +185,10 @@ export class ClusterAccess {
     return { startedAtSeconds, isAppliance: metrics.has("nodejs_eventloop_utilization"), release };
   }
 
-  /** The version that all members have in common, `3.7.0`. @throws {Error} */
+  /**
+   * Returns the cluster version, such as `3.7.0`.
+   * @throws {Error}
+   */
   async clusterVersion(endpoint: string): Promise<string> {
     const [options, timeoutMs] = this.#http(endpoint);
     const { text } = await fetchPage(options, { path: "/version", timeoutMs });
@@ -291,7 +303,7 @@ export class ClusterAccess {
       timeoutMs: 60_000,
       poll: async () => {
         const [a, b] = await Promise.all([one, other].map(({ endpoint }) => this.callAt(endpoint!, HashKV, request)));
-        // A compaction is under way: it changes the hash.
+        // If only one member has applied a compaction, the hashes are not comparable, so the poll is repeated.
         return a!.compactRevision === b!.compactRevision ? [a!.hash, b!.hash] : undefined;
       },
     });

@@ -1,4 +1,4 @@
-// The last step of `etcdctl init --from`, which a repeated command leaves out if the service is already right.
+// The last step of `etcdctl init --from` starts the service. A repeated command skips it if nothing has changed.
 
 import { readServiceState } from "../service-state.ts";
 import { enableUnit, startLocalMember } from "./local-member.ts";
@@ -10,8 +10,9 @@ interface Setup extends Task {
   /** The title if there is nothing to do. */
   readonly done: string;
   /**
-   * The variables that this setup writes. If the process has other values, an earlier run was interrupted before its
-   * restart. Other changes are the operator's, who chooses when to restart.
+   * The variables that this setup writes. If the running process has other values for them, an earlier run was
+   * interrupted before the restart. Changes to other variables cause no restart, because the operator made them and
+   * decides when they take effect.
    */
   readonly variables: readonly string[];
 }

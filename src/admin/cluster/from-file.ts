@@ -63,7 +63,8 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
     return finishSetup({ ...move, name, done, variables: [...addresses.keys()] }, options);
   }
   const setup = { title: `Set up this machine as ${name} (${address})`, name, done, variables: [] };
-  // A member keeps its certificates. They may be from a later move, and those of this file for an earlier machine.
+  // A member that has joined keeps its certificates. They may have been reissued for a later move, and the certificates
+  // in this join file may have been issued for an earlier machine.
   if (isSetUp && (await hasJoined(file, plan))) return finishSetup({ ...setup, notes: [], steps: [] }, options);
   const join: Step = {
     text: `wait until the cluster has added ${name}, and write ${settingsFile}`,
@@ -75,7 +76,8 @@ export async function planFromFile(file: JoinFile, options: SetupOptions): Promi
 /** The cluster lists a member by its name once it has started with its present data. */
 async function hasJoined(file: JoinFile, plan: JoinPlan): Promise<boolean> {
   const peerUrl = formatPeerUrl(file);
-  // The members in the file may be gone by now. A survivor of a recovery would respond for the abandoned cluster.
+  // The local member is queried too, because the members named in the file may be gone by now. A survivor of a recovery
+  // is the exception, since it would respond with the members of the abandoned cluster.
   const members = await membersAtAny([...file.peerUrls, ...(file.replacesData ? [] : [peerUrl])], plan).catch(() => []);
   return members.some(({ name, peerUrls }) => name === plan.name && includesUrl(peerUrls, peerUrl));
 }
@@ -98,7 +100,10 @@ function addressStep(options: SetupOptions, addresses: ConfValues): Step {
   };
 }
 
-/** Members are added one after the other, as a cluster has only one learner at a time. */
+/**
+ * Waits until the cluster has added this member, and then writes its settings. The wait is needed because `cluster
+ * grow` adds one learner at a time.
+ */
 async function joinWhenAdded(
   file: JoinFile,
   plan: JoinPlan,

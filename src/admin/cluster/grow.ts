@@ -35,7 +35,7 @@ interface GrowOptions extends JoinFileOptions, RestarterOptions {
   readonly dataDir: string;
   /** The new address of this machine's member if it listens only on loopback; empty to detect it. */
   readonly address: string;
-  /** False: only adds a learner. A later run promotes it. */
+  /** If false, the command only adds a learner, and a later run promotes it. */
   readonly waits: boolean;
 }
 
@@ -68,7 +68,7 @@ async function planAdditions(access: ClusterAccess, options: GrowOptions): Promi
   const grown = await plannedCluster(options, { members, own });
   const { files } = grown;
   const findListed = (file: JoinFile) => listed.find(({ peerUrls }) => includesUrl(peerUrls, formatPeerUrl(file)));
-  // A learner that runs has used its file. Another one would get a certificate that no machine uses.
+  // A running learner has already used its join file. A new file would issue a certificate that no machine uses.
   const unused = files.filter((file) => findListed(file)?.status === undefined);
   const hasFile = unused.length === 0 || (await pathExists(pathOf(options, unused[0]!)));
   if (!waits && findListed(files[0]!) !== undefined && hasFile) {

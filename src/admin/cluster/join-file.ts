@@ -28,9 +28,9 @@ export interface JoinFile {
   readonly isSecure: boolean;
   /** Peer URLs of existing members, used to check whether this one was added. */
   readonly peerUrls: readonly string[];
-  /** Empty if they must be there already. */
+  /** Empty if the machine needs no certificates or must already have them. */
   readonly certificates: EmbeddedFiles;
-  /** Apart from the certificates, where earlier releases reject further names. */
+  /** The admin and backup identities. They are not in `certificates`, where earlier releases reject unknown names. */
   readonly identities?: EmbeddedFiles;
   /** The settings that the operator has chosen for the member that wrote the file. Release 1.0 ignores them. */
   readonly settings?: PortableSettings;
@@ -42,11 +42,11 @@ export interface JoinFile {
   readonly moved?: MovedPeers;
 }
 
-/** Has its own format, so that earlier releases do not take it for a member's. */
+/** The join file of a proxy. It has its own format number, so that earlier releases do not set up a member from it. */
 export interface ProxyJoinFile {
   readonly format: 2;
   readonly name: string;
-  /** Where it serves other machines; absent if only its own host. */
+  /** The address at which the proxy serves other machines. Absent if it serves only its own host. */
   readonly address?: string;
   readonly dataDir: string;
   readonly port: number;
@@ -123,7 +123,7 @@ export function urlAt(host: string, port: number, isSecure: boolean): string {
   return url({ certificates: isSecure ? "tls" : undefined }, { host, port });
 }
 
-/** For a member that keeps its data and ports. */
+/** Returns the join file of a member that moves to `address` and keeps its data and ports. */
 export function movedFile(
   { clientUrls, name, peerUrls }: Pick<MemberReport, "clientUrls" | "name" | "peerUrls">,
   address: string,
@@ -141,7 +141,7 @@ export function movedFile(
   };
 }
 
-/** For the settings file at this path. */
+/** Converts a join file to the plan for `settingsFile`, whose location determines the certificate directory. */
 export function toJoinPlan(file: JoinFile, settingsFile: string): JoinPlan {
   const { address, dataDir, isSecure, name, ports } = file;
   const certificates = isSecure ? certificateDirectory(settingsFile) : undefined;

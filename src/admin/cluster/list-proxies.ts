@@ -12,7 +12,7 @@ import type { MemberReport } from "./cluster-access.ts";
 /** A running proxy probes every member each second, and reconnects within a few seconds. */
 const connectedMs = 10_000;
 
-/** Null stands for unknown. Members forget their contacts when they restart, and proxies of 1.0 do not report. */
+/** A field is null if it is unknown: members forget proxies on restart, and proxies of release 1.0 report nothing. */
 export interface ListedProxy {
   readonly name: string;
   readonly address: string | null;
@@ -61,7 +61,7 @@ function mergeProxies(
     const valid = own.find(({ revokedAt }) => revokedAt === undefined);
     if (own.length > 0 && valid === undefined) return [];
     const contact = newestFirst.find((one) => one.name === name);
-    // The proxy knows which certificate it uses. The newest one may still be in a join file.
+    // The proxy's own report is preferred, because the CA's newest certificate may not be installed yet.
     const end = contact?.certificateEndMs ?? valid?.to;
     return {
       name,

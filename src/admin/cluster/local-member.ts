@@ -28,7 +28,10 @@ export async function rejectOtherMember(
   if (whose !== undefined) throw new AdminError(`${file} has ${whose}: --force replaces it and keeps a copy`);
 }
 
-/** Undefined if the existing file is that of this member, or of any proxy for a proxy. */
+/**
+ * Describes whose settings the file holds, for an error message. Returns undefined if they are the settings of this
+ * member or, when a proxy is being set up, of any proxy.
+ */
 export async function describeOtherOwner(
   file: string,
   { name, role }: { readonly name: string; readonly role: Role },
@@ -63,7 +66,10 @@ async function locateData(dataDir: string, settingsFile: string | undefined): Pr
   return { dataDir, walDir: isSame && (await pathExists(settings.walDir)) ? settings.walDir : "" };
 }
 
-/** Stops the service, and moves its data aside. @throws {AdminError} if another process uses them */
+/**
+ * Stops the service, and moves its data aside.
+ * @throws {AdminError} if another process uses the data
+ */
 export async function clearData({ env, now, settingsFile }: LocalOptions, dataDir: string): Promise<string> {
   const unit = findUnitName(settingsFile);
   if (unit !== undefined) await systemctl(env, "stop", unit);
@@ -96,8 +102,8 @@ export async function writeSettings(file: string, text: Buffer): Promise<void> {
 }
 
 /**
- * Restarts the service, or says how to start a member with another file.
- * @param how - systemd waits until a member serves, for which it may need others.
+ * Enables and restarts the service. If no unit reads the settings file, it only returns the command to start etcd.
+ * @param how - "without waiting" returns before the member is ready, which may require other members to start
  * @throws {AdminError}
  */
 export async function startLocalMember(
@@ -137,7 +143,8 @@ export async function findLocalMember(
   const member = members.find(({ name }) => name === settings?.name);
   if (settings === undefined || member === undefined) return undefined;
   const isListed = member.clientUrls.some((one) => includesUrl(settings.clientUrls, one));
-  // After an interrupted move, its settings are ahead of the member.
+  // After an interrupted move, the settings have URLs that the cluster does not list yet. The cluster is then
+  // recognized by another member that the settings name.
   const knowsOthers = members.some(
     ({ host, name }) =>
       name !== member.name && settings.members.some((other) => other.name === name && other.hosts.includes(host)),

@@ -18,7 +18,7 @@ import type { EmbeddedFiles } from "./join-file.ts";
 import type { TaskOptions } from "./options.ts";
 
 export interface Machine extends Recipient {
-  /** A machine that moves has both addresses for a while, and may still connect from the old one. */
+  /** Whether the certificate keeps its previous SANs. A machine that moves may still connect from its old address. */
   readonly keepsHosts: boolean;
 }
 
@@ -75,8 +75,8 @@ async function embed(paths: readonly string[]): Promise<EmbeddedFiles> {
 }
 
 /**
- * Whether the directory has the files of a join file, or their successors. A machine renews its certificates under the
- * same ID and follows revocations and rotations, which the older files must not undo.
+ * Whether the directory has the files of a join file, or newer files with the same machine ID. A machine renews its
+ * certificates and follows revocations and rotations, and installing the older files again would undo that.
  */
 export async function areCertificatesInstalled(directory: string, files: EmbeddedFiles): Promise<boolean> {
   const read = (name: string): Promise<Buffer> => readTrusted(join(directory, name)).catch(() => Buffer.alloc(0));
@@ -97,7 +97,8 @@ export async function areCertificatesInstalled(directory: string, files: Embedde
 export async function installCertificates(directory: string, files: EmbeddedFiles): Promise<undefined> {
   const writer = await FileWriter.forService();
   await writer.makeDirectory(directory, { isHandedOver: true });
-  // A running member renews its files under this lock. Between two writes, it would take the pair to be damaged.
+  // A running member renews its files under this lock. Without the lock, it could read a new certificate with the old
+  // key and consider the pair damaged.
   const caFile = new CaFile({ directory, isShared: true, writer });
   if (await hasCaIn(directory)) await caFile.lock();
   try {

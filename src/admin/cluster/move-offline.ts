@@ -97,7 +97,8 @@ function filesFor(members: readonly ClusterMember[], hosts: readonly Host[]): re
   const moved: MovedPeers = Object.fromEntries(
     moves.map((move) => {
       const { member, to } = move;
-      // The same address under a URL that the cluster treats as different: port 02380 is 2380.
+      // Members that swap addresses need an intermediate URL. With a leading zero in the port (02380), the cluster sees
+      // a different URL that still leads to the same address.
       const via = to.map((peerUrl) => peerUrl.replace(/:(\d+)$/, ":0$1"));
       const passing = cycleBreakers.includes(move) ? { via } : {};
       return [member.id.toString(16), { from: member.peerUrls, to, ...passing }];
@@ -138,7 +139,7 @@ export function offlineMoveSteps(options: LocalOptions, file: JoinFile, advice: 
       text: `write the addresses to ${settingsFile}`,
       async run() {
         const { dataDir } = await readMemberSettings(settingsFile);
-        // Written first: with only its settings changed, the member would dial the others at their old addresses.
+        // This file is written first. With only its settings changed, the member would dial the old peer addresses.
         await writeMoved(dataDir, file.moved!);
         await changeSettings(settingsFile, addressSettings(plan, file.movedCluster!));
         if (file.isSecure) await issueForMachines(options, [], true);

@@ -8,9 +8,9 @@ import { formatPeerUrl, type JoinFile, movedFile, urlAt } from "./join-file.ts";
 export interface Move<MemberReport extends ClusterMember> {
   readonly member: MemberReport;
   readonly file: JoinFile;
-  /** Its new peer URLs. */
+  /** The member's new peer URLs. */
   readonly to: readonly string[];
-  /** Its new client URL. */
+  /** The member's new client URL. */
   readonly clientUrl: string;
 }
 

@@ -7,20 +7,20 @@ import type { Environment } from "../run-child.ts";
 export interface TaskOptions {
   /** Timeout of each wait for a member or for the cluster. */
   readonly waitMs: number;
-  /** For child processes. */
+  /** The environment for child processes. */
   readonly env: Environment;
   readonly now: () => Date;
 }
 
-/** For operations that change this machine's member. */
+/** The options of operations that change this machine's member. */
 export interface LocalOptions extends TaskOptions, CertPaths {}
 
-/** For operations that write join files for other machines. */
+/** The options of operations that write join files for other machines. */
 export interface JoinFileOptions extends LocalOptions {
   readonly outDirectory: string;
 }
 
-/** For operations that set up this machine as a new member. */
+/** The options of operations that set up this machine as a new member. */
 export interface SetupOptions extends LocalOptions {
   /** Whether the settings file of another member may be replaced. */
   readonly force: boolean;
@@ -28,6 +28,6 @@ export interface SetupOptions extends LocalOptions {
   readonly givenSettings: PortableSettings;
   /** Skips `etcd --check-config`. */
   readonly skipCheck: boolean;
-  /** Whether to mention certificates as already written if that check fails. */
+  /** Whether certificates were already written, which the message about a failed `etcd --check-config` mentions. */
   readonly hasCertificates: boolean;
 }

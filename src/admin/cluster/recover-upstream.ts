@@ -1,4 +1,5 @@
-// Rejoins upstream etcd members. The recovered cluster has only appliances, so its version is newer than theirs.
+// Adds upstream etcd members back after a recovery. At first the recovered cluster has only appliances, so its version
+// may have to be downgraded before they can join.
 import { etcdVersion } from "../../platform/config/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { pollUntil } from "../poll.ts";
@@ -14,14 +15,14 @@ export interface UpstreamMember {
   readonly name: string;
   readonly address: string;
   readonly peerUrls: readonly string[];
-  /** `3.5.35` */
+  /** The etcd version, such as `3.5.35`. */
   readonly version: string;
 }
 
 interface RejoinOptions {
   readonly timeoutMs: number;
   readonly members: readonly UpstreamMember[];
-  /** `m1=http://10.0.0.1:2380`, for each member that the cluster has by then. */
+  /** The members that the cluster has before these steps run, each in the form `m1=http://10.0.0.1:2380`. */
   readonly present: readonly string[];
 }
 

@@ -21,7 +21,7 @@ import { revokeStep } from "./revoke-machines.ts";
 import type { Step, Task } from "./steps.ts";
 import { awaitVoteRequests, isAhead, type LogEnd, type Survey, type Survivor, surveyFrom } from "./survey.ts";
 
-/** How long the marker outlasts the command's wait for the restart. */
+/** How long the recovery marker stays valid after the command's wait for the restart has timed out. */
 const markerMarginMs = 5 * 60_000;
 
 /** What an interrupted recovery still has to do. */
@@ -29,7 +29,7 @@ interface RecoveryState {
   readonly others: readonly JoinFile[];
   /** Absent in the state files of older releases. */
   readonly upstream?: readonly UpstreamMember[];
-  /** Names of the members that are removed for good. Absent like `upstream`. */
+  /** The names of the members that are permanently removed. Absent in the state files of older releases. */
   readonly removed?: readonly string[];
 }
 
@@ -50,7 +50,7 @@ interface Context {
   readonly peerUrl: string;
   readonly statePath: string;
   readonly note: RecoveryState;
-  /** `m1=http://10.0.0.1:2380`, for each appliance. */
+  /** The appliances of the recovered cluster, each in the form `m1=http://10.0.0.1:2380`. */
   readonly appliances: readonly string[];
 }
 
@@ -78,7 +78,7 @@ export async function planRecovery(connect: ConnectOptions, options: RecoverOpti
   const note = isBegun
     ? begun
     : { ...buildRecoveryState(kept, own, dataDir), removed: lostMembers.map(({ name }) => name) };
-  // The other survivors still have the old membership.
+  // Only this member is contacted, because the other survivors still have the old membership.
   const alone = { ...connect.clientOptions, endpoints: own.clientUrls };
   const access = new ClusterAccess({ ...connect, clientOptions: alone });
   const appliances = [
@@ -158,7 +158,7 @@ function buildJoinFile(member: Survivor, own: Survivor, dataDir: string): JoinFi
   return { ...file, address, dataDir, peerUrls: own.peerUrls, replacesData: true };
 }
 
-/** Restarts as the only member, by a marker that this start consumes. */
+/** The step that restarts this member as a cluster of one. It writes a marker file, which that start consumes. */
 async function forceNewClusterStep(context: Context): Promise<Step> {
   const { access, options, note, statePath, own } = context;
   const restarter = await createRestarter(options);
@@ -197,7 +197,8 @@ async function forceNewClusterStep(context: Context): Promise<Step> {
 }
 
 /**
- * The log ends for good only when the member has noticed that there is no leader.
+ * Creates a marker with the member's last log position. It first waits until the member has no leader, because the log
+ * can grow until then.
  * @returns "alone" if the restart of an interrupted run has taken effect since this run made its plan
  */
 function createMarker({ options, own, peerUrl }: Context): Promise<RecoveryMarker | "alone"> {
@@ -214,7 +215,10 @@ function createMarker({ options, own, peerUrl }: Context): Promise<RecoveryMarke
   });
 }
 
-/** Earlier releases used the setting, and an interrupted run left it. Every start with it removes all other members. */
+/**
+ * Turns off ETCD_FORCE_NEW_CLUSTER, which an interrupted recovery of an earlier release may have left set. Every start
+ * with that setting removes all other members.
+ */
 async function stopForcing({ settings, settingsFile }: RecoverOptions): Promise<void> {
   if (settings.forceNewCluster) await changeSettings(settingsFile, new Map([["ETCD_FORCE_NEW_CLUSTER", "false"]]));
 }

@@ -14,7 +14,7 @@ import { findLocalMember } from "./local-member.ts";
 import type { TaskOptions } from "./options.ts";
 import type { Step, Task } from "./steps.ts";
 
-/** The members that stay should already be healthy. */
+/** The timeout is short because the members that stay should already be healthy. */
 const healthCheckMs = 15_000;
 
 interface RemoveOptions extends CertPaths, Pick<TaskOptions, "now"> {
@@ -39,7 +39,7 @@ export async function planRemoval(access: ClusterAccess, options: RemoveOptions)
   const spared = isDeadOnly ? [...(await access.selectAlive(members)), ...proxies] : [];
   const isChosen = ({ name }: { readonly name: string }): boolean =>
     names.includes(name) !== isInverted && !spared.some((one) => one.name === name);
-  // The dead go first: that lowers the quorum without losing a vote.
+  // Dead members are removed first, which shrinks the quorum without losing a live vote.
   const leaving = members.filter(isChosen).sort((a, b) => Number(isUp(a)) - Number(isUp(b)));
   const known = ca === undefined ? [] : listMachines(ca, await queryUsage(ca, own?.settings));
   const machines = known

@@ -79,7 +79,7 @@ export async function planReplacement(access: ClusterAccess, options: ReplaceOpt
   };
 }
 
-/** Whether the member of that name is what this command would leave behind. */
+/** Whether the replacement is already complete, that is, the member is a healthy voter on this machine. */
 async function isReplaced({ access, options, peerUrl }: Context, member: MemberReport): Promise<boolean> {
   const { name, isLearner, peerUrls, status } = member;
   if (isLearner || !includesUrl(peerUrls, peerUrl) || status === undefined || status.errors.length > 0) return false;

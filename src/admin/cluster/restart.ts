@@ -74,7 +74,7 @@ async function running(access: ClusterAccess, members: readonly MemberReport[]):
   return Promise.all(members.map(async (member) => ({ ...member, process: await access.getProcessInfo(member) })));
 }
 
-/** The leader last, so that leadership moves only once. */
+/** Sorts the leader last, so that leadership moves only once. */
 function leaderLast(members: readonly Running[]): readonly Running[] {
   const isLeader = ({ id, status }: Running) => status!.leader === id;
   return members.toSorted((a, b) => Number(isLeader(a)) - Number(isLeader(b)));

@@ -25,7 +25,7 @@ export interface RestarterOptions {
 }
 
 export interface Restarter {
-  /** "systemctl restart etcd", for the list of steps; undefined: the operator does it. */
+  /** Returns the restart command to show in the plan, or undefined if the operator must restart the member. */
   commandFor(member: Place): string | undefined;
   /** @throws {AdminError} if the command fails */
   restart(member: Place, reporter: Reporter): Promise<void>;
@@ -55,7 +55,7 @@ export async function createRestarter({ restartCommand: given, env }: RestarterO
   };
 }
 
-/** `{host}` and `{name}` are replaced. */
+/** Replaces `{host}` and `{name}` in the command. */
 function expandCommand(command: string, { host, name, shown }: Place): string {
   return command.replace(/\{(host|name)\}/g, (_, what: "host" | "name") => {
     const word = { host, name }[what];
@@ -72,7 +72,7 @@ async function findLocalUnits(): Promise<ReadonlyMap<string, string>> {
   const units = new Map<string, string>();
   for (const file of files.map((name) => join(directory, name))) {
     const unit = findUnitName(file)!;
-    // The unit names the member after the file, unless the file has a name.
+    // The unit etcd@NAME names its member NAME, unless the settings file sets another name.
     const settings = await readHostSettings(file).catch(() => undefined);
     const isNamed = settings?.name !== undefined && settings.name !== "default";
     const name = isNamed || unit === "etcd" ? settings?.name : unit.replace("etcd@", "");

@@ -20,7 +20,7 @@ interface Revocation {
   readonly machineId: string;
 }
 
-/** For a cluster with a shared CA, whose members pass the CRL on. This machine's member must be running. */
+/** This step needs a shared CA, and this machine's member must be running to send the revocation to the others. */
 export function revokeStep(options: LocalOptions, { names, machineId }: Revocation): Step {
   return {
     text: `revoke the former certificates of ${names.join(", ")}`,

@@ -29,7 +29,10 @@ interface Rewrite {
   write(reporter: Reporter): Promise<string>;
 }
 
-/** A file of the same member or proxy is edited in place, and any other one is replaced. @throws {AdminError} */
+/**
+ * Plans the new settings file. A file of the same member or proxy is edited in place, and any other file is replaced.
+ * @throws {AdminError}
+ */
 export async function planRewrite(plan: Joining, options: SetupOptions): Promise<Rewrite> {
   const { now, settingsFile: file } = options;
   const old = await existingConf(file);
@@ -63,7 +66,7 @@ async function listInherited(
   { file, kept }: { readonly file: string; readonly kept: ConfValues },
 ): Promise<ConfValues> {
   const second = file === serviceFiles[0] ? await readFile(serviceFiles[1]!).then(parseConf, () => []) : [];
-  // A setting may have several variables, of which only one may be set.
+  // Settings are compared instead of variables, because only one of a setting's aliases may be set.
   const identify = (variable: string): string | undefined => settingByVariable.get(variable)?.name;
   const own = new Set([...kept, ...second].map(([variable]) => identify(variable)));
   return new Map([...localizeSettings(inherited, address)].filter(([variable]) => !own.has(identify(variable))));

@@ -17,13 +17,13 @@ export interface Step {
   undo?(reporter: Reporter): Promise<string | undefined>;
 }
 
-/** Planning a task changes nothing. */
+/** A planned operation. Planning changes nothing, so the operator can review the steps before `runTask` runs them. */
 export interface Task {
-  /** "Restart 3 of 3 members of cluster 1a2b, one at a time" */
+  /** A summary, such as "Restart 3 of 3 members of cluster 1a2b, one at a time". */
   readonly title: string;
   /** What the operator should know before confirming. */
   readonly notes: readonly string[];
-  /** Empty if the state is already right. The title then describes that state. */
+  /** Empty if the desired state is already reached. The title then describes that state. */
   readonly steps: readonly Step[];
   /** Further fields for the JSON output. */
   readonly details?: object;

@@ -25,19 +25,19 @@ export interface LogEnd {
 }
 
 export interface Survivor extends ClusterMember {
-  /** "m1 (10.0.0.1)" */
+  /** How messages name the member, such as "m1 (10.0.0.1)". */
   readonly shown: string;
   readonly host: string;
-  /** "lost": no response. "unreported": the member runs, but has not reported its log position. */
+  /** The end of the member's log, "lost" if it does not respond, or "unreported" if its position is not known. */
   readonly has: LogEnd | "lost" | "unreported";
-  /** `3.5.35`; undefined for an appliance. */
+  /** The version of upstream etcd, such as `3.5.35`. Undefined for an appliance. */
   readonly upstreamVersion: string | undefined;
 }
 
 export interface Survey {
   readonly own: Survivor & { readonly has: LogEnd };
   readonly state: PeerState;
-  /** Including this machine's member. */
+  /** All members, including this machine's member. */
   readonly members: readonly Survivor[];
   /** The URL at which this machine's member responds. */
   readonly peerUrl: string;

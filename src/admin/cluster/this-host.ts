@@ -6,7 +6,7 @@ import { readServiceState, type ServiceState } from "../service-state.ts";
 import { hasData } from "./local-member.ts";
 
 export interface HostState {
-  /** "none": the settings file is missing or as the package installed it, and there is no data. */
+  /** The role is "none" if there is no data and the settings file is missing or unchanged since installation. */
   readonly role: "member" | "proxy" | "none";
   readonly name: string;
   /** Whether the data directory holds a member. */
@@ -15,7 +15,10 @@ export interface HostState {
   readonly service: ServiceState | null;
 }
 
-/** Needs no cluster. @throws {AdminError} for invalid settings */
+/**
+ * Inspects only local files and the service, without contacting the cluster.
+ * @throws {AdminError} for invalid settings
+ */
 export async function inspectHost(settingsFile: string): Promise<HostState> {
   const service = (await readServiceState(settingsFile)) ?? null;
   const { kind } = await existingConf(settingsFile);

@@ -1,10 +1,10 @@
 // Allowed version changes of a member. Pure functions.
 
 interface VersionStep {
-  /** `3.6.16` */
+  /** The member's current version, such as `3.6.16`. */
   readonly from: string;
   readonly to: string;
-  /** The version that all members have in common, `3.6.0`. */
+  /** The cluster version, such as `3.6.0`. */
   readonly cluster: string;
   /** Appliances work at every cluster version from 3.4 on, so they may skip minor versions. */
   readonly isAppliance: boolean;
@@ -23,7 +23,7 @@ export function validateVersionChange({ from, to, cluster, isAppliance }: Versio
   return undefined;
 }
 
-/** All releases with this API are 3.x. */
+/** Only the minor version matters, since all releases with this API are 3.x. */
 export function parseMinor(version: string): number {
   return Number(version.split(".")[1]);
 }

@@ -44,7 +44,7 @@ const silences = {
 type Comparison = { revision: number; peers: readonly string[] };
 
 export const doctorCatalog = {
-  // One server.
+  // Findings about a single server.
   ...memberConditionCatalog,
   ...proxyConditionCatalog,
   "server-unreachable": (p: { reason: string | null; cause: "refused" | "timeout" | null }) => ({
@@ -105,7 +105,7 @@ export const doctorCatalog = {
       "make these clients read in pages and read their responses, or raise the server's memory limit (MemoryMax=)",
   }),
 
-  // This machine.
+  // Findings about this machine.
   "tls-verification-disabled": () => ({
     severity: "warning",
     text: "server certificates are not verified (--insecure-skip-tls-verify): anyone can impersonate a server",
@@ -170,7 +170,7 @@ export const doctorCatalog = {
     remedy: `check the bucket or command in ETCD_BACKUP_COPY_TO, then run systemctl restart ${p.unit}`,
   }),
 
-  // The cluster.
+  // Findings about the cluster as a whole.
   "cluster-id-mismatch": (p: { clusters: readonly ClusterEndpoints[] }) => ({
     severity: "problem",
     text: `these endpoints belong to ${p.clusters.length} different clusters: ${p.clusters.map(({ id, endpoints }) => `${id} at ${endpoints.join(", ")}`).join("; ")}`,

@@ -16,7 +16,7 @@ const ageHoursMax = 24;
 const about = "backups";
 
 export interface BackupCheck {
-  /** A file, or a directory whose newest file is examined. Empty: `serviceDirectory`, if it exists. */
+  /** A file, or a directory whose newest file is examined. If empty, `serviceDirectory` is used if it exists. */
   readonly path: string;
   readonly serviceDirectory?: string;
   /** How the user can specify another location, for remedies. */
@@ -35,7 +35,7 @@ export async function examineBackups(
   return [finding("backup-not-configured", about, { setting })];
 }
 
-/** `@NAME` for the directory of the units of etcd@NAME, and otherwise empty. */
+/** Returns `@NAME` if this is the backup directory of the instance etcd@NAME, and an empty string otherwise. */
 export function findInstance(directory: string): string {
   const isOfService = dirname(directory) === dirname(backupDirectoryDefault);
   return isOfService && basename(directory) !== basename(backupDirectoryDefault) ? `@${basename(directory)}` : "";
@@ -70,11 +70,11 @@ function statIfExists(path: string): Promise<Stats | undefined> {
 interface FoundFile {
   readonly path: string;
   readonly takenAtMs: number;
-  /** Why it is not verified. */
+  /** The reason why the backup is not verified. */
   readonly doubt?: string | undefined;
 }
 
-/** The service's last backup, whatever the dates of its earlier ones, or a newer file of another tool. */
+/** Returns the last backup by name, even if earlier ones have later dates, or a newer snapshot of another tool. */
 async function findNewest(path: string): Promise<FoundFile | undefined> {
   const facts = await statIfExists(path);
   if (facts === undefined) return undefined;

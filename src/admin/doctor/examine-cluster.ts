@@ -1,4 +1,4 @@
-// Findings about the members together. Pure functions.
+// Findings about the cluster as a whole. Pure functions.
 import { type Finding, isDataProblem } from "../../platform/base/index.ts";
 import { findRelease } from "../server-metrics.ts";
 import { finding } from "./catalog.ts";
@@ -101,12 +101,12 @@ function examineClocks({ servers }: ClusterFacts): Finding[] {
   const outliers = servers.filter((server) => hasCondition(server, "clock-differs"));
   if (skewMs <= clockSkewMsMax) return outliers.length > 0 ? [] : [finding("clocks-ok", aboutCluster)];
   const furthest = reporting.reduce((a, b) => (Math.abs(b.clockAheadMs) > Math.abs(a.clockAheadMs) ? b : a));
-  // On the machine with the wrong clock, all the others seem wrong.
+  // If doctor runs on the machine with the wrong clock, all other clocks seem wrong, so they are not reported.
   if (outliers.length > 0 && !outliers.includes(furthest)) return [];
   return [finding("clock-skew", aboutCluster, { endpoint: furthest.endpoint, aheadMs: furthest.clockAheadMs })];
 }
 
-/** One confirmed read proves a quorum. Its loss is reported only if no running member has a leader. */
+/** One successful linearizable read proves a quorum. A loss is reported only if no running member has a leader. */
 function examineQuorum(facts: ClusterFacts): Finding {
   const { members = [], servers } = facts;
   if (hasQuorum(facts)) {

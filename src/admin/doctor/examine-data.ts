@@ -17,7 +17,7 @@ function differs(one: MemberHash, other: MemberHash): boolean {
   return one.compactRevision === other.compactRevision && one.hash !== other.hash;
 }
 
-/** The equal hashes of a majority of all voters; empty if there is none. */
+/** Returns the group of equal hashes that covers a majority of all voters, or an empty list if there is none. */
 function findMajority({ members = [], hashes: facts }: ClusterFacts): readonly MemberHash[] {
   const voters = members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
   const groups = Map.groupBy(facts?.hashes ?? [], ({ hash, compactRevision }) => `${hash} ${compactRevision}`);
@@ -56,7 +56,10 @@ function examineAlarms(facts: ClusterFacts, ofHashes: readonly Finding[]): Findi
   });
 }
 
-/** The members outside an agreeing majority. Undefined without one, or if any member's data is in doubt. */
+/**
+ * Returns the members that are not in the majority with equal hashes. Returns undefined if there is no such majority,
+ * or if any member's data is in doubt.
+ */
 function listUnchecked(facts: ClusterFacts, ofHashes: readonly Finding[]): string[] | undefined {
   const { members = [], servers } = facts;
   if (servers.some(({ conditions }) => conditions.some(isDataProblem))) return undefined;

@@ -9,7 +9,7 @@ import { type BackupCheck, findInstance } from "./examine-backups.ts";
 
 const about = "backups";
 
-/** Nothing unless changes are recorded into the directory, or should be. */
+/** Returns no findings unless continuous backup is running or configured for the directory. */
 export async function examineRecorder(
   { path, serviceDirectory = backupDirectoryDefault }: BackupCheck,
   { now, nowUptimeMs = uptimeMs() }: { readonly now: Date; readonly nowUptimeMs?: number },
@@ -20,7 +20,7 @@ export async function examineRecorder(
   const isExpected = state !== undefined || (await readClusterState(directory))?.isContinuous === true;
   if (!isExpected) return [];
   if (state === undefined || state.isStopped) return [finding("recorder-stopped", about, { path: directory, unit })];
-  // The wall clock may have jumped, and the uptime starts again with the machine.
+  // Both clocks are consulted, because the wall clock can jump and the uptime is reset by a reboot.
   const [byClock, byUptime] = [now.getTime() - state.currentAtMs, nowUptimeMs - state.currentAtUptimeMs];
   const lagMs = byUptime >= 0 && (byUptime <= recorderLagMsMax || byClock < 0) ? byUptime : Math.max(byClock, 0);
   const lagSeconds = Math.floor(lagMs / 1_000);

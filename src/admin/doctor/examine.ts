@@ -31,21 +31,21 @@ export function examineServer(server: ServerFacts, cluster: ClusterFacts): Findi
     ...examineEncryption(server),
     ...examineCertificate(server, cluster.now),
     ...examineSpace(server),
-    // The p99 covers the time since the start, so it shows a disk that has just become slow only much later.
+    // The p99 covers the whole uptime and reacts slowly, so the server's own report of a slow disk overrides it.
     ...measured.filter(({ code }) => code !== "wal-fsync-ok" || !hasCondition(server, "disk-slow")),
   ];
 }
 
 function examineLeader(server: ServerFacts, cluster: ClusterFacts): Finding[] {
   const isOutOfService = server.status === undefined && server.conditions.some(isDataProblem);
-  // A read that has succeeded has waited for the end of an election.
+  // If the read succeeded, the election that was running when the status was taken has finished.
   if (hasLeader(server) !== false || server.readFailure === undefined || server.isProxy || isOutOfService) return [];
-  // A full disk cannot store a new term, so the network is not to blame.
+  // A member with a full disk cannot persist a new term. That explains the missing leader without a network fault.
   if (hasCondition(server, "disk-full")) return [];
   return [finding("server-no-leader", server.endpoint, { isIsolated: hasQuorum(cluster) })];
 }
 
-/** The server's own conditions, without those that doctor reports with what it knows of the other members. */
+/** Returns the conditions that the server reports, except those covered by doctor's own cluster-wide findings. */
 function selectConditions({ conditions }: ServerFacts, { alarms, members = [], servers }: ClusterFacts): Finding[] {
   const faulty = members
     .filter((member) => servers.some((server) => isMember(server, member) && hasLeader(server) !== true))
@@ -56,7 +56,7 @@ function selectConditions({ conditions }: ServerFacts, { alarms, members = [], s
   });
 }
 
-/** The errors of its status and of its read that no other finding explains. */
+/** Reports the errors in the server's status and its failed read, unless another finding explains them. */
 function examineErrors(server: ServerFacts, cluster: ClusterFacts): Finding[] {
   const { endpoint, status, conditions, readFailure } = server;
   const areAlarmsKnown =
@@ -130,7 +130,7 @@ function examineMetrics(endpoint: string, metrics: Metrics): Finding[] {
   return [...findings, ...examineClientMemory(endpoint, metrics)];
 }
 
-/** A server lists its largest clients only while, and shortly after, its memory budget is short. */
+/** A server exports its largest clients only while its memory budget is running low, and shortly afterwards. */
 function examineClientMemory(endpoint: string, metrics: Metrics): Finding[] {
   const largest = [...metrics].flatMap(([name, bytes]) => {
     const client = /^etcd_client_memory_largest_bytes\{client="(.*)"\}$/.exec(name)?.[1];
@@ -146,7 +146,7 @@ function examineClientMemory(endpoint: string, metrics: Metrics): Finding[] {
 // Findings about the client's own settings.
 
 export interface ClientTls {
-  /** `--insecure-skip-tls-verify` */
+  /** Whether `--insecure-skip-tls-verify` is set. */
   readonly skipsVerification: boolean;
   /** The client's certificate and CA. */
   readonly certificateFiles: readonly string[];

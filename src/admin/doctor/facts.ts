@@ -10,7 +10,7 @@ export interface ServerFacts {
   readonly endpoint: string;
   readonly isEncrypted: boolean;
   readonly isProxy: boolean;
-  /** Undefined for a proxy, too. */
+  /** The member ID, which is always undefined for a proxy. */
   readonly memberId: bigint | undefined;
   readonly status: etcdserverpb.StatusResponse | undefined;
   /** Why there is no status. */
@@ -20,7 +20,7 @@ export interface ServerFacts {
   /** The error of a linearizable read; undefined if a quorum has confirmed it. */
   readonly readFailure: string | undefined;
   readonly members: readonly etcdserverpb.Member[] | undefined;
-  /** What the server finds wrong with itself. */
+  /** The problems that the server reports about itself. */
   readonly conditions: readonly Finding[];
   readonly metrics: Metrics | undefined;
   /** How far the server's clock is ahead of this machine's. */
@@ -38,7 +38,7 @@ export interface MemberHash {
 export interface HashFacts {
   readonly revision: number;
   readonly hashes: readonly MemberHash[];
-  /** Why a member has returned none. */
+  /** The first error of a HashKV request, if any failed. */
   readonly failure: string | undefined;
 }
 
@@ -49,7 +49,7 @@ export interface ClusterFacts {
   /** Undefined if no member responded. */
   readonly members: readonly etcdserverpb.Member[] | undefined;
   readonly alarms: readonly etcdserverpb.AlarmMember[] | undefined;
-  /** Undefined if none were requested. */
+  /** Undefined if no hashes were requested. */
   readonly hashes: HashFacts | undefined;
 }
 
@@ -57,12 +57,12 @@ export function hasCondition({ conditions }: ServerFacts, code: string): boolean
   return conditions.some((condition) => condition.code === code);
 }
 
-/** A server may run without returning its status: a login needs a quorum, and a repair serves no gRPC. */
+/** A running server may return no status: a login needs a quorum, and a member serves no gRPC during a repair. */
 export function isRunning({ status, metrics, conditions }: ServerFacts): boolean {
   return status !== undefined || metrics !== undefined || conditions.length > 0;
 }
 
-/** Undefined if the server does not say. */
+/** Returns undefined if neither the status nor the metrics are available. */
 export function hasLeader({ status, metrics, isProxy }: ServerFacts): boolean | undefined {
   if (status !== undefined) return status.leader !== 0n;
   const gauge = isProxy ? undefined : metrics?.get("etcd_server_has_leader");
@@ -73,7 +73,7 @@ export function hasQuorum({ servers }: Pick<ClusterFacts, "servers">): boolean {
   return servers.some(({ readFailure }) => readFailure === undefined);
 }
 
-/** A server that does not name itself is recognised by its address. */
+/** A server that does not report its member ID is matched by its address. */
 export function isMember({ memberId, endpoint, isProxy }: ServerFacts, member: etcdserverpb.Member): boolean {
   if (memberId !== undefined || isProxy) return memberId === member.id;
   const toAddress = (url: string): string => {

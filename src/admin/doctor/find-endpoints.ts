@@ -6,14 +6,14 @@ import { fetchPage } from "../fetch-page.ts";
 const { MemberList } = services["etcdserverpb.Cluster"];
 
 /**
- * The client URLs of all members, also without a quorum. If no member names them, the given endpoints: the findings
- * then say why.
+ * Returns the client URLs of all members, even without a quorum. If no member lists them, it returns the given
+ * endpoints, so that the findings can explain why those do not respond.
  */
 export async function findEndpoints(connect: ConnectOptions): Promise<readonly string[]> {
   const clientOptions = { ...connect.clientOptions, onFailedAttempt: () => {} };
   const { endpoints } = clientOptions;
   const lists = await Promise.all(endpoints.map((endpoint) => listAt({ ...connect, clientOptions }, endpoint)));
-  // A member that is cut off may have an outdated list.
+  // A partitioned member may have an outdated list, so the list with the highest term is used.
   const newest = lists.filter((list) => list !== undefined).sort((a, b) => b.term - a.term)[0];
   return newest === undefined || newest.urls.length === 0 ? endpoints : newest.urls;
 }
@@ -36,7 +36,7 @@ async function listAt(connect: ConnectOptions, endpoint: string): Promise<Listed
   }
 }
 
-/** A login needs a quorum; the report for proxies needs neither. */
+/** Reads the members from /cluster, the page for proxies. It needs no login, which would fail without a quorum. */
 async function readReport({ clientOptions, options }: ConnectOptions, endpoint: string): Promise<Listed> {
   const request = { path: "/cluster", timeoutMs: options.timeoutMs || 5_000 };
   const { text } = await fetchPage({ ...clientOptions, endpoints: [endpoint] }, request);

@@ -1,4 +1,4 @@
-// Decides which servers doctor queries, and whose word counts for the cluster.
+// Decides which servers doctor queries, and whose responses are trusted to describe the cluster.
 import { isDataProblem } from "../../platform/base/index.ts";
 import { etcdserverpb, services } from "../../wire/protobuf/index.ts";
 import { type ConnectOptions, withEndpoint } from "../connection.ts";
@@ -7,19 +7,19 @@ import { type QueryDeps, queryServer, settle } from "./query-server.ts";
 
 const { Alarm, HashKV } = services["etcdserverpb.Maintenance"];
 
-/** A hash reads the whole store. */
+/** HashKV needs a long timeout because the member reads its whole store. */
 const hashTimeoutMsMin = 60_000;
 
 export interface GatherOptions extends QueryDeps {
   /** The servers to examine. */
   readonly endpoints: readonly string[];
-  /** @default only during a CORRUPT alarm */
+  /** Whether to compare the members' hashes. They are always compared during a CORRUPT alarm. */
   readonly comparesHashes?: boolean;
 }
 
 /**
- * Queries the endpoints. If they cannot speak for the cluster, or if data is in doubt, it also queries all other
- * members: the remedies for those faults can lose data.
+ * Queries the endpoints. If none has a current view of the cluster, or if data may be corrupt, it also queries all
+ * other members. The remedies for those faults can lose data, so they must not be based on a partial view.
  * @throws {AdminError}
  */
 export async function gatherFacts(options: GatherOptions): Promise<ClusterFacts> {
@@ -32,7 +32,7 @@ export async function gatherFacts(options: GatherOptions): Promise<ClusterFacts>
   let alarms = await fetchAlarms(servers, connect);
   const isCorrupt = () => alarms?.some(({ alarm }) => alarm === etcdserverpb.AlarmType.CORRUPT) === true;
   if (!servers.some(isWitness) || isCorrupt() || servers.some(({ conditions }) => conditions.some(isDataProblem))) {
-    // Another member may have a newer list than one that is cut off.
+    // This repeats because a newly queried member may list members that a partitioned member does not know.
     for (let rest = listUnqueried(servers); rest.length > 0; rest = listUnqueried(servers)) {
       servers.push(...(await query(rest)));
     }
@@ -43,7 +43,7 @@ export async function gatherFacts(options: GatherOptions): Promise<ClusterFacts>
   return { now: options.now(), servers, members, alarms, hashes };
 }
 
-/** Whether its view of the cluster is current. A member with a full disk also reports an alarm that only it has. */
+/** Whether the server's view holds for the cluster. A member with a full disk reports an alarm that only it has. */
 function isWitness(server: ServerFacts): boolean {
   return server.readFailure === undefined && !hasCondition(server, "disk-full");
 }

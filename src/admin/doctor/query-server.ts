@@ -55,7 +55,7 @@ export async function queryServer(endpoint: string, { connect, now }: QueryDeps)
 /** A read gets these errors only after a quorum has confirmed it. */
 const lateRejections = [etcdErrors.PermissionDenied.message, etcdErrors.Corrupt.message];
 
-/** Any other failure of a login is a finding, because a login needs a quorum and a disk with free space. */
+/** These login errors abort doctor. Any other is a finding, since a login needs a quorum and free disk space. */
 const credentialErrors: readonly number[] = [
   StatusCode.invalidArgument,
   StatusCode.unauthenticated,

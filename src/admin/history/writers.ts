@@ -21,19 +21,19 @@ interface AuditLine extends Writer {
   readonly created?: readonly number[];
 }
 
-/** Far more than the longest line of an audit log. */
+/** This limit is far above the length of the longest line in an audit log. */
 const lineCharsMax = 1024 * 1024;
 
 /**
- * Methods whose lines may lack `wrote` although the call created the revision: revocations, and the others in older
- * logs.
+ * The methods whose audit lines may lack `wrote` although the call created the revision. This applies to lease
+ * revocations, and in older logs also to the lock and election methods.
  */
 const possiblyWriting: Readonly<Record<Change["type"], RegExp>> = {
   PUT: /Lock\/Lock$|Election\/(Campaign|Proclaim)$/,
   DELETE: /Lease\/LeaseRevoke$|Lock\/Unlock$|Election\/Resign$/,
 };
 
-/** Reads lines in any order, and finds the writers of some changes. */
+/** Finds the clients that made the given changes in audit log lines, which may be read in any order. */
 export class Writers {
   readonly #types: ReadonlyMap<number, Change["type"]>;
   readonly #confirmed = new Map<number, Writer>();
@@ -71,7 +71,7 @@ export class Writers {
    */
   async readFile(path: string, start = 0): Promise<void> {
     let rest = "";
-    // A pipe cannot be read at a position.
+    // `start` is omitted if it is 0, because the file may be a pipe, which cannot seek.
     for await (const text of createReadStream(path, { encoding: "utf8", ...(start > 0 && { start }) })) {
       const lines = (rest + text).split("\n");
       rest = lines.pop()!.slice(0, lineCharsMax);

@@ -14,11 +14,11 @@ import { type AdminError, ioFailure } from "../error.ts";
 import { type ConfValues, editConf, parseConf } from "./edit-conf.ts";
 import { shippedConf } from "./shipped-conf.ts";
 
-/** Readable by the owner and the group: it may contain secrets. */
+/** Only the owner and the group can read the file, because it may contain secrets. */
 const confMode = 0o640;
 
 interface Existing {
-  /** "untouched": unchanged since installation, so safe to overwrite. */
+  /** An "untouched" file is unchanged since installation, so it is safe to overwrite. */
   readonly kind: "none" | "untouched" | "changed";
   readonly bytes: Buffer;
   /** Empty for a YAML file. */
@@ -111,7 +111,10 @@ async function ownerFor(target: string): Promise<FileOptions["owner"]> {
   return old ?? { uid: 0, gid: (await stat(dirname(target))).gid };
 }
 
-/** Writes the files of other machines. @throws {AdminError} if one of them exists */
+/**
+ * Writes the settings file for another machine, and returns its path.
+ * @throws {AdminError} if the file exists
+ */
 export async function writeOther(directory: string, name: string, text: string): Promise<string> {
   const path = join(directory, `${name}.conf`);
   try {
@@ -127,7 +130,7 @@ function failure(what: string, path: string, cause: unknown): AdminError {
   return ioFailure(`${what} ${path}: ${(cause as Error).message}`, { cause });
 }
 
-/** The installed file with these settings enabled; all others stay in their comments. Pure function. */
+/** Returns the text of the shipped etcd.conf with these settings enabled. All others stay commented out. */
 export function fillConf(settings: ConfValues, title: string): string {
   return editConf(Buffer.from(`# ${title}\n#\n${shippedConf()}`), settings).toString();
 }

@@ -13,8 +13,8 @@ export function parseConf(bytes: Buffer): ConfValues {
 
 /** A new variable replaces its commented-out line, if there is one. An empty value comments the variable out. */
 export function editConf(before: Buffer, changes: ConfValues): Buffer {
-  // One character for each byte keeps comments in any encoding that systemd reads. It reads neither UTF-16 nor the
-  // line with a byte-order mark.
+  // The file is edited as latin1, one character per byte, which preserves comments in any encoding. UTF-16 is converted
+  // and a byte-order mark is removed, because systemd reads neither UTF-16 nor a line with that mark.
   const isUtf16 = before.includes(0);
   const text = (isUtf16 ? Buffer.from(decodeFileText(before).text) : before).toString("latin1");
   const lines = text.replace(/^\xef\xbb\xbf|\n+$/g, "").split("\n");
@@ -36,13 +36,16 @@ function setVariable(lines: string[], { variable, value }: { variable: string; v
   else lines.splice(commented, 1, ...replace(lines[commented]!));
 }
 
-/** The lines of the first assignment. Quotes and backslashes continue it, so it ends where another one could begin. */
+/**
+ * Returns the lines of the first assignment, which quotes and backslashes can continue over several lines. It ends at
+ * the first line after which the parser would recognize another assignment.
+ */
 function takeAssignment(lines: readonly string[]): readonly string[] {
   const last = lines.findIndex((_, at) => scanAssignments([...lines.slice(0, at + 1), "NEXT="].join("\n")).length > 1);
   return last < 0 ? lines : lines.slice(0, last + 1);
 }
 
-/** Quoted for systemd's EnvironmentFile=. */
+/** Quotes a value, if necessary, in the syntax of systemd's EnvironmentFile=. */
 export function quotedValue(value: string): string {
   if (/^[\w@%+=:,./[\]-]+$/.test(value)) return value;
   return `"${value.replace(/["\\`$]/g, "\\$&")}"`;

@@ -34,7 +34,7 @@ interface Comparison {
   readonly existing: ConfValues;
   readonly joined: Joined | undefined;
   readonly otherHostsDirectory: string;
-  /** Whether the file must have nothing else. Otherwise, the operator may have added settings. */
+  /** Whether the file must contain only the planned settings. Otherwise, the operator may have added more. */
   readonly isExact: boolean;
   /** Every run generates another token, so any token in the file matches a generated one. */
   readonly isTokenGenerated: boolean;
@@ -50,7 +50,8 @@ export async function isInstalled(plan: Plan, comparison: Comparison): Promise<b
     (planned.get(variable) ?? "") === (existing.get(variable) ?? "") ||
     (variable === "ETCD_INITIAL_CLUSTER_TOKEN" && isTokenGenerated && existing.has(variable)) ||
     (isBootstrapVariable(variable) && hasJoined && !isExact);
-  // The plan of a single member sets neither of these, and must not match the file of a proxy or of a cluster.
+  // A single member's plan sets neither ETCD_PROXY nor ETCD_INITIAL_CLUSTER. They are compared anyway, so that the plan
+  // does not match the file of a proxy or of a cluster.
   const compared = [...planned.keys(), ...(isExact ? existing.keys() : ["ETCD_PROXY", "ETCD_INITIAL_CLUSTER"])];
   const others = plan.kind === "cluster" && otherHostsDirectory !== "" ? plan.hosts : [];
   const paths = [

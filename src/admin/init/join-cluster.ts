@@ -11,7 +11,7 @@ const { MemberAdd, MemberList } = services["etcdserverpb.Cluster"];
 export interface Joined {
   /** `name=URL,name=URL`, including this member. */
   readonly initialCluster: string;
-  /** As lower-case hex; undefined: not added to the cluster yet. */
+  /** The member ID in lower-case hex, or undefined if the member has not been added to the cluster yet. */
   readonly memberId: string | undefined;
 }
 
@@ -32,7 +32,7 @@ export async function joinCluster(connect: ConnectOptions, plan: JoinPlan): Prom
   });
 }
 
-/** @throws {AdminError} if a member can be reached only on its own machine, and this is another one */
+/** @throws {AdminError} if a member has only loopback peer URLs, and the joining member has an external address */
 export function rejectUnreachable(
   { address }: Pick<JoinPlan, "address">,
   members: readonly etcdserverpb.Member[],
@@ -53,7 +53,7 @@ interface Listed {
   readonly peerUrl: string;
 }
 
-/** Members that have never started have no name yet; any name will do. Pure function. */
+/** Builds `--initial-cluster`. Members that have never started have no name yet, so they get a placeholder. */
 export function buildInitialCluster({ name }: JoinPlan, { members, peerUrl }: Listed): Joined {
   const own = members.find(({ peerUrls }) => includesUrl(peerUrls, peerUrl));
   const others = members

@@ -11,7 +11,7 @@ export type PortableSettings = Readonly<Record<string, string>>;
 
 const addressPlaceholder = "{address}:";
 
-/** What init derives from a machine's name, address and certificates. */
+/** The variables that init derives from a machine's name, address and certificates. */
 const generated = new RegExp(
   `^ETCD_(${[
     "NAME|DATA_DIR|(LISTEN|ADVERTISE|INITIAL_ADVERTISE)_(CLIENT|PEER)_URLS|PROXY|PROXY_ENDPOINTS",
@@ -21,7 +21,7 @@ const generated = new RegExp(
 );
 /** These would make a joining member start another cluster, or ignore its settings file. */
 const conflicting = /^ETCD_(FORCE_NEW_CLUSTER|IMPORT_UPSTREAM_DATA|CONFIG_FILE|DISCOVERY.*)$/;
-/** These describe one machine. */
+/** These variables are specific to one machine, so they are not copied to other members. */
 const local = /^ETCD_(WAL_DIR|(EXPERIMENTAL_)?DISTRIBUTED_TRACING_INSTANCE_ID)$/;
 
 /** A member uses these only until it has data. */
@@ -50,7 +50,7 @@ export function listPortableSettings({ provenance, settings }: RunResolution): P
   );
 }
 
-/** The values for the machine with this address. */
+/** Replaces the `{address}` placeholder in each value with the address of the machine. */
 export function localizeSettings(settings: PortableSettings = {}, address = "localhost"): ConfValues {
   const localize = (value: string): string => value.replaceAll(addressPlaceholder, formatHostPort(address, ""));
   return new Map(Object.entries(settings).map(([variable, value]) => [variable, localize(value)]));
@@ -75,7 +75,7 @@ export function listEdits(existing: ConfValues, planned: ConfValues): ConfValues
   for (const variable of existing.keys()) {
     if (!planned.has(variable) && !isChosen(variable) && !isBootstrapVariable(variable)) edits.set(variable, "");
   }
-  // The operator may have added listeners. They remain right for as long as the advertised address does.
+  // The operator may have added listeners, so the listen URLs are kept unless the advertised URLs change.
   for (const [listen, advertise] of [
     ["ETCD_LISTEN_CLIENT_URLS", "ETCD_ADVERTISE_CLIENT_URLS"],
     ["ETCD_LISTEN_PEER_URLS", "ETCD_INITIAL_ADVERTISE_PEER_URLS"],

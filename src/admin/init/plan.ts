@@ -33,7 +33,7 @@ export interface Ports {
 
 interface SinglePlan extends Place {
   readonly kind: "single";
-  /** Undefined: listens on localhost only. */
+  /** Without an address, the member listens only on localhost. */
   readonly address: string | undefined;
 }
 
@@ -48,18 +48,18 @@ export interface JoinPlan extends Place {
   readonly kind: "join";
   readonly address: string;
   readonly learner: boolean;
-  /** Whether to add it to the cluster now. */
+  /** Whether init adds the member to the cluster, instead of leaving that to the operator. */
   readonly add: boolean;
 }
 
 export interface ProxyPlan extends Place {
   readonly kind: "proxy";
-  /** Undefined: listens on localhost only. */
+  /** Without an address, the proxy listens only on localhost. */
   readonly address: string | undefined;
   /** Client URLs of members. */
   readonly endpoints: readonly string[];
   readonly isReadonly: boolean;
-  /** Files for connections to members, instead of those in `certificates`; empty without. */
+  /** The operator's TLS files for connections to members, as an alternative to `certificates`. Empty if unset. */
   readonly files: { readonly ca: string; readonly cert: string; readonly key: string };
 }
 
@@ -71,7 +71,7 @@ export const serviceFile: string = serviceFiles[0]!;
 export function singleSettings(plan: SinglePlan): ConfValues {
   const { name, dataDir, address, ports } = plan;
   const localPeerUrl = url(plan, { host: "localhost", port: ports.peer });
-  // With an address others can join: a peer URL on localhost would be of no use to them.
+  // If there is an address, the peer URL uses it, so that members on other machines can join later.
   const peers: Pair[] =
     address === undefined
       ? [
@@ -172,7 +172,7 @@ function secureProxySettings(plan: ProxyPlan, directory: string): Pair[] {
     ["ETCD_AUTO_RENEW_CERTS", renews === true ? "true" : ""],
   ];
   if (address === undefined) return [...common, ["ETCD_LISTEN_CLIENT_URLS", plain("localhost")]];
-  // A host name needs the wildcard address, which leaves no place for plain text on the same port.
+  // With a host name, the TLS listener binds the wildcard address, so no plaintext listener can share its port.
   const listeners = listenHosts(address).map((host, at) =>
     at === 0 ? url(plan, { host, port: ports.client }) : plain(host),
   );
@@ -191,7 +191,10 @@ function clientListeners(place: Place, address: string): string {
     .join(",");
 }
 
-/** Includes etcdctl's default address, except for loopback addresses: several members may share the machine then. */
+/**
+ * Returns the addresses to bind, which cover etcdctl's default of 127.0.0.1. A loopback address is bound alone, because
+ * several members may then share the machine.
+ */
 function listenHosts(address: string): string[] {
   if (address === "localhost" || address.startsWith("127.")) return [address];
   return isIP(address) === 0 ? ["0.0.0.0"] : [...new Set([address, "127.0.0.1"])];

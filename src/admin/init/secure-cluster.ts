@@ -58,7 +58,7 @@ export async function secureNewCluster(staged: StagedConf, options: NewCluster):
     await ensureCertificate({ ...operator, days: defaultDays }, { ca, distributor, now });
     const { caBundle, pairs } = distributor.filesOf(operator);
     const [admin] = distributor.identitiesOf({ name: host.name, kind: "member" });
-    // The operator's own certificate does not renew itself.
+    // With a shared CA, the admin identity is suggested, since it is renewed and the operator's certificate is not.
     const credentials = ca.place.isShared
       ? formatCredentials({ caBundle: host.files.caBundle, pairs: [admin!.files] })
       : formatCredentials({ caBundle, pairs });
@@ -107,7 +107,7 @@ export async function secureJoining({
   };
 }
 
-/** Adds whether the certificates renew themselves: a joining member's if a shared CA has issued it. */
+/** Sets `renews` in the plan. It is true with a shared CA or, for a joining member, a certificate from such a CA. */
 export async function withRenewal<One extends Plan>(plan: One, paths: CertPaths): Promise<One> {
   if (plan.certificates === undefined) return plan;
   if (plan.kind !== "join") return { ...plan, renews: (await locateCa(paths)).isShared };

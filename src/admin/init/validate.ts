@@ -28,7 +28,10 @@ export function checkAddress(where: string, address: string): void {
   throw invalidArgument(`${where} must be ${allowed}: ${JSON.stringify(address)}`);
 }
 
-/** `m1=10.0.0.1,m2=10.0.0.2` @throws {AdminError} */
+/**
+ * Parses a list such as `m1=10.0.0.1,m2=10.0.0.2`.
+ * @throws {AdminError}
+ */
 export function parseAddresses(text: string, where: string): Host[] {
   const hosts = text.split(",").map((pair): Host => {
     const [name = "", address = "", ...more] = pair.trim().split("=");

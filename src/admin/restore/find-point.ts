@@ -30,7 +30,7 @@ export interface BackupLookup {
   readonly directory: string | undefined;
   /** Takes precedence over the settings of the backup service. */
   readonly env: Environment;
-  /** The private key of age for encrypted copies. */
+  /** The path of the age private key that decrypts the copies. */
   readonly identityFile: string | undefined;
   /** Whether the remote copies are ignored. */
   readonly isLocal: boolean;
@@ -43,7 +43,7 @@ export interface BackupLookup {
 interface BackupLocation {
   readonly directory: string;
   readonly copies: CopySettings | undefined;
-  /** Of the backup service. */
+  /** The path of the backup service's settings file. */
   readonly settingsFile: string;
 }
 

@@ -9,19 +9,19 @@ import type { KnownMembers } from "../known-members.ts";
 import { getPeerTls, type PeerState, queryPeerMembers, queryPeerState } from "../peer-queries.ts";
 import { saveSnapshotFile } from "../snapshot-file.ts";
 
-/** The member reads its whole store before the first byte. */
+/** The idle timeout is long because the member reads its whole store before it sends the first byte. */
 const storeSilenceMsMax = 10 * 60_000;
 
 /** A restored member, whose cluster this machine's member is to be part of. */
 export interface Model {
-  /** As the operator has named it. */
+  /** The member's name or peer URL, as given with `--like`. */
   readonly label: string;
   readonly peerUrl: string;
-  /** Hex. */
+  /** The cluster ID in hexadecimal. */
   readonly clusterId: string;
   readonly restored: NonNullable<PeerState["restored"]>;
   readonly members: readonly ClusterMember[];
-  /** This machine's entry among them. */
+  /** This machine's entry in `members`. */
   readonly own: ClusterMember;
 }
 
@@ -30,7 +30,7 @@ interface Knowledge {
   readonly known: KnownMembers;
 }
 
-/** The member has users, and this machine has no peer certificate. */
+/** The member refused to send its store, because it has users and this machine presented no peer certificate. */
 export class StoreDeniedError extends AdminError {}
 
 /** @param like - a member's name or peer URL @throws {AdminError} */
@@ -52,7 +52,11 @@ export async function findModel(like: string, { settings, known }: Knowledge): P
   throw new AdminError(`${like} ${problem}: restore it first`);
 }
 
-/** What this machine knows, then what the members at those addresses know. @throws {AdminError} for an unknown name */
+/**
+ * Yields possible peer URLs of the member `like`: first the URLs that this machine knows, then those that the other
+ * members list.
+ * @throws {AdminError} for an unknown name
+ */
 async function* listPeerUrls(like: string, { settings, known }: Knowledge): AsyncGenerator<string, void> {
   if (like.includes("://")) return yield* [like];
   const configured = settings.initialCluster.map(({ name, peerUrls }) => {
@@ -91,7 +95,10 @@ interface Download {
   readonly signal: AbortSignal;
 }
 
-/** As a member that lost its store does, with the same permissions. @throws {StoreDeniedError | Error} */
+/**
+ * Downloads the store with the same request, and the same permissions, as a member that has lost its store.
+ * @throws {StoreDeniedError | Error}
+ */
 export async function downloadStore(model: Model, { settings, path, owner, signal }: Download): Promise<void> {
   const { label, peerUrl, clusterId, own } = model;
   const secure = peerUrl.startsWith("https:") ? { tls: getPeerTls(settings) } : {};

@@ -37,14 +37,14 @@ const unfinishedName = "restored";
 /** What a restore creates in `member`, `member/snap` and `member/store`. */
 const restoredNames = /^(wal|snap|store|RESTORED|CURRENT|LOCK|LOG(\.old)?|MANIFEST-\d+|[\da-f-]+\.(snap|seg|ldb|log))$/;
 
-/** Stored with the restored data, and records its source. */
+/** A note that is stored with the restored data and records where the data came from. */
 export interface RestoreNote {
   readonly backup: string;
   /** The last revision of the old cluster. */
   readonly revision: number;
   readonly raisedTo: number | undefined;
   readonly token: string;
-  /** As given by `--token`. */
+  /** The value of `--token`. */
   readonly name: string;
   /** The members of the restored cluster: see `formatMembers`. Absent in older releases. */
   readonly members?: string;
@@ -59,7 +59,7 @@ export class MemberData {
   readonly dataDir: string;
   readonly #location: MemberLocation;
   readonly #paths: MemberPaths;
-  /** Found by `prepare`. */
+  /** A directory on the store's disk, in which the restored data is built. It is set by `prepare`. */
   #storeDisk: string;
 
   constructor(dataDir: string, walDir: string) {
@@ -88,7 +88,10 @@ export class MemberData {
     });
   }
 
-  /** Removes what an interrupted restore has left. The directory to restore to decides which account fills it. */
+  /**
+   * Removes what an interrupted restore has left. It then creates the target directory as the owner of the disk,
+   * because the directory's owner determines which account writes the restored data.
+   */
   async begin(): Promise<void> {
     await this.removeUnfinished();
     const owner = await findOwner(this.#storeDisk);
@@ -96,7 +99,7 @@ export class MemberData {
     await actAs(owner, () => mkdir(this.unfinished.dataDir, { mode: 0o700 }));
   }
 
-  /** Creates the data directory if a disk was lost, and hands over what root has left in it. */
+  /** Creates the data directory if it is missing, and gives files that root has left in it to the member's account. */
   async prepare(): Promise<void> {
     const isNew = !(await pathExists(this.dataDir));
     const owner = await findOwner(this.dataDir);
@@ -164,8 +167,8 @@ export class MemberData {
   }
 
   /**
-   * If root runs this, gives these entries and other disks to the directory's owner, or else to the service's
-   * account.
+   * As root, gives the matching entries, and the member's directories on other disks, to the data directory's owner or
+   * else to the service account. Does nothing for other users.
    */
   async #handOver(names: RegExp = dataNames): Promise<void> {
     if (!isRoot()) return;

@@ -1,4 +1,4 @@
-// Plans the restore of this machine's member. Nothing here changes it.
+// Plans the restore of this machine's member. Planning does not change the member or its data.
 import { basename } from "node:path";
 import type { ClientOptions } from "../../client/light/index.ts";
 import { formatHexId, type ListedMember } from "../../platform/base/index.ts";
@@ -14,7 +14,7 @@ import { MemberData, type RestoreNote } from "./member-data.ts";
 import { LocalMember } from "./query-members.ts";
 import { formatMembers } from "./restored-members.ts";
 
-/** Enough for several attempts at restoring the largest cluster. */
+/** The limit of `replacedIds`, which is enough for several attempts at restoring the largest cluster. */
 const replacedIdsMax = 64;
 
 type RestoreSource =
@@ -31,17 +31,17 @@ interface PlanOptions {
   /** The member's settings file. */
   readonly memberFile: string;
   readonly settings: Settings;
-  /** Of the restored cluster. */
+  /** The members of the restored cluster. */
   readonly members: readonly ListedMember[];
-  /** Of the cluster that is replaced. */
+  /** The members of the cluster that is being replaced. */
   readonly known: KnownMembers;
-  /** The member of `--like`. */
+  /** The already restored member that `--like` names. */
   readonly model: Model | undefined;
-  /** Undefined: the data is copied from `model`. */
+  /** The restore point, or undefined if the data is copied from `model`. */
   readonly chosen: ChosenPoint | undefined;
-  /** Undefined: the unit that reads the settings file. */
+  /** The systemd unit of the member. It defaults to the unit that reads the settings file. */
   readonly serviceName: string | undefined;
-  /** For requests to this machine's member. */
+  /** The options for requests to this machine's member. */
   readonly clientOptions: ClientOptions;
 }
 
@@ -98,7 +98,8 @@ export async function planRestore(options: PlanOptions): Promise<RestorePlan> {
 }
 
 /**
- * A member that starts anew under an ID that has run would forget its votes and the entries that it has acknowledged.
+ * Rejects new data for a member ID that has already run in the model's cluster. The member would forget its votes and
+ * the entries that it has acknowledged, which breaks raft's safety.
  * @throws {AdminError}
  */
 function rejectFormerMember(
@@ -116,10 +117,10 @@ function rejectFormerMember(
   );
 }
 
-/** Whether the current data is that of the cluster with this token already. */
+/** Whether the current data already belongs to the restored cluster with this token, and can thus be kept. */
 export function isKept({ members, model, note }: RestorePlan, token: string): boolean {
   if (note?.token !== token) return false;
-  // The members of a running cluster may have changed since.
+  // Once the cluster has run, its membership may have changed, so the member list is not compared.
   const hasRun = model !== undefined && model.own.clientUrls.length > 0;
   return hasRun || note.members === undefined || note.members === formatMembers(members);
 }

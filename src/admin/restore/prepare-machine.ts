@@ -46,7 +46,11 @@ async function fetchNewest(lookup: BackupLookup): Promise<FoundCluster> {
   }
 }
 
-/** Never replaces a CA. @returns what the directory had before @throws {AdminError} */
+/**
+ * Writes the CA's file unless the directory already has one.
+ * @returns whether the directory had no CA, the same CA or another CA
+ * @throws {AdminError}
+ */
 export async function installCa(
   caState: string,
   { place, isDryRun }: { readonly place: CaPlace; readonly isDryRun: boolean },

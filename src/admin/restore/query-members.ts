@@ -15,7 +15,7 @@ const pauseMs = 200;
 const othersEveryMs = 3_000;
 
 interface Waiting {
-  /** Of the restored cluster. */
+  /** The members of the restored cluster. */
   readonly members: readonly ListedMember[];
   /** Called once for each member that runs with different data. */
   onForeignMember(name: string): void;
@@ -123,7 +123,7 @@ export async function findRestoredOthers(
   );
 }
 
-/** @throws {AdminError} if another member was restored to different data, as shown by its token, or other members */
+/** @throws {AdminError} if another member was restored with different data (another token) or another member list */
 export function rejectDifferentData(
   others: readonly RestoredOther[],
   { revision, token, members }: { readonly revision: number; readonly token: string; readonly members: string },

@@ -1,4 +1,4 @@
-// Carries out a `RestorePlan`: builds the restored data beside those in use, and then swaps them.
+// Carries out a `RestorePlan`. It builds the restored data next to the data in use, and then swaps the two.
 import { rm } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { actAs, findOwner } from "../../platform/host/index.ts";
@@ -18,7 +18,7 @@ import { formatMembers, writeMembers } from "./restored-members.ts";
 interface RestoreOptions {
   /** Part of the new cluster's token, the same on all its machines; may be empty. */
   readonly token: string;
-  /** The revision after the restore. 0: not raised. Undefined: far above all known revisions. */
+  /** The revision after the restore. 0 keeps the restored revision; the default is far above all known revisions. */
   readonly raiseTo: number | undefined;
   /** How long to wait for the member to become healthy. */
   readonly waitMs: number;
@@ -52,7 +52,10 @@ function needsStart({ service, currentRevision }: RestorePlan): boolean {
   return service !== undefined && currentRevision === undefined;
 }
 
-/** For a dry run. It builds no data that it could compare, so it recognises a repeat by the name of the backup. */
+/**
+ * Predicts for a dry run whether the restore would change anything. A dry run builds no data to compare, so it
+ * recognizes a repeated restore by the backup's name, the revision and the options.
+ */
 export function predictChange(
   plan: RestorePlan,
   { token, raiseTo }: Pick<RestoreOptions, "token" | "raiseTo">,
@@ -65,6 +68,10 @@ export function predictChange(
   return plan.isWritten || !isSamePoint || !hasSameOptions || !isKept(plan, note.token);
 }
 
+/**
+ * One run of a restore. The service is stopped only after the new data has been built and checked. The old data is
+ * kept, and is put back if the service fails to start with the new data.
+ */
 class Restore {
   readonly #options: RestoreOptions;
   /** Puts the old data back; undefined while the old data is in place. */
@@ -189,7 +196,7 @@ class Restore {
   async #finish(plan: RestorePlan, restored: RestoredPoint): Promise<RestoreOutcome> {
     const { member, members, memberFile, data, others, service } = plan;
     const { reporter, signal, waitMs, onWaitingForQuorum, onForeignMember } = this.#options;
-    // A member with data ignores that setting, so it can be written after the start.
+    // A member with data ignores ETCD_INITIAL_CLUSTER, so the setting can be written after the start.
     const formerSettings = await writeMembers(memberFile, plan).catch((error: Error) => {
       reporter.warn(`Warning: set the initial cluster in ${memberFile} to ${formatMembers(members)}: ${error.message}`);
       return undefined;
@@ -227,12 +234,13 @@ async function checkRestored(plan: RestorePlan, restored: RestoredPoint): Promis
   if (model === undefined) rejectWrittenData(plan, restored);
   const others =
     model === undefined ? await findRestoredOthers(settings, plan) : [{ name: model.label, restored: model.restored }];
-  // A store brings its own member list.
+  // A store that was copied from another member contains that member's data and member list, so it needs no check.
   if (plan.chosen !== undefined) rejectDifferentData(others, { ...restored, members: formatMembers(plan.members) });
 }
 
 /**
- * With the same token, the member would rejoin the cluster that has those writes, and get them back.
+ * Rejects a restore that has the token of the current data if that data has since been written to. With the same token,
+ * the member would rejoin the cluster that has those writes, and get them back.
  * @throws {AdminError}
  */
 function rejectWrittenData({ isWritten, note }: RestorePlan, { token }: RestoredPoint): void {

@@ -7,7 +7,7 @@ import { changeSettings } from "../cluster/local-member.ts";
 import { invalidArgument } from "../error.ts";
 import { describeMembersSource, type KnownMembers } from "../known-members.ts";
 
-/** The same text for the same members, in the form of `--initial-cluster`. */
+/** Formats the members as for `--initial-cluster`. They are sorted, so that equal lists give equal text. */
 export function formatMembers(members: readonly ListedMember[]): string {
   return members
     .flatMap(({ name, peerUrls }) => (name === "" ? [] : peerUrls.map((url) => `${name}=${url}`)))
@@ -56,8 +56,8 @@ export function isConfigured({ initialCluster }: Settings, members: readonly Lis
 }
 
 /**
- * Sets ETCD_INITIAL_CLUSTER, unless the cluster is found by discovery, which excludes it.
- * @returns the former content; undefined if nothing was changed
+ * Sets ETCD_INITIAL_CLUSTER, unless the file configures discovery, which cannot be combined with it.
+ * @returns the former content of the file, or undefined if nothing was changed
  * @throws {Error}
  */
 export async function writeMembers(

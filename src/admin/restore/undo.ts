@@ -12,8 +12,6 @@ import { AdminError } from "../error.ts";
 import { findLastDelete, type OpenClient, readKeyHistory } from "../history/key-history.ts";
 import { type BackupLookup, findPoint } from "./find-point.ts";
 
-// Limits of undo.
-
 /** For more keys than this, use a restore. */
 const undoneKeysMax = 100_000;
 /** Keys per range response. */
@@ -29,9 +27,9 @@ const { LeaseTimeToLiveRequest, RangeRequest } = etcdserverpb;
 interface UndoOptions {
   readonly key: Buffer;
   readonly isPrefix: boolean;
-  /** Undefined: the state before the key's last change, or before the last delete with the prefix. */
+  /** The default is the state before the key's last change or, for a prefix, before the last delete under it. */
   readonly target: RestoreTarget | undefined;
-  /** For times, and for revisions that the cluster has compacted. */
+  /** The backups are needed to resolve a time, and to read a revision that the cluster has compacted. */
   readonly lookup: BackupLookup;
   readonly storeLog: StoreLog;
 }
@@ -43,7 +41,7 @@ interface UndoPlan {
   readonly currentRevision: number;
   /** The backup that provided the earlier state; undefined if the cluster's history did. */
   readonly backupPath: string | undefined;
-  /** In key order. */
+  /** The keys to revert, in key order. */
   readonly differences: readonly Difference[];
 }
 
@@ -189,7 +187,7 @@ export interface Difference {
   readonly now: mvccpb.KeyValue | undefined;
 }
 
-/** In key order. */
+/** Returns the keys whose value or existence differs, in key order. */
 function computeDifferences(before: readonly mvccpb.KeyValue[], now: readonly mvccpb.KeyValue[]): Difference[] {
   const present = new Map(now.map((kv) => [kv.key.toString("latin1"), kv]));
   const differences: Difference[] = [];
@@ -226,7 +224,8 @@ function splitIntoBatches(differences: readonly Difference[]): Difference[][] {
 }
 
 /**
- * Writes nothing unless all keys are as in `now`; otherwise it reads them.
+ * Returns a transaction that reverts the batch if no key has changed since it was read. Otherwise the transaction reads
+ * the keys, so that the conflicts can be reported.
  * @param leases the leases that still exist
  */
 function txnFor(batch: readonly Difference[], leases: ReadonlySet<bigint>): etcdserverpb.TxnRequest {

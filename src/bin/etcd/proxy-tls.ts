@@ -3,13 +3,13 @@ import { TlsAcceptor, TlsDialer } from "../../platform/tls/index.ts";
 import { isTls, openSide, type Resolved, type Side, type TlsDeps } from "../../server/service/index.ts";
 
 export interface ProxyTls {
-  /** undefined if no listener uses TLS. */
+  /** Accepts TLS connections from clients. Undefined if no listener uses TLS. */
   readonly clients: TlsAcceptor | undefined;
-  /** For the client URLs of members, over HTTP/2. */
+  /** Dials the client URLs of members over HTTP/2. */
   readonly http2: TlsDialer;
-  /** For the client URLs of members, over HTTP/1.1. */
+  /** Dials the client URLs of members over HTTP/1.1. */
   readonly http1: TlsDialer;
-  /** For the peer URLs of members. */
+  /** Dials the peer URLs of members. */
   readonly peers: TlsDialer;
   /** Reads all files now, changed or not. */
   reload(): Promise<void>;

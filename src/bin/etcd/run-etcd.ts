@@ -1,4 +1,4 @@
-// argv -> settings -> start -> exit code. Code for more than the settings is loaded only when a member starts.
+// Resolves the settings, and starts a member or a proxy. All other code is imported only when it is needed.
 import { readFile } from "node:fs/promises";
 import { redactSecrets } from "../../platform/cli/index.ts";
 import { ConfigError, resolveSettings } from "../../platform/config/index.ts";
@@ -15,7 +15,7 @@ export async function runEtcd(): Promise<number> {
     const { runSubProgram } = await import("./sub-programs.ts");
     const { nameProcess } = await import("../../platform/host/index.ts");
     await nameProcess("etcd");
-    // A start that fails may leave listeners and timers behind.
+    // The exit is explicit because a failed start may leave listeners and timers that keep the process alive.
     process.exit(await runSubProgram(argv));
   }
   const input = { argv, env: process.env, readFile };

@@ -46,11 +46,11 @@ import { openProxyTls, type ProxyTls } from "./proxy-tls.ts";
 const stopGraceMs = 1_000;
 /** How long the connections that were accepted last have to send their request before the proxy stops. */
 const lastRequestsMs = 250;
-/** The start is complete after this time even without a member, so that the boot does not wait for the cluster. */
+/** Readiness is reported after this time even if no member is reachable, so that booting does not block. */
 const readyMsMax = 1_000;
 /** Timeout for a request to a peer URL. */
 const peerTimeoutMs = 5_000;
-/** What a proxy needs without clients. */
+/** The memory that a proxy needs without any clients. */
 const runtimeBytes = 64 * 2 ** 20;
 /** The largest request that a member accepts by default. */
 const requestBytesMax = 2 * 2 ** 20;
@@ -60,7 +60,7 @@ export async function runProxy(resolution: RunResolution): Promise<void> {
   const start = { settings: resolution.settings, env: process.env, caller: "bin/etcd/run-proxy.ts" };
   await startServer(start, (deps) => {
     const sockets = new SocketStore(process.env, deps.log.logger(start.caller));
-    // Clients must not wait for a proxy that cannot start.
+    // Unused stored sockets are released even on failure, so that clients do not wait for a proxy that cannot start.
     return serve(resolution, { ...deps, sockets }).finally(() => sockets.releaseUnused());
   });
 }
@@ -90,7 +90,7 @@ async function serve(
   const directory = join(settings.dataDir, "proxy");
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const file = join(directory, "cluster");
-  // A request over HTTP/1.1 takes a connection to a member.
+  // A client counts as two descriptors, because an HTTP/1.1 request also needs its own connection to a member.
   const limiters = limitConnections({ clock, logger, metrics: metrics.etcd }, 2);
   const deps = createProxyDeps(settings, { clock, logger, metrics, tls, file, limiters });
   const options = await loadProxyOptions(resolution, { clock, logger: log.logger("proxy"), file });

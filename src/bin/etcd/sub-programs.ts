@@ -1,4 +1,4 @@
-// `etcd gateway` and `etcd grpc-proxy`: argv -> command table -> exit code.
+// Runs the subcommands `etcd gateway` and `etcd grpc-proxy`.
 import { apiVersion, etcdVersion } from "../../platform/base/index.ts";
 import { type Command, processIo, runProgram } from "../../platform/cli/index.ts";
 import { grpcProxy } from "../../proxy/grpc/index.ts";

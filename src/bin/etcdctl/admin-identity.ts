@@ -1,4 +1,4 @@
-// On the machine of a member with TLS, whoever may read its admin identity needs no flags.
+// On the machine of a member with TLS, etcdctl defaults to the admin identity if the user can read its file.
 import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { CliInvocation } from "../../platform/cli/index.ts";
@@ -10,7 +10,7 @@ const settingsFileDefault = "/etc/etcd/etcd.conf";
 const tlsFlags = ["cacert", "cert", "key", "insecure-skip-tls-verify", "insecure-transport", "discovery-srv"];
 
 export interface EndpointDefaults {
-  /** The other members follow this machine's. @default false */
+  /** Whether the endpoints of the other members are appended to this machine's endpoint. The default is false. */
   readonly includesOthers?: boolean;
 }
 
@@ -35,7 +35,7 @@ export async function useAdminIdentity(
   flags.set("key", access.identityFile);
 }
 
-/** Every command runs this, so it loads nothing and makes one system call where there is no identity. */
+/** Every command runs this check, so it only lists one directory and loads no modules. */
 function hasIdentityBeside(settingsFile: string): boolean {
   try {
     return readdirSync(join(dirname(settingsFile), "pki")).some((name) => name.endsWith("-admin.pem"));

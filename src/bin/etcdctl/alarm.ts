@@ -13,7 +13,7 @@ export async function showAlarms(invocation: CliInvocation): Promise<void> {
   });
 }
 
-/** Disarms one alarm after the other, and returns those that were active. */
+/** Disarms the active alarms one at a time, and prints them. */
 export async function disarmAlarms(invocation: CliInvocation): Promise<void> {
   rejectOperands(invocation.args, "disarm");
   await withConnection(invocation, async (connection) => {

@@ -1,5 +1,3 @@
-// etcdctl auth apply
-
 import { readFile } from "node:fs/promises";
 import { planAuth } from "../../admin/auth/apply-auth.ts";
 import { parseAuthFile } from "../../admin/auth/auth-file.ts";

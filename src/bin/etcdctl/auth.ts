@@ -49,7 +49,7 @@ export async function callAuth<Request, Response extends AuthResponse>(
   });
 }
 
-/** For responses with only a header. */
+/** The `fields` printer for responses that have only a header. */
 export function headerOnly(): void {}
 
 /** @param usageMessage error message for a wrong number of operands @throws {CliError} */
@@ -58,7 +58,10 @@ export function requireOperands({ args }: CliInvocation, count: number, usageMes
   return args;
 }
 
-/** For a new name or password. @throws {CliError} */
+/**
+ * Validates a new name or password.
+ * @throws {CliError} if the text is not UTF-8, or contains U+FFFD
+ */
 export function requireExactText(text: string, what: string): string {
   if (isExactText(text)) return text;
   throw badArguments(`the ${what} is not UTF-8, or contains U+FFFD; enter it in UTF-8`);

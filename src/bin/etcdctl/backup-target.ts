@@ -62,7 +62,7 @@ export async function loadTarget(invocation: CliInvocation): Promise<LoadedTarge
   return { output, findTarget };
 }
 
-/** From the settings file; if that is missing, invalid or unreadable, from the variables that the service was given. */
+/** Reads the member's settings file. If that is missing, invalid or unreadable, it uses the ETCD_* variables. */
 async function readOwnMember({ flags, io: { env } }: CliInvocation): Promise<OwnMember> {
   const file = flags.text("member-file");
   if (file !== "" && (await pathExists(file).catch(() => false))) {
@@ -70,7 +70,7 @@ async function readOwnMember({ flags, io: { env } }: CliInvocation): Promise<Own
     const { listPortableSettings } = await import("../../admin/init/operator-settings.ts");
     const resolution = await resolveMemberSettings(file).catch(() => undefined);
     const clientUrls = resolution?.settings.advertiseClientUrls.map(({ href }) => href) ?? [];
-    // The installed file says nothing about a server that was set up in another way.
+    // The default URL suggests that the file is as installed, and that the server was configured in another way.
     if (resolution !== undefined && clientUrls.join() !== "http://localhost:2379") {
       return { ...resolution.settings, clientUrls, portable: listPortableSettings(resolution) };
     }

@@ -1,4 +1,4 @@
-// etcdctl certs
+// The subcommands of `etcdctl certs`. They read flags and print results, and admin/certs does the work.
 
 import type { HolderRequest } from "../../admin/certs/ensure-certificate.ts";
 import { normalizeHost } from "../../admin/certs/host-names.ts";
@@ -99,7 +99,7 @@ export async function issueMembers(invocation: CliInvocation): Promise<void> {
   });
 }
 
-/** `m4=10.0.0.4`, or with all its names: `m4=10.0.0.4,m4.example.com` */
+/** Parses a member with one or more hosts, such as `m4=10.0.0.4` or `m4=10.0.0.4,m4.example.com`. */
 function parseMember(text: string): Pick<HolderRequest, "name" | "hosts"> {
   const [name = "", list = "", ...more] = text.split("=");
   const hosts = list.split(",").filter((host) => host !== "");

@@ -35,7 +35,7 @@ export async function checkPerformance(invocation: CliInvocation): Promise<void>
   }
 }
 
-/** Exported for tests, which cannot take a minute. */
+/** This is exported so that tests can run the check for less than the usual minute. */
 export async function checkPerf(
   { io, flags }: CliInvocation,
   { clientOptions, options }: CommandConfig,
@@ -116,7 +116,7 @@ export async function checkDataScale(invocation: CliInvocation): Promise<void> {
   }
 }
 
-/** Exported for tests, which have less time. */
+/** This is exported so that tests can run the check with a smaller load. */
 export async function checkDatascale(
   { io, flags }: CliInvocation,
   { clientOptions, options }: CommandConfig,
@@ -162,7 +162,10 @@ export async function checkDatascale(
 
 const residentMemory = "process_resident_memory_bytes";
 
-/** Memory of the first server. @throws {QuietExit} if it does not report it */
+/**
+ * Returns the resident memory of the server at the first endpoint.
+ * @throws {QuietExit} if the server does not report it
+ */
 async function residentBytes(clientOptions: ClientOptions, { stdout }: CliIo, when: string): Promise<number> {
   const endpoints = clientOptions.endpoints.slice(0, 1);
   let reason = `could not find: ${residentMemory}`;
@@ -241,7 +244,7 @@ export interface WriteLoad {
   /** Length of each key after the prefix. */
   readonly keyBytes: number;
   readonly valueBytes: number;
-  /** Maximum number of writes started per second; undefined: as many as the servers accept. */
+  /** The maximum number of writes that start per second. By default, the rate is not limited. */
   readonly writesPerSecond?: number;
   /** Duration, or number of writes. */
   readonly until: { readonly seconds: number } | { readonly writes: number };
@@ -289,7 +292,7 @@ export async function writeLoad(load: WriteLoad): Promise<Summary> {
   return latencies.summary((nowMs() - begunMs) / 1_000);
 }
 
-/** Spreads the numbers over the whole range, like the random ones of upstream's check. */
+/** Hashes the index to spread the keys over the whole range, like the random keys of upstream's check. */
 function newKey(prefix: Buffer, keyBytes: number, index: number): Buffer {
   const key = Buffer.alloc(prefix.length + keyBytes);
   prefix.copy(key);
@@ -300,7 +303,7 @@ function newKey(prefix: Buffer, keyBytes: number, index: number): Buffer {
 // Statistics about the requests of a check (etcd: pkg/report).
 
 interface Summary {
-  /** Successful requests, over the whole time. */
+  /** The rate of successful requests, averaged over the whole run. */
   readonly requestsPerSecond: number;
   readonly slowestSeconds: number;
   readonly standardDeviationSeconds: number;
@@ -333,7 +336,7 @@ class Latencies {
   }
 }
 
-// Common parts before and after both checks.
+// The setup and cleanup that both checks share.
 
 /** Runs the work with this many clients, each with its own connection, and closes them. */
 async function withCallers<T>(
@@ -401,7 +404,10 @@ function printErrors(errors: ReadonlyMap<string, number>, { stdout }: CliIo): bo
   return true;
 }
 
-/** Restores the state of the servers, or reports that it could not. @throws {ClientError} */
+/**
+ * Deletes the keys of the check, and compacts them if requested. A failed deletion is only reported.
+ * @throws {ClientError} if the compaction fails
+ */
 async function cleanUp(
   caller: UnaryCaller,
   prefix: string,

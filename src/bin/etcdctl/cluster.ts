@@ -1,4 +1,4 @@
-// etcdctl cluster
+// The subcommands of `etcdctl cluster` that make changes. Each plans a task, and runs it after confirmation.
 
 import { readMemberSettings } from "../../admin/certs/host-settings.ts";
 import { planAddProxies } from "../../admin/cluster/add-proxy.ts";
@@ -93,7 +93,7 @@ export async function move(invocation: CliInvocation): Promise<void> {
   const { args, flags } = invocation;
   if (args.length !== 1) throw badArguments("cluster move command needs the new addresses: m1=10.1.0.1,m2=10.1.0.2");
   const hosts = parseHosts(args[0]!, "the list of addresses");
-  // Both apply the ETCDCTL_* variables, which must happen before the other flags are read.
+  // `prepare` and `openAccess` both apply the ETCDCTL_* variables, which must happen before other flags are read.
   const isOffline = flags.bool("offline");
   if (isOffline) prepare(invocation);
   const access = isOffline ? undefined : await openAccess(invocation);

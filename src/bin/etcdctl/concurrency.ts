@@ -109,7 +109,7 @@ interface Candidacy extends Observation {
   readonly proposal: string;
 }
 
-/** Leads until it is interrupted. */
+/** Campaigns in the election, and stays its leader until the command is interrupted. */
 async function campaign(
   { client, output }: StreamingConnection,
   { name, proposal, interrupted }: Candidacy,

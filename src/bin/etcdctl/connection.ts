@@ -190,7 +190,7 @@ export function prepare(invocation: CliInvocation): Output {
   return { format: parseOutputFormat(flags), isHex: flags.bool("hex"), text: new TextOutput(io.stdout) };
 }
 
-/** The version of etcd's API to use; only one is left. */
+/** Selects the version of etcd's API. Only version 3 is supported. */
 const apiVariable = "ETCDCTL_API";
 
 function printSettings({ io, flags }: CliInvocation, shared: readonly Flag[]): void {
@@ -205,7 +205,7 @@ function goValue(value: unknown): string {
   return Array.isArray(value) ? `[${value.join(",")}]` : String(value);
 }
 
-/** Practically forever, and within the limits of a timer: 12 days. */
+/** The dial timeout that stands for "no limit". It is about 12 days, which is within the range of a timer. */
 const dialMsMax = 2 ** 30;
 
 /** The client's options, for these endpoints. @throws {CliError} */
@@ -259,7 +259,7 @@ function warnOfAttempt(io: CliIo, { attempt, endpoint, error }: FailedAttempt): 
   io.stderr.write(`${JSON.stringify(line)}\n`);
 }
 
-/** Undefined: plain connections, unless an endpoint says otherwise. */
+/** Returns undefined if connections use plaintext, except where an endpoint's scheme requires TLS. */
 function tlsOptions(flags: FlagValues, endpoints: readonly string[]): TlsOptions | undefined {
   const [certFile, keyFile, caFile] = ["cert", "key", "cacert"].map((name) => {
     const file = flags.text(name);

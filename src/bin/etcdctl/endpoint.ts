@@ -37,7 +37,7 @@ const alarmNames: Readonly<Record<number, string>> = { [AlarmType.NOSPACE]: "NOS
 interface Health {
   readonly endpoint: string;
   readonly took: string;
-  /** Empty: healthy. */
+  /** Empty if the endpoint is healthy. */
   readonly error: string;
 }
 

@@ -179,7 +179,7 @@ export function parseRangeRequest(args: readonly string[], flags: FlagValues): e
   });
 }
 
-/** Keys within `--min-…-rev` and `--max-…-rev`; 0: no bound on that side, as for any number below 1. */
+/** Reads `--min-…-rev` and `--max-…-rev`. A value below 1 becomes 0, which means that there is no bound. */
 function parseRevisionBounds(flags: FlagValues, kind: "create" | "mod"): { min: bigint; max: bigint } {
   const min = flags.integer(`min-${kind}-rev`);
   const max = flags.integer(`max-${kind}-rev`);
@@ -257,7 +257,7 @@ export function parseDeleteRequest(
   return etcdserverpb.DeleteRangeRequest.create({ ...range, prevKv: flags.bool("prev-kv") });
 }
 
-/** As the key: the first key of all; as the end: after the last. */
+/** As a key, a zero byte is the lowest possible key. As a range end, it means that the range has no upper bound. */
 const zeroByte = Buffer.of(0);
 const nothing = Buffer.alloc(0);
 

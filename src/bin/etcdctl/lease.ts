@@ -183,7 +183,7 @@ function leaseOperand(args: readonly string[], missing: string): bigint {
   }
 }
 
-/** 16 digits. */
+/** Formats a lease ID in hexadecimal, zero-padded to 16 characters. */
 function leaseText(id: bigint): string {
   return id < 0n ? `-${(-id).toString(16).padStart(15, "0")}` : id.toString(16).padStart(16, "0");
 }
@@ -197,7 +197,7 @@ function jsonBesideHeader(header: etcdserverpb.ResponseHeader | undefined, membe
   return `{${[...before, ...members].join(",")}}`;
 }
 
-/** As protobuf, those structures are only their header. */
+/** In the protobuf format, upstream etcdctl prints only the header of a lease response. */
 function headerBytes(header: etcdserverpb.ResponseHeader | undefined): Buffer {
   return ResponseHeader.encode(header ?? ResponseHeader.create());
 }

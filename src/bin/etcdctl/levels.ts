@@ -32,7 +32,7 @@ function entryJson({ name, isPrefix }: Shown): string {
 
 const indent = "  ";
 
-/** Prints while it reads: keeps no more than the path of one key. */
+/** Prints the keys while it reads them, so it has to remember only the path of the previous key. */
 export async function tree(invocation: CliInvocation): Promise<void> {
   const { levels, revision } = parseLevelOperands(invocation);
   const depth = invocation.flags.number("depth") || Number.POSITIVE_INFINITY;
@@ -67,7 +67,7 @@ export async function tree(invocation: CliInvocation): Promise<void> {
 }
 
 interface Part {
-  /** End of the level, from the beginning of the key. */
+  /** The key from its beginning up to the end of this level. */
   readonly path: Buffer;
   /** The text of this level only. */
   readonly text: Buffer;
@@ -145,7 +145,7 @@ function usageJson({ name, keys, bytes }: Usage): string {
 
 interface LevelOperands {
   readonly levels: Levels;
-  /** 0: the current one. */
+  /** The revision to read, or 0 for the current revision. */
   readonly revision: number;
 }
 
@@ -164,7 +164,7 @@ interface Scan {
   readonly caller: UnaryCaller;
   readonly options: CallOptions;
   readonly prefix: Buffer;
-  /** 0: the current one, which stays the same for the whole scan. */
+  /** The revision to read. With 0, the whole scan uses the revision that is current when it starts. */
   readonly revision: number;
   readonly isWithValues: boolean;
 }
@@ -204,7 +204,7 @@ function startsWith(key: Buffer, prefix: Buffer): boolean {
 export interface Levels {
   /** The common prefix of all keys; its own separators do not count. */
   readonly prefix: Buffer;
-  /** Not empty. */
+  /** The separator is never empty. */
   readonly separator: Buffer;
 }
 
@@ -233,7 +233,7 @@ function firstLevelStart(key: Buffer, { prefix, separator }: Levels): number {
 /** The part shown of a key: the key itself, or the prefix that it is below. */
 export interface Shown {
   readonly name: Buffer;
-  /** It ends in a separator: there may be other keys below it. */
+  /** Whether the name ends in a separator, in which case there may be other keys below it. */
   readonly isPrefix: boolean;
 }
 

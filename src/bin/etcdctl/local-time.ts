@@ -1,5 +1,5 @@
-// Local time as the program `date` has it. Node's own rules differ: it ignores a POSIX rule in TZ, takes no summer time
-// from a zone file that TZ names, and has its own copy of the zone database.
+// Gets local time offsets from the program `date`, because Node can disagree with the system. Node ignores a POSIX rule
+// in TZ, takes no daylight saving time from a zone file that TZ names, and has its own zone database.
 import { execFileSync } from "node:child_process";
 import { badArguments, type CliIo } from "../../platform/cli/index.ts";
 
@@ -22,8 +22,9 @@ export function readOffsetMs(atMs: number, env: Environment): number {
 }
 
 /**
- * The offsets with which local clocks show a time: none if they skip it, and two if they repeat it.
- * @param shownMs - The time on the clock, read as UTC.
+ * Returns the possible UTC offsets of a local time. There are none if a clock change skips that time, and two if a
+ * clock change repeats it.
+ * @param shownMs - the local time, parsed as if it were UTC
  * @throws {CliError}
  */
 export function findOffsetsMs(shownMs: number, env: Environment): number[] {

@@ -59,7 +59,7 @@ export async function moveLeader(invocation: CliInvocation): Promise<void> {
   throw badArguments(text);
 }
 
-/** Whether this member is the leader; if so, it has transferred leadership. */
+/** Transfers leadership if the member at this endpoint is the leader, and returns whether it was. */
 function moveFrom(endpoint: string, targetId: bigint, setting: CommandConfig): Promise<boolean> {
   const { output, options } = setting;
   return withCaller(setting, [endpoint], async (caller) => {

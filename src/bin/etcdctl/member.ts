@@ -57,8 +57,8 @@ function nameOperand(args: readonly string[]): string {
 }
 
 /**
- * Servers do not know the name of a member that has never run. A member with a duplicate name could not start, and a
- * cluster that already counts it as a voter may have lost its majority.
+ * The client has to check the name, because the server learns it only when the member starts. A member with a duplicate
+ * name could not start, and a cluster that already counts it as a voter might lose its quorum.
  */
 function rejectDuplicateName(
   { name, peerUrls }: Pick<etcdserverpb.Member, "name" | "peerUrls">,
@@ -187,7 +187,7 @@ function fieldLines(text: TextOutput, { header, members }: Response): void {
   }
 }
 
-/** The only JSON that `--hex` changes: identifiers are text, and the client URLs have another name. */
+/** This is the only JSON output that `--hex` changes. IDs become hex strings, and one key is spelled `clientURLS`. */
 function jsonWithHexIds({ header, members }: Response): string {
   const head = [
     `"cluster_id":"${(header?.clusterId ?? 0n).toString(16)}"`,
@@ -227,7 +227,10 @@ function parsePeerUrls(flags: FlagValues): string[] {
   return urls.split(",");
 }
 
-/** The checks of upstream etcd's client for peer URLs. @throws {CliError} (etcd: types.NewURLs) */
+/**
+ * Validates peer URLs as upstream etcd's client does (etcd: types.NewURLs).
+ * @throws {CliError}
+ */
 function checkPeerUrls(urls: readonly string[]): void {
   for (const url of urls.map(parseUrl)) if (url.kind === "invalid") throw new CliError(exitCodes.error, url.reason);
 }

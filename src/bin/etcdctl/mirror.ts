@@ -61,7 +61,7 @@ interface Mirror {
   readonly destination: Destination;
   readonly mapping: KeyMapping;
   readonly limits: BatchLimits;
-  /** 0 or 1: first copy the current state, then follow the changes. */
+  /** The first revision to mirror. With 0 or 1, the current state is copied first, and later changes follow. */
   readonly firstRevision: number;
 }
 
@@ -253,7 +253,7 @@ function mapped(key: Buffer, { prefix, destinationPrefix }: KeyMapping): Buffer 
   return Buffer.concat([destinationPrefix, key.subarray(prefix.length)]);
 }
 
-/** The operations in order, in transactions within the limits; a single operation over the limit is alone. */
+/** Splits the operations, in order, into batches within the limits. An oversized operation gets its own batch. */
 export function* splitIntoBatches(
   operations: Iterable<Operation>,
   { operationsMax, bytesMax }: BatchLimits,
@@ -306,7 +306,7 @@ const reportMs = 30_000;
 const lastWriteMs = 2_000;
 
 /**
- * Pause after a write with an unknown outcome. A server times out requests after 7 s (etcd: ReqTimeout with default
- * settings), so after this time none can be executed after the following writes.
+ * The pause after a write with an unknown outcome. A server times out requests after 7 s by default (etcd: ReqTimeout),
+ * so this pause keeps a delayed write from being applied after the writes that follow it.
  */
 const unknownOutcomePauseMs = 10_000;

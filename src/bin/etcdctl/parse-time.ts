@@ -1,12 +1,12 @@
-// The value of `--at`. A wrong guess would restore the wrong data, so any doubt is an error.
+// Parses the value of `--at`. An ambiguous time is an error, because a wrong guess would restore the wrong data.
 import { formatTime } from "../../admin/backup/revision-at-time.ts";
 import { badArguments, type CliIo } from "../../platform/cli/index.ts";
 import { findOffsetsMs, readOffsetMs } from "./local-time.ts";
 
 export interface ZonedTime {
-  /** Since 1970. */
+  /** The instant, in milliseconds since 1970. */
   readonly atMs: number;
-  /** Ahead of UTC. */
+  /** How far the time zone is ahead of UTC. */
   readonly offsetMs: number;
 }
 

@@ -3,7 +3,7 @@
 import { badArguments, CliError, type CliIo, exitCodes } from "../../platform/cli/index.ts";
 import { fromAdminError } from "./admin-adapter.ts";
 
-/** Invalid replies to one prompt before it fails: standard input may not be a person. */
+/** A prompt fails after this many invalid replies, because the input may come from a program. */
 const attemptsMax = 5;
 
 export interface Prompt {
@@ -15,7 +15,7 @@ export interface Prompt {
 }
 
 /**
- * Prompts are printed to standard error, as the file may go to standard output.
+ * Prompts are printed to standard error, because `init --file -` prints the settings to standard output.
  * @throws {CliError} at the end of the input
  */
 export async function promptLine(io: CliIo, { text, fallback, check }: Prompt): Promise<string> {

@@ -30,7 +30,10 @@ export async function confirm({ flags, io }: CliInvocation, question: string): P
 
 type GivenTarget = Extract<RestoreTarget, { kind: "revision" }> | ({ readonly kind: "time" } & ZonedTime);
 
-/** Undefined if neither flag is given. @throws {CliError} */
+/**
+ * Reads `--revision` or `--at`, and returns undefined if neither is given.
+ * @throws {CliError}
+ */
 export function readRestoreTarget({ flags, io }: CliInvocation): GivenTarget | undefined {
   const [isRevision, isTime] = [flags.isGiven("revision"), flags.isGiven("at")];
   if (isRevision && isTime) throw badArguments("--revision and --at are mutually exclusive");

@@ -124,7 +124,7 @@ function parsePermissionRange([key, end]: readonly string[], flags: FlagValues):
   return { key: bytes, rangeEnd: isFromKey ? zeroByte : Buffer.from(end ?? "") };
 }
 
-/** As the end of a range: after the last key. */
+/** A range end of one zero byte means that the range has no upper bound. */
 const openEnd = Buffer.of(0);
 
 /** The keys that a role may read, and those it may write. */

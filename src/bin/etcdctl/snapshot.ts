@@ -50,7 +50,7 @@ async function save(
     throw new Error(`snapshot must be requested to one selected node, not multiple [${all}]`);
   }
   const begunMs = io.nowMs();
-  // A snapshot may take long: only an explicit limit applies.
+  // A snapshot may take a long time, so `--command-timeout` applies only if it is given explicitly.
   const limit = flags.isGiven("command-timeout") ? options : {};
   const responses = client.snapshot({ ...limit, signal: interruption(io) });
   const bytes = await saveSnapshotFile(path, watched(responses, io, endpoint), {

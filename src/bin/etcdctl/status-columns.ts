@@ -14,7 +14,7 @@ interface StatusColumn {
   format(status: EndpointStatus): string;
 }
 
-/** Those of etcdctl 3.6 and 3.7; without the wide ones, those of 3.4 and 3.5. */
+/** The columns of upstream etcdctl 3.6 and 3.7. Without the wide columns, they match 3.4 and 3.5. */
 export const statusColumns: readonly StatusColumn[] = [
   { title: "endpoint", format: ({ endpoint }) => endpoint },
   { title: "ID", format: ({ response }) => (response.header?.memberId ?? 0n).toString(16) },
@@ -52,7 +52,7 @@ function formatUnusedShare({ dbSize, dbSizeInUse }: etcdserverpb.StatusResponse)
   return `${dbSize > 0 ? 100 - Math.floor((Number(dbSizeInUse) * 100) / Number(dbSize)) : 0}%`;
 }
 
-/** Members before 3.6 report no quota, and a negative one is disabled. */
+/** Members before 3.6 report no quota, and a negative value means that it is disabled. Both are shown as 0. */
 function formatQuota({ dbSizeQuota }: etcdserverpb.StatusResponse): string {
   return humanBytes(Math.max(0, Number(dbSizeQuota)));
 }

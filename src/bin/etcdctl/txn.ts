@@ -100,7 +100,7 @@ const version: CompareFields = (value) => ({ target: CompareTarget.VERSION, vers
 const create: CompareFields = (value) => ({ target: CompareTarget.CREATE, createRevision: decimal(value) });
 const mod: CompareFields = (value) => ({ target: CompareTarget.MOD, modRevision: decimal(value) });
 const content: CompareFields = (value) => ({ target: CompareTarget.VALUE, value });
-/** Hexadecimal, as for leases everywhere; upstream etcdctl crashes here. */
+/** The lease ID is hexadecimal, as in all other commands. Upstream etcdctl crashes on this comparison. */
 const lease: CompareFields = (value) => ({ target: CompareTarget.LEASE, lease: parseGoInt(value.toString(), 16) });
 
 const targets = new Map<string, CompareFields>([
@@ -144,7 +144,7 @@ interface Relation {
   readonly key: Buffer;
   readonly operator: string;
   readonly value: Buffer;
-  /** What could not be parsed, after the parsed part. */
+  /** The first part that could not be parsed. The parts before it are valid. */
   readonly fault?: "key" | "operator" | "value";
 }
 

@@ -52,7 +52,7 @@ export async function undo(invocation: CliInvocation): Promise<void> {
   });
 }
 
-/** `+` is restored, `-` is deleted, `~` changes. */
+/** The line starts with `+` for a key that is recreated, `-` for a deleted key, and `~` for a changed value. */
 function formatDifference({ key, before, now }: Difference): string {
   const name = goQuote(key);
   if (before === undefined) return `- ${name} ${shown(now!.value)}`;

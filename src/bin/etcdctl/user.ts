@@ -25,7 +25,7 @@ export async function addUser(invocation: CliInvocation): Promise<void> {
   });
 }
 
-/** `name` or `name:password`; the operand can only have a password if no flag concerns it. */
+/** The operand is `name` or `name:password`. With `--no-password` or `--new-user-password`, all of it is the name. */
 async function newUser(
   { io, flags }: CliInvocation,
   operand: string,
@@ -40,7 +40,10 @@ async function newUser(
   return { name: operand, password: await newPassword(io, { user: operand, isInteractive }) };
 }
 
-/** Asks for a password twice or, without a terminal, reads the first word of standard input. @throws {CliError} */
+/**
+ * Prompts for a password twice or, with `--interactive=false`, reads the first word of standard input.
+ * @throws {CliError}
+ */
 async function newPassword(
   io: CliIo,
   { user, isInteractive }: { user: string; isInteractive: boolean },

@@ -125,7 +125,7 @@ async function followWatch(context: WatchContext, spec: WatchSpec): Promise<void
   }
 }
 
-/** The error that upstream etcdctl's client reports for the end of a watch. */
+/** Returns the final response that upstream etcdctl prints when a watch ends with this error. */
 function lastResponse(error: ClientError): etcdserverpb.WatchResponse {
   if (error instanceof WatchCanceled) return error.response;
   return etcdserverpb.WatchResponse.create({ canceled: true });
@@ -160,7 +160,7 @@ async function runForEvent(
 /** The watch defined by a command line, and the program to run for each event. */
 interface WatchSpec {
   readonly options: WatchOptions;
-  /** Empty: none. */
+  /** The program and its arguments, or empty if no program is to be run. */
   readonly program: readonly string[];
 }
 

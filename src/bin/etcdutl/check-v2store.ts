@@ -63,11 +63,11 @@ function describeV2Content({ isInTree, isInLog }: V2Content): string | undefined
   return isInLog ? "detected custom v2 content in WAL records" : undefined;
 }
 
-/** Data that users have left in the v2 store; upstream etcd 3.6 rejects to start with it. */
+/** Data that users have left in the v2 store. Upstream etcd 3.6 refuses to start with such data. */
 interface V2Content {
-  /** In the tree of the newest raft snapshot. */
+  /** Whether the v2 tree, in the newest raft snapshot or in the appliance's backend, has user data. */
   readonly isInTree: boolean;
-  /** In the log entries after it. */
+  /** Whether the log entries after the newest raft snapshot contain v2 requests of users. */
   readonly isInLog: boolean;
 }
 

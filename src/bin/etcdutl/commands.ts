@@ -69,7 +69,7 @@ The items in the lists are hash, revision, total keys, total size.
   load: async () => (await import("./snapshot.ts")).printStatus,
 };
 
-/** Snapshots are created by the server. */
+/** This hidden command only refers users to etcdctl, because a running server creates the snapshot. */
 const save: Command = {
   name: "save",
   operands: "<filename>",

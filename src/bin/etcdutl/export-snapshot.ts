@@ -1,5 +1,5 @@
-// `etcdutl snapshot export`: a snapshot of a stopped member's state just before a log entry, for an entry that no
-// member can apply.
+// `etcdutl snapshot export` saves a stopped member's state from just before a given log entry. It is the way to recover
+// a cluster from an entry that no member can apply.
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { appendFile, link, mkdtemp, rm } from "node:fs/promises";

@@ -84,7 +84,7 @@ async function rejectKeys(backend: Backend, dataDir: string, { clock }: MemberTo
   );
 }
 
-/** Revisions without a key count as compacted. */
+/** Writes each key at the revision of its v2 index. The revisions have gaps, so the history is marked as compacted. */
 function write(keys: readonly V2Key[], backend: Backend): void {
   const last = keys.at(-1);
   if (last === undefined) return;

@@ -87,7 +87,10 @@ function parseTargetVersion(text: string): string {
 interface Move {
   readonly word: "import" | "export";
   readonly targetVersion?: string | undefined;
-  /** For a dry run. @throws {Error} if `move` would reject the source */
+  /**
+   * Validates the source in a dry run.
+   * @throws {Error} if `move` would reject the source
+   */
   check(paths: MemberImport, tools: MemberTools): Promise<void>;
   move(paths: MemberImport, tools: MemberTools): Promise<MovedMember>;
 }
@@ -102,7 +105,7 @@ async function runMove(invocation: CliInvocation, { word, targetVersion = "same"
   const { reporter, isDryRun, finish } = openOutcome(invocation);
   const [to, walDir] = [flags.text("data-dir"), flags.text("wal-dir")];
   const [paths, tools] = [{ from, walDir, to }, memberTools(io)];
-  // The move itself gives the reason why a source cannot be read.
+  // Errors are ignored here, because the move itself reports why a source cannot be read.
   const findOrigin = () => computeOrigin({ dataDir: from, walDir }, `${word} ${targetVersion}`).catch(() => undefined);
   if (!(await isVacant(to))) {
     const origin = await asSourceOwner(paths, findOrigin).catch(asCliError);

@@ -93,14 +93,14 @@ async function restore(path: string, invocation: CliInvocation): Promise<void> {
   }
 }
 
-/** For a single member the list is its name and its own URLs. */
+/** Without `--initial-cluster`, the cluster consists of this member alone, at its advertised peer URLs. */
 function chooseInitialCluster(flags: CliInvocation["flags"]): string {
   if (flags.isGiven("initial-cluster")) return flags.text("initial-cluster");
   const urls = flags.text("initial-advertise-peer-urls").split(",");
   return urls.map((url) => `${flags.text("name")}=${url}`).join(",");
 }
 
-/** The advertised URLs as the initial cluster writes them, which may have names for the same addresses. */
+/** Returns the member's URLs from the initial cluster if they resolve to the same addresses as the advertised URLs. */
 async function resolveAdvertised(flags: CliInvocation["flags"]): Promise<string> {
   const given = flags.text("initial-advertise-peer-urls");
   const own = parseFirstMembers(chooseInitialCluster(flags), "").find(({ name }) => name === flags.text("name"));
@@ -206,7 +206,7 @@ function shellLine(words: readonly string[]): string {
 
 // Queries the running cluster that is being replaced, to report the writes that the snapshot lacks.
 
-/** Timeout per request: the cluster may be gone. */
+/** The timeout of each request is short, because the cluster may no longer exist. */
 const requestTimeoutMs = 3_000;
 
 /** Reports the revision of the cluster to be replaced, if any of its members can be reached. */

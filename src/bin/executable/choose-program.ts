@@ -6,13 +6,13 @@ interface Invocation {
   /** The file that runs, with symbolic links resolved. */
   readonly execPath: string;
   readonly argv0: string;
-  /** A program's name, which overrides the others. */
+  /** The value of APPLIANCE_PROGRAM, which takes precedence over `execPath` and `argv0`. */
   readonly requested: string | undefined;
 }
 
 interface ChosenProgram {
   readonly program: Program;
-  /** What the kernel calls a process that is started like this. */
+  /** The process name to write to /proc/self/comm. */
   readonly processName: string;
 }
 
@@ -25,8 +25,9 @@ function programNamed(name: string): Program | undefined {
 }
 
 /**
- * The file's name comes first: with upstream's separate programs, neither a symbolic link nor `exec -a` changes what
- * runs. @returns undefined if no name tells
+ * The executable's file name takes precedence over `argv0`. This matches upstream's separate binaries, where neither a
+ * symbolic link nor `exec -a` changes which program runs.
+ * @returns undefined if no name identifies a program
  */
 export function chooseProgram({ execPath, argv0, requested }: Invocation): ChosenProgram | undefined {
   const [file, called] = [basename(execPath), basename(argv0)];

@@ -14,7 +14,7 @@ type ReadFile = (name: string) => Buffer | undefined;
 
 export class EmbeddedModules {
   readonly #read: ReadFile;
-  /** At most one entry for each embedded file. */
+  /** The module cache. It is bounded because it has at most one entry for each embedded file. */
   readonly #loaded = new Map<string, Module>();
 
   constructor(read: ReadFile) {
@@ -41,7 +41,7 @@ export class EmbeddedModules {
     return process.getBuiltinModule(id) ?? this.load(id.replace(/^\.\//, ""));
   };
 
-  /** The bytecode is where packaging/save-bytecode.mjs writes it. */
+  /** Compiles a CommonJS module, with the cached bytecode that packaging/save-bytecode.mjs has written. */
   #compile(name: string, bytes: Buffer): (...args: unknown[]) => void {
     const code = bytes.toString(isAscii(bytes) ? "latin1" : "utf8");
     const cachedData = this.#read(`compile-cache/${name.replace(/\.code$/, "")}-${process.version}`);

@@ -1,7 +1,10 @@
-// What the launchers do before they start Node: see scripts/build/launcher.ts for the reasons.
+// Does for the single executable what the launchers do before they start Node. See scripts/build/launcher.ts.
 import { nodeVariables, savedVariablePrefix } from "../../platform/base/index.ts";
 
-/** Puts Node's variables aside. If Node may have acted on one, the process starts over with the same ID. */
+/**
+ * Renames Node's environment variables so that they have no effect. If Node may already have acted on one, the process
+ * executes itself again, which keeps its process ID.
+ */
 export function leaveNodeVariables(): void {
   const { env } = process;
   const found = nodeVariables.filter((name) => env[name] !== undefined);
@@ -27,6 +30,6 @@ export function tuneRuntime(): void {
     });
     libc.functions.mallopt(arenaMaxParameter, 2);
   } catch {
-    // With glibc's default of one arena for each thread, the process only uses more memory.
+    // The failure is harmless: with glibc's default of one arena per thread, the process only uses more memory.
   }
 }

@@ -136,7 +136,7 @@ export const downgrade: Command = {
   ],
 };
 
-/** The same code, and so the same flags, as in etcdutl: only its table is loaded with this one. */
+/** `snapshot restore` runs etcdutl's code, so it has etcdutl's flags, except those that are global in etcdctl. */
 const restoreFlags = (snapshotRestore.flags ?? []).filter(
   ({ name }) => !globalFlags.some((flag) => flag.name === name),
 );

@@ -90,7 +90,7 @@ export const del: Command = {
   load: async () => (await import("../kv.ts")).del,
 };
 
-/** For the command line, and for the lines of interactive mode. */
+/** The flags of `watch`, both on the command line and in the input lines of interactive mode. */
 export const watchFlags: readonly Flag[] = [
   { name: "interactive", short: "i", kind: "bool", help: "Interactive mode" },
   { name: "prefix", kind: "bool", help: "Watch on a prefix if prefix is set" },

@@ -37,7 +37,7 @@ export async function serveConsole(invocation: CliInvocation): Promise<void> {
   const log = (message: string, fields = {}) => logWarning(io, message, fields);
   const logger = { debug() {}, info() {}, warn: log, error: log };
   const gateway = new ClusterGateway(setting.clientOptions, { clock, logger });
-  // Connections wait for the server, which has to know the port.
+  // The server can be created only once the listener's port is known, so early connections wait for it.
   const { promise: served, resolve: serve } = Promise.withResolvers<Server>();
   const accept = (socket: Socket) => void served.then((server) => server.emit("connection", socket));
   const onConnection = acceptWith(listen, accept);
@@ -128,7 +128,7 @@ async function readListener(flags: FlagValues, { clientOptions }: CommandConfig)
     );
   }
   const { credentials, tls } = clientOptions;
-  // Other users of this machine may lack these permissions, so a password is required even on loopback.
+  // Other users of this machine may lack the console's credentials or audit logs, so even loopback needs a password.
   const hasRights = credentials !== undefined || (tls?.certFile ?? "") !== "" || flags.list("audit-log").length > 0;
   const needsPassword = !isLocal || hasRights || passwordFile !== "";
   return {
@@ -168,7 +168,7 @@ function acceptWith({ certificate }: Listener, accept: (socket: Socket) => void)
   }
 }
 
-/** A console that listens on all addresses has no address of its own. */
+/** Returns the link to the console. A wildcard address is replaced with a host name that a browser can use. */
 function formatLink(
   url: string,
   { password, name = "localhost" }: { readonly password?: string | undefined; name?: string | undefined },

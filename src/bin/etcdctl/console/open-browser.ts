@@ -19,7 +19,7 @@ export async function openBrowser(link: string, { stderr }: Pick<CliIo, "stderr"
   let directory: string | undefined;
   try {
     if (link.includes("?password=")) {
-      // Created with mode 700.
+      // `mkdtemp` creates the directory with mode 700, so other users cannot read the link.
       directory = await mkdtemp(join(tmpdir(), "etcd-console-"));
       const file = join(directory, "console.html");
       await writeFile(file, redirectPage(link), { mode: 0o600 });

@@ -1,5 +1,3 @@
-// etcdctl init
-
 import { isAbsolute } from "node:path";
 import { filesIn } from "../../../admin/certs/holder-files.ts";
 import { certificateDirectory, readMemberSettings } from "../../../admin/certs/host-settings.ts";
@@ -30,7 +28,7 @@ import { readConnectOptions, useMemberCertificate } from "./connect.ts";
 import { readPlan } from "./plan-flags.ts";
 import { initSettings } from "./write-settings.ts";
 
-/** Without `--from` or `--replace`, it only writes settings. */
+/** Runs `etcdctl init`. Without `--from` or `--replace`, it writes the settings but does not start the member. */
 export async function init(invocation: CliInvocation): Promise<void> {
   const { flags } = invocation;
   try {
@@ -88,7 +86,7 @@ async function initReplacement(invocation: CliInvocation): Promise<void> {
   await confirmAndRun(invocation, await planReplacement(access, { ...readSetupOptions(invocation), members, plan }));
 }
 
-/** The settings that this machine already has under that name. Its data stays on the disk that they name. */
+/** Returns this machine's existing settings for that member, so that it keeps its data directory by default. */
 async function findOwnSettings(flags: FlagValues, name: string): Promise<Settings | undefined> {
   const file = flags.text("file");
   if ((await existingConf(file)).kind !== "changed") return undefined;

@@ -1,4 +1,4 @@
-// The plan from flags, each checked separately; `etcd --check-config` checks their combination.
+// Builds the plan from the flags. Each flag is validated here, and `etcd --check-config` checks the result.
 
 import { certificateDirectory } from "../../../admin/certs/host-settings.ts";
 import { type Place, type Plan, type Ports, type ProxyPlan, serviceFile } from "../../../admin/init/plan.ts";
@@ -14,7 +14,7 @@ export function isPlanned(flags: FlagValues): boolean {
 }
 
 /**
- * @param makeToken - For a new cluster without one.
+ * @param makeToken - generates the token of a new cluster if `--token` is not given
  * @throws {CliError} saying which flag is wrong, and what is allowed
  */
 export function readPlan(flags: FlagValues, makeToken: () => string): Plan {
@@ -71,7 +71,7 @@ export function readPlan(flags: FlagValues, makeToken: () => string): Plan {
   }
 }
 
-/** Printed settings are for the default file. */
+/** Returns the certificate directory with `--tls`. Settings that are only printed assume the default file's path. */
 function certificatesFor(flags: FlagValues): string | undefined {
   if (!flags.bool("tls")) return undefined;
   const file = flags.text("file");
