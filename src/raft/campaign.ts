@@ -9,7 +9,10 @@ import { type Message, MessageType, noMember } from "./types.ts";
  */
 export const campaignTransfer: Buffer = Buffer.from("CampaignTransfer", "latin1");
 
-/** Context of the appliance's pre-votes: the sender withdraws when it grants a pre-vote to a lower id. */
+/**
+ * The context of the appliance's pre-vote requests. It announces that the sender withdraws its own campaign when it
+ * grants a pre-vote to a member with a lower id. See `withdrawFor`.
+ */
 export const lowerIdFirst: Buffer = Buffer.from("LowerIdFirst", "latin1");
 
 type CampaignKind = "preElection" | "election" | "transfer";
@@ -33,7 +36,8 @@ function campaign(core: Core, kind: CampaignKind): void {
   const preElection = kind === "preElection";
   if (preElection) becomePreCandidate(core);
   else becomeCandidate(core);
-  // Counted before it is durable: the requests are sent only after it is, so no other vote can arrive earlier.
+  // The candidate may count its own vote before that vote is durable. The vote requests are sent only after the write,
+  // so no other member's vote can arrive earlier.
   recordVote(core, core.id, true);
   if (core.role.kind !== (preElection ? "preCandidate" : "candidate")) return;
   for (const to of listVoters(core.membership)) {
@@ -56,9 +60,11 @@ const contexts = {
 } as const satisfies Record<CampaignKind, Buffer | undefined>;
 
 /**
- * Two simultaneous pre-candidates would grant each other's pre-vote, and then each vote for itself. So one withdraws:
- * the one with the higher id or, if the other does not know this rule, the one that does. That changes neither term nor
- * vote, as if all responses had been lost. Call it with a pre-vote request that is granted.
+ * Prevents a split vote. It is called with each pre-vote request that this member grants.
+ *
+ * Two simultaneous pre-candidates would grant each other's pre-vote, and then each vote for itself. To avoid that, the
+ * member with the higher id withdraws. If the sender does not follow this rule (see `lowerIdFirst`), this member
+ * withdraws whatever its id. Withdrawing is safe: it changes neither term nor vote, as if all responses had been lost.
  */
 export function withdrawFor(core: Core, { from, context }: Message): void {
   if (core.role.kind !== "preCandidate") return;

@@ -79,8 +79,8 @@ export function leaveJoint(membership: Membership): Membership {
 }
 
 /**
- * Applies `changes` to the incoming half; a demoted outgoing voter waits in learnersNext until the outgoing half is
- * gone.
+ * Applies `changes` to the incoming configuration. A member cannot be both voter and learner, so a demoted outgoing
+ * voter stays in `learnersNext` until the joint configuration is left.
  */
 function withChanges(membership: Membership, changes: readonly ConfChangeSingle[]): Membership {
   const voters = new Set(membership.voters);

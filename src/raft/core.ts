@@ -9,35 +9,35 @@ import { type HardState, MessageType, noMember, type Snapshot } from "./types.ts
 
 export interface FollowerState {
   readonly kind: "follower";
-  /** 0n: unknown. */
+  /** The id of the current leader, or 0n if no leader is known. */
   leader: bigint;
 }
 
-/** Requests votes or, as a pre-candidate, pre-votes. */
+/** The state of a candidate that collects votes, or of a pre-candidate that collects pre-votes. */
 export interface CampaignState {
   readonly kind: "preCandidate" | "candidate";
-  /** The first response of each member. */
+  /** Whether each member granted its vote. Only a member's first response counts. */
   readonly ballots: Map<bigint, boolean>;
 }
 
 export interface LeaderState {
   readonly kind: "leader";
-  /** One for each member; this member's own is missing once it has been removed. */
+  /** The replication progress of every member. It includes the leader, unless the leader has been removed. */
   readonly progress: Map<bigint, Progress>;
   readonly readOnly: ReadOnlyQueue;
   /** Reads that arrived before this leader's first commit of its term, and so before it knows the commit index. */
   pendingReads: ReadRequest[];
-  /** The target of a leadership transfer; 0n: none. Proposals are rejected meanwhile. */
+  /** The target of the leadership transfer in progress, or 0n if there is none. A transfer blocks proposals. */
   transferee: bigint;
   /** No further configuration change may be proposed until the entry at this index is applied. */
   pendingConfIndex: number;
   /** Data bytes of entries proposed in this term and not yet committed. */
   uncommittedBytes: number;
-  /** Followers are to be sent an append at the end of this batch of inputs: new entries, or a new commit index. */
+  /** Whether the next Ready must send appends to the followers, with new entries or a new commit index. */
   broadcastDue: boolean;
-  /** That append sends the commit index to all followers, even those that do not wait for it. */
+  /** Whether the next broadcast must send the commit index even to followers that are not waiting for it. */
   commitDue: boolean;
-  /** The last broadcast did not send the commit index to a follower that could have received it. */
+  /** Whether the last broadcast withheld a new commit index from a follower because of `lazyCommit`. */
   commitOwed: boolean;
 }
 
@@ -64,8 +64,8 @@ export class Core {
   /** The newest snapshot available for followers whose entries were compacted away. */
   snapshot: Snapshot | undefined;
   /**
-   * Ticks since the last message from the leader, the last campaign began or, for a leader, the last check-quorum
-   * round.
+   * On a follower or candidate, the ticks since the leader's last message or the start of the last campaign. On a
+   * leader, the ticks since the last check-quorum round.
    */
   electionElapsed = 0;
   heartbeatElapsed = 0;

@@ -1,5 +1,5 @@
 type RaftErrorCode =
-  /** The leader expects entries here that this member no longer has. */
+  /** The leader's commit index covers entries that this member has acknowledged but no longer has. */
   | "commitBeyondLog"
   /** The state on disk cannot have been written by a correct member. */
   | "corruptState"

@@ -22,7 +22,7 @@ export function stepFollower(core: Core, follower: FollowerState, message: Messa
       forwardTransfer(core, follower, message.from);
       return;
     case MessageType.timeoutNow:
-      // The old leader has agreed: no pre-vote, and voters are told to ignore its lease.
+      // The leader itself requests this election, so the pre-vote is skipped and the voters ignore the leader's lease.
       hup(core, "transfer");
       return;
     case MessageType.readIndexResp:
@@ -72,7 +72,8 @@ function handleAppend(core: Core, message: Message): void {
     core.send({ type: MessageType.appResp, to: from, index: lastNewIndex });
     return;
   }
-  // The leader's log has `logTerm` at `index`, so it can agree with this one only where terms are not above it.
+  // Give the leader a hint where to retry. Its entries up to `index` have terms of at most `logTerm`, so local entries
+  // with a higher term cannot match and need not be probed.
   const rejectHint = log.lastIndexUpToTerm(index, logTerm);
   core.send({
     type: MessageType.appResp,
@@ -111,7 +112,7 @@ function handleSnapshot(core: Core, message: Message): void {
   core.send({ type: MessageType.appResp, to: from, index });
 }
 
-/** Replaces log and configuration by the snapshot, unless the log reaches at least as far. */
+/** Replaces the log and the configuration by the snapshot. Returns false if the snapshot is unnecessary or invalid. */
 function restore(core: Core, message: Message): boolean {
   const snapshot = message.snapshot!;
   const { index, term, confState } = snapshot.metadata;

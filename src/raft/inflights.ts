@@ -2,16 +2,16 @@ import { assert } from "../platform/base/index.ts";
 
 export interface InflightsLimits {
   readonly inflightMessagesMax: number;
-  /** The last message may exceed it. */
+  /** A soft limit: the message that fills the window may exceed it. */
   readonly inflightBytesMax: number;
 }
 
-/** An append takes two numbers in the ring. */
+/** Each append occupies two elements of the ring buffer: its last index and its size in bytes. */
 const slotNumbers = 2;
 
 /**
- * Last indexes and sizes of the appends sent to a follower and not yet acknowledged, oldest first: a ring that grows up
- * to the limit.
+ * Limits the appends that were sent to one follower and are not acknowledged yet. Their last indexes and sizes are
+ * kept, oldest first, in a ring buffer that grows on demand up to `inflightMessagesMax`.
  */
 export class Inflights {
   readonly #limits: InflightsLimits;

@@ -97,7 +97,7 @@ function handleHeartbeatResponse(
   const { from, context } = response.message;
   progress.recentActive = true;
   progress.resumeProbe();
-  // All appends of a full window may have been lost: let one more through to find out.
+  // If all appends in a full window were lost, no acknowledgement would ever free it. Allow one more append.
   if (progress.state.kind === "replicate") progress.state.inflights.makeRoom();
   if (progress.match < core.log.lastIndex || progress.state.kind === "probe") {
     maybeSendAppend(core, { to: from, progress, evenIfEmpty: true });
@@ -107,7 +107,7 @@ function handleHeartbeatResponse(
   }
 }
 
-/** Raft thesis 3.10: bring the target up to date, then make it campaign at once. */
+/** Brings the target's log up to date, and then makes the target campaign at once (raft thesis 3.10). */
 export function transferLeadership(core: Core, leader: LeaderState, target: bigint): void {
   const progress = leader.progress.get(target);
   if (progress === undefined || core.membership.learners.has(target)) return;
@@ -150,7 +150,7 @@ function quorumActive(core: Core, leader: LeaderState): boolean {
   return vote === "won";
 }
 
-/** The transport could not send to the follower: inflight appends are probably lost. */
+/** Falls back to probing when the transport cannot reach a follower, as the appends in flight are probably lost. */
 export function followerUnreachable(leader: LeaderState, id: bigint): void {
   const progress = leader.progress.get(id);
   if (progress?.state.kind === "replicate") progress.becomeProbe();

@@ -1,5 +1,4 @@
-// The limits of the core, with their etcd equivalents. A caller may lower most of them; the inequalities hold for any
-// setting.
+// The limits of the raft core, with their etcd equivalents. `RaftOptions` can override most of them.
 
 /** etcd `election-timeout` / `heartbeat-interval` (1000 ms / 100 ms) with one tick per heartbeat. */
 export const electionTicksDefault = 10;
@@ -33,7 +32,8 @@ export const applyingBytesMax = 64 * 1024 * 1024;
 export const uncommittedBytesMax = 1024 * 1024 * 1024;
 
 /**
- * Read requests waiting for a quorum, and as many waiting for the first commit of the term; further ones are dropped.
+ * The maximum number of reads that wait for a quorum. The same limit applies separately to reads that wait for the
+ * leader's first commit in its term. Further reads are dropped.
  */
 export const pendingReadsMax = 65_536;
 

@@ -46,7 +46,7 @@ export class RaftLog {
   #committed = 0;
   #applying = 0;
   #applied = 0;
-  /** Bytes in (applied, applying], one number for each batch handed out. */
+  /** The total size of the entries in (applied, applying]. `#batches` has the size of each batch handed out. */
   #applyingBytes = 0;
   #batches: { readonly lastIndex: number; readonly bytes: number }[] = [];
   #pendingSnapshot: Snapshot | undefined;
@@ -57,8 +57,8 @@ export class RaftLog {
   }
 
   /**
-   * The log as it was on disk. `snapshot` is the one the log starts after; `entries` follow it without a gap. All of it
-   * is durable. `committed` and `applied` may lie anywhere in the log.
+   * Creates the log from the state on disk, so all of it counts as durable. `entries` must follow `base` without a gap.
+   * `committed` and `applied` may lie anywhere in the log.
    */
   static restored(
     from: {
@@ -161,7 +161,6 @@ export class RaftLog {
     return this.#entries.slice(start, cut);
   }
 
-  /** Appends an entry. */
   push(entry: Entry): void {
     assert(entry.index === this.lastIndex + 1, "an entry is appended after the last one");
     this.#entries.push(entry);
@@ -169,9 +168,9 @@ export class RaftLog {
   }
 
   /**
-   * Appends a leader's entries after (prevIndex, prevTerm), dropping conflicting ones, and returns the last index known
-   * to agree with the leader; undefined if the logs differ at `prevIndex` already.
-   * The entries must be contiguous and must not contradict a committed one: see `firstConflict`.
+   * Appends a leader's entries after `prev`, and drops the local entries that conflict with them. The entries must be
+   * contiguous and must not contradict a committed entry.
+   * @returns the last index known to match the leader's log, or undefined if the logs already differ at `prev`
    */
   maybeAppend(prev: { readonly index: number; readonly term: number }, entries: readonly Entry[]): number | undefined {
     if (!this.matches(prev.index, prev.term)) return undefined;
@@ -218,8 +217,8 @@ export class RaftLog {
   }
 
   /**
-   * The disk has everything up to (index, term). Ignored if the entry was replaced in the meantime: its replacement is
-   * not durable, and is still unstable.
+   * Records that the log is durable up to (index, term). The call is ignored if that entry was replaced during the
+   * write, because its replacement has not been written yet.
    */
   stableTo(index: number, term: number): void {
     if (index > this.#durable && this.matches(index, term)) this.#durable = index;
@@ -263,7 +262,7 @@ export class RaftLog {
     if (done > 0) this.#batches.splice(0, done);
   }
 
-  /** A configuration change that is committed here but not yet applied. */
+  /** Whether the log has a configuration change that is committed but not yet applied. */
   hasUnappliedConfChange(): boolean {
     const from = Math.max(this.#applied, this.#baseIndex);
     for (let index = from + 1; index <= this.#committed; index++) {

@@ -28,7 +28,7 @@ export function isMember(membership: Membership, id: bigint): boolean {
   return isVoter(membership, id) || membership.learners.has(id);
 }
 
-/** Ascending, so that messages are sent in the same order on every run. */
+/** Lists the voters in ascending order, so that messages are sent in the same order on every run. */
 export function listVoters(membership: Membership): bigint[] {
   return sorted(new Set([...membership.voters, ...membership.votersOutgoing]));
 }
@@ -51,7 +51,7 @@ export function membershipFrom(state: ConfState): Membership {
 /** Cache of `toConfState`: it is called for every applied entry, and memberships change rarely. */
 const confStates = new WeakMap<Membership, ConfState>();
 
-/** With ascending identifiers, as etcd writes them. */
+/** Converts a membership to its stored form. The ids are in ascending order, as etcd writes them. */
 export function toConfState(membership: Membership): ConfState {
   let state = confStates.get(membership);
   if (state === undefined) {

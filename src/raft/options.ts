@@ -31,9 +31,9 @@ export interface RaftOptions {
    */
   readonly stepDownOnRemoval?: boolean;
   /**
-   * A new commit index alone is not sent at once to a follower that does not wait for it: it goes with the next append,
-   * or when the caller requests it (`RaftNode.owesCommit`, `sendCommit`). Halves the messages of a leader that has one
-   * client.
+   * Avoids appends that carry only a new commit index, unless the follower is waiting for it. The index is sent with
+   * the next append instead, or when the caller requests it (`RaftNode.owesCommit`, `sendCommit`). This halves the
+   * messages of a leader that has one client.
    * @default false, as etcd
    */
   readonly lazyCommit?: boolean;

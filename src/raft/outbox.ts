@@ -6,7 +6,7 @@ export type Draft = Pick<Message, "type" | "to"> & Partial<Message>;
 const noEntries: Message["entries"] = [];
 const noMessages: readonly Message[] = [];
 
-/** Every message has the same shape, with all fields present. */
+/** Fills in the fields that the draft omits, so that every message has the same shape. */
 export function messageFrom(draft: Draft, from: bigint, term: number): Message {
   return {
     type: draft.type,
@@ -24,7 +24,7 @@ export function messageFrom(draft: Draft, from: bigint, term: number): Message {
   };
 }
 
-/** Requests forwarded to the leader: they promise nothing on behalf of this member. */
+/** Requests that are forwarded to the leader. They say nothing about this member's state, so they need no sync. */
 const forwarded: ReadonlySet<number> = new Set<number>([
   MessageType.prop,
   MessageType.readIndex,
@@ -67,7 +67,6 @@ export class Outbox {
     return this.#afterSync.length > 0;
   }
 
-  /** The returned array does not grow any more. */
   takeBeforeSync(): readonly Message[] {
     if (this.#beforeSync.length === 0) return noMessages;
     const messages = this.#beforeSync;
@@ -75,7 +74,6 @@ export class Outbox {
     return messages;
   }
 
-  /** The returned array does not grow any more. */
   takeAfterSync(): readonly Message[] {
     if (this.#afterSync.length === 0) return noMessages;
     const messages = this.#afterSync;

@@ -11,15 +11,15 @@ export interface PersistedState {
   readonly hardState: HardState;
   /** The configuration at `applied`: that of the snapshot, and of the changes applied since. */
   readonly confState: ConfState;
-  /** undefined: the log begins at index 1. */
+  /** The snapshot that the log follows, or undefined if the log begins at index 1. */
   readonly snapshot: Snapshot | undefined;
   /** The entries after the snapshot, without a gap. */
   readonly entries: readonly Entry[];
-  /** The state machine has the entries up to here; 0: none. They are not handed out again. */
+  /** The last index that the state machine has applied, or 0. Entries up to it are not handed out again. */
   readonly applied: number;
 }
 
-/** A member that has never run. */
+/** The hard state of a member that has never run. */
 export const emptyHardState: HardState = { term: 0, vote: 0n, commit: 0 };
 
 /** @throws {RaftError} `corruptState` if the parts contradict one another. */

@@ -19,11 +19,11 @@ export class Progress {
   #next: number;
   #state: ProgressState = { kind: "probe", paused: false };
   readonly #limits: InflightsLimits;
-  /** Heard from since the last check-quorum round. */
+  /** Whether the member has responded since the last check-quorum round. */
   recentActive = false;
   /** The highest commit index sent to the follower; an append without entries is worth sending only above it. */
   sentCommit = 0;
-  /** The follower waits for the commit index up to here: for its own proposal, or for the index of a read. */
+  /** The commit index that the follower needs in order to complete a proposal or read that it has forwarded. */
   awaitedCommit = 0;
 
   constructor(next: number, limits: InflightsLimits) {
@@ -43,7 +43,7 @@ export class Progress {
     return this.#state;
   }
 
-  /** Nothing may be sent for now. */
+  /** Whether appends must wait, because the window is full or a probe or snapshot is outstanding. */
   get paused(): boolean {
     const state = this.#state;
     if (state.kind === "replicate") return state.inflights.full;
@@ -51,8 +51,8 @@ export class Progress {
   }
 
   /**
-   * After sending a snapshot the follower is assumed to have it, so that a lost acknowledgement does not cost another
-   * one.
+   * Switches to probing. If a snapshot was sent, probing starts after its index, so that a lost acknowledgement does
+   * not cause a second snapshot.
    */
   becomeProbe(): void {
     const pending = this.#state.kind === "snapshot" ? this.#state.pendingIndex : 0;

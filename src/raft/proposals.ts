@@ -19,9 +19,9 @@ export type DropReason =
   | "notJoint";
 
 export type ProposeResult =
-  /** In this leader's log. It is committed once an entry with this term is committed at this index. */
+  /** The entry is in this leader's log. The proposal succeeds if an entry with this term is committed at this index. */
   | { readonly kind: "accepted"; readonly index: number; readonly term: number }
-  /** Sent to the leader, which may still drop it: the proposer needs its own timeout. */
+  /** The proposal was sent to the leader, which may still drop it. The proposer needs its own timeout. */
   | { readonly kind: "forwarded"; readonly to: bigint }
   /** Nothing happened; the caller may try again. */
   | { readonly kind: "dropped"; readonly reason: DropReason };
@@ -40,7 +40,7 @@ const drops: { readonly [reason in DropReason]: ProposeResult } = {
   notJoint: dropped("notJoint"),
 };
 
-/** Handles a proposal of this member's own caller; `isLeaveJoint` only matters for configuration changes. */
+/** An entry that has no index and term yet. `isLeaveJoint` only matters for configuration changes. */
 interface ProposedEntry {
   readonly type: EntryType;
   readonly data: Buffer;
@@ -109,7 +109,7 @@ export function maybeLeaveJoint(core: Core, leader: LeaderState): void {
   if (result.kind === "accepted") core.info("leaving the joint configuration");
 }
 
-/** Committed entries of this term make room for new proposals. */
+/** Subtracts committed entries of this term from `uncommittedBytes`, which makes room for new proposals. */
 export function releaseUncommitted(core: Core, entries: readonly Entry[]): void {
   const { role } = core;
   if (role.kind !== "leader") return;
@@ -122,7 +122,10 @@ export function normal(data: Buffer): ProposedEntry {
   return { type: EntryType.normal, data, isLeaveJoint: false };
 }
 
-/** At most one change is in the log but not applied: two could produce disjoint majorities (raft thesis 4.1). */
+/**
+ * Returns why a configuration change cannot be proposed now, if there is a reason. At most one change may be unapplied
+ * at a time, because two could produce disjoint majorities (raft thesis 4.1).
+ */
 function confChangeRejection(
   core: Core,
   leader: LeaderState,

@@ -35,7 +35,7 @@ export function majorityVote(voters: ReadonlySet<bigint>, ballotOf: (id: bigint)
   return granted + missing >= needed ? "pending" : "lost";
 }
 
-/** Both halves must win; one lost half loses the vote. */
+/** A vote is won with majorities of both the incoming and the outgoing voters, and lost if it fails in either set. */
 export function quorumVote(membership: Membership, ballotOf: (id: bigint) => boolean | undefined): VoteResult {
   const incoming = majorityVote(membership.voters, ballotOf);
   const outgoing = majorityVote(membership.votersOutgoing, ballotOf);

@@ -36,9 +36,10 @@ export type ReadIndexResult =
   | "dropped";
 
 /**
- * One member's consensus: inputs in (`tick`, `step`, `propose` ...), decisions out (`ready`). Synchronous, without IO,
- * clock or randomness of its own. After any number of inputs the caller takes `ready()` while `hasReady()`; `Ready`
- * describes what the caller must do with it.
+ * The raft state machine of one member. It is synchronous, and has no IO, clock or randomness of its own.
+ *
+ * The caller passes in any number of inputs (`tick`, `step`, `propose` and others), and then calls `ready()` as long as
+ * `hasReady()` is true. `Ready` describes what the caller must write, send and apply.
  */
 export class RaftNode {
   readonly #core: Core;
@@ -71,7 +72,7 @@ export class RaftNode {
     return this.#core.term;
   }
 
-  /** The leader of this term; 0n: unknown. */
+  /** The leader of this term, or 0n if it is not known. */
   get leader(): bigint {
     return this.#core.leader;
   }
@@ -88,12 +89,12 @@ export class RaftNode {
     return this.#core.log.committed;
   }
 
-  /** Other members have committed entries that are not on this member's disk yet. */
+  /** Whether a quorum of other members has committed entries that are not on this member's disk yet. */
   get isOvertaken(): boolean {
     return this.#core.log.committed > this.#core.log.durable;
   }
 
-  /** Data of the entries that are not on this member's disk yet. It takes time in proportion to their number. */
+  /** The data size of the entries that are not on this member's disk yet. The cost is linear in their number. */
   get unwrittenBytes(): number {
     return this.#core.log.unstable().reduce((sum, { data }) => sum + data.length, 0);
   }
@@ -166,7 +167,10 @@ export class RaftNode {
     return proposeHere(this.#core, normal(data));
   }
 
-  /** `encoded`: the same change as the data of its entry. At most one change may be pending. */
+  /**
+   * Proposes a configuration change. At most one change may be pending.
+   * @param encoded - the serialized `change`, which becomes the data of the entry
+   */
   proposeConfChange(change: ConfChange | ConfChangeV2, encoded: Buffer): ProposeResult {
     const type = "changes" in change ? EntryType.confChangeV2 : EntryType.confChange;
     const isLeaveJoint = leavesJoint(asConfChangeV2(change));
@@ -193,7 +197,8 @@ export class RaftNode {
   }
 
   /**
-   * Asks the leader, on any member, to transfer leadership to the voter `target`. May fail silently: watch the leader.
+   * Asks the leader to transfer leadership to the voter `target`. A follower forwards the request. No failure is
+   * reported, so the caller must check whether `leader` changes.
    */
   transferLeader(target: bigint): void {
     const core = this.#core;
@@ -270,14 +275,12 @@ export class RaftNode {
     return statusOf(this.#core);
   }
 
-  /** The current configuration: that of the last applied change. */
+  /** The configuration that results from the last applied configuration change. */
   confState(): ConfState {
     return toConfState(this.#core.membership);
   }
 
-  /**
-   * Makes `snapshot` the one to send to followers that the log cannot serve. Its index must be applied and in the log.
-   */
+  /** Sets the snapshot for followers that need compacted entries. Its index must be applied and in the log. */
   recordSnapshot(snapshot: Snapshot): void {
     const { index, term } = snapshot.metadata;
     assert(index <= this.#core.log.applying, "a snapshot holds only what was applied");

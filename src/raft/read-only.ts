@@ -39,7 +39,7 @@ export class ReadOnlyQueue {
     this.#lastContext = request.context;
   }
 
-  /** The context to send with heartbeats: the newest one, which covers all before it. */
+  /** The context of the newest read, to be sent with heartbeats. Confirming it confirms all earlier reads too. */
   lastContext(): Buffer | undefined {
     return this.#pending.size === 0 ? undefined : this.#lastContext;
   }

@@ -36,7 +36,10 @@ export function acknowledgeReads(
   for (const { request, index } of confirmed) respond(core, leader, { request, index });
 }
 
-/** A follower that gets a read index learns at once that it is committed. */
+/**
+ * Returns the read index to the requester. A follower cannot serve the read until it knows that the index is committed,
+ * so a broadcast is scheduled if it has not been sent that commit index yet.
+ */
 function respond(core: Core, leader: LeaderState, { request, index }: ConfirmedRead): void {
   core.respondToRead(request, index);
   const progress = leader.progress.get(request.from);

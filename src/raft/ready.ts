@@ -5,7 +5,7 @@ import { broadcastAppend, broadcastPending } from "./replication.ts";
 import type { Entry, HardState, Message, Role, Snapshot } from "./types.ts";
 
 export interface SoftState {
-  /** 0n: unknown. */
+  /** The id of the current leader, or 0n if no leader is known. */
   readonly leader: bigint;
   readonly role: Role;
 }
@@ -27,28 +27,29 @@ export interface SoftState {
  * the state machine is first replaced by it (and `applied` called with its index).
  */
 export interface Ready {
-  /** undefined: unchanged since the last Ready. */
+  /** The new leader and role, or undefined if neither has changed since the last Ready. */
   readonly softState: SoftState | undefined;
   /**
-   * undefined: unchanged since the last one handed out. A new commit index alone does not cause a write, since it can
-   * be learned again: it goes with the next write or the next tick.
+   * The hard state to write, if any. A new commit index alone does not cause an immediate write, because the member can
+   * learn it again after a crash. It is included in the next write, or written after the next tick.
    */
   readonly hardState: HardState | undefined;
-  /** To append to the log on disk, replacing everything stored at or after entries[0].index. */
+  /** The entries to append to the log on disk. They replace everything stored at or after entries[0].index. */
   readonly entries: readonly Entry[];
-  /** From the leader: replaces log and state machine. Written before `entries`. */
+  /** A snapshot from the leader that replaces the log and the state machine. It must be written before `entries`. */
   readonly snapshot: Snapshot | undefined;
-  /** Appends and heartbeats of a leader, forwarded requests: valid even if the local disk fails. */
+  /** Messages that stay valid even if the local write fails, such as appends, heartbeats and forwarded requests. */
   readonly messagesBeforeSync: readonly Message[];
-  /** Votes and acknowledgements: promises that require durable state. */
+  /** Messages that may be sent only after the write is durable, such as votes and acknowledgements of entries. */
   readonly messages: readonly Message[];
   /**
-   * Stored by a quorum and durable here; never entries of this Ready's own write. Bounded batches, no gaps, no repeats.
+   * The next entries to apply, in batches of limited size without gaps or repeats. They are committed and locally
+   * durable, so they never overlap with `entries`.
    */
   readonly committed: readonly Entry[];
   /** Reads that may be served once their index is applied. */
   readonly readStates: readonly ReadState[];
-  /** Entries, a snapshot, a new term or vote: the write must be synced. A commit index alone need not be. */
+  /** True if the write has entries, a snapshot, or a new term or vote. A new commit index alone needs no sync. */
   readonly mustSync: boolean;
 }
 

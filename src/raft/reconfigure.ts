@@ -28,7 +28,7 @@ function reconfigureLeader(core: Core, leader: LeaderState): void {
     if (core.settings.stepDownOnRemoval) becomeFollower(core, core.term, noMember);
     return;
   }
-  // Fewer members may mean a smaller quorum, which has stored more.
+  // The quorum may be smaller now, so that more entries count as committed.
   maybeCommit(core, leader);
   leader.broadcastDue = true;
   const transfereeVotes = membership.voters.has(leader.transferee) || membership.votersOutgoing.has(leader.transferee);

@@ -27,7 +27,7 @@ export function broadcastAppend(core: Core, leader: LeaderState): void {
   }
 }
 
-/** The follower has entries that it does not know to be committed. */
+/** Whether the follower was sent committed entries, but not yet a commit index that covers them. */
 function hasUnsentCommit(core: Core, progress: Progress): boolean {
   return Math.min(core.log.committed, progress.next - 1) > progress.sentCommit;
 }

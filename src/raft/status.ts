@@ -4,18 +4,18 @@ import type { Role } from "./types.ts";
 /** What a leader knows of one member. */
 export interface FollowerStatus {
   readonly id: bigint;
-  /** Last entry known to be durable there. */
+  /** The last index known to be durable on that member. */
   readonly match: number;
   /** Next entry to send. */
   readonly next: number;
   readonly state: "probe" | "replicate" | "snapshot";
   readonly isLearner: boolean;
-  /** Heard from since the last check-quorum round. */
+  /** Whether the member has responded since the last check-quorum round. */
   readonly recentActive: boolean;
   readonly paused: boolean;
   /** Appends sent and not acknowledged. */
   readonly inflightMessages: number;
-  /** Index of the snapshot being sent; 0: none. */
+  /** The index of the snapshot being sent, or 0 if there is none. */
   readonly pendingSnapshotIndex: number;
 }
 
@@ -24,11 +24,11 @@ export interface RaftStatus {
   readonly role: Role;
   readonly term: number;
   readonly vote: bigint;
-  /** 0n: unknown. */
+  /** The id of the current leader, or 0n if no leader is known. */
   readonly leader: bigint;
   readonly committed: number;
   readonly applied: number;
-  /** The target of a leadership transfer; 0n: none. */
+  /** The target of the leadership transfer in progress, or 0n if there is none. */
   readonly transferee: bigint;
   /** Every member as the leader sees it, itself included; empty on other members. */
   readonly followers: readonly FollowerStatus[];

@@ -130,7 +130,10 @@ function handleOlderTerm(core: Core, message: Message): void {
   }
 }
 
-/** Raft paper 5.2 and 5.4.1. Learners vote too: one may have been promoted without knowing it yet. */
+/**
+ * Grants or rejects a vote or pre-vote (raft paper 5.2 and 5.4.1). Learners vote too, because a learner may have been
+ * promoted without knowing it yet.
+ */
 function handleVoteRequest(core: Core, message: Message): void {
   const { type, from, term } = message;
   const isPreVote = type === MessageType.preVote;

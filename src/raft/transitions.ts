@@ -41,7 +41,10 @@ export function becomeCandidate(core: Core): void {
   core.info("became candidate");
 }
 
-/** Also appends the empty entry that lets the leader commit, and so learn the commit index, in its term (5.4.2, 8). */
+/**
+ * Makes an elected candidate the leader, and appends an empty entry. A leader learns which earlier entries are
+ * committed only by committing an entry of its own term (raft paper 5.4.2 and 8).
+ */
 export function becomeLeader(core: Core): void {
   assert(core.role.kind === "candidate", "only an elected candidate leads");
   reset(core, core.term);

@@ -1,7 +1,7 @@
 // The messages and records of raft, with the same fields as etcd's raftpb, so that a generated codec's objects fit here
 // without conversion. Identifiers are bigint (0n: none); terms and indexes are integers below 2^53 (0: none).
 
-/** No member: an unknown leader, an unused vote, a local request. */
+/** The id that stands for an unknown leader, a vote that was not cast, or the sender of a local request. */
 export const noMember = 0n;
 
 export const EntryType = { normal: 0, confChange: 1, confChangeV2: 2 } as const;
@@ -52,7 +52,7 @@ export interface Entry {
   readonly term: number;
   readonly index: number;
   readonly type: EntryType;
-  /** Owned by the log once proposed: it must not be modified. Empty: a leader's first entry of its term. */
+  /** The data must not be modified once it is proposed. It is empty in a leader's first entry of its term. */
   readonly data: Buffer;
 }
 
@@ -99,7 +99,7 @@ export interface Message {
   readonly context: Buffer | undefined;
 }
 
-/** A decoded message: on the wire empty data and absent data are the same. `RaftNode.step` fills it in. */
+/** A message as decoded from the wire, where empty data may be absent. `RaftNode.step` substitutes empty buffers. */
 export interface ReceivedMessage extends Omit<Message, "entries" | "snapshot"> {
   readonly entries: readonly ReceivedEntry[];
   readonly snapshot: ReceivedSnapshot | undefined;
@@ -115,7 +115,7 @@ interface ReceivedSnapshot extends Omit<Snapshot, "data"> {
 
 export interface ConfChangeSingle {
   readonly type: ConfChangeType;
-  /** 0n: a change that was rejected after it was committed; it has no effect. */
+  /** The affected member. 0n marks a change that was rejected after it was committed, and has no effect. */
   readonly nodeId: bigint;
 }
 
@@ -126,7 +126,7 @@ export interface ConfChange extends ConfChangeSingle {
 
 export interface ConfChangeV2 {
   readonly transition: ConfChangeTransition;
-  /** Empty: leave the joint configuration. */
+  /** An empty list, with the automatic transition, leaves the joint configuration. */
   readonly changes: readonly ConfChangeSingle[];
   readonly context: Buffer | undefined;
 }
