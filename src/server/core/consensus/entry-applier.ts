@@ -21,8 +21,8 @@ const { AlarmType } = etcdserverpb;
 /** Handles configuration changes and the effects of applied entries. */
 interface ApplierHooks {
   /**
-   * A ConfChange or ConfChangeV2; `isNew` is false if the backend already contains its effect. Returns the result for
-   * the proposer; throws an EtcdError to reject it.
+   * Applies a ConfChange or ConfChangeV2; `isNew` is false if the backend already contains its effect. Returns the
+   * result for the proposer; throws an EtcdError to reject it.
    */
   confChange(entry: Entry, isNew: boolean): unknown;
   /** Everything up to `index` is applied; called once per slice. */
@@ -33,7 +33,7 @@ interface ApplierHooks {
   compacted(): void;
   /** State may be damaged: the member must stop. */
   failed(error: unknown): void;
-  /** One request was applied in this time. */
+  /** Reports how long it took to apply one request. */
   took(request: InternalRaftRequest, durationMs: number, rejection: EtcdError | undefined): void;
 }
 
@@ -47,7 +47,7 @@ interface ApplierDeps {
   hashPassword(password: string): Promise<string>;
   /** Entries up to here are already in the backend: only configuration changes are applied again. */
   readonly consistentIndex: number;
-  /** Entries up to here are never passed in. */
+  /** The index at which the applier starts. The first enqueued entry must directly follow it. */
   readonly appliedIndex: number;
   /** Maximum size of unwritten changes; above it applying waits for the disk. */
   readonly backendBacklogBytesMax: number;
@@ -56,7 +56,7 @@ interface ApplierDeps {
 /** An entry that is being applied. */
 interface PendingEntry {
   readonly entry: Entry;
-  /** undefined for a configuration change, an empty entry, and one that the store already contains. */
+  /** The decoded request. It is undefined for configuration changes, empty entries and entries already in the store. */
   readonly content: EntryContent | undefined;
   /** The proposal of the client that waits for it on this member. */
   readonly proposal: Proposal | undefined;
@@ -116,8 +116,8 @@ export class EntryApplier {
   }
 
   /**
-   * Calls `replace` while no entry is being applied, to replace the current state by the one after the entry at
-   * `index`. Waiting entries up to it are dropped. Rejects like `replace`, or if the applier stops before.
+   * Calls `replace` between two entries, to install the state as of `index`. Queued entries up to that index are
+   * dropped. The promise rejects if `replace` fails or the applier stops first.
    */
   replaceState(
     { index, term }: { readonly index: number; readonly term: number },
@@ -132,10 +132,7 @@ export class EntryApplier {
     return done.promise;
   }
 
-  /**
-   * Starts no further entry. Resolves when none is partly applied: everything applied so far may go to disk, but half
-   * an entry must not.
-   */
+  /** Stops applying entries. Resolves once no entry is partly applied, so that the backend can be committed safely. */
   stop(): Promise<void> {
     this.#stopped = true;
     this.#replacement?.done.reject(etcdError("Stopped"));
@@ -153,7 +150,7 @@ export class EntryApplier {
     this.#deps.hooks.failed(error);
   }
 
-  /** Runs synchronously up to the first wait, which is rarely necessary. */
+  /** Works through the queue. It runs synchronously until it has to wait, which most batches never do. */
   async #slices(): Promise<void> {
     const { clock, state } = this.#deps;
     let sliceStartMs = clock.monotonicMs();
@@ -175,7 +172,7 @@ export class EntryApplier {
         const rest = this.#apply(entry, content);
         if (rest !== undefined) await rest;
       } catch (cause) {
-        // At once: no commit may start with a part of the entry.
+        // Report the failure synchronously, before a backend commit can start with the partly applied entry.
         this.#fail(new ApplyError(describeEntry(entry, content), cause));
         return;
       }
@@ -189,7 +186,7 @@ export class EntryApplier {
       }
     }
     this.#endSlice();
-    // In the same tick as the check of the queue: entries that arrive from now on start a new run.
+    // The flag is cleared in the same tick as the last check of the queue, so any later entry starts a new run.
     this.#running = false;
   }
 
@@ -216,7 +213,10 @@ export class EntryApplier {
     done.resolve();
   }
 
-  /** Members of 3.4 send passwords in plaintext. @returns undefined if the entry has none */
+  /**
+   * Replaces a plaintext password, as members of 3.4 propose it, by its hash.
+   * @returns undefined if the entry has no plaintext password
+   */
   #hashPassword(content: EntryContent | undefined): Promise<EntryContent> | undefined {
     if (content?.kind !== "v3") return undefined;
     const password = findPlaintextPassword(content.request);
@@ -239,8 +239,9 @@ export class EntryApplier {
   }
 
   /**
-   * The backend is held until the last step. If a step fails it stays held: the partial entry must not be committed.
-   * Its records go to their files meanwhile, so that its memory does not depend on what it writes.
+   * Runs the remaining steps of a long entry. Backend commits are blocked (`hold`) until the last step, and stay
+   * blocked if a step fails, because a partial entry must never be committed. The entry's records are spilled to disk
+   * meanwhile, so that memory use does not grow with the amount written.
    */
   async #applyRest(taken: PendingEntry, unfinished: Unfinished): Promise<void> {
     const { clock, logger, state } = this.#deps;
@@ -249,7 +250,8 @@ export class EntryApplier {
     // Report the earlier entries as applied.
     this.#endSlice();
     let warnAtMs = clock.monotonicMs() + longEntryMs;
-    // Pinned until the read succeeds: otherwise each load could evict the pages of the one before, forever.
+    // Loaded pages stay pinned until the read succeeds. Otherwise each load could evict the pages of the previous load,
+    // and the read would never finish.
     const pages: PageLease[] = [];
     const spillBytes = Math.min(entrySpillBytes, this.#deps.backendBacklogBytesMax);
     let spillAtBytes = spillBytes;
@@ -289,13 +291,16 @@ export class EntryApplier {
       return;
     }
     this.#countTime(request, result);
-    // An alarm that is already raised is the reason for the rejection, and raises no other.
+    // While the NOSPACE alarm is active, it causes such rejections itself, and need not be raised again.
     const isNewAlarm = !state.alarms.isActive(AlarmType.NOSPACE);
     if (result.kind === "NoSpace" && isNewAlarm) hooks.spaceExhausted();
     proposal?.reject(result);
   }
 
-  /** Whenever the event loop runs, the changes in the backend belong to entries <= applied, unless it is held. */
+  /**
+   * Records and reports the applied index. It must run before the applier yields: unless the backend is held, a commit
+   * may then start, and its consistent index must cover all of its changes.
+   */
   #endSlice(): void {
     if (this.#at === 0) return;
     const { state } = this.#deps;
@@ -351,7 +356,7 @@ export class EntryApplier {
     return result;
   }
 
-  /** Reads the clock once per entry: the end of this one is the start of the next one. */
+  /** Reports the duration of an entry. Its end time is the next entry's start time, which saves a clock read. */
   #countTime(request: InternalRaftRequest | undefined, rejection: EtcdError | undefined): void {
     const startMs = this.#nowMs;
     this.#nowMs = this.#deps.clock.monotonicMs();
@@ -372,7 +377,7 @@ function toRejection(error: unknown): EtcdError {
   throw error;
 }
 
-/** The id from the entry's proposer; 0n for a joint change, which nobody waits for. */
+/** Returns the request id in an entry. It is 0n for a ConfChangeV2, for which no proposal waits. */
 function findRequestId({ type, data }: Entry, content: EntryContent | undefined): bigint {
   if (type === EntryType.confChange) return ConfChange.decode(data).id;
   if (content === undefined) return 0n;

@@ -17,7 +17,7 @@ export class LeaderWatch {
     this.#clock = clock;
   }
 
-  /** 0n: unknown. */
+  /** The id of the current leader, or 0n if no leader is known. */
   get leader(): bigint {
     return this.#leader();
   }
@@ -32,7 +32,10 @@ export class LeaderWatch {
     for (const waiter of [...this.#waiting]) waiter.stop();
   }
 
-  /** True once there is a suitable leader, false after a timeout. @throws {EtcdError} Stopped */
+  /**
+   * Resolves to true once `isWanted` accepts the leader, or to false after `withinMs`.
+   * @throws {EtcdError} Stopped
+   */
   until(isWanted: (leader: bigint) => boolean, withinMs: number): Promise<boolean> {
     if (this.#stopped) return Promise.reject(etcdError("Stopped"));
     if (isWanted(this.leader)) return Promise.resolve(true);

@@ -5,11 +5,11 @@ import { leaderlessRequestsMax, pendingProposalBytesMax, pendingProposalsMax } f
 
 /** A pending request from one of this member's clients. */
 export interface Proposal {
-  /** Unique in the cluster, and part of the entry: identifies an entry that was proposed through the leader. */
+  /** The request id, which is unique in the cluster. It is stored in the entry to identify a forwarded proposal. */
   readonly id: bigint;
   /** Data of the entry. */
   readonly data: Buffer;
-  /** Must not be forwarded to another leader. */
+  /** If true, the proposal is valid only while this member leads, and must not be forwarded. */
   readonly asLeader: boolean;
   readonly startedMs: MonotonicMs;
   readonly deadlineMs: MonotonicMs;
@@ -25,9 +25,9 @@ interface Logged {
 
 interface ProposalsOptions {
   readonly clock: Clock;
-  /** The error for a request, started at this time, that timed out. */
+  /** Creates the error for a request that began at `startedMs` and has timed out. */
   timeoutError(startedMs: MonotonicMs): EtcdError;
-  /** The proposal's entry will never be committed: another one has replaced it. It may be proposed again. */
+  /** Called when a different entry was committed at the proposal's index. It is then safe to propose it again. */
   lost(proposal: Proposal): void;
 }
 
@@ -47,7 +47,7 @@ export class Proposals {
   readonly #byId = new TransientMap<bigint, Proposal>();
   /** Proposals forwarded to the leader of `term`, which has since been lost. */
   #orphans: { readonly term: number; readonly proposals: ReadonlySet<Proposal> } | undefined;
-  /** Not sent to any leader yet. */
+  /** Proposals that no leader has accepted or been sent yet. */
   #leaderless = new Set<Proposal>();
   #bytes = 0;
   #failed = 0;
@@ -104,7 +104,10 @@ export class Proposals {
     return waiting;
   }
 
-  /** The proposal of this leader's committed entry; the caller must settle it. */
+  /**
+   * Removes and returns the proposal that this member logged as `entry`. The caller must settle it. A proposal with the
+   * same index but another term was overwritten, and is reported as lost.
+   */
   take(entry: { readonly index: number; readonly term: number }): Proposal | undefined {
     const logged = this.#byIndex.get(entry.index);
     if (logged === undefined) return undefined;
@@ -129,15 +132,15 @@ export class Proposals {
     return proposal;
   }
 
-  /** The leader of `term` is lost, and with it any forwarded proposals that it had not replicated. */
+  /** Remembers the proposals that were forwarded to the lost leader of `term`, so that `appliedTerm` can fail them. */
   leaderGone(term: number): void {
     if (this.#byId.size > 0) this.#orphans = { term, proposals: new Set(this.#byId.values()) };
   }
 
   /**
-   * An entry of `term` is applied, and so is everything that earlier terms left in the log. Requests to a lost leader
-   * fail now instead of at their deadline, as a response is unlikely. Whether such a request was executed is unknown,
-   * so it is not proposed again.
+   * Called when an entry of `term` has been applied, and with it all surviving entries of earlier terms. A proposal
+   * that was forwarded to an earlier leader and still waits is unlikely to complete, so it fails before its deadline.
+   * It is not proposed again, because its outcome is unknown.
    */
   appliedTerm(term: number): void {
     const orphans = this.#orphans;

@@ -55,9 +55,9 @@ export class Proposer {
   }
 
   /**
-   * A request that a leader makes as leader: it may only enter this member's own log. A deposed leader's entry there is
-   * never committed, while another leader would accept it like a client's request.
-   * @throws {EtcdError} also NotLeader
+   * Proposes a request that is valid only while this member leads. It is never forwarded, because the new leader would
+   * accept a deposed leader's stale decision like any client request.
+   * @throws {EtcdError} NotLeader, or the errors of `request`
    */
   requestAsLeader<Requested extends Fields>(
     fields: Requested,
@@ -82,7 +82,7 @@ export class Proposer {
       if (!(cause instanceof ProtobufError)) throw cause;
       return Promise.reject(etcdError("RequestTooLarge", { cause }));
     }
-    // The limit is for clients. Without these requests, a member would never become ready.
+    // The size limit is meant for clients. These internal requests are exempt, as a member needs them to become ready.
     const isOwn = (): boolean => "clusterVersionSet" in fields || "clusterMemberAttrSet" in fields;
     if (data.length > requestBytesMax && !isOwn()) return Promise.reject(etcdError("RequestTooLarge"));
     const propose = (raft: RaftNode) => raft.propose(data);
@@ -113,7 +113,7 @@ export class Proposer {
     for (const proposal of this.#deps.proposals.takeLeaderless()) this.#propose(proposal);
   }
 
-  /** Another entry was committed in place of the proposal's: it had no effect, and never will. */
+  /** Retries a proposal whose entry was overwritten. That is safe because the entry can never be applied. */
   lost(proposal: Proposal): void {
     this.#deps.clock.soon(() => {
       if (this.#stopped) proposal.reject(etcdError("Stopped"));
@@ -137,7 +137,7 @@ export class Proposer {
       }
       const startedMs = clock.monotonicMs();
       const timer = kind && timers.find(kind);
-      // Without a spread, which V8 makes slow in a literal with methods.
+      // The fields are copied one by one, because V8 is slow at a spread in an object literal with methods.
       this.#propose({
         id: fields.id,
         data: fields.data,
@@ -204,7 +204,7 @@ export class Proposer {
       case "notJoint":
         proposal.reject(etcdError("Unhealthy"));
         return;
-      // Only one configuration change at a time.
+      // In these cases the proposal waits for a retry. Raft accepts only one configuration change at a time.
       case "confChangePending":
       case "joint":
       case "noLeader":

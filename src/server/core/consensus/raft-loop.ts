@@ -20,11 +20,11 @@ interface RaftLoopOutputs {
   /** Sends a message with a snapshot. The result must be reported to the raft node in any case. */
   sendSnapshot(message: Message): void;
   /**
-   * Makes a snapshot from the leader durable, and its snapshot record in the WAL; the commit index that covers it
-   * follows. Called again, like `restoreSnapshot`, if the disk was full.
+   * Durably saves a snapshot from the leader and its record in the WAL. The loop then writes the commit index that
+   * covers it. If the disk was full, this method and `restoreSnapshot` may be called again.
    */
   saveSnapshot(snapshot: Snapshot): Promise<void>;
-  /** Replaces the state by a durable snapshot; no later entry is committed before. */
+  /** Replaces the state by a durable snapshot. The applier receives no later entry until this has finished. */
   restoreSnapshot(snapshot: Snapshot): Promise<void>;
   /** Receives the committed entries in order, without gaps or repeats. */
   readonly applier: Pick<EntryApplier, "enqueue">;
@@ -32,7 +32,8 @@ interface RaftLoopOutputs {
   readonly barrier: Pick<ReadBarrier, "confirmed">;
   roleChanged(state: SoftState): void;
   /**
-   * The disk is full, or (undefined) has free space again. Nothing is acknowledged meanwhile; earlier entries are safe.
+   * Called with an error when the disk is full, and with undefined when it has space again. No new entry is
+   * acknowledged in between, and earlier entries stay intact.
    */
   diskFull(error: Error | undefined): void;
   /** The WAL cannot be trusted any more: nothing will be acknowledged until a restart. */
@@ -89,8 +90,8 @@ export class RaftLoop {
   }
 
   /**
-   * Number of the write in flight, which stays the same for retries; undefined if there is none. Everything that
-   * reached the raft node before it began is in it, or in an earlier one.
+   * The sequence number of the write in flight, or undefined if there is none. A retry keeps the number. Everything
+   * that reached the raft node before the write began is part of this write or an earlier one.
    */
   get writeUnderWay(): number | undefined {
     return this.#isWriting ? this.#writesBegun : undefined;
@@ -106,7 +107,7 @@ export class RaftLoop {
     });
   }
 
-  /** Like `poke`, but within this call: for input that a reader in the same event loop tick must not miss. */
+  /** Like `poke`, but synchronous. Use it for input whose effect a read in the same event loop tick must see. */
   run(): void {
     if (this.#isAlive()) this.#iterate();
   }
@@ -126,8 +127,9 @@ export class RaftLoop {
   #iterate(): void {
     const { raft } = this.#deps;
     const { committedIndex } = raft;
-    // If nothing more is in progress there may be no append for long, and followers' readers would miss the last write.
-    // All followers are notified at once: a client that gets its response from one member may then read from another.
+    // Once the whole log is committed, no further append may carry the commit index for a long time, and reads on
+    // followers would miss the last write. All followers are notified together, because a client may get its response
+    // from one member and then read from another.
     if (committedIndex === raft.lastIndex && committedIndex > this.#broadcastIndex) {
       this.#broadcastIndex = committedIndex;
       raft.sendCommit();
@@ -196,7 +198,10 @@ export class RaftLoop {
     this.#written(ready);
   }
 
-  /** After a crash before the last step the log begins with the snapshot: the next startup completes that step. */
+  /**
+   * Writes a Ready to disk. If the member crashes after a snapshot is logged but before `restoreSnapshot` has replaced
+   * the state, the next startup completes the replacement.
+   */
   async #append({ entries, hardState, snapshot }: Ready): Promise<void> {
     const { wal, clock } = this.#deps;
     if (snapshot !== undefined) await this.#outputs.saveSnapshot(snapshot);
@@ -207,8 +212,8 @@ export class RaftLoop {
       this.#writingSinceMs = undefined;
     }
     if (snapshot === undefined) return;
-    // The WAL's snapshot record is only valid up to the commit index. Otherwise the next startup would find a store
-    // whose voters are not in the log.
+    // A snapshot record in the WAL is valid only if the commit index covers it, so that index must be durable before
+    // the store is replaced. Otherwise the next startup could find a store whose voters are not in the log.
     await wal.sync();
     await this.#outputs.restoreSnapshot(snapshot);
   }

@@ -7,7 +7,7 @@ import type { OpenedLog } from "./opened-log.ts";
 import type { RaftLoop } from "./raft-loop.ts";
 import type { ReadIndexSource } from "./read-barrier.ts";
 
-/** A member's raft node as seen from outside. */
+/** A read-only view of the current state of a member's raft node. */
 export interface RaftView {
   readonly term: number;
   readonly leader: bigint;
@@ -16,7 +16,7 @@ export interface RaftView {
   readonly lastTerm: number;
   readonly committedIndex: number;
   readonly appliedIndex: number;
-  /** The current configuration: that of the last applied change. */
+  /** The configuration that results from the last applied configuration change. */
   readonly confState: ConfState;
 }
 

@@ -12,7 +12,7 @@ export interface ReadIndexSource {
 
 interface Waiter {
   readonly deadlineMs: number;
-  /** False: it needs only the confirmed index. */
+  /** If false, the waiter is resolved as soon as the read index is confirmed, even if it is not applied yet. */
   readonly needsApply: boolean;
   resolve(): void;
   reject(error: Error): void;
@@ -30,7 +30,7 @@ const retryMs = 500;
  * resume in one iteration of the event loop.
  */
 export const waitersMax = 100_000;
-/** Further places for `confirm`, so that a flood of reads cannot make lease renewals fail. */
+/** `confirm` may exceed `waitersMax` by this number, so that a flood of reads cannot make lease renewals fail. */
 const confirmReserve = 20_000;
 
 /**
@@ -60,7 +60,7 @@ export class ReadBarrier {
       readonly clock: Clock;
       readonly timeoutMs: number;
       readonly applied: number;
-      /** Unique in the cluster: identifies the response. */
+      /** Generates the context that matches a response to its round. It must be unique in the cluster. */
       nextId(): bigint;
     },
   ) {
@@ -82,8 +82,8 @@ export class ReadBarrier {
   }
 
   /**
-   * undefined: read at once. Otherwise resolves when the local state is recent enough, or rejects with the client's
-   * error.
+   * Returns undefined if the caller may read at once. Otherwise returns a promise that resolves when the local state is
+   * recent enough, or rejects with an error for the client.
    */
   wait(): Promise<void> | undefined {
     const { leadsAlone, committed } = this.#source;
@@ -139,8 +139,8 @@ export class ReadBarrier {
   }
 
   /**
-   * A round requested from an old leader gets no response: its readers, which have not read anything yet, retry with
-   * the new one. (etcd fails them with "leader changed"; retrying is just as safe.)
+   * Restarts the current round, because the old leader will not respond to it. etcd fails such reads with "leader
+   * changed". Retrying is just as safe, as they have not read anything yet.
    */
   leaderChanged(): void {
     this.#next = [...(this.#round?.waiters ?? []), ...this.#next];

@@ -1,8 +1,8 @@
 import type { Clock, MonotonicMs, Timer } from "../../../platform/base/index.ts";
 
 /**
- * Ticks at a steady rate. Ticks missed while the event loop or the machine was stalled are not replayed: after a pause
- * a member would mistake it for silence of its leader, whose messages are still waiting in a socket.
+ * Ticks at a steady rate. Ticks missed while the event loop or the machine was stalled are not replayed. A burst of
+ * ticks would make a follower time out although its leader's messages are already waiting in a socket.
  */
 export class Ticker {
   readonly #clock: Clock;

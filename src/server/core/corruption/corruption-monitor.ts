@@ -3,9 +3,9 @@ import { CompactionCheck, type CompactionCheckDeps } from "./compaction-check.ts
 import { checkPeriodically, type PeriodicCheckDeps } from "./periodic-check.ts";
 
 interface CorruptionOptions {
-  /** `--experimental-corrupt-check-time`; 0: never. */
+  /** The interval of `--experimental-corrupt-check-time`. 0 disables the check. */
   readonly corruptCheckMs: number;
-  /** `--experimental-compact-hash-check-time`; 0: never. */
+  /** The interval of `--experimental-compact-hash-check-time`. 0 disables the check. */
   readonly compactHashCheckMs: number;
 }
 

@@ -11,8 +11,8 @@ export interface PeriodicCheckDeps extends HashSources {
 }
 
 /**
- * The leader compares its data with the others' (`--experimental-corrupt-check-time`). Its own is hashed before and
- * after the others are queried: they may be behind it, never ahead.
+ * Compares the leader's data with the other members' (`--experimental-corrupt-check-time`). The leader hashes its data
+ * before and after it queries them. No member may report a revision beyond that of the second hash.
  * @returns whether there is a mismatch
  */
 export async function checkPeriodically(deps: PeriodicCheckDeps): Promise<boolean> {

@@ -1,6 +1,6 @@
 import type { Logger } from "../../../platform/base/index.ts";
 
-/** Why writes cannot be persisted, by the component that detected it. */
+/** Tracks why writes cannot be persisted. Each component reports and clears its own error. */
 export class DiskState {
   readonly #logger: Logger;
   readonly #errors = new Map<"log" | "store" | "state", string>();
@@ -25,7 +25,7 @@ export class DiskState {
     this.#logger.error("the disk is full: writes are rejected until space is freed", { part, error: error.message });
   }
 
-  /** State or disk cannot be trusted any more. Permanent. */
+  /** Records that the state or the disk cannot be trusted any more. This error is never cleared. */
   failed(error: unknown): void {
     this.#errors.set("state", error instanceof Error ? error.message : String(error));
   }

@@ -5,7 +5,7 @@ import { applyStallMaxMs, walWriteMaxMs } from "../options/limits.ts";
 export interface WorkInProgress {
   readonly committedIndex: number;
   readonly appliedIndex: number;
-  /** Increases while a long entry is applied. Restarting the member would only start that entry again. */
+  /** Increases while a long entry is applied. That counts as progress, as a restart would only repeat the entry. */
   readonly appliedSteps: number;
   /** When the WAL write in progress began; undefined if there is none. */
   readonly writingSinceMs: MonotonicMs | undefined;

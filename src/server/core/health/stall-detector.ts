@@ -16,7 +16,7 @@ interface StallDetectorDeps {
   /** The voter that should lead instead; undefined while no other one could. */
   readonly successor: bigint | undefined;
   handOver(to: bigint): void;
-  /** For the metric: a transfer was started. */
+  /** Counts a started leadership transfer in the metrics. */
   steppedAside(cause: Cause): void;
 }
 
@@ -29,10 +29,13 @@ type State =
 
 /** The member has recovered once no symptom was seen for this long. */
 export const recoveryMs = 10_000;
-/** Minimum time between two transfers; doubled each time, as the others may not be better. */
+/** The minimum time between two transfers. It doubles with each transfer, as the other members may be just as slow. */
 export const pauseMinMs = 30_000;
 const pauseMaxMs = 600_000;
-/** With this much to write, a healthy disk may be slow too. A write then gets this many election timeouts. */
+/**
+ * Even a healthy disk may be slow with more unwritten bytes than this. The leader then waits `heavyWriteTimeouts`
+ * election timeouts for the write before it transfers leadership.
+ */
 const heavyWriteBytes = 2 * 1024 * 1024;
 const heavyWriteTimeouts = 3;
 
@@ -68,7 +71,7 @@ export class StallDetector {
 
   /**
    * Call this at every tick.
-   * @param nextInMs - expected time until the next call: a later one shows how long the event loop was blocked
+   * @param nextInMs - the expected time until the next call. Any further delay counts as a blocked event loop.
    */
   check(nextInMs: number): void {
     const nowMs = this.#deps.clock.monotonicMs();

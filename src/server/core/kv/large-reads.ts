@@ -9,10 +9,12 @@ import { CompactedError, type HeldHistory, heldStepBytes, type Reading } from ".
 import { PacedReader } from "./paced-reader.ts";
 import { ReadTurns } from "./read-turns.ts";
 
-/** Large responses that are measured or sorted at a time. The others wait, and hold only their requests. */
+/**
+ * The maximum number of large responses that are measured or sorted at once. Waiting reads hold only their requests.
+ */
 export const largeReadsMax = 8;
 
-/** A client that takes a response at its own pace. Without one, all key-values of a result are in memory. */
+/** A client that receives a response at its own pace. A read without a client keeps its whole result in memory. */
 export interface ReadClient extends Cancellable {
   readonly isCancelled: boolean;
   readonly memory: Pick<Reservation, "tryGrow" | "grow" | "shrink" | "isShort">;
@@ -48,18 +50,19 @@ export class LargeReads {
   roomOf(client: ReadClient | undefined): ResponseRoom {
     if (client === undefined) return unlimitedRoom;
     const { memory } = client;
-    // A stored result takes one step's memory, so keeping more is only for speed.
+    // A result that is streamed from the store needs only `heldStepBytes`. Keeping more in memory is an optimization,
+    // which is dropped when memory is short.
     return { memory, keptBytesMax: memory.isShort ? Math.min(this.keptBytesMax, heldStepBytes) : this.keptBytesMax };
   }
 
-  /** Runs `job` when few others do. */
+  /** Runs `job` once fewer than `largeReadsMax` jobs are running. */
   whenFree<Result>(job: () => Promise<Result>, client: ReadClient | undefined): Promise<Result> {
     return this.#running.run(job, client);
   }
 
   /**
-   * Runs a reading to its end, and releases the history once the result no longer needs it. Unless it `isAdmitted` by
-   * `whenFree`, it waits for that at its first pause.
+   * Runs a read to its end, and releases the held history once the result no longer needs it. `isAdmitted` means that
+   * the caller is already inside `whenFree`. Otherwise the read queues there when it first pauses.
    * @throws {EtcdError | BackendError}
    */
   async run<Result extends OperationResult>(
@@ -79,7 +82,10 @@ export class LargeReads {
     }
   }
 
-  /** A small read waits neither for large ones nor for a turn. @returns undefined if `work` has paused */
+  /**
+   * Runs `work` up to its first pause without queueing, so that a small read never waits behind large reads.
+   * @returns undefined if `work` has paused
+   */
   async #begin<Result>(work: Reading<never, Result>, held: HeldHistory): Promise<Result | undefined> {
     let step = work.next();
     while (!step.done && step.value !== undefined) {
@@ -112,7 +118,10 @@ export function* fill<Result>(result: Result, work: Reading<never>): Reading<nev
   return result;
 }
 
-/** The history was released under a valid read: its client has left, or a compaction has stopped waiting for it. */
+/**
+ * Translates the CompactedError that a valid read gets when its history is released early. That happens when the client
+ * has cancelled, or when a compaction has stopped waiting for the read.
+ */
 function* explainRelease<Result>(work: Reading<never, Result>, client: ReadClient | undefined): Reading<never, Result> {
   try {
     return yield* work;

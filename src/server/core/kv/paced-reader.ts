@@ -9,7 +9,10 @@ interface PacedReaderDeps {
 
 type Step<Item> = IteratorResult<Item | Missing | undefined, void>;
 
-/** Runs a reading one step per turn, and loads its pages. Between two steps it pins none. */
+/**
+ * Drives a `Reading`, one step for each turn that `ReadTurns` grants, and loads the pages that it lacks. No page stays
+ * pinned between two steps.
+ */
 export class PacedReader<Item> {
   readonly #reading: Reading<Item>;
   readonly #deps: PacedReaderDeps;
@@ -19,7 +22,10 @@ export class PacedReader<Item> {
     this.#deps = deps;
   }
 
-  /** The next item; undefined at the end. A promise only if it must wait. @throws {EtcdError | BackendError} */
+  /**
+   * Returns the next item, or undefined at the end. The result is a promise only if the reader has to wait.
+   * @throws {EtcdError | BackendError}
+   */
   next(): Item | undefined | Promise<Item | undefined> {
     try {
       for (let missing: Missing | undefined; ; ) {
@@ -44,7 +50,7 @@ export class PacedReader<Item> {
     return undefined;
   }
 
-  /** The step after a load belongs to the turn of the step that asked for it. */
+  /** Runs one step. Resuming after a page load costs no turn, because the interrupted step has already spent one. */
   #step(missing: Missing | undefined): Step<Item> | Promise<Step<Item>> {
     const { held, turns } = this.#deps;
     const step = (): Step<Item> => this.#reading.next();

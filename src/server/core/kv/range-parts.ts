@@ -22,7 +22,7 @@ interface PartsSource {
   /** The fields of the whole response except the key-values. */
   readonly totals: RangeResult;
   readonly count: number;
-  /** undefined if there are no key-values. */
+  /** Reads the key-values. It may be undefined if there are none. */
   readonly reader: PacedReader<readonly Payload[]> | undefined;
 }
 
@@ -79,7 +79,10 @@ async function openSorted(deps: PartsDeps, request: etcdserverpb.RangeRequest): 
   return { totals, count: stored?.count ?? 0, reader };
 }
 
-/** A step ends at each page that is not in memory, and may be too small for a message of its own. */
+/**
+ * Merges the output of small steps into larger parts. A step ends at each page that is not in memory, so it may yield
+ * too little for a message of its own.
+ */
 function* joinSteps(steps: Reading<readonly Payload[]>, held: HeldHistory): Reading<readonly Payload[]> {
   const part: Payload[] = [];
   let bytes = 0;

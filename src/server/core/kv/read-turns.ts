@@ -1,14 +1,17 @@
 import { type Clock, Semaphore } from "../../../platform/base/index.ts";
 import type { HeldHistory, PageRef } from "../../../store/mvcc/index.ts";
 
-/** Steps of large reads in one iteration of the event loop, over all clients: about 3 ms. */
+/** The number of steps that all large reads together may run in one event loop iteration. They take about 3 ms. */
 export const turnsPerIteration = 16;
 /** Steps with very large values take longer, so the turns also end after this time. */
 const iterationMs = 10;
-/** Steps whose pages are being loaded. That bounds the pages which all large reads pin. */
+/** The maximum number of steps that load pages at the same time. It bounds the pages that large reads pin. */
 const loadsMax = 8;
 
-/** Shares the event loop and the disk among large reads, in the order in which they ask. */
+/**
+ * Shares the event loop and the disk among large reads, in order of arrival. A turn is the right to run one step of a
+ * read. When the turns of an event loop iteration are used up, reads wait for a later iteration.
+ */
 export class ReadTurns {
   readonly #clock: Pick<Clock, "yield" | "monotonicMs">;
   readonly #waiting = new Set<() => void>();
@@ -25,7 +28,7 @@ export class ReadTurns {
     return this.#left <= 0 || (this.#isRefilling && this.#clock.monotonicMs() - this.#beganMs > iterationMs);
   }
 
-  /** Counts work of this iteration. */
+  /** Deducts turns from this iteration's budget, and schedules the refill. */
   spend(turns: number): void {
     this.#left -= turns;
     if (this.#isRefilling) return;
@@ -34,7 +37,10 @@ export class ReadTurns {
     void this.#clock.yield().then(() => this.#refill());
   }
 
-  /** Runs `job`, which spends its own turns, in a later iteration. Only while the turns are used up. */
+  /**
+   * Queues `job` for a later iteration. The job must call `spend` itself. Call this only while `isUsedUp` is true,
+   * because otherwise no refill may be scheduled.
+   */
   later<Result>(job: () => Result | Promise<Result>): Promise<Result> {
     return new Promise((resolve) => this.#waiting.add(() => resolve(Promise.try(job))));
   }

@@ -29,7 +29,7 @@ export async function readTxn(
   request: etcdserverpb.TxnRequest,
 ): Promise<TxnResult> {
   const { store, metrics, readLimits } = state;
-  // Counting at the revision before a large write examines each key that it has changed.
+  // Wait for a large write to finish. Counting keys at the revision before it would examine each key it has changed.
   for (let written = store.whenWritten(); written !== undefined; written = store.whenWritten()) await written;
   const revisions = { currentRevision: store.currentRevision, compactRevision: store.compactRevision };
   const reads = new DeferredReads(store.hold(store.currentRevision), new ReadBudget(store, readLimits));
@@ -43,7 +43,7 @@ export async function readTxn(
 
 interface Running extends Pick<State, "metrics"> {
   readonly reads: DeferredReads;
-  /** As they were when the transaction began. */
+  /** The store's revisions when the transaction began. */
   readonly revisions: Pick<Store, "currentRevision" | "compactRevision">;
   readonly room: ResponseRoom;
 }

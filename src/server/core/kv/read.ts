@@ -23,11 +23,11 @@ import { fill, type LargeReads, type ReadClient } from "./large-reads.ts";
 
 type RangeRequest = etcdserverpb.RangeRequest;
 
-/** Key-values that are read and encoded in one piece: about 3 ms. */
+/** The maximum number of key-values that are read and encoded without yielding. They take about 3 ms. */
 const directRecordsMax = 12_000;
-/** The same if each must be decoded. */
+/** The lower limit for requests that must decode each key-value, to filter, sort or return only keys. */
 const directShapedRecordsMax = 2_000;
-/** A read of no more key-values than this, and of `smallCallBytes`, needs no turn. */
+/** A read of at most this many key-values and at most `smallCallBytes` is served without waiting for a turn. */
 const smallRecordsMax = 32;
 /** A read that lacks more pages than this counts as large. */
 const smallReadPagesMax = 4;
@@ -52,11 +52,11 @@ function readNow(deps: ReadDeps, request: RangeRequest, hasTurn: boolean): Range
   return isMissing(result) ? readCold(deps, request, result) : result;
 }
 
-/** A read of a few evicted values does not wait among the large ones. */
+/** Loads the few pages that a small read lacks, without queueing behind large reads. */
 async function readCold(deps: ReadDeps, request: RangeRequest, { pages }: Missing): Promise<RangeResult> {
   const { store, largeReads, client } = deps;
   const bytes = pages.reduce((sum, page) => sum + store.sizeOf(page), 0);
-  // One ordinary page belongs to the cache, and a small call is not refused for it.
+  // A page of ordinary size counts as cache memory. It is not reserved, so it cannot cause a small call's rejection.
   const reservedBytes = bytes > smallCallBytes ? bytes : 0;
   if (reservedBytes > 0) await client?.memory.grow(reservedBytes);
   return await store

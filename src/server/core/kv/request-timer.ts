@@ -23,7 +23,7 @@ export class RequestTimer {
     this.#failed.observe((this.#clock.monotonicMs() - startedMs) / 1_000);
   }
 
-  /** Records when `work` has ended. A synchronous result stays synchronous. */
+  /** Runs `work` and records the time from `startedMs` to its end. A synchronous result is returned synchronously. */
   measure<Result>(startedMs: MonotonicMs, work: () => Result): Result {
     try {
       const result = work();

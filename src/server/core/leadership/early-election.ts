@@ -41,7 +41,10 @@ export class EarlyElection {
     election?.outcome.resolve(hasLeader);
   }
 
-  /** Resolves to whether a leader was elected; to false at once without an election, or if too many are held. */
+  /**
+   * Resolves to whether a leader was elected. The result is false at once if no early election is running, or if
+   * `heldCallsMax` calls are already waiting.
+   */
   hold(): Promise<boolean> {
     const election = this.#election;
     if (election === undefined || election.calls === heldCallsMax) return Promise.resolve(false);

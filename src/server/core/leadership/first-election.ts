@@ -3,7 +3,7 @@ import type { Clock, Timer } from "../../../platform/base/index.ts";
 interface FirstElectionDeps {
   readonly clock: Clock;
   readonly electionTicks: number;
-  /** 0n: unknown. */
+  /** The id of the current leader, or 0n if no leader is known. */
   leader(): bigint;
   /** Number of other members that are reachable. */
   activePeers(): number;
@@ -15,7 +15,7 @@ const pollIntervalMs = 50;
 const pollMaxMs = 5_000;
 /** Reachable members needed for an election. */
 const activePeersMin = 2;
-/** Ticks left for a leader to send a message. */
+/** The election timer is advanced up to this many ticks before the timeout, so that a leader can still be heard. */
 const ticksLeft = 2;
 
 /**

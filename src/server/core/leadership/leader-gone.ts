@@ -17,8 +17,8 @@ interface LeaderGoneDeps {
  */
 const firstSlotAttempts = 4;
 /**
- * The first delay as a fraction of a time slot: all attempts are in its first half, so that the responses arrive before
- * its end.
+ * The delay before the first retry, as a fraction of a time slot. It keeps all attempts in the first half of the slot,
+ * so that their responses arrive before the slot ends.
  */
 const firstPause = 1 / 16;
 
@@ -66,8 +66,8 @@ export class LeaderGone {
     }
     logger.info("the leader is gone: electing another one before the election timeout", { ...fields, rank });
     const { heartbeatIntervalMs: turnMs, electionTimeoutMs } = this.#deps;
-    // By then a member that did not detect the loss has forgotten the leader, too, and every member has had a slot
-    // since.
+    // After an election timeout, even a member that did not detect the exit grants votes. The attempts continue until
+    // every member has had one more slot after that.
     const lastMs = electionTimeoutMs + left.length * turnMs;
     this.stop();
     this.#attempt = { kind: "waiting", untilMs: 0 };
@@ -92,8 +92,8 @@ export class LeaderGone {
 
   #campaign(nowMs: number): void {
     const { raft, poke, heartbeatIntervalMs: turnMs } = this.#deps;
-    // It has withdrawn for another member. Responses to its earlier requests may still arrive, and would make both of
-    // them candidates.
+    // This member is a follower again, for example because it withdrew for another member. It pauses for one slot, as
+    // late responses to its earlier requests could otherwise make both members candidates.
     if (this.#attempt.kind === "asked" && raft.role === "follower") {
       this.#attempt = { kind: "waiting", untilMs: nowMs + turnMs };
     }

@@ -3,7 +3,7 @@ import type { Clock, Timer } from "../../../platform/base/index.ts";
 interface LeaderLossDeps {
   readonly clock: Clock;
   readonly electionTimeoutMs: number;
-  /** 0n: unknown. */
+  /** The id of the current leader, or 0n if no leader is known. */
   leader(): bigint;
 }
 

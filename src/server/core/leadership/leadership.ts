@@ -34,7 +34,10 @@ interface LeadershipDeps {
   poke(): void;
 }
 
-/** The leader, and everything that depends on it. */
+/**
+ * Tracks who leads and reacts to changes. It starts early elections, transfers leadership when this member stalls or
+ * stops, and promotes or demotes the lessor.
+ */
 export class Leadership {
   readonly watch: LeaderWatch;
   readonly loss: LeaderLoss;
@@ -102,7 +105,7 @@ export class Leadership {
     this.#countLateHeartbeats();
   }
 
-  /** As in etcd: once for each follower, if two heartbeats are more than two intervals apart. */
+  /** Counts one failure per follower if two heartbeats are more than two intervals apart, as etcd does. */
   #countLateHeartbeats(): void {
     const { raft, clock, cluster, metrics } = this.#deps;
     const lastMs = this.#heartbeatMs;
@@ -158,14 +161,14 @@ export class Leadership {
       logger.info("elected leader", { leader: leader.toString(16), term: raft.term });
     }
     this.watch.changed();
-    // `leader` may be from before the loss.
+    // Ask the raft node, because the `leader` argument may still name the leader that has exited.
     if (raft.leader !== 0n) this.earlyElection.end({ hasLeader: true });
   }
 
   /**
-   * Entries up to `index` are applied. Only the leader keeps lease deadlines, and only once the first entry of its own
-   * term is applied: by then everything that earlier terms left in the log is applied, including revocations of leases,
-   * and no client was promised more time before.
+   * Called when the entries up to `index` are applied. Only the leader keeps lease deadlines. A new leader starts to do
+   * so once it has applied an entry of its own term, because it has then applied all revocations of earlier terms and
+   * cannot renew a revoked lease.
    */
   applied(index: number): void {
     const { raft } = this.#deps;
@@ -174,7 +177,7 @@ export class Leadership {
     if (raft.termOf(index) === raft.term) lessor.promote(this.#options.electionTimeoutMs);
   }
 
-  /** The error for a request, started at this time, that timed out. */
+  /** Creates the error for a request that began at `startedMs` and has timed out. */
   timeoutError(startedMs: MonotonicMs): EtcdError {
     const { ownId, raft, cluster, peers } = this.#deps;
     return timeoutError(startedMs, {
@@ -202,7 +205,7 @@ export class Leadership {
     this.#deps.poke();
   }
 
-  /** Call this before a stop. */
+  /** Transfers leadership if this member leads. Call it before the member stops. */
   stepDown(): Promise<void> {
     const { ownId, raft, cluster, clock, logger, peers } = this.#deps;
     return stepDown({

@@ -5,13 +5,13 @@ interface StepDownDeps extends Connections {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly isLeader: boolean;
-  /** 0n: unknown. */
+  /** The id of the current leader, or 0n if no leader is known. */
   readonly leader: bigint;
   /** Transfers leadership and waits until the other member is the leader. */
   moveLeader(target: bigint): Promise<void>;
 }
 
-/** After this time all members know the new leader. */
+/** How long the old leader keeps running after a transfer, so that all members can learn of the new leader. */
 const lingerMs = 100;
 
 /**

@@ -1,9 +1,9 @@
 import { type EtcdError, etcdError, type MonotonicMs } from "../../../platform/base/index.ts";
 
-/** Possible causes of a timeout. */
+/** The facts from which the likely cause of a timeout is derived. */
 export interface TimeoutFacts {
   readonly ownId: bigint;
-  /** 0n: unknown. */
+  /** The id of the current leader, or 0n if no leader is known. */
   readonly leader: bigint;
   /** When the leader became known; undefined if never. */
   readonly electedMs: MonotonicMs | undefined;
@@ -13,7 +13,7 @@ export interface TimeoutFacts {
   activeSinceMs(id: bigint): MonotonicMs | undefined;
 }
 
-/** The error for a request, started at this time, that timed out (etcd: parseProposeCtxErr). */
+/** Chooses the error for a request that began at `startedMs` and has timed out (etcd: parseProposeCtxErr). */
 export function timeoutError(startedMs: MonotonicMs, facts: TimeoutFacts): EtcdError {
   const { electedMs, electionTimeoutMs, leader } = facts;
   // Assume that the old leader failed at most two election timeouts before the election.
@@ -25,7 +25,7 @@ export function timeoutError(startedMs: MonotonicMs, facts: TimeoutFacts): EtcdE
   return etcdError("TimeoutDueToConnectionLost");
 }
 
-/** Whether the leader was reachable all the time; or, on the leader itself, a quorum. */
+/** Whether the leader has been reachable since `sinceMs`. On the leader, whether a quorum has been reachable. */
 function isConnected(sinceMs: MonotonicMs, facts: TimeoutFacts): boolean {
   const { ownId, leader, memberIds } = facts;
   const isReached = (id: bigint): boolean => {

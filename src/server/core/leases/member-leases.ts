@@ -53,7 +53,10 @@ interface LeaseDeps {
 export class MemberLeases {
   readonly #deps: LeaseDeps;
   readonly #revocations: PendingRevocations;
-  /** By leader and lease. Many clients that renew one lease then take only one of the connections to the leader. */
+  /**
+   * Forwarded renewals, keyed by leader and lease. Clients that renew the same lease share a request, so that they
+   * occupy only one connection to the leader.
+   */
   readonly #forwarded = new SharedRuns<string, bigint>();
 
   constructor(deps: LeaseDeps) {
@@ -78,7 +81,7 @@ export class MemberLeases {
     }
   }
 
-  /** The given lease, or one of 60 s created for a client without one. */
+  /** Returns `id`, or grants a lease of 60 s and returns its id if `id` is 0n. */
   async forSession(id: bigint, identity?: Identity): Promise<bigint> {
     if (id !== 0n) return id;
     const request = LeaseGrantRequest.create({ ttl: sessionLeaseTtlSeconds });
@@ -100,7 +103,7 @@ export class MemberLeases {
   }
 
   /**
-   * Replicates the remaining TTLs of leases; 0 for one that has its full TTL again.
+   * Replicates the remaining TTLs of leases. A remaining TTL of 0 resets a lease to its full TTL.
    * @throws {EtcdError} also NotLeader
    */
   async checkpoint(checkpoints: readonly Checkpoint[]): Promise<void> {
@@ -110,7 +113,6 @@ export class MemberLeases {
     await this.#deps.proposer.requestAsLeader({ leaseCheckpoint });
   }
 
-  /** IDs of all leases. */
   list(): bigint[] {
     return this.#deps.state.lessor.list();
   }
@@ -136,7 +138,10 @@ export class MemberLeases {
     return ids;
   }
 
-  /** The lease's full TTL in seconds; 0 if it does not exist. Renewing an expired lease waits for its revocation. */
+  /**
+   * Renews a lease and returns its full TTL in seconds, or 0 if it does not exist. If the lease has expired, the call
+   * waits for its revocation.
+   */
   async renew(id: bigint, identity: Identity = anonymous): Promise<bigint> {
     const { leaderClient, queries, state } = this.#deps;
     state.auth.check(identity, { to: "enter" });
@@ -184,21 +189,24 @@ export class MemberLeases {
   }
 
   /**
-   * Whether this member was still the leader after the renewal: if so, any next leader gives the lease its full TTL
-   * again. A member that was paused may have been deposed without noticing, and the lease may be revoked (etcd:
-   * ensureLeadership). It waits for apply only if that may change the lease, so slow entries do not let leases expire.
+   * Confirms with a quorum that this member still led after the renewal (etcd: ensureLeadership). If it did, any later
+   * leader gives the lease its full TTL again. Without the check, a leader that was deposed during a pause could renew
+   * a revoked lease.
+   *
+   * The check waits for unapplied entries only if they may affect this lease, so slow entries do not let leases expire.
    */
   async #isConfirmed(lessor: Lessor, id: bigint): Promise<boolean> {
     const { raft, log, barrier, state } = this.#deps;
     const { term } = raft;
     const index = await barrier.confirm();
-    // The lessor is demoted a little later than raft. A follower gets an index too, which its log may not have yet.
+    // Check raft's role, because the lessor is demoted slightly later. `confirm` also succeeds on a follower, whose log
+    // may not contain the returned index yet.
     if (raft.term !== term || !raft.isLeader) return false;
     if (log.appliedIndex < index && (!lessor.has(id) || this.#revocations.mayRevoke(id, index))) await barrier.wait();
     return raft.term === term && state.lessor === lessor && lessor.isPrimary;
   }
 
-  /** Also works for a lease granted a moment ago: the leader first applies its log. */
+  /** Gets the remaining TTL from the leader. The leader first applies its log, so it finds a lease just granted. */
   async timeToLive(query: LeaseQuery, identity: Identity = anonymous): Promise<PeerLease> {
     const { leaderClient, queries, barrier, state } = this.#deps;
     state.auth.check(identity, { to: "enter" });
@@ -251,7 +259,7 @@ export class MemberLeases {
     }
   }
 
-  /** Waits until this member knows everything that the requesting member may know. */
+  /** Waits until all committed entries are applied, because the requesting member may have applied them already. */
   async #catchUp(): Promise<void> {
     const { appliedWait, raft } = this.#deps;
     const isThere = await appliedWait.reach(raft.committedIndex, applyWaitMs);

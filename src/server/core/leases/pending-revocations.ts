@@ -3,7 +3,10 @@ import { decodeEntry } from "../../../wire/protobuf/index.ts";
 
 export type CommittedLog = Pick<RaftNode, "firstIndex" | "appliedIndex" | "entries">;
 
-/** The first byte of a put, a delete or a transaction. They may be large, and need not be decoded. */
+/**
+ * The protobuf tags that begin a put, a delete and a transaction. These entries may be large and revoke no lease, so
+ * they are not decoded.
+ */
 const writeTags: ReadonlySet<number | undefined> = new Set([0x22, 0x2a, 0x32]);
 
 /** Finds revocations in the entries that are committed but not applied yet. Each entry is examined once. */

@@ -4,7 +4,7 @@ import type { Backend } from "../../../store/backend/index.ts";
 interface BackendCommitterOptions {
   /** `--backend-batch-interval`: maximum time between two commits. */
   readonly intervalMs: number;
-  /** `--backend-batch-limit`: maximum number of applied entries between them. */
+  /** `--backend-batch-limit`: maximum number of applied entries between two commits. */
   readonly entriesMax: number;
 }
 
@@ -15,10 +15,10 @@ interface BackendCommitterDeps {
   failed(error: unknown): void;
 }
 
-/** Maximum number of bytes between them. A short sync of a segment does not delay one of the WAL for long. */
+/** A commit starts once this many bytes are pending. That keeps segment syncs short, so they hardly delay WAL syncs. */
 const bytesMax = 1024 * 1024;
 
-/** Commits the backend periodically, after the WAL. Nothing waits for it: the WAL has everything that a crash loses. */
+/** Commits the backend periodically. Requests do not wait for it, as lost changes are replayed from the WAL. */
 export class BackendCommitter {
   readonly #options: BackendCommitterOptions;
   readonly #deps: BackendCommitterDeps;

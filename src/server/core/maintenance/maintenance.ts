@@ -65,7 +65,7 @@ export class Maintenance {
     this.#committer.applied(index);
   }
 
-  /** There may be revisions to remove. */
+  /** Starts to remove compacted revisions in the background, if there are any. */
   compact(): void {
     this.#compactions.run();
   }
@@ -83,7 +83,7 @@ export class Maintenance {
     this.#leases.stop();
   }
 
-  /** Call this last: until then there may be something to write. */
+  /** Stops the backend commits. Call it last, because the other parts may change the store until they stop. */
   stopCommits(): void {
     this.#committer.stop();
   }

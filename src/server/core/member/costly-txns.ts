@@ -24,7 +24,7 @@ export class CostlyTxns {
     this.#deps = deps;
   }
 
-  /** Calls `write`, for a costly transaction when it is its turn. */
+  /** Calls `write`. A costly transaction first waits until the previous costly transaction has finished. */
   run<Result>(txn: etcdserverpb.TxnRequest, write: () => Promise<Result>, caller?: Cancellable): Promise<Result> {
     if (!this.#isCostly(txn)) return write();
     return new Promise((resolve, reject) => {
@@ -33,7 +33,7 @@ export class CostlyTxns {
           resolve(await write());
         } catch (error) {
           reject(error);
-          // The entry may still wait to be applied.
+          // After a timeout the entry may still be in the log, so the semaphore is held until this member catches up.
           for (let last = error; isTimeout(last); ) last = await this.#deps.catchUp()?.catch((next: unknown) => next);
         }
       };

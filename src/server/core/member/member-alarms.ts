@@ -26,7 +26,8 @@ export class MemberAlarms {
   }
 
   /**
-   * Reads are served locally while nothing can be written: an operator must be able to see why.
+   * Serves an alarm request. While the disk cannot be written, a GET bypasses the log, so that an operator can still
+   * see the reason.
    * @throws {EtcdError}
    */
   async request(request: etcdserverpb.AlarmRequest): Promise<Alarms> {
@@ -55,7 +56,11 @@ export class MemberAlarms {
     return [...alarms, AlarmMember.create({ memberId: id, alarm: AlarmType.NOSPACE })];
   }
 
-  /** Does nothing if it is already raised. @param memberId - 0n: for the whole cluster. @throws {EtcdError} */
+  /**
+   * Raises an alarm unless it is already active.
+   * @param memberId - the affected member, or 0n for the whole cluster
+   * @throws {EtcdError}
+   */
   async raise(alarm: etcdserverpb.AlarmType, memberId = this.#deps.id): Promise<void> {
     const raised = this.#deps.state.alarms.list(alarm);
     if (raised.some((one) => one.memberId === memberId)) return;

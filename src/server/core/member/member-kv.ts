@@ -104,7 +104,7 @@ export class MemberKv {
     if (request.physical) await finishCompaction(state);
   }
 
-  /** Proposes a request. One that would grow a full store raises the alarm instead, and never reaches the log. */
+  /** Proposes a request. If it would exceed the quota, it is rejected before it reaches the log, and raises NOSPACE. */
   async write<Fields extends Partial<etcdserverpb.InternalRaftRequest>>(
     fields: Fields,
     identity: Identity = anonymous,
@@ -180,7 +180,7 @@ export class MemberKv {
     }
   }
 
-  /** An asynchronous read involves many pages. */
+  /** Records the duration of a read that could not be served synchronously. */
   async #timedRead<T>(read: Promise<T>): Promise<T> {
     const { clock, metrics } = this.#deps;
     const startMs = clock.monotonicMs();
@@ -231,7 +231,7 @@ export class MemberKv {
     return readTxn({ state, largeReads: this.#large, client }, request).catch(rethrowForClient);
   }
 
-  /** Runs a large read in turns with all others. */
+  /** Returns a reader that shares the event loop fairly with all other large reads. See `ReadTurns`. */
   pace<Item>(reading: Reading<Item>, held: HeldHistory): PacedReader<Item> {
     return this.#large.pace(reading, held);
   }

@@ -17,7 +17,7 @@ import type { LiveState } from "../state-machine/live-state.ts";
 
 interface KnownPeer extends ClusterMember {
   readonly isReachable: boolean;
-  /** Why it is not, if that is known. */
+  /** Why the member is unreachable, if that is known. */
   readonly failure: string | undefined;
 }
 
@@ -46,7 +46,7 @@ export class MemberStatus {
     return this.#deps.cluster.isLearner(this.#deps.ownId);
   }
 
-  /** All members as seen from here. This one is included, and has no connection to itself. */
+  /** All members and their reachability. This member is included, but has no connection to itself. */
   get peers(): readonly KnownPeer[] {
     const { cluster, peers } = this.#deps;
     return cluster.members().map((member) => ({
@@ -62,7 +62,7 @@ export class MemberStatus {
     return findLineage(stored, [...cluster.members().map(({ id }) => id), ...cluster.removedIds()]);
   }
 
-  /** `not_decided` until the members have set one. */
+  /** The cluster version, or `not_decided` until the members have set it. */
   get clusterVersion(): string {
     return this.#deps.cluster.version ?? "not_decided";
   }
@@ -104,7 +104,7 @@ export class MemberStatus {
     return this.#deps.liveness.writingSinceMs;
   }
 
-  /** Why its disk or its event loop is too slow for a leader; undefined if they are not. */
+  /** Why this member's disk or event loop is too slow for a leader, or undefined if both are fast enough. */
   get slowness(): string | undefined {
     return this.#deps.leadership.slowness;
   }

@@ -19,7 +19,7 @@ export class MemberStorage {
     this.#deps = deps;
   }
 
-  /** Never 0: etcdctl 3.6 divides by it. */
+  /** The size of the store. It is never 0, because etcdctl 3.6 divides by it. */
   get sizeBytes(): number {
     return Math.max(this.#deps.state.store.sizeBytes, emptyStoreBytes);
   }
@@ -28,7 +28,7 @@ export class MemberStorage {
     return Math.max(this.#deps.state.store.sizeInUseBytes, emptyStoreInUseBytes);
   }
 
-  /** The store's quota; negative: none. */
+  /** The store's quota. A negative value means that there is no quota. */
   get quotaBytes(): number {
     return this.#deps.state.quota.limitBytes;
   }
@@ -52,7 +52,7 @@ export class MemberStorage {
     return this.#timed(hashing, metrics.etcd_mvcc_hash_rev_duration_seconds);
   }
 
-  /** For other members, which may request the hash from before a compaction. */
+  /** Returns the hash for another member. For the revision of a recent compaction, the hash recorded then is used. */
   async hashForPeer(revision: number): Promise<PeerHash> {
     const { store } = this.#deps.state;
     const kept = store.compactionHashes.find((one) => one.hashRevision === revision);
@@ -66,7 +66,7 @@ export class MemberStorage {
     return this.#timed(hashing, metrics.etcd_mvcc_hash_duration_seconds);
   }
 
-  /** Only completed work is measured. */
+  /** Records the duration of `work` if it succeeds. */
   async #timed<Result>(work: Promise<Result>, histogram: Histogram): Promise<Result> {
     const { clock } = this.#deps;
     const startMs = clock.monotonicMs();

@@ -7,7 +7,7 @@ import type { PeerServices } from "../peers/peers.ts";
 import type { Member } from "./member.ts";
 
 interface PeerServicesDeps {
-  /** Called with the first request that needs it. */
+  /** Returns the member. It is not called until a request needs the member. */
   member(): Member;
   readonly cluster: Cluster;
   reportData(query: DataQuery): Promise<Omit<DataReport, "sendsStore">>;

@@ -35,7 +35,7 @@ export type ChangeForm = V2Form | "new";
 
 type PublicationListener = (change: PublishedChange, form: ChangeForm) => void;
 
-/** What has changed; "replaced": everything, by a snapshot. */
+/** The part of the cluster's state that has changed. "replaced" means that a snapshot has replaced all of it. */
 export type ClusterEvent = "version" | "publication" | "downgrade" | "replaced";
 
 interface ClusterDeps {
@@ -43,7 +43,7 @@ interface ClusterDeps {
   readonly identity: MemberIdentity;
   /** The members as known before the log is read. */
   readonly expected: readonly ClusterMember[];
-  /** The appliance's version: `3.5.17`. */
+  /** The version of etcd that the appliance implements, such as `3.7.4`. */
   readonly ownVersion: string;
   readonly logger: Logger;
   readonly metrics: Pick<EtcdMetrics, "etcd_cluster_version">;
@@ -85,7 +85,7 @@ export class Cluster {
     return this.#deps.membership.removedIds();
   }
 
-  /** `3.5.0`, or undefined until the members have set one. */
+  /** The cluster version, such as `3.5.0`, or undefined until the members have set it. */
   get version(): string | undefined {
     return this.#deps.membership.clusterVersion;
   }
@@ -102,7 +102,7 @@ export class Cluster {
     this.#onVersionLowered = listener;
   }
 
-  /** Calls back after each published change. */
+  /** Sets the listener that runs whenever a member's attributes or the cluster version have been applied. */
   onStated(listener: PublicationListener): void {
     this.#onStated = listener;
   }
@@ -129,9 +129,9 @@ export class Cluster {
   }
 
   /**
-   * Applies a configuration change. One that does not fit the membership does not change the raft node, and its
-   * proposer gets an error.
-   * @param isNew - false: the membership on disk already contains it, only the raft node does not.
+   * Applies a configuration change. An invalid change leaves the raft configuration as it is, and its proposer gets an
+   * error.
+   * @param isNew - false if the change is replayed: the stored membership has it, and only the raft node needs it
    * @throws {EtcdError}
    */
   applyConfChange(
@@ -142,7 +142,7 @@ export class Cluster {
       apply,
     }: {
       readonly isNew: boolean;
-      /** The members in the raft node's configuration. */
+      /** The learners in the raft node's configuration before the change. */
       readonly learners: readonly bigint[];
       apply(change: ConfChange | ConfChangeV2): ConfState;
     },
@@ -165,7 +165,10 @@ export class Cluster {
     return this.members();
   }
 
-  /** Whether a change that the membership already contains was applied or rejected. `learners`: those before it. */
+  /**
+   * Returns true if a replayed change was accepted when it was first applied, and false if it was rejected.
+   * @param learners - the learners before the change
+   */
   wasMade(change: raftpb.ConfChange, learners: readonly bigint[]): boolean {
     const { membership } = this.#deps;
     return wasMade(decodeConfChange(change), { membership, learners });
@@ -179,18 +182,19 @@ export class Cluster {
     logger.debug("applied a configuration change", { kind: change.kind, "member-id": formatHexId(decoded.nodeId) });
   }
 
-  /** The form in which 3.4 and 3.5 members publish attributes and the cluster's version. Anything else is ignored. */
+  /** Applies a v2 request by which 3.4 and 3.5 publish attributes or the cluster version. Ignores other requests. */
   applyV2(request: etcdserverpb.Request, form: V2Form = "old"): void {
     const change = decodeV2Request(request);
     if (change !== undefined) this.#applyChange(change, form);
   }
 
-  /** The form introduced by 3.5. Returns false if the request is about something else. */
+  /** Applies a cluster request in the encoding that 3.5 introduced. Returns false for any other request. */
   applyRequest(request: etcdserverpb.InternalRaftRequest): boolean {
     const change = decodeClusterRequest(request);
     if (change === undefined) return false;
     this.#applyChange(change, "new");
-    // The request was in flight when the version was lowered. Members that join now must not see it either.
+    // This request was in flight when the version was lowered. Older members that join now cannot apply it, so it must
+    // be treated like the entries from before the downgrade.
     if (change.kind === "attributes" && !isKnownToAll(request, this.version)) {
       this.#onVersionLowered();
     }

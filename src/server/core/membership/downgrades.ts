@@ -25,8 +25,8 @@ interface DowngradeDeps extends VersionSources {
 }
 
 /**
- * Prepares a cluster for members that are one minor version older. All methods resolve with the current cluster
- * version: `3.7`.
+ * Prepares a cluster for members that are one minor version older. `validate`, `enable` and `cancel` resolve with the
+ * current cluster version, such as `3.7`.
  *
  * Once a downgrade is enabled the leader lowers the cluster's version to the target (`VersionMonitor`), and each member
  * compacts its raft log after that, so that older members never see an entry which they cannot apply; from then on they
@@ -45,8 +45,8 @@ export class Downgrades {
   }
 
   /**
-   * Whether the cluster's version must still be lowered. (Joining members from 3.5 on would consider it above their
-   * own.)
+   * Whether a downgrade is enabled but the cluster version has not reached its target yet. Joining members of 3.5 and
+   * later query this, and take true to mean that the cluster version is still above their own.
    */
   async isAhead(): Promise<boolean> {
     const { barrier, cluster } = this.#deps;
@@ -93,8 +93,8 @@ export class Downgrades {
   }
 
   /**
-   * The version was already lowered, so there may be older members: only raising it signals the cancellation to all of
-   * them.
+   * Raises the cluster version again. It was already lowered to a version that has no request to cancel a downgrade, so
+   * only a version change signals the cancellation to all members.
    */
   async #restoreVersion(): Promise<void> {
     const { cluster, proposer } = this.#deps;

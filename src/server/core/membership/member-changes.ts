@@ -51,9 +51,9 @@ const transferTimeoutMs = 1_000;
 type Members = readonly ClusterMember[];
 
 /**
- * Changes of the members. Everything that can be checked locally is checked before a change is proposed; whether it
- * fits the membership is decided when it is applied. All methods resolve with the members after the change, or reject
- * with an `EtcdError`.
+ * Adds, removes, updates and promotes members. Everything that can be checked locally is checked before a change is
+ * proposed. Whether it is valid for the membership is decided when it is applied. Each change resolves with the
+ * resulting member list, or rejects with an `EtcdError`.
  */
 export class MemberChanges {
   readonly #deps: ChangeDeps;
@@ -148,7 +148,7 @@ export class MemberChanges {
     return members;
   }
 
-  /** undefined if this member is not the leader. */
+  /** Promotes the learner if this member is the leader. Otherwise returns undefined. */
   async #promoteHere(id: bigint): Promise<Members | undefined> {
     const { metrics } = this.#deps;
     try {
@@ -164,7 +164,7 @@ export class MemberChanges {
   }
 
   /**
-   * False if only the leader can decide.
+   * Checks that the learner is ready. Returns false if this member is not the leader, and so cannot decide.
    * @throws {EtcdError} MemberNotFound, LearnerNotReady, MemberNotEnoughStarted
    */
   #mayPromote(id: bigint): boolean {

@@ -5,7 +5,7 @@ import type { Cluster } from "./cluster.ts";
 
 export interface VersionSources {
   readonly ownId: bigint;
-  /** The appliance's version: `3.7.4`. */
+  /** The version of etcd that the appliance implements, such as `3.7.4`. */
   readonly ownVersion: string;
   readonly cluster: Pick<Cluster, "members">;
   readonly queries: Pick<PeerQueries, "version">;

@@ -11,9 +11,11 @@ import type { ChangeForm } from "./cluster.ts";
 export type ChangeProposer = V2Proposer;
 
 /**
- * Upstream 3.4 panics on the new form and 3.7.1 on the old one. While the version is undecided, a member that has not
- * started yet may be either, so the change is visible only to appliances; `Republisher` republishes it for the others
- * later. For a version change, the new version decides the form: all members run at least that.
+ * Chooses the log encoding of a change. Upstream 3.4 panics on the new form, and 3.7.1 on the old form.
+ *
+ * While the cluster version is undecided, a member that has not started yet may run either version. The change is then
+ * hidden from upstream members, and `Republisher` proposes it again later. A version change uses the form of its new
+ * version, because all members run at least that version.
  */
 export function formFor(change: PublishedChange, clusterVersion: string | undefined): ChangeForm {
   const version = change.kind === "version" ? change.version : clusterVersion;

@@ -30,7 +30,10 @@ export class Publisher {
   readonly #deps: PublisherDeps;
   readonly #publication: Publication;
   readonly #change: PublishedChange;
-  /** A joining member may receive a snapshot that includes its own publication: then the entry itself never arrives. */
+  /**
+   * Set when a received snapshot already contains these attributes. The proposed entry may then never be applied here,
+   * so the publisher stops waiting for it.
+   */
   #isShown = false;
 
   constructor(deps: PublisherDeps, publication: Publication) {
@@ -56,7 +59,7 @@ export class Publisher {
     });
   }
 
-  /** The cluster's version decides the form, so it must be current, however long this member takes to catch up. */
+  /** Catches up before it proposes, because the encoding of the entry depends on the current cluster version. */
   async #propose(): Promise<void> {
     const { cluster, proposer, catchUp } = this.#deps;
     await catchUp();
@@ -66,7 +69,7 @@ export class Publisher {
     if (!this.#isShown) await proposeChange(proposer, this.#change, cluster.version);
   }
 
-  /** A member is useless until it is published: it retries as long as it runs. */
+  /** Retries until the member stops, because the member is not ready for clients before it is published. */
   async #proposeUntilAccepted(): Promise<void> {
     const { clock, logger } = this.#deps;
     while (!this.#isShown) {

@@ -22,7 +22,7 @@ export class Removal {
     return this.#due.promise;
   }
 
-  /** This member has applied its removal, or another one has reported it. */
+  /** Schedules the stop. Called when this member applies its own removal, or learns of it from another member. */
   begin(): void {
     if (this.#timer !== undefined) return;
     this.#logger.error(removedText, { "stops-in-ms": delayMs });

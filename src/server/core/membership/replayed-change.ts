@@ -9,8 +9,9 @@ interface ReplayView {
 }
 
 /**
- * Whether a change was applied or rejected the first time: the raft node must arrive at the same configuration again.
- * Identifiers are used once, so an added member either is still a member or was removed.
+ * Returns true if a replayed change was accepted the first time, and false if it was rejected. The raft node must
+ * arrive at the same configuration again. Identifiers are used once, so an added member either is still a member or was
+ * removed.
  */
 export function wasMade(change: ConfigurationChange, { membership, learners }: ReplayView): boolean {
   switch (change.kind) {

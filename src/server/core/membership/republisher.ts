@@ -18,16 +18,16 @@ interface RepublisherDeps {
  */
 const slotMs = 500;
 
-/** A change is republished when a later form becomes possible. */
+/** The forms in ascending order. A change is republished once the cluster version allows a later form. */
 const forms: readonly ChangeForm[] = ["hidden", "old", "new"];
 
 /**
- * Republishes members' attributes and the cluster's version for the upstream members that have ignored them: all of
- * them while the version was undecided, and those of 3.7 while there were members of 3.4 or 3.5.
+ * Proposes members' attributes and the cluster version again, for upstream members that ignored the earlier entry. All
+ * upstream members ignore the hidden form, and members of 3.7 do not apply the old form. See `formFor`.
  */
 export class Republisher {
   readonly #deps: RepublisherDeps;
-  /** Changes not published in the new form: by member, and the version under 0. */
+  /** The changes that are not published in the new form yet, keyed by member id. The cluster version has key 0n. */
   readonly #left = new Map<bigint, { readonly change: PublishedChange; readonly form: ChangeForm }>();
   #timer: Timer | undefined;
 
@@ -72,7 +72,7 @@ export class Republisher {
         if (this.#readable().includes(change)) await proposeChange(proposer, change, cluster.version);
       }
     } catch (error) {
-      // The next member tries too, and the next publication is another opportunity.
+      // There is no retry here. The next member tries in its time slot, and any later publication starts a new attempt.
       const reason = error instanceof Error ? error.message : String(error);
       logger.warn("failed to republish attributes or the cluster version for upstream members", { error: reason });
     }

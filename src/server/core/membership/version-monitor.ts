@@ -34,7 +34,7 @@ export class VersionMonitor {
 
   constructor(deps: MonitorDeps) {
     this.#deps = deps;
-    // A member may have started another version, or is about to.
+    // A publication may mean that a member has restarted with another version, and a downgrade sets a new target.
     deps.cluster.onChange((event) => {
       const isRelevant = event === "publication" || event === "downgrade";
       if (isRelevant && deps.raft.isLeader) this.checkNow();
@@ -79,7 +79,7 @@ export class VersionMonitor {
     if (this.#isRecheckDue && !this.#stopped) await this.#check();
   }
 
-  /** A new leader may not have applied the entries that set the version or added a member. */
+  /** Catches up once per term, as a new leader may not have applied the latest version and membership changes. */
   async #catchUp(): Promise<void> {
     const { barrier, raft } = this.#deps;
     const { term } = raft;

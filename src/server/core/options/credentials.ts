@@ -3,7 +3,7 @@ import type { Identity } from "../../../store/auth/index.ts";
 /** Hashes passwords with bcrypt, off the event loop. */
 export interface Passwords {
   hash(password: string): Promise<string>;
-  /** Takes the same time for a user without a hash, who never matches. */
+  /** If `hash` is undefined the result is false, but the check takes as long as with a hash. */
   matches(password: string, hash: string | undefined): Promise<boolean>;
 }
 
@@ -11,7 +11,7 @@ export interface Passwords {
 interface SignedTokens {
   /** @throws {EtcdError} AuthVerifyOnly, if this member has no key to sign with */
   sign(identity: Identity): string;
-  /** undefined if the token was not signed with the key or has expired. */
+  /** Returns the token's identity, or undefined if the token has expired or was not signed with the key. */
   verify(token: string): Identity | undefined;
 }
 

@@ -4,21 +4,20 @@ import { assert } from "../../../platform/base/index.ts";
 export const requestTimeoutBaseMs = 5_000;
 
 /**
- * Entries that may be committed but not yet applied before a leader rejects new proposals (etcd:
- * maxGapBetweenApplyAndCommitIndex, on every member). A follower is often that far behind, whenever its disk was a
- * moment slower than the others'. Its proposals wait at the leader, so its clients are served a little later, not
- * rejected.
+ * The number of committed but unapplied entries above which a leader rejects proposals (etcd:
+ * maxGapBetweenApplyAndCommitIndex). Unlike in etcd, followers are exempt, because a short delay of their disk often
+ * puts them that far behind. Their clients are served a little later instead of being rejected.
  */
 export const applyLagEntriesMax = 5_000;
-/** The same for lease revocations with the feature gate PriorityRequest, so that keys still expire under overload. */
+/** The higher limit for lease revocations with the feature gate PriorityRequest, so that keys expire under overload. */
 export const priorityApplyLagEntriesMax = 2 * applyLagEntriesMax;
 
 /**
- * Proposals waiting for their result, whose deadlines are all checked in one iteration of the event loop. etcd has no
- * such limit; above it clients get "too many requests".
+ * The maximum number of proposals that wait for their result. It is limited because all their deadlines are checked in
+ * one event loop iteration. Beyond it, clients get "too many requests". etcd has no such limit.
  */
 export const pendingProposalsMax = 200_000;
-/** Bytes of proposals waiting for their result, which must fit in one write of the WAL with any memory budget. */
+/** The maximum total size of waiting proposals. However large the memory budget is, they must fit in one WAL write. */
 export const pendingProposalBytesMax = 256 * 1024 * 1024;
 
 /** Requests that may wait for a leader; they are all proposed at once when there is one. */
@@ -44,7 +43,7 @@ export const applyStallMaxMs = 60_000;
 /** A WAL write that takes longer is considered stuck. Slow disks take seconds at worst. */
 export const walWriteMaxMs = 60_000;
 
-/** Forwarded requests of other members held while there is no leader to accept them: bytes and time. */
+/** The size and time limits for forwarded proposals that are held while no leader can accept them. */
 export const heldProposalBytesMax = 32 * 1024 * 1024;
 export const heldProposalMaxMs = 5_000;
 
@@ -53,7 +52,7 @@ export const heldProposalMaxMs = 5_000;
  * up to that long to notice the loss.
  */
 export const electionHoldTimeouts = 2;
-/** Calls that are held meanwhile, and then resume in one iteration of the event loop. Further ones get "no leader". */
+/** The maximum number of held calls, which all resume in one event loop iteration. Further calls get "no leader". */
 export const heldCallsMax = 100_000;
 
 /** gRPC's overhead in addition to the request limit (etcd: grpcOverheadBytes). */
@@ -76,8 +75,8 @@ export const clientSnapshotSliceMs = 1;
 export const clientSnapshotPauseMs = 4;
 
 /**
- * Under load, a follower whose own clients do not wait for a commit index learns it at the latest after this time, if
- * no append carries it before. Its watchers and serializable readers may be behind by as much.
+ * The longest time for which a busy leader withholds a new commit index from a follower that is not waiting for it.
+ * That follower's watchers and serializable reads may lag by this time.
  */
 export const commitBroadcastMaxMs = 2;
 

@@ -22,7 +22,7 @@ export interface MemberDeps {
   readonly backend: Backend;
   readonly sha1: Sha1;
   readonly credentials: Credentials;
-  /** Opens the connection to the other members, and theirs to `handler`. Called once, before anything is sent. */
+  /** Creates the peer transport, which passes incoming traffic to `handler`. Called once, before anything is sent. */
   connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
   /** The member cannot continue: the process must exit, or start again for a `RepairNeededError`. */
   fatal(error: unknown): void;

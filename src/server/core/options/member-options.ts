@@ -10,8 +10,8 @@ export interface MemberOptions {
   /** The running cluster, for a member without data that joins it. Otherwise the member starts a new cluster. */
   readonly join?: JoinedCluster;
   /**
-   * The other members are lost: this one continues alone. Its peer URLs are only used if its own log does not contain
-   * it.
+   * If set, this member drops all other members and continues alone. `peerUrls` is used only if the member is missing
+   * from the configuration in its own log.
    */
   readonly forceNewCluster?: { readonly peerUrls: readonly string[] };
   /** Like `forceNewCluster`, for one start. */
@@ -46,13 +46,16 @@ export interface MemberOptions {
   readonly warnApplyMs: number;
   readonly pageCacheBytesMax: number;
   /**
-   * Size of the raft log entries that are kept in memory for members that lack them, and of those between two
-   * snapshots. etcd has no such limit: its 105,000 entries may have 1.5 MB each.
+   * Limits the size of the raft entries kept in memory for lagging members, and of the entries between two snapshots.
+   * etcd limits only their number, although each of its 105,000 entries may have 1.5 MB.
    */
   readonly logBytesMax: number;
   /** Changes that are applied but not in the backend; beyond this size, applying waits for the disk. */
   readonly backendBacklogBytesMax: number;
-  /** Values in the event history of the v2 store. @default 256 MiB */
+  /**
+   * The maximum total size of the values in the v2 store's event history.
+   * @default 256 MiB
+   */
   readonly v2HistoryBytesMax?: number;
   readonly leaseCheckpoint: boolean;
   readonly leaseCheckpointPersist: boolean;
@@ -60,11 +63,11 @@ export interface MemberOptions {
   readonly prioritizesRevocations?: boolean;
   /** Rejects changes of membership that would cost the cluster its quorum. */
   readonly strictReconfigCheck: boolean;
-  /** Must be the same on all members: each decides whether one more fits. */
+  /** The maximum number of learners. A member writes its limit into the entry when it proposes to add a learner. */
   readonly learnersMax: number;
   /** Compares this member's data with the others' before it serves clients. */
   readonly initialCorruptCheck: boolean;
-  /** Interval at which the leader compares the data, and the hashes of compactions; 0: never. */
+  /** The intervals at which the leader compares the data and the hashes of compactions. 0 disables a check. */
   readonly corruptCheckMs: number;
   readonly compactHashCheckMs: number;
   readonly version: string;

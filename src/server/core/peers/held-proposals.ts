@@ -9,9 +9,9 @@ interface Held {
 }
 
 /**
- * Requests forwarded by other members while no leader can accept them: this leader is transferring leadership, or there
- * is none. The sender cannot know this, so its client would wait until the timeout. They are in no log yet; forwarding
- * them once there is a leader does not repeat them, only delays them.
+ * Buffers proposals that other members forward while there is no leader, or while leadership is being transferred. Raft
+ * would drop them silently, and their clients would wait until the timeout. They are in no log yet, so passing them on
+ * later cannot execute them twice.
  */
 export class HeldProposals {
   readonly #clock: Clock;
@@ -26,7 +26,7 @@ export class HeldProposals {
     return this.#held.length === 0;
   }
 
-  /** Dropped if there is no room. */
+  /** Buffers the message, or drops it if that would exceed `heldProposalBytesMax`. */
   hold(message: ReceivedMessage): void {
     let bytes = 0;
     for (const { data } of message.entries) bytes += data?.length ?? 0;
@@ -35,7 +35,7 @@ export class HeldProposals {
     this.#held.push({ message, bytes, untilMs: this.#clock.monotonicMs() + heldProposalMaxMs });
   }
 
-  /** In order of arrival; without those that nobody waits for any more. */
+  /** Empties the buffer and returns its messages in order of arrival, except those older than `heldProposalMaxMs`. */
   take(): readonly ReceivedMessage[] {
     const nowMs = this.#clock.monotonicMs();
     const inTime = this.#held.filter(({ untilMs }) => untilMs > nowMs);

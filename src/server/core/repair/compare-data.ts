@@ -10,7 +10,10 @@ export type Comparison =
   | { readonly kind: "confirmed" }
   /** Too few members could be compared. */
   | { readonly kind: "unknown" }
-  /** "diverged": a majority agrees on other data. "disputed": a member has other data, and no majority agrees. */
+  /**
+   * The data has "diverged" if a majority agrees on different data. It is "disputed" if some member has different data
+   * and no majority agrees.
+   */
   | { readonly kind: "diverged" | "disputed"; readonly detail: string };
 
 interface ComparisonDeps extends Surveyor {
@@ -30,8 +33,9 @@ export async function compareData(members: readonly ClusterMember[], deps: Compa
   const usable = survey.respondents.filter(({ report }) => !report.isDamaged);
   if (usable.length === 0) return { kind: "unknown" };
   await deps.catchUp();
-  // Reports are linearizable, so each lies between this member's states before and after. This finds a missing or
-  // surplus write at the end of the history, which no hash at a common revision includes.
+  // Reports are linearizable, so their revisions must lie between this member's revisions before the survey and after
+  // catching up. This check finds a missing or extra write at the end of the history, which a hash at a common revision
+  // would not cover.
   const isInStep = (report: DataReport): boolean =>
     isBetween(report.revision, [revision, store.currentRevision]) &&
     isBetween(report.compactRevision, [compactRevision, store.compactRevision]);

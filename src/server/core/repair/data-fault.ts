@@ -21,7 +21,7 @@ interface PeerAddresses {
   readonly clientUrls?: readonly string[];
 }
 
-/** Leaves out the IDs, which JSON cannot hold. */
+/** Copies only the members' URLs. The IDs are bigints, which JSON cannot represent. */
 export function listAddresses(members: readonly PeerAddresses[]): PeerAddresses[] {
   return members.map(({ peerUrls, clientUrls = [] }) => ({ peerUrls, clientUrls }));
 }
@@ -54,7 +54,7 @@ export function classifyFailure(error: unknown): DataFault["kind"] | undefined {
   return isStoreDamage(error) ? "damaged" : undefined;
 }
 
-/** The innermost message. It is served without authentication, so it does not name a key. */
+/** Returns the innermost cause's message. Any key is removed, as the text is served without authentication. */
 export function describeDamage(error: unknown): string {
   return (listCauses(error).at(-1)?.message ?? String(error)).replace(/ at key \w+/, "");
 }

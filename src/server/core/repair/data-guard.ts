@@ -34,7 +34,10 @@ interface DataGuardDeps extends Omit<ScrubberDeps, "writeEntry"> {
 
 const restartRemedy = "rebuild its backend: systemctl restart etcd";
 
-/** Checks the data of a running member, and decides what follows from a fault. */
+/**
+ * Checks the data of a running member, by scrubbing its files and comparing hashes with the other members. Depending on
+ * the fault, it renews the WAL, requests a restart for a repair, or raises the CORRUPT alarm.
+ */
 export class DataGuard {
   readonly #deps: DataGuardDeps;
   readonly #surveyor: Surveyor;
@@ -93,7 +96,10 @@ export class DataGuard {
     return fault.peers.length === 0 ? error : new RepairNeededError(fault);
   }
 
-  /** Each member hashes its store for itself and for every other one, so the pause grows with both numbers. */
+  /**
+   * The pause between two comparisons. Each member hashes its store once for its own comparison and once for every
+   * other member's, so the pause grows with the size of the store and the number of members.
+   */
   get #pauseMs(): number {
     const { repair, state, cluster } = this.#deps;
     const { checkIntervalMs } = repair.deps;
@@ -126,7 +132,10 @@ export class DataGuard {
     return this.#scrubber.renewLog();
   }
 
-  /** Checksums keep damaged data from clients, so the member stays in the quorum until the others can do without it. */
+  /**
+   * Handles a damaged backend. Checksums prevent damaged data from reaching clients, so the member keeps running until
+   * the other members form an intact majority without it. Only then does it restart for a repair.
+   */
   async #handleDamage(cause: string): Promise<void> {
     const { repair, cluster, raft, leadership } = this.#deps;
     const report = (reason: string, remedy: string): void =>
@@ -135,7 +144,7 @@ export class DataGuard {
     const survey = await surveyMembers(cluster.members(), this.#surveyor);
     if (survey === "mixed") return report("not all members support automatic repair", restartRemedy);
     const usable = survey.respondents.filter((one) => !one.report.isDamaged);
-    // A damaged leader cannot send a snapshot to a member that the majority may need.
+    // Give up leadership, as a damaged leader cannot send a snapshot to a lagging member that the majority may need.
     if (raft.isLeader && usable.length > 0) leadership.handOver(usable[0]!.member.id);
     const canFetch = usable.some((one) => one.report.sendsStore);
     const rebuildRemedy = canFetch
@@ -201,7 +210,10 @@ export class DataGuard {
     await this.#requestAlarm(AlarmAction.ACTIVATE);
   }
 
-  /** An alarm that an operator or one of upstream's checks has raised stays, as it does in upstream. */
+  /**
+   * Clears the CORRUPT alarm only if this class raised it. An alarm from an operator or from one of upstream's
+   * corruption checks stays active, as it does in upstream.
+   */
   async #disarmAlarm(): Promise<void> {
     const { journal } = this.#deps.repair;
     if (!journal.ownsAlarm) return;

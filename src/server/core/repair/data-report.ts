@@ -54,11 +54,16 @@ async function snapshotWholeLog({ raft, appliedWait, applier, cluster, timeoutMs
   return encodeSnapshot({ data: cluster.v2State(), metadata }).toString("base64");
 }
 
-/** Undefined if the revision is compacted or cannot be read. Damage that this finds is recorded in the backend. */
+/**
+ * Hashes the keys at `revision`. Returns undefined if the revision is compacted or cannot be read. Any damage found
+ * while hashing is recorded in the backend.
+ */
 export async function hashAt(store: Store, revision: number): Promise<DataReport["hash"]> {
-  // As in upstream, the hash of a store without keys includes the records that a compaction has yet to remove.
+  // Such a hash is not comparable: as in upstream, the hash of a store without keys includes the records that the
+  // compaction has yet to remove.
   if (store.keyCount === 0 && store.isCompactionPending) return undefined;
-  // For its compact revision, a store would return a hash that it remembers only until its next start.
+  // Revision 0 means the current revision. If that is also the compact revision, requesting it by number would return a
+  // cached hash that the store loses at its next start.
   const found = await store.hashKv(revision === store.currentRevision ? 0 : revision).catch(() => undefined);
   return found && { value: found.hash, compactRevision: found.compactRevision };
 }

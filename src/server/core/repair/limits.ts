@@ -1,7 +1,10 @@
 /** A machine that needs more repairs than this within the window is assumed to have a failing disk. */
 export const repairsMaxDefault = 3;
 export const repairWindowMs = 7 * 24 * 3_600_000;
-/** Repairs that are remembered. New WAL segments are begun beyond the limit too. */
+/**
+ * The number of repairs kept in the history. There may be more than `repairsMaxDefault`, because a running member
+ * renews a damaged WAL regardless of that limit.
+ */
 export const repairsKeptMax = 20;
 
 /** Bytes that a member reads for scrubbing, and that it hashes on average, in one `--data-check-interval`. */
@@ -11,9 +14,9 @@ export const hashBytesPerInterval = 256 << 20;
 /** The first checks come early, because files are most often changed while the member is stopped. */
 export const firstCheckMsMax = 60_000;
 
-/** The pause between attempts doubles from the first value. At a start it is limited to the second. */
+/** The pause between attempts starts at `retryMsMin` and doubles. During startup, `startRetryMsMax` caps it. */
 export const retryMsMin = 500;
 export const startRetryMsMax = 8_000;
 
-/** A difference counts once this many comparisons have shown it, without one in between that found none. */
+/** A member acts on a difference after this many comparisons have found it, with no confirmation in between. */
 export const confirmationsMin = 3;

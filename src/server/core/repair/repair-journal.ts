@@ -9,10 +9,10 @@ import { repairsKeptMax, repairWindowMs } from "./limits.ts";
 export interface PendingRepair extends Omit<DataFault, "kind"> {
   /** The backend has yet to be moved aside. */
   readonly discardsBackend: boolean;
-  /** The new backend must come from a majority, as the WAL may be what made the old one differ. */
+  /** If true, the new backend must be copied from a majority. Replaying the WAL could reproduce the divergence. */
   readonly isDiverged: boolean;
   readonly isLogLost: boolean;
-  /** The IDs in hex, once the WAL that names them is being replaced. */
+  /** The member and cluster IDs in hex. They are saved here before the WAL, which normally stores them, is replaced. */
   readonly identity?: { readonly memberId: string; readonly clusterId: string } | undefined;
 }
 
@@ -54,7 +54,7 @@ export class RepairJournal {
     return this.#pending;
   }
 
-  /** A repair that a wrong clock has dated far in the future does not count either. */
+  /** The repairs within `repairWindowMs` of now. That excludes repairs that a wrong clock dated far in the future. */
   get recent(): DataCondition["repairs"] {
     const nowMs = this.#place.clock.wallMs();
     return this.#history.repairs.filter(({ atMs }) => Math.abs(nowMs - atMs) < repairWindowMs);
@@ -98,7 +98,7 @@ export class RepairJournal {
     return this.#saveHistory({ ownsAlarm });
   }
 
-  /** The change holds for this process even if the disk rejects it. */
+  /** Updates the history in memory first, so that the change takes effect even if the write fails. */
   #saveHistory(changes: Partial<RepairHistory>): Promise<void> {
     this.#history = { ...this.#history, ...changes };
     return this.#write(this.historyPath, this.#history);

@@ -12,7 +12,7 @@ import { RepairJournal } from "./repair-journal.ts";
 
 /** The other members, which are reached without raft. */
 export interface RepairSources {
-  /** Never rejects. */
+  /** Requests a member's data report. It never rejects: a failed request yields "silent". */
   inspect(peerUrls: readonly string[], query: DataQuery): Promise<DataResponse>;
   /** The complete store of another member, as a bbolt file. Rejects if it is incomplete. */
   fetch(own: MemberIdentity, from: MemberPlace): AsyncIterable<Buffer>;
@@ -23,11 +23,11 @@ interface RepairDeps {
   readonly name: string;
   /** `--auto-repair` */
   readonly isAutomatic: boolean;
-  /** `--data-check-interval`; 0: no background checks. */
+  /** The value of `--data-check-interval`. 0 disables the background checks. */
   readonly checkIntervalMs: number;
   /** @default 3 */
   readonly repairsMax?: number;
-  /** What the previous process has found. */
+  /** The fault that made the previous process restart, if any. */
   readonly fault: DataFault | undefined;
   readonly dirs: MemberDirs;
   readonly disk: Disk;
@@ -36,7 +36,7 @@ interface RepairDeps {
   readonly sources: RepairSources;
   /** Opens the backend in `dirs.store`, or creates it. */
   openBackend(): Promise<Backend>;
-  /** A repair delays the start, or its condition has changed. */
+  /** Called when a repair delays the start, and again whenever the repair reports its condition. */
   onDelay(condition: DataCondition): void;
 }
 
@@ -90,7 +90,7 @@ export class Repair {
   /** Records a fault durably. Never resolves if it must not be repaired. */
   async begin(fault: DataFault): Promise<void> {
     const { disk, dirs } = this.deps;
-    // Only the evidence of the latest repair is kept, which bounds its size.
+    // Remove the damaged files that the previous repair moved aside, so that they do not accumulate.
     if (this.journal.pending === undefined && fault.kind !== "behind") {
       await removeAside(disk, dirs.store);
       await removeLogAside(disk, dirs);
@@ -99,7 +99,10 @@ export class Repair {
     await this.#holdUnlessAllowed();
   }
 
-  /** The process stays, instead of exiting, so that doctor and Prometheus can learn the reason from it. */
+  /**
+   * Blocks forever if the pending repair is not allowed. The process keeps running instead of exiting, so that doctor
+   * and Prometheus can query the reason.
+   */
   async #holdUnlessAllowed(): Promise<void> {
     const { cause, isDiverged } = this.journal.pending!;
     if (this.journal.recent.length >= this.#repairsMax) {
@@ -162,7 +165,7 @@ export class Repair {
     return this.deps.openBackend();
   }
 
-  /** The WAL and the backend are usable and fit together. */
+  /** Completes the pending repair, if any. Call it once the WAL and the backend are usable and consistent. */
   async finish(): Promise<void> {
     const { pending } = this.journal;
     if (pending === undefined) return;

@@ -27,7 +27,7 @@ export class Scrubber {
   readonly #deps: ScrubberDeps;
   readonly #disk: ReadOnlyDisk;
   #logDamage: string | undefined;
-  /** Infinite during a pass. */
+  /** When the next scrub starts. It is Infinity while a scrub is running, or if scrubbing is disabled. */
   #dueMs: number;
   #isStopped = false;
 
@@ -53,13 +53,14 @@ export class Scrubber {
   }
 
   /**
-   * Makes the damaged files unnecessary with a new segment, which begins with the term and the vote, and a snapshot
-   * within it. All of that comes from memory, so nothing is forgotten, and nothing is overwritten.
+   * Repairs the WAL of a running member. It starts a new segment, which begins with the term and the vote, and takes a
+   * snapshot within that segment, so that the next start does not need the damaged files. All of this state comes from
+   * memory, so nothing is lost, and no file is overwritten.
    * @throws {Error} if the next start would still need a damaged file
    */
   async renewLog(): Promise<void> {
     const { repair, log, snapshots, writeEntry } = this.#deps;
-    // Without a quorum this fails, so that retries do not each leave a segment.
+    // This write fails without a quorum. It comes first so that failing attempts do not each leave a new segment.
     await writeEntry();
     log.wal.cut();
     await writeEntry();
@@ -108,8 +109,8 @@ interface ScrubPace {
 }
 
 /**
- * A view of the disk for scrubbing. It reads at a limited rate, and past the kernel's cache, which would hide damage
- * on the medium until the next boot.
+ * A view of the disk for scrubbing. It reads at a limited rate, and bypasses the kernel's page cache, which would hide
+ * damage on the medium until the next boot.
  */
 function scrubDisk(disk: Disk, { clock, bytesPerMs, isStopped }: ScrubPace): ReadOnlyDisk {
   const open = async (path: string): Promise<ReadOnlyFile> => {

@@ -27,11 +27,11 @@ export interface Survey {
 export interface Surveyor {
   readonly sources: Pick<RepairSources, "inspect">;
   readonly memberId: bigint;
-  /** Undefined if it was lost with the WAL. */
+  /** The cluster ID, or undefined if it was lost with the WAL. */
   readonly clusterId: bigint | undefined;
 }
 
-/** Asks all other voters. "mixed": one is upstream etcd or an older release, and takes no part in repairs. */
+/** Queries all other voters. Returns "mixed" if any is upstream etcd or an older release without repair support. */
 export async function surveyMembers(
   members: readonly ClusterMember[],
   { query = {}, ...by }: Surveyor & { readonly query?: DataQuery },
@@ -50,7 +50,10 @@ export async function surveyMembers(
   };
 }
 
-/** Like `surveyMembers`, for a member whose own list may be outdated. "silent": no member with a quorum responds. */
+/**
+ * Like `surveyMembers`, but first fetches the member list from `peers`, because the local list may be outdated. Returns
+ * "silent" if no member with a quorum responds.
+ */
 export async function surveyCluster(
   peers: DataFault["peers"],
   by: Surveyor & { readonly query?: DataQuery },
@@ -75,8 +78,8 @@ export function fetchHashes(
 }
 
 /**
- * Undamaged respondents with the same hash that form a majority of all voters. "none": there are too few. "unknown":
- * a compaction or a lost response has prevented the comparison.
+ * Finds undamaged respondents that have the same hash and form a majority of all voters. Returns "none" if there are
+ * too few, or "unknown" if a compaction or a lost response prevented the comparison.
  */
 export async function findMajority(
   { respondents, quorum }: Pick<Survey, "respondents" | "quorum">,
@@ -106,7 +109,7 @@ export function formatNames(members: readonly ClusterMember[]): string {
     .join(", ");
 }
 
-/** An address may have passed to another member, or to another cluster. */
+/** Queries one member. A report with other IDs is ignored, as the address may now belong to a different member. */
 async function ask({ id, peerUrls }: ClusterMember, query: DataQuery, by: Surveyor): Promise<DataResponse> {
   const response = await by.sources.inspect(peerUrls, query);
   if (typeof response === "string") return response;

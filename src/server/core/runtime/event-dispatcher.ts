@@ -69,15 +69,15 @@ export class EventDispatcher {
     this.#deps.peers.membersChanged();
   }
 
-  /** The initial log may already be applied. */
+  /** Resolves `replayed` if there is nothing to replay, in which case `applied` would not be called. */
   checkReplayed(): void {
     const { applier, raft } = this.#deps;
     if (applier.applied >= raft.committedIndex) this.#caughtUp();
   }
 
   /**
-   * An entry changes the configuration; `isNew`: it was not applied before the start. Returns the result for its
-   * proposer.
+   * Applies a configuration change, and returns the result for its proposer.
+   * @param isNew - false if the entry is replayed and the backend already contains its effect
    */
   confChange(entry: Entry, isNew: boolean): unknown {
     const { raft, cluster } = this.#deps;
@@ -92,7 +92,7 @@ export class EventDispatcher {
     return result;
   }
 
-  /** Another state replaces the running one: all components that use the old one switch to the new one. */
+  /** Switches all components to the state loaded from a leader's snapshot. */
   stateReplaced(loaded: LoadedState): void {
     const { cluster, state, leadership, snapshots, maintenance } = this.#deps;
     cluster.replaceMembership(loaded.membership);
@@ -136,7 +136,7 @@ export class EventDispatcher {
     leadership.gone(id);
   }
 
-  /** A leader may accept proposals now. */
+  /** Retries the local and forwarded proposals that are waiting for a leader. */
   retryProposals(): void {
     this.#deps.proposer.retryLeaderless();
     this.#deps.peers.retryHeld();
@@ -153,7 +153,7 @@ export class EventDispatcher {
     removal.begin();
   }
 
-  /** A sole voter need not wait for an election timeout: no other member could be elected. */
+  /** Called when all committed entries are applied. A sole voter campaigns at once, as nobody else can be elected. */
   #caughtUp(): void {
     this.#replayed.resolve();
     const { raft } = this.#deps;

@@ -49,7 +49,7 @@ export interface RunningMember {
   readonly removed: Promise<void>;
   /** Resolves if the member must stop, and start again with this fault. */
   readonly repairDue: Promise<DataFault> | undefined;
-  /** Acknowledges nothing from now on; everything acknowledged before is on disk when it resolves. */
+  /** Stops the member. When the promise resolves, everything that the member has acknowledged is on disk. */
   stop(): Promise<void>;
 }
 
@@ -223,7 +223,7 @@ export class MemberRuntime {
     });
   }
 
-  /** Other members reach this one only once it has started: the services for them are created after the link. */
+  /** The services get `#member` through a callback, as it is created later. No request arrives before it exists. */
   #createPeers(): Peers {
     const { cluster, log, clock, connect } = this.#deps;
     return new Peers({

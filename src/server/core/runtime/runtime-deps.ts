@@ -26,7 +26,7 @@ export interface RuntimeDeps {
   /** Loads the state from a backend. */
   load(backend: Backend, options: LoadOptions): Promise<LoadedState>;
   readonly storeFiles: StoreFiles;
-  /** Absent: the data is neither checked nor repaired. */
+  /** Without it, the data is neither checked nor repaired. */
   readonly repair?: Repair;
   connect(own: MemberIdentity, handler: PeerHandler): PeerTransport;
   fatal(error: unknown): void;

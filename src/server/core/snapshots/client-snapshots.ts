@@ -25,8 +25,8 @@ export interface ClientSnapshot {
    */
   prepare(): Promise<number>;
   /**
-   * The file, after `prepare`. Each chunk with its memory belongs to the caller. Yields in between. Rejects like
-   * `prepare`.
+   * Streams the file after `prepare`, and yields to the event loop between chunks. The caller owns each chunk and its
+   * memory. Rejects like `prepare`.
    */
   chunks(): AsyncIterable<Buffer>;
   /** Releases the view, also in the middle of `prepare` or `chunks`. */
@@ -47,7 +47,7 @@ export class ClientSnapshots {
     return this.#open;
   }
 
-  /** undefined: `clientSnapshotsMax` are open. */
+  /** Opens a snapshot, or returns undefined if `clientSnapshotsMax` snapshots are already open. */
   open({ withV2 = false }: ClientSnapshotOptions = {}): ClientSnapshot | undefined {
     if (this.#open === clientSnapshotsMax) return undefined;
     this.#open++;
@@ -116,7 +116,7 @@ class OpenSnapshot implements ClientSnapshot {
     }
   }
 
-  /** If entries were applied since the last pause there are writes, which take precedence for a while. */
+  /** Yields to the event loop. If the log has grown since the last pause, it also sleeps to give writes priority. */
   async #pause(): Promise<void> {
     const { raft, clock } = this.#deps;
     await clock.yield();
@@ -135,7 +135,10 @@ class OpenSnapshot implements ClientSnapshot {
     state.metrics.etcd_disk_backend_snapshot_duration_seconds.observe(seconds);
   }
 
-  /** Reading a large store takes seconds: clients that have disconnected are noticed meanwhile. */
+  /**
+   * Wraps the store so that reads pause between chunks, and abort once the snapshot is closed. Reading a large store
+   * takes seconds, during which the client may disconnect.
+   */
   #whileOpen(store: BackendSnapshot): BackendSnapshot {
     const isClosed = (): boolean => this.#isClosed;
     const pause = (): Promise<void> => this.#pause();

@@ -7,15 +7,17 @@ import { type SourceManifest, writeFileStream } from "./write-file-stream.ts";
 interface FilesBodyDeps {
   readonly backend: Pick<Backend, "sealedSegments" | "checkpoint">;
   /**
-   * Runs when a checkpoint is taken, and returns a function that creates the snapshot for the position of its store.
-   * @throws {Error} if it must not be sent
+   * Called when the checkpoint is taken, to capture the state at that moment. The returned function creates the raft
+   * snapshot for the checkpoint's log position.
+   * @throws {Error} from the returned function, if the snapshot must not be sent
    */
   snapshotAt(): (position: ConsistentIndex) => Snapshot;
 }
 
 /**
- * A store as files. Sealed segments never change, so they are sent ahead while the store stays in use, and the
- * snapshot's manifest comes after them: the receiver then only lacks what was written while the last files were sent.
+ * Creates a snapshot body from the store's files. Sealed segments never change, so they are sent first while the store
+ * stays in use. The checkpoint is taken only afterwards, so the receiver lacks only the entries written while the
+ * remaining files were sent.
  */
 export function filesBody(deps: FilesBodyDeps): SnapshotBody {
   const source = new SharedStore(deps);

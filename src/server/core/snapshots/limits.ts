@@ -8,9 +8,9 @@ export const indexFrameBytesMax = 32 << 20;
 export const fileStreamBlockBytes = 1 << 20;
 
 /**
- * Segments are sent ahead of the snapshot's manifest, and then those created meanwhile, as long as they have at least
- * this size: with less, the receiver can soon catch up with what was written while they were sent. The second value
- * limits the rounds for a store that grows faster than it is sent.
+ * Sealed segments are sent in rounds before the snapshot's manifest. Another round follows if the segments sealed
+ * during the previous round total at least `aheadAgainBytesMin`. Less data is sent so quickly that the receiver soon
+ * catches up. `aheadRoundsMax` ends the rounds for a store that grows faster than it is sent.
  */
 export const aheadAgainBytesMin = 16 << 20;
 export const aheadRoundsMax = 4;

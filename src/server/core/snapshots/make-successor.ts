@@ -1,4 +1,4 @@
-// Creates a backend from a snapshot, to replace the running one.
+// Creates a successor: a second backend that is built from received data, and then replaces the running backend.
 
 import type { Clock, Logger } from "../../../platform/base/index.ts";
 import type { Snapshot } from "../../../raft/index.ts";
@@ -46,9 +46,9 @@ export async function successorOfStoreFile(
 }
 
 /**
- * Fills the v2 store from the snapshot. Upstream members from 3.6 on have none, and send one that only names the
- * members: this member then keeps its own keys. In that case its v2 index is the higher one, as it also counts writes
- * to keys.
+ * Fills the successor's v2 store from the snapshot. Upstream members from 3.6 on have no v2 store, and send a tree that
+ * only lists the members. This member then keeps its own v2 keys. It recognizes the case by its own v2 index being
+ * higher than the snapshot's, because its index also counts the writes to keys.
  */
 async function takeV2Store(
   { from, to }: { readonly from: Backend; readonly to: Backend },
@@ -95,7 +95,10 @@ export async function successorOfFiles(
   };
 }
 
-/** Names the file of a fetched store. No snapshot has this index, so a start after a crash does not take it for one. */
+/**
+ * The index in the file name of a store fetched from another member. No snapshot has index 0, so a start after a crash
+ * cannot mistake the file for a leader's snapshot.
+ */
 export const fetchedStoreIndex = 0;
 
 /**

@@ -16,7 +16,7 @@ interface RaftSnapshotsDeps {
   readonly logger: Logger;
   /** The content of a snapshot besides the key space: the membership as etcd's v2 tree. */
   v2State(): Buffer;
-  /** Another member still needs entries that may be old by now. */
+  /** Whether a member is catching up from a snapshot, and still needs the entries that follow it. */
   holdsLog(): boolean;
   /** State may be damaged, or the disk fails: the member must stop. */
   failed(error: unknown): void;
@@ -56,9 +56,9 @@ const noData = Buffer.alloc(0);
 
 /**
  * Compacts the raft log. Periodically the backend is synced up to an index; then a snapshot file and a WAL snapshot
- * record say so, much older entries are dropped from memory, and files with only such entries are removed. Entries are
- * dropped earlier if all members have them, or if they take too many bytes: members that need them then receive the
- * current state instead.
+ * record record that index, much older entries are dropped from memory, and files with only such entries are removed.
+ * Entries are dropped earlier if all members have them, or if they take too many bytes: members that need them then
+ * receive the current state instead.
  *
  * The order matters: the backend must be durable before anything refers to that index.
  */
@@ -71,7 +71,7 @@ export class RaftSnapshots {
   #isRequested = false;
   /** Size of the entries in memory at the last snapshot, minus those dropped since then. */
   #bytesAtSnapshot = 0;
-  /** Size of the entries in memory after those that all members have were last dropped, or less. */
+  /** The smallest size of the in-memory log since the entries that all members have were last dropped. */
   #bytesAtTrim = 0;
 
   constructor(deps: RaftSnapshotsDeps, options: RaftSnapshotsOptions) {
@@ -110,14 +110,15 @@ export class RaftSnapshots {
   }
 
   /**
-   * From now on no entry up to those currently applied is sent to another member, nor replayed here after a start:
-   * members that need them receive the state. Call this while such entries are applied, before `applied`.
+   * Forces a snapshot that drops all entries applied so far. They are then neither sent to other members nor replayed
+   * after a restart, and members that need them receive a snapshot. Call this while the last such entry is being
+   * applied, before `applied`.
    */
   cut(): void {
     this.#isCutDue = true;
   }
 
-  /** Takes a snapshot now. `writeEntry` must resolve once a new entry is applied, which is when snapshots begin. */
+  /** Forces a snapshot. Snapshots start only in `applied`, so `writeEntry` must get a new entry applied. */
   async take(writeEntry: () => Promise<unknown>): Promise<void> {
     this.#isRequested = true;
     while (this.#isRequested) {

@@ -90,7 +90,7 @@ async function readFrame(bytes: ByteReader, { kind, what, bytesMax }: Frame): Pr
   return content;
 }
 
-/** The checksum is right, so the sender wrote something unexpected. */
+/** Decodes a manifest whose checksum is verified. A failure therefore means that the sender wrote invalid data. */
 function parseManifest(content: Buffer): SnapshotManifest {
   try {
     return decodeManifest(content);
@@ -129,7 +129,7 @@ class ByteReader {
     this.#chunks = chunks[Symbol.asyncIterator]();
   }
 
-  /** This many bytes, or fewer if not all have arrived, but at least one; valid until the next call. */
+  /** Returns between 1 and `wanted` bytes, as far as they have arrived. They are valid until the next call. */
   async some(wanted: bigint): Promise<Buffer> {
     if (await this.isAtEnd()) throw damaged("the body is truncated");
     const there = this.#chunk.length - this.#at;

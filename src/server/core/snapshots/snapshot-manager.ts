@@ -35,7 +35,7 @@ interface SnapshotManagerDeps {
   failed(error: unknown): void;
 }
 
-/** All snapshots of the log: those that compact it here, and those that bring another member up to date. */
+/** Coordinates raft snapshots: taking them to compact the local log, sending them, and receiving them. */
 export class SnapshotManager {
   readonly #own: RaftSnapshots;
   readonly #sender: SnapshotSender;
@@ -46,7 +46,7 @@ export class SnapshotManager {
     this.#sender = createSender(deps);
     this.#receiver = createReceiver(options, deps);
     deps.cluster.onVersionLowered(() => this.#own.cut());
-    // There may have been a crash between the change of version and the new start of the log.
+    // The member may have crashed after the version was lowered but before the log was cut, so cut it again.
     if (deps.cluster.versions.downgrade.enabled) this.#own.cut();
   }
 
@@ -128,7 +128,7 @@ function createSender(deps: SnapshotManagerDeps): SnapshotSender {
   });
 }
 
-/** While there are two states they share the memory for pages. */
+/** While a received state exists beside the running state, each gets half of the page cache. */
 function createReceiver({ pageCacheBytesMax }: MemberOptions, deps: SnapshotManagerDeps): SnapshotReceiver {
   const { log, raft, applier, state, peers, storeFiles, load, clock, logger, metrics } = deps;
   return new SnapshotReceiver({

@@ -26,7 +26,7 @@ interface SnapshotReceiverDeps {
   load(backend: Backend): Promise<LoadedState>;
   /** Replaces the running state, whose backend is superseded. */
   replace(loaded: LoadedState): void;
-  /** The second state no longer exists. */
+  /** Called when only one state is left, because the received state was either installed or discarded. */
   secondGone(): void;
   readonly metrics: EtcdMetrics;
   readonly clock: Clock;
@@ -87,7 +87,7 @@ export class SnapshotReceiver {
     }
   }
 
-  /** undefined: this member already has everything in it. */
+  /** Validates the message and returns its snapshot, or undefined if this member has already committed that index. */
   #wanted({ snapshot }: ReceivedMessage): Snapshot | undefined {
     if (snapshot === undefined || snapshot.metadata.index === 0) {
       throw new SnapshotRejectedError("the message has no snapshot");
@@ -154,11 +154,14 @@ export class SnapshotReceiver {
     }
   }
 
-  /** Only a loaded state is known to be valid, and only then may a start after a crash use it. */
+  /**
+   * Loads the successor before it is marked complete. Loading validates it, and a start after a crash may use any
+   * complete successor.
+   */
   async #prepare({ snapshot, successor }: Stored): Promise<Prepared> {
     const { index, confState } = snapshot.metadata;
     try {
-      // The snapshot in a stream of files is newer than the one announced.
+      // Check again, because the snapshot in a file stream may be newer than the snapshot in the raft message.
       this.#requireNamed(confState);
       const loaded = await this.#deps.load(successor.backend);
       await successor.complete();
@@ -169,7 +172,7 @@ export class SnapshotReceiver {
     }
   }
 
-  /** Whether the raft node replaces its log by the snapshot. */
+  /** Passes the message to the raft node, and returns whether the node replaced its log by the snapshot. */
   #isAccepted(prepared: Prepared, message: ReceivedMessage): boolean {
     if (this.#isStopped()) return false;
     const { raft, deliver } = this.#deps;

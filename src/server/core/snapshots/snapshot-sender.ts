@@ -14,7 +14,7 @@ interface SnapshotSenderDeps {
   applied(): number;
   /** The membership as a v2 tree without keys. */
   v2State(): Buffer;
-  /** Node /0 of that tree. undefined if the receiver is an upstream member of a version without a v2 store. */
+  /** Returns node /0 of the v2 tree, which lists the members, or undefined if the receiver has no v2 store. */
   v2Cluster(of: { readonly isAppliance: boolean }): string | undefined;
   readonly findStoreKind: PeerTransport["findStoreKind"];
   readonly send: PeerTransport["sendSnapshot"];
@@ -38,8 +38,8 @@ interface CapturedState {
 }
 
 /**
- * Sends the current state when the raft node asks for a snapshot: a later one than the raft node has recorded is just
- * as good, and nothing has to be kept for this case.
+ * Sends the current state when the raft node requests a snapshot. A newer state serves the follower just as well as the
+ * snapshot that raft has recorded, so no copy of an older state has to be kept.
  */
 export class SnapshotSender {
   readonly #deps: SnapshotSenderDeps;

@@ -1,6 +1,6 @@
 // Stores received from leaders, as bbolt files beside the raft snapshots they belong to: `<index>.snap.db`, the index
 // as 16 hex digits. A file is written as `<index>.snap.db.tmp`, synced and renamed, so that a file with its final name
-// is complete. It is needed until this member's store contains the same.
+// is complete. It is needed until this member's store contains its data.
 
 import type { Clock, Disk } from "../../../platform/base/index.ts";
 import { type BoltFile, openBolt } from "../../../store/backend/bolt/index.ts";

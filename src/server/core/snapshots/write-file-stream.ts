@@ -25,8 +25,8 @@ export interface SourceManifest {
 }
 
 /**
- * The frames of `file-frames.ts` in blocks. A block is overwritten when the next one is requested, which is read while
- * the current one is used. Rejects if a file cannot be read.
+ * Encodes the frames of `file-frames.ts` in blocks. The next block is read while the caller uses the current block,
+ * which stays valid only until the caller requests the next. Rejects if a file cannot be read.
  */
 export async function* writeFileStream(source: FileStreamSource): AsyncGenerator<Buffer, void> {
   const blocks = new FileStreamWriter(source).blocks();

@@ -37,7 +37,8 @@ export async function fetchBackend(old: Backend, fetch: BackendFetch): Promise<B
       } catch (error) {
         lacking = `a copy of another member's backend (${String(error)})`;
         logger.warn("failed to fetch the backend of another member", { ...from, error: String(error) });
-        // A backend that has failed cannot take a successor: this throws, and the next start tries again.
+        // If the old backend itself has failed, no successor can replace it. This commit then throws, which ends the
+        // retries, and the next start tries again.
         await old.commit();
       } finally {
         await storeFiles.remove(fetchedStoreIndex).catch(() => undefined);
@@ -48,8 +49,9 @@ export async function fetchBackend(old: Backend, fetch: BackendFetch): Promise<B
 }
 
 /**
- * A copy of a diverged member could give the wrong data a majority, so the members are compared first. If too few of
- * them respond for that, the cluster may need this member for its quorum, and any copy is better than none.
+ * Chooses the members to copy the backend from. Copying a diverged member could give the wrong data a majority, so the
+ * members are compared first. If too few respond for that, the cluster may need this member for its quorum, and an
+ * unverified copy is accepted, unless this member is being repaired because it has diverged.
  */
 async function chooseSources({ identity, repair, others }: BackendFetch): Promise<readonly MemberPlace[]> {
   const surveyor = { ...identity, sources: repair.deps.sources };

@@ -15,8 +15,8 @@ interface Replacement {
 /**
  * Completes a replacement interrupted by a crash: if the log begins with a leader's snapshot that the store does not
  * include yet, the store created from that snapshot replaces it. Earlier versions created it at the next startup, from
- * the bbolt file that came with the snapshot. After that nothing that came with snapshots is needed any more: all is
- * removed.
+ * the bbolt file that came with the snapshot. Finally, all received bbolt files are removed, as they are no longer
+ * needed.
  * @returns the backend to use
  * @throws {SnapshotRejectedError | BoltError | RevisionPairError} if the file is damaged, with the store unchanged
  */

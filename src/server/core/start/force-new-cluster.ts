@@ -17,19 +17,18 @@ import { StartError } from "./start-error.ts";
 interface ForceOptions {
   /** The store contains the log up to here, so these entries are committed even if the log does not say so. */
   readonly storeIndex: number;
-  /** The record of this member, if its own log does not contain it. */
+  /** The peer URLs with which this member is added if it is missing from the configuration in its own log. */
   readonly peerUrls: readonly string[];
   /** Whether the member was removed. A removed ID can never rejoin. */
   isRemoved(id: bigint): boolean;
-  /** Whether a change in the store was applied or rejected; `learners` are those before it. */
+  /** Returns true if a change was accepted when it was applied. `learners` are the learners before the change. */
   wasMade(change: raftpb.ConfChange, learners: readonly bigint[]): boolean;
   readonly logger: Logger;
 }
 
 /**
- * A log that ends with this member as the only one: its entries are followed by committed changes that make this member
- * a voter and remove all others (etcd: createConfigChangeEnts). They are applied like any other change. The log of a
- * single member is not changed.
+ * Appends committed configuration changes that make this member a voter and remove all others (etcd:
+ * createConfigChangeEnts). They are applied like any other change. The log of a single member is not changed.
  *
  * Entries not known to be committed are kept, as if this member had won an election: the lost members may have
  * acknowledged them. Only the first uncommitted membership change and the entries after it are replaced.
@@ -90,7 +89,7 @@ function findLastIndex({ entries, snapshot }: PersistedState): number {
   return entries.at(-1)?.index ?? snapshot?.metadata.index ?? 0;
 }
 
-/** This member first: a configuration without voters is invalid. */
+/** Lists the changes that leave only this member. It becomes a voter first, as a configuration needs a voter. */
 function changesToAlone(own: bigint, confState: ConfState, { peerUrls }: ForceOptions): ConfigurationChange[] {
   const changes: ConfigurationChange[] = [];
   const membership = membershipFrom(confState);

@@ -58,8 +58,9 @@ export async function reconcile(log: OpenedLog, store: StoreSide): Promise<Opene
 }
 
 /**
- * Everything in the store was committed, even if a power loss lost the commit index. Otherwise a leader would have to
- * commit it again before it could send its store to a member that is far behind, and might need that member for it.
+ * Raises the commit index to the store's consistent index. Everything in the store was committed, but a power loss may
+ * have lost the WAL's commit index. Without this, a leader would have to commit those entries again before it could
+ * send a snapshot to a lagging member, and it might need that very member for the quorum.
  */
 function withCommitOf(log: OpenedLog, { index, term }: ConsistentIndex): OpenedLog {
   const { persisted } = log;
@@ -79,7 +80,8 @@ async function continueAfterStore(log: OpenedLog, store: StoreSide): Promise<Ope
   const confState = toConfiguration(store.members());
   const snapshot = { data: store.v2State(), metadata: { index, term, confState } };
   const before = persisted.hardState;
-  // This member's vote in a term that is not in the log is unknown; but that election is over, as the term has entries.
+  // The vote is unknown if the store's term is newer than the WAL's. Clearing it is safe: the term has entries, so its
+  // election is already decided.
   const vote = term > before.term ? 0n : before.vote;
   const hardState = { term: Math.max(term, before.term), vote, commit: index };
   return continueAfter(log, { snapshot, hardState });
@@ -108,7 +110,7 @@ function toConfiguration(members: StoreMembers): ConfState {
   return toConfState(membershipFrom(confState));
 }
 
-/** Whether a change was applied or rejected; `learners` are those before it. */
+/** Returns true if a change was accepted when it was applied. `learners` are the learners before the change. */
 type WasMade = (
   change: raftpb.ConfChange,
   of: { readonly index: number; readonly learners: readonly bigint[] },

@@ -126,7 +126,9 @@ async function openOrCreate(
   return createLog(place, identity());
 }
 
-/** A restored member has its WAL next to its backend, while an old one may still be in `--wal-dir`. */
+/**
+ * Rejects a start with two WALs. A restore puts the WAL next to the backend, and may leave an old one in `--wal-dir`.
+ */
 async function rejectSecondLog({ disk, walDir, snapDir }: LogPlace): Promise<void> {
   const beside = join(dirname(snapDir), "wal");
   if (beside === walDir || !(await hasFiles(disk, beside, ".wal"))) return;
@@ -219,8 +221,8 @@ async function reopenLog(place: LogPlace): Promise<OpenedLog> {
 }
 
 /**
- * An interrupted write may have left entries of a new term without the hard state that follows them. Nothing was sent
- * in that term then, so this member has not voted in it.
+ * Raises the hard state's term to that of the last entry. An interrupted write may have stored entries of a new term
+ * without the hard state that follows them. The member sent no vote in that term, so the vote is cleared.
  */
 export function withTermOf(last: Pick<Entry, "term"> | undefined, hardState: HardState): HardState {
   if (last === undefined || last.term <= hardState.term) return hardState;

@@ -19,7 +19,7 @@ import { StartError } from "./start-error.ts";
 
 interface StateParts {
   readonly backend: Backend;
-  /** undefined: an unusable store is rejected. */
+  /** If undefined, an unusable store fails the start instead of being replaced. */
   readonly repair: Repair | undefined;
   readonly storeFiles: StoreFiles;
   readonly clock: Clock;

@@ -32,7 +32,8 @@ export async function openOrRebuildLog(options: MemberOptions, deps: MemberDeps,
   const { dirs, fault } = repair.deps;
   let cause = journal.pending?.isLogLost ? journal.pending.cause : undefined;
   if (cause === undefined) {
-    // Only synced entries are applied. But a backend that was just fetched is ahead of the WAL.
+    // Entries are applied only after they are synced, so the WAL must reach the backend's consistent index. That does
+    // not hold during a repair, when the backend may have been fetched from another member.
     const syncedIndex = journal.pending === undefined ? deps.backend.consistentIndex.index : 0;
     try {
       return await openMemberLog(options, { ...deps, syncedIndex }, dirs);
@@ -44,7 +45,7 @@ export async function openOrRebuildLog(options: MemberOptions, deps: MemberDeps,
   const beginning = await findBeginning(options, { backend: deps.backend, repair, cause });
   if (beginning !== undefined) await writeLog(beginning, repair);
   if (journal.pending?.isLogLost) await journal.update({ isLogLost: false, identity: undefined });
-  // Such a WAL opens, but the member would stop again at the next heartbeat.
+  // A WAL that lacks acknowledged entries would open, but the member would stop again at the next heartbeat.
   if (beginning === undefined && fault?.kind === "log") {
     await journal.clearPending();
     throw new StartError(`${cause}; replace the member`);
@@ -52,7 +53,7 @@ export async function openOrRebuildLog(options: MemberOptions, deps: MemberDeps,
   return openMemberLog(options, deps, dirs);
 }
 
-/** Undefined if the WAL cannot or must not be rebuilt. */
+/** Waits until a leader supplies the snapshot for the new WAL. Returns undefined if the WAL may not be rebuilt. */
 async function findBeginning(
   options: MemberOptions,
   { backend, repair, cause }: { readonly backend: Backend; readonly repair: Repair; readonly cause: string },
@@ -69,7 +70,8 @@ async function findBeginning(
     known?.filter(({ id }) => id !== own.memberId) ??
     options.initialCluster.filter(({ name }) => name !== options.name);
   const peers = pending?.peers.length ? pending.peers : listAddresses(others);
-  // One of two voters cannot elect a leader. It has every committed entry, and its vote is always needed.
+  // A rebuild needs a leader among the other members, and in a cluster of two voters the other voter cannot be elected
+  // alone. A learner's vote is not needed, so one peer is enough for it.
   const isLearner = known?.find(({ id }) => id === own.memberId)?.isLearner === true;
   if (!isUnderWay && peers.length < (isLearner ? 1 : 2)) return undefined;
   await repair.begin({ kind: "log", cause, peers });
@@ -83,7 +85,7 @@ async function findBeginning(
       const leader = reports.find(({ snapshot, term }) => snapshot && reports.every((one) => one.term <= term));
       if (survey.silent.length > 0) lacking = formatNames(survey.silent);
       else if (leader?.sendsStore === false) lacking = "peer certificates, which it needs with users enabled";
-      // The voters that were asked must still be all.
+      // The member list must be unchanged, or the survey may have missed a voter.
       else if (leader !== undefined && leader.members === survey.members) {
         const identity = { memberId: own.memberId, clusterId: parseHexId(leader.clusterId)! };
         return { identity, snapshot: readSnapshot(Buffer.from(leader.snapshot!, "base64")) };
@@ -93,7 +95,7 @@ async function findBeginning(
   }
 }
 
-/** The ID comes from this machine only: in the cluster, the name may belong to this member's replacement by now. */
+/** Recovers this member's ID from local data only. In the cluster, its name may belong to a replacement by now. */
 async function findIdentity(
   { journal, deps }: Repair,
   stored: readonly ClusterMember[],

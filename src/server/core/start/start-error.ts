@@ -1,6 +1,6 @@
 import { formatHexId } from "../../../platform/base/index.ts";
 
-/** The data directory cannot be used for a start. One line for the operator; nothing was changed. */
+/** The data directory cannot be used for a start. The message is a single line for the operator. */
 export class StartError extends Error {
   override readonly name = "StartError";
 }

@@ -24,7 +24,7 @@ export class AppliedWait {
     for (const waiter of reached) waiter.reached();
   }
 
-  /** False after a timeout. */
+  /** Resolves to true once `index` is applied, or to false after `withinMs`. */
   reach(index: number, withinMs: number): Promise<boolean> {
     if (index <= this.#applied) return Promise.resolve(true);
     return new Promise((resolve) => {

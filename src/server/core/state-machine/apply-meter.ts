@@ -9,7 +9,7 @@ interface MeterDeps {
   readonly metrics: Pick<Metrics, "etcd" | "stages">;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** `--experimental-warning-apply-duration`: longer requests are slow. */
+  /** `--experimental-warning-apply-duration`: a request that takes longer is counted and logged as slow. */
   readonly warnApplyMs: number;
 }
 
@@ -62,7 +62,7 @@ export class ApplyMeter {
   }
 }
 
-/** The name in etcd's metric: `DeleteRange`. */
+/** Formats a request kind as the label in etcd's metric, such as `DeleteRange`. */
 function formatName(kind: RequestKind | undefined): string {
   return kind === undefined ? "unknown" : kind[0]!.toUpperCase() + kind.slice(1);
 }

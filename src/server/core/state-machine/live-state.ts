@@ -16,7 +16,10 @@ import type { V2Store } from "../../../store/v2store/index.ts";
 import { stepKeysDefault } from "../options/limits.ts";
 import type { LoadedState } from "./load-state.ts";
 
-/** @param written undefined: the key space was replaced, and anything may have changed */
+/**
+ * `written` is undefined if a snapshot has replaced the key space, so that any key may have changed.
+ * @param written undefined: the key space was replaced, and anything may have changed
+ */
 export type ChangesListener = (revision: number, written: WriteResult | undefined) => void;
 
 interface LiveStateDeps {
@@ -32,9 +35,9 @@ interface LiveStateDeps {
 }
 
 /**
- * The replicated state of a running member. A leader's snapshot may replace it at any await: do not keep a part of it
- * across one, or check afterwards that it is still the same. Reads of an old part return an older state; if they need
- * the disk, they fail with a BackendError "superseded".
+ * The replicated state of a running member. A leader's snapshot may replace its components during any await. Code that
+ * keeps `store`, `lessor` or another component across an await must check that it is still the current one. A replaced
+ * component returns stale data, or fails with a BackendError "superseded" if it needs the disk.
  */
 export class LiveState implements ReplicatedState {
   readonly quota: Quota;
@@ -86,7 +89,7 @@ export class LiveState implements ReplicatedState {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Replaces everything at once, between two entries. Waits for leases of the old state are settled. */
+  /** Replaces all components at once, between two entries. Callers that wait on the old lessor are woken. */
   replace(loaded: LoadedState): void {
     const { store, lessor } = this;
     this.backend = loaded.backend;

@@ -18,10 +18,10 @@ export class PrefixSize {
   readonly #prefix: string;
   readonly #stopListening: () => void;
   #bytes = 0;
-  /** Number of counts begun. Only the last one is valid. */
+  /** The sequence number of the latest scan. An earlier scan that is still running discards its results. */
   #counts = 0;
   #isCounted = false;
-  /** The latest count. */
+  /** Resolves when the latest scan has ended. */
   #counting: Promise<void> = Promise.resolve();
 
   constructor(state: Pick<LiveState, "store" | "onChanges">, prefix: string) {
@@ -108,7 +108,7 @@ export class PrefixSize {
       this.#recount();
       return;
     }
-    /** A transaction may change a key twice. */
+    /** The last change of each key. A transaction may change a key more than once. */
     const last = new Map<string, Change>();
     for (const change of written.changes) {
       if (!change.key.startsWith(this.#prefix)) continue;

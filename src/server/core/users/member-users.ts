@@ -21,16 +21,16 @@ import type { PasswordQueue } from "./password-queue.ts";
 
 const { AuthUserAddRequest, AuthUserChangePasswordRequest, InternalAuthenticateRequest } = etcdserverpb;
 
-/** As upstream etcd: about 91 random bits. */
+/** The alphabet and length of a simple token's prefix are those of upstream etcd, and give about 91 random bits. */
 const tokenLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const tokenLettersCount = 16;
 
 /** How long to wait for the log entry of a token that another member has just issued. */
 const newTokenWaitMs = 1_000;
-/** Clients that wait for that at a time; further ones have to authenticate again. */
+/** The maximum number of requests that wait for a new token's entry. Further clients have to authenticate again. */
 const newTokenWaitsMax = 1_000;
 
-/** Simple tokens that are kept in parsed form. At this number, all are dropped. */
+/** The capacity of the cache of parsed simple tokens. A full cache is cleared completely. */
 const parsedTokensMax = 10_000;
 
 type SimpleToken = NonNullable<ReturnType<typeof parseSimpleToken>>;
@@ -125,7 +125,7 @@ export class MemberUsers {
     return this.#expect(parsed);
   }
 
-  /** A token comes with the entry at its index, or with the next one: see `authenticate`. */
+  /** Waits for the entry that creates a token. It has the token's index or the next one: see `authenticate`. */
   async #expect({ letters, index }: SimpleToken): Promise<void> {
     const { state, appliedWait } = this.#deps;
     this.#newTokenWaits++;
@@ -140,9 +140,9 @@ export class MemberUsers {
   }
 
   /**
-   * The plaintext password that goes into the log next to the hash. Members of 3.4 read only this field, and would
-   * treat an empty one as an empty password. One that has not started yet gets random text: it must reject logins, and
-   * the password is not exposed for its sake.
+   * Returns the plaintext password to log next to the hash. Members of 3.4 read only this field, and would treat an
+   * empty field as an empty password. If no 3.4 member is known but one may still start, the field gets random text.
+   * Such a member then rejects logins, and the real password is not exposed in the log.
    */
   async #plaintextPassword(password: string, hashedPassword: string): Promise<string> {
     const { cluster, oldestVersion } = this.#deps;
@@ -151,7 +151,10 @@ export class MemberUsers {
     return isVersionDecided(cluster.version) ? "" : this.#randomLetters();
   }
 
-  /** While authentication is enabled. @throws {EtcdError} why it is rejected */
+  /**
+   * Checks a permission if authentication is enabled.
+   * @throws {EtcdError} if the permission is missing
+   */
   check(identity: Identity, need: RequiredPermission): void {
     this.#deps.state.auth.check(identity, need);
   }
@@ -193,7 +196,8 @@ export class MemberUsers {
       // The password may have changed meanwhile.
       if (revision !== state.auth.revision) continue;
       if (credentials.tokens === "simple") {
-        // Members of 3.4 know it by the index of its entry, later ones by that of the entry before.
+        // Members of 3.4 expect the index of the token's entry as the suffix. Later versions expect the preceding
+        // index.
         return `${simpleToken}.${hasV34Members(cluster.version) ? index : index - 1}`;
       }
       return credentials.tokens === "none" ? "" : credentials.tokens.sign({ user: name, revision });
@@ -243,7 +247,7 @@ export class MemberUsers {
     });
   }
 
-  /** Any other change. */
+  /** Authorizes, validates and proposes a change of users, roles or the authentication state. */
   async change(fields: Partial<UserChanges>, identity: Identity): Promise<void> {
     // Applying the entry does not reject an expired JWT, and this member may not have applied the change that made it
     // expire.

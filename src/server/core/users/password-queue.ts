@@ -1,9 +1,9 @@
 import { type Cancellable, Semaphore } from "../../../platform/base/index.ts";
 import type { Passwords } from "../options/credentials.ts";
 
-/** One per hashing thread. A job that was handed to a thread cannot be cancelled. */
+/** One job runs per hashing thread. The rest wait here, because a job cannot be cancelled once a thread has it. */
 const passwordsAtOnce = 4;
-/** Each takes some 60 ms. Further requests are rejected. */
+/** The maximum number of waiting jobs, each of which takes about 60 ms. Further requests are rejected. */
 const passwordsWaitingMax = 1_000;
 
 /** Queues password hashing and checks for clients of both APIs. Rejections are those of `Semaphore`. */

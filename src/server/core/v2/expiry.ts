@@ -13,7 +13,7 @@ interface ExpiryDeps extends V2ProposalDeps {
   readonly logger: Logger;
 }
 
-/** Minimum time between two requests of a member (etcd: the same). */
+/** The minimum time between two SYNC proposals of a member, as in etcd. */
 const intervalMs = 500;
 /** Upstream members from 3.6 on have no v2 store: if one leads, a follower proposes the expiry after this delay. */
 const followerDelayMs = 3_000;

@@ -20,7 +20,7 @@ interface V2Deps extends V2ProposalDeps {
 /** The v2 store as the API sees it. */
 export class MemberV2 {
   readonly #deps: V2Deps;
-  /** The last expiration that was given to a node. */
+  /** The time from which the last expiration was computed. It increases strictly. */
   #lastNs = 0n;
 
   constructor(deps: V2Deps) {
@@ -74,8 +74,8 @@ export class MemberV2 {
   }
 
   /**
-   * When a node with this TTL expires. No two nodes get the same expiration from one member, as their order would
-   * depend on the program that removes them. Very long TTLs overflow as in upstream etcd.
+   * Computes the expiration of a node with this TTL. Each call uses a distinct start time, because implementations may
+   * remove nodes with equal expirations in different orders. Very long TTLs overflow as in upstream etcd.
    */
   expirationAfter(ttlSeconds: bigint): bigint {
     const nowNs = unixNs(this.#deps.clock);

@@ -9,7 +9,10 @@ export interface V2ProposalDeps {
   readonly oldestVersion: OldestVersion;
 }
 
-/** Upstream members up to 3.5 have a v2 store and need the request in its own form. Later ones panic on that form. */
+/**
+ * Proposes a v2 request. Upstream members up to 3.5 have a v2 store and need the plain v2 encoding. Later versions
+ * panic on that encoding, so the request is hidden from upstream unless the oldest version is below 3.6.
+ */
 export async function proposeV2(
   { proposer, oldestVersion }: V2ProposalDeps,
   request: etcdserverpb.Request,

@@ -49,7 +49,7 @@ export class MemberWatches {
     else hub.notify(written);
   }
 
-  /** Some watcher is behind and can continue, or the first stream has been opened. */
+  /** Starts the catch-up loop. Called when a lagging watcher can continue, and when the first stream is opened. */
   wake(): void {
     if (this.#running || this.#stopped) return;
     this.#running = true;
@@ -79,7 +79,7 @@ export class MemberWatches {
   async #run(): Promise<void> {
     const { hub, state, clock } = this.#deps;
     let lease: PageLease | undefined;
-    // Not in the current tick: the apply or request that caused it goes first.
+    // Yield first, so that the entry or request that caused the wake-up is not delayed.
     await clock.yield();
     const slicer = new Slicer(clock, applySliceMs);
     while (!this.#stopped) {
@@ -92,14 +92,14 @@ export class MemberWatches {
           lease?.release();
           lease = next;
         } catch (error) {
-          // Another store has replaced it meanwhile, and the hub uses that now.
+          // The error is ignored if a snapshot has replaced the store, because the hub already uses the new store.
           if (state.store === store) throw error;
         }
         continue;
       }
       if (slicer.isDue) await slicer.pause();
     }
-    // In the same tick as the hub's "idle": a watcher that lags from now on starts a new run.
+    // The flag is cleared in the same tick in which the hub reports "idle", so any later lag starts a new run.
     this.#running = false;
     lease?.release();
     this.#scheduleTick();
