@@ -14,23 +14,24 @@ export const silenceMaxMs = 5_000;
 /** Each side of a stream sends heartbeats at this interval, which suits any read timeout of the other member. */
 export const linkHeartbeatMs = Math.floor(silenceMaxMs / 3);
 
-/** First pause between two attempts to open a stream (etcd: always this), doubled up to the longest. */
+/** The pause between attempts to open a stream doubles up to `dialRetryLongestMs`. etcd always pauses 100 ms. */
 export const dialRetryFirstMs = 100;
 export const dialRetryLongestMs = 800;
 /** Pause after a member said that this one was removed or is incompatible, which does not change quickly. */
 export const dialRetryRefusedMs = 5_000;
 
 /**
- * Members that start together are not up at the same moment: for this long, one that was never reached is not reported.
+ * Members that start together do not listen at the same moment. For this long, a refused connection to a member that
+ * was never reached is not logged as a warning.
  */
 export const firstContactMs = 10_000;
 
 /** Timeout for the head of the response to a dial, including the connection. */
 export const dialTimeoutMs = 5_000;
 
-/** Messages waiting for a stream. streamBufSize. */
+/** The maximum number of messages queued for one stream (etcd: streamBufSize). */
 export const streamQueueMessagesMax = 4_096;
-/** Their estimated size. etcd: maxPendingBytes, 50 MB, in its latest versions. */
+/** The maximum estimated size of a stream's queue. etcd: maxPendingBytes, 50 MB, in its latest versions. */
 export const streamQueueBytesMax = 64 * 1024 * 1024;
 /** Encoded bytes that a socket has not yet passed to the kernel; beyond this, messages wait in the queue. */
 export const socketBacklogBytesMax = 1024 * 1024;
@@ -38,7 +39,7 @@ export const socketBacklogBytesMax = 1024 * 1024;
 /** Chunks of a stream up to this size are joined by copying, which costs less than writing several buffers. */
 export const joinedChunkBytesMax = 8 * 1024;
 
-/** Encoded appends that are kept, as other followers may need the same: those of one tick. */
+/** The size limit of `EntryFrames`, which caches encoded appends for other followers during one batch of messages. */
 export const sharedFramesBytesMax = 4 * 1024 * 1024;
 
 /** POST /raft: concurrent requests (connPerPipeline) and messages waiting for one (defaultPipelineBufSize). */
@@ -51,10 +52,10 @@ export const pipelineTimeoutMs = 10_000;
  * request, which its own limits keep at a few MiB.
  */
 export const messageBytesMax = 64 * 1024 * 1024;
-/** Entries in one frame of a msgapp stream, and the size added for each, as they become objects. */
+/** The memory charged for each decoded entry object. It also bounds the number of entries in a msgapp frame. */
 export const entryOverheadBytes = 64;
 export const frameEntriesMax = messageBytesMax / entryOverheadBytes;
-/** The message before a snapshot: it includes the tree of the v2 store, which has only the members. */
+/** The size limit for the raft message at the start of a snapshot upload, which includes the tree of the v2 store. */
 export const snapshotMessageBytesMax = messageBytesMax;
 
 /** Snapshots received at the same time, from different members; each member sends one at a time. */
@@ -64,17 +65,17 @@ export const bodyChunksHeldMax = 16;
 /** Timeout for the next bytes of a snapshot, on either side. */
 export const snapshotSilenceMaxMs = 30_000;
 /**
- * Timeout for the response after the last byte of a snapshot was written: a second more for every 4 MiB, in which the
- * receiver builds its store. A small snapshot fits into the buffers of a stalled proxy, so this is the only timeout
- * that notices the stall. A receiver that is merely slow finishes without the connection, and notifies the leader
+ * The timeout for the response after a snapshot's last byte was written. It grows by about a second per 4 MiB, to give
+ * the receiver time to build its store. A small snapshot fits into the buffers of a stalled proxy, so only this timeout
+ * detects such a stall. If the receiver is merely slow, it finishes without the connection and notifies the leader
  * through raft.
  */
 export function snapshotResponseTimeoutMs(bodyBytes: number): number {
   return snapshotSilenceMaxMs + bodyBytes / 4_096;
 }
-/** How long a member may take to find the size of its store, which it reads once for that. */
+/** The timeout for the response headers of a store download. The sender first reads its whole store to size it. */
 export const storePlanTimeoutMs = 600_000;
-/** After this much silence from a receiver, the kernel checks whether it is still there. */
+/** The idle time after which TCP keepalive probes start on the connection of a snapshot or a store download. */
 export const snapshotKeepAliveMs = 10_000;
 
 /**
@@ -91,43 +92,44 @@ export const requestBodyTimeoutMs = 30_000;
 /** Total size of the request bodies being read, except snapshots. */
 export const requestBodiesBytesMax = 256 * 1024 * 1024;
 
-/** Bodies of plain requests and responses: a member list, a lease with the names of its keys. */
+/** The limits for queries outside raft. A response may be large, for example a lease with the names of its keys. */
 export const queryRequestBytesMax = 64 * 1024;
 export const queryResponseBytesMax = 64 * 1024 * 1024;
 export const queryTimeoutMs = 5_000;
-/** A promotion is a proposal: etcd's request timeout with default settings is 7 s. */
+/** A promotion is a proposal, so this must exceed etcd's request timeout, which is 7 s by default. */
 export const promotionTimeoutMs = 10_000;
 /** A hash requires reading the whole store. */
 export const hashTimeoutMs = 60_000;
 /** The hashes of the regular comparison may queue behind those for other members, and behind a compaction. */
 export const dataHashTimeoutMs = 300_000;
 /**
- * /version and /members are requested from one member after another, and some may be down. etcd: 1 s and an election
- * timeout.
+ * This timeout is short because /version and /members are requested from one member after another, and some members may
+ * be down. etcd uses 1 s plus an election timeout.
  */
 export const versionTimeoutMs = 2_000;
 /** Connections to one address of a member for plain requests and POST /raft. */
 export const connectionsPerAddressMax = 8;
-/** The same for lease renewals, each of which waits for a round of heartbeats at the leader. */
+/** Lease renewals get more connections per address, because each waits for a heartbeat round at the leader. */
 export const renewalConnectionsMax = 64;
 /**
- * Connections unused for this long are closed, before etcd closes them after ConnReadTimeout just as a request starts.
- * Longer than the pauses between probes, which would otherwise each cost a TLS handshake.
+ * Idle pooled connections are closed after this time. It is below etcd's ConnReadTimeout, so that etcd does not close a
+ * connection just as a request starts. It is above the probe interval, so that probes need no new TLS handshake.
  */
 export const pooledIdleMaxMs = 4_500;
 
 /**
- * Senders that are not members yet, or were not when this member last checked: they get responses but are not dialled.
+ * The limits for remotes, which are senders that this member does not know as members yet. Messages to them are sent as
+ * single requests, and no streams are opened.
  */
 export const remotesMax = 64;
 export const remoteUrlsMax = 16;
 
-/** /raft/probing, to measure round trips. ConnectionTimeout and probing interval of etcd. */
+/** The interval and the timeout of the requests to /raft/probing, which measure round-trip times. */
 export const probeIntervalMs = 4_000;
 
 /** Each cause of errors is logged once in this time, with the number of suppressed lines. */
 export const logIntervalMs = 10_000;
 export const logSubjectsMax = 256;
 
-/** A copy of the shared CA: enough for 30,000 valid certificates. */
+/** The size limit for a copy of the shared CA. It is enough for 30,000 valid certificates. */
 export const sharedCaBytesMax = 16 * 1024 * 1024;

@@ -15,7 +15,7 @@ export interface PeerTransport {
   activeSinceMs(id: bigint): MonotonicMs | undefined;
   /** Why the member cannot be reached, if that is known. */
   findFailure?(id: bigint): string | undefined;
-  /** What the member said when it was last heard from. */
+  /** Returns the kind of store that the member announced when it was last heard from. */
   findStoreKind(id: bigint): StoreKind;
   readonly queries: PeerQueries;
   stop(): Promise<void>;
@@ -29,7 +29,7 @@ export type SnapshotFormat = "bolt" | "files";
 /** The store at a point in time. */
 export interface SnapshotBody {
   readonly format: SnapshotFormat;
-  /** undefined if it is unknown before the last chunk */
+  /** The total size, or undefined if it is not known in advance. */
   readonly sizeBytes: number | undefined;
   /** Can be read once. A chunk is overwritten when the next one is requested. Rejects if the store cannot be read. */
   chunks(): AsyncIterable<Buffer>;
@@ -47,7 +47,7 @@ export interface ReceivedSnapshotBody {
 export interface StoreCopy {
   /** Resolves with the size in bytes. */
   prepare(): Promise<number>;
-  /** The file, after `prepare`. Each chunk with its memory belongs to the caller. */
+  /** Streams the file after `prepare`. The caller owns each chunk and its memory. */
   chunks(): AsyncIterable<Buffer>;
   close(): void;
 }
@@ -67,11 +67,11 @@ export interface PeerQueries {
 }
 
 export interface PeerVersions {
-  /** `3.7.4` */
+  /** The member's etcd version, such as `3.7.4`. */
   readonly server: string;
-  /** `3.5.0`, or `not_decided` */
+  /** The cluster version, such as `3.5.0`, or `not_decided`. */
   readonly cluster: string;
-  /** A member of the appliance, since 3.7, which can be in a cluster of any version since 3.4. */
+  /** True for an appliance member, which can run in a cluster of any version from 3.4 on. */
   readonly isFlexible: boolean;
 }
 
@@ -79,7 +79,7 @@ export interface PeerLease {
   /** Seconds left; -1 for an unknown lease. */
   readonly ttl: bigint;
   readonly grantedTtl: bigint;
-  /** Latin1. There may be a million keys. */
+  /** The attached keys as Latin-1 strings. There may be a million of them. */
   readonly keys: readonly string[];
 }
 
@@ -106,17 +106,17 @@ export interface DataReport {
   readonly compactRevision: number;
   /** The member list as JSON. */
   readonly members: string;
-  /** Its backend has failed a checksum. */
+  /** Whether the member's backend has failed a checksum. */
   readonly isDamaged: boolean;
-  /** It would send its store to the caller. */
+  /** Whether the caller has the permission to download the member's store. */
   readonly sendsStore: boolean;
   /** Hashes are comparable only if their compact revisions are equal. */
   readonly hash?: { readonly value: number; readonly compactRevision: number } | undefined;
-  /** Base64. It includes all entries that the leader had when the query arrived. */
+  /** A raft snapshot in Base64. It covers all entries that the leader had when the query arrived. */
   readonly snapshot?: string | undefined;
 }
 
-/** "silent": the member is down or has no quorum. "unsupported": it is upstream etcd, or release 1.0. */
+/** "silent" means that the member is down or has no quorum, and "unsupported" that it is upstream or release 1.0. */
 export type DataResponse = DataReport | "repairing" | "silent" | "unsupported";
 
 /** A member's state, available even without a quorum. Identifiers are hex. */
@@ -164,7 +164,7 @@ export interface PeerHandler {
   snapshotSent(id: bigint, ok: boolean): void;
   /** Whether the member was removed. Its ID is never reused, and its requests are rejected. */
   isRemoved(id: bigint): boolean;
-  /** Another member says that this one was removed from the cluster. */
+  /** Called when a peer reports that the local member was removed from the cluster. */
   removed(): void;
   /** Body of `GET /members`: the member list as JSON. */
   membersJson(): string;
@@ -179,33 +179,39 @@ export interface PeerHandler {
   promote(learnerId: bigint, caller?: PeerCaller): Promise<string>;
   hashKv(revision: number): Promise<PeerHash>;
   state(): PeerState;
-  /** Absent: not served. */
+  /** Reports on this member's data. If the method is absent, the endpoint responds with 404. */
   reportData?(query: DataQuery, caller: PeerCaller): Promise<DataReport>;
   /** The proxies that have probed this member since its start. */
   listProxies?(): readonly ProxyContact[];
-  /** Absent: this member does not share a CA. */
+  /** This handler is absent if the member does not share a CA. */
   readonly sharedCa?: SharedCaHandler | undefined;
-  /** What the member's data were restored from, as JSON; undefined: they were not. Absent: unknown. */
+  /** Describes, as JSON, what the member's data was restored from. Resolves to undefined if it was not restored. */
   restoredFrom?(): Promise<string | undefined>;
   /**
-   * For a member that lost its store. undefined: too many copies are open.
+   * Opens a copy of the store for a member that has lost its own. Returns undefined if too many copies are open.
    * @throws {EtcdError} if the caller lacks the permission
    */
   copyStore(caller: PeerCaller): StoreCopy | undefined;
-  /** Whether the cluster is being downgraded: queried by a member of 3.5 or later that joins. Absent: not served. */
+  /**
+   * Whether the cluster is being downgraded. A joining member of 3.5 or later queries this. If the method is absent,
+   * the endpoint responds with 404.
+   */
   downgradeEnabled?(): Promise<boolean>;
 }
 
 /** A member's response to the periodic probe. */
 export interface PeerProbe {
-  /** By how much its clock is certainly ahead, whatever part of the round trip each direction took. */
+  /**
+   * How far the member's clock is ahead, or behind if negative. Only the part of the offset that the round-trip time
+   * cannot explain is counted.
+   */
   readonly aheadMs: number;
   /** Values that should be equal on all members, by name. Upstream etcd and release 1.0 report none. */
   readonly traits: Readonly<Record<string, string>>;
 }
 
 export interface ProbeListener {
-  /** What this member responds to probes. */
+  /** The traits that this member reports in its responses to probes. */
   readonly traits: PeerProbe["traits"];
   probed(id: bigint, probe: PeerProbe): void;
 }
@@ -252,7 +258,7 @@ export interface PeerCaller {
 
 /** A member's copy of the CA of `etcdctl certs`. */
 export interface SharedCaHandler {
-  /** Empty without a copy. */
+  /** Returns the digest of this member's copy, or an empty string if it has none. */
   digest(): string;
   /** Merges another member's copy. @returns the response @throws {Error} with the reason to reject it */
   merge(copy: string): Promise<string>;

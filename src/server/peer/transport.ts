@@ -66,11 +66,11 @@ interface TransportDeps {
   readonly onInternalError?: OnInternalError;
   /** @default `silenceMaxMs` */
   readonly timeouts?: StreamTimeouts | undefined;
-  /** @default over its own pools */
+  /** @default a `peerDialer` that the transport creates and closes itself */
   readonly dial?: PeerDialer;
   /** TLS and the HTTP proxy of the default dialer. */
   readonly routes?: PeerRoutes;
-  /** Where a member is, if its machine has moved since the cluster recorded its URLs. */
+  /** Overrides a member's recorded peer URLs, for a machine that has moved since the cluster recorded them. */
   readonly movedUrls?: ((id: bigint, recorded: readonly string[]) => readonly string[]) | undefined;
 }
 
@@ -99,7 +99,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
   readonly #movedUrls: TransportDeps["movedUrls"];
   readonly #links = new Map<bigint, PeerLink>();
   readonly #remotes = new Map<bigint, Pipeline>();
-  /** Members whose messages were dropped; reported once the handler has returned from its own calls. */
+  /** Members whose messages were dropped, and that `#reportUnreachable` has yet to report. */
   #unreachable = new Set<bigint>();
   #stopped = false;
   #wasRemoved = false;
@@ -294,7 +294,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     );
   }
 
-  /** Deferred, as the handler may be in a call to `send`. */
+  /** The report is deferred, so that the handler is not re-entered while it is calling `send`. */
   #reportUnreachable(id: bigint): void {
     if (this.#unreachable.size === 0) {
       this.#deps.clock.soon(() => {
@@ -313,7 +313,7 @@ class HttpTransport implements ServedTransport, PeerDirectory {
     this.#handler.snapshotSent(id, ok);
   }
 
-  /** Reported once, however many members say so. */
+  /** Reports this member's removal to the handler only once, however many peers announce it. */
   #removed(): void {
     if (this.#stopped || this.#wasRemoved) return;
     this.#wasRemoved = true;
@@ -380,7 +380,7 @@ function requestRouter(options: SnapshotEndpointOptions, onInternalError: OnInte
     return exact.get(path);
   };
   return (request, response) => {
-    // A broken connection ends its request. Readers and writers detect that themselves.
+    // These listeners only prevent uncaught errors. The endpoints detect a broken connection themselves.
     request.on("error", () => {});
     response.on("error", () => {});
     void serve(endpointOf(pathOf(request)), request, response).catch((error: unknown) => {

@@ -2,11 +2,11 @@
 const gatherFirstBytes = 4 * 1024;
 
 /**
- * Bytes that arrive in chunks of any size, read in units whose size the reader knows: `ready(n)`, then `bytes` from
- * `at` on. A unit within one chunk is not copied. One that spans chunks is collected in its own buffer, which grows
- * with what has arrived, so that an announced size alone costs nothing.
+ * Splits a stream of chunks into units whose size the reader knows. Once `ready(n)` returns true, the unit is in
+ * `bytes` at offset `at`. A unit within one chunk is not copied. A unit that spans chunks is collected in a buffer that
+ * grows as data arrives, so a peer cannot cause a large allocation just by announcing a size.
  *
- * After `ready` returned false, push another chunk and ask for the same size again.
+ * After `ready` has returned false, push another chunk and request the same size again.
  */
 export class ByteQueue {
   /** The buffer that holds the ready unit. Callers may keep views of it. */
@@ -18,7 +18,7 @@ export class ByteQueue {
   #gathered: Buffer | undefined;
   #gatheredBytes = 0;
 
-  /** Only after `ready` returned false: the previous chunk must be used up. */
+  /** Adds the next chunk. The previous chunk must be used up, which is the case once `ready` has returned false. */
   push(chunk: Buffer): void {
     this.#chunk = chunk;
     this.#chunkAt = 0;

@@ -18,7 +18,7 @@ function frame(message: raftpb.Message): Buffer {
   return into;
 }
 
-/** A message after its length; a snapshot starts with this, too. */
+/** Encodes a message with its length prefix. The body of a snapshot upload starts with such a frame too. */
 export function framedMessage(message: Message): Buffer {
   return frame(toWire(message));
 }
@@ -33,7 +33,7 @@ function isLinkHeartbeat({ type, from, to }: ReceivedMessage): boolean {
 
 export class MessageStreamDecoder implements StreamDecoder {
   readonly #queue = new ByteQueue();
-  /** undefined if the length comes next */
+  /** The length of the message being read, or undefined while its length prefix is awaited. */
   #messageBytes: number | undefined;
 
   push(chunk: Buffer, deliver: (message: ReceivedMessage) => void): void {

@@ -67,7 +67,7 @@ export function decodeMessage(bytes: Buffer, start: number, end: number): Receiv
   };
 }
 
-/** Size of a waiting message: its data, and the maximum for the rest. */
+/** Estimates the encoded size of a queued message, from its data and an upper bound for the other fields. */
 export function estimatedBytes(message: Message): number {
   let bytes = 128 + (message.context?.length ?? 0);
   for (const entry of message.entries) bytes += 32 + entry.data.length;
@@ -104,7 +104,7 @@ function putEntryBefore({ type, term, index, data }: Entry, into: Buffer, end: n
   into[--at] = tags.type;
 }
 
-/** All entries in one new buffer, each after its length; the first `headBytes` are left to the caller. */
+/** Encodes the entries, each with a length prefix, into a new buffer. The caller fills the first `headBytes`. */
 export function encodeEntries(entries: readonly Entry[], headBytes: number): Buffer {
   let size = headBytes;
   for (const entry of entries) size += lengthBytes + entryBytes(entry);

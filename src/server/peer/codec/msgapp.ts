@@ -39,8 +39,8 @@ interface EncodedEntries {
 }
 
 /**
- * Entries that go to several followers are encoded once, and kept until `clear`. A range of the log is identified by
- * its first and last entry, which are the same objects only if all between them are.
+ * Caches encoded entries until `clear`, so that entries for several followers are encoded once. A range is identified
+ * by its first and last entry objects: if those are identical, so are all entries between them.
  */
 export class EntryFrames {
   readonly #byFirst = new Map<Entry, EncodedEntries>();
@@ -148,10 +148,10 @@ export class MsgAppDecoder implements StreamDecoder {
   /** Sender and receiver, which the short form omits. */
   readonly #ends: { readonly from: bigint; readonly to: bigint };
   #awaiting = typeNext;
-  /** Where the next short form starts. */
+  /** The term and the previous log index that the next short-form frame implies. */
   #term = 0;
   #index = 0;
-  /** The short form being read. */
+  /** The entries read so far from the current short-form frame. */
   #entries: ReceivedEntry[] = [];
   #entriesLeft = 0;
   #entryBytesLeft = 0;
@@ -257,7 +257,7 @@ export class MsgAppDecoder implements StreamDecoder {
   }
 }
 
-/** A member sent invalid raft traffic; its connection is closed, and nothing of it was used. */
+/** A member sent invalid raft traffic. The invalid message is not delivered, and the connection is closed. */
 export class PeerProtocolError extends Error {
   override readonly name = "PeerProtocolError";
 }

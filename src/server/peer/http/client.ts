@@ -20,8 +20,8 @@ import {
 type PeerPool = "queries" | "renewals" | "none";
 
 /**
- * Opens an HTTP request to a member.
- * `pool`: whose shared connections it uses. Lease renewals have their own, so that no slow query delays them.
+ * Opens an HTTP request to a member. `pool` selects the connection pool. Lease renewals have their own pool, so that
+ * slow queries cannot delay them.
  * @throws {Error} If it does not support the URL's scheme.
  */
 export type PeerDialer = (
@@ -30,7 +30,7 @@ export type PeerDialer = (
 ) => ClientRequest;
 
 export interface PeerRoutes {
-  /** Names the HTTP proxy, which upstream also uses between members. */
+  /** The environment variables that configure an HTTP proxy. Upstream also honors them for peer traffic. */
   readonly env: Environment;
   readonly tls: { createAgent(options: AgentOptions, env: Environment): Agent };
 }
@@ -67,7 +67,7 @@ export function peerDialer(routes?: PeerRoutes): { readonly dial: PeerDialer; cl
   return { dial, close };
 }
 
-/** For `unixs://m1:2380`, the certificate must be for m1. */
+/** Returns the host name for a unix socket. For `unixs://m1:2380` it is m1, which the certificate must match. */
 function encodeSocketHost(socketPath: string): string {
   return /^([^/:]+):\d+$/.exec(socketPath)?.[1] ?? "unix";
 }
@@ -159,7 +159,7 @@ export class UrlPicker {
     return this.#urls;
   }
 
-  /** undefined if the member has no address */
+  /** Returns the URL in use, or undefined if the member has no URL. */
   pick(): string | undefined {
     return this.#urls[this.#picked];
   }

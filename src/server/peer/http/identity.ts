@@ -12,9 +12,9 @@ import type { SnapshotFormat, StoreKind } from "../port.ts";
 export interface PeerIdentity {
   readonly memberId: bigint;
   readonly clusterId: bigint;
-  /** May change while the member runs. */
+  /** Returns the current peer URLs, which may change while the member runs. */
   readonly peerUrls: () => readonly string[];
-  /** `3.5.17` */
+  /** The member's etcd version, such as `3.7.4`. */
   readonly serverVersion: string;
 }
 
@@ -77,17 +77,17 @@ export function findRejection(headers: IncomingHttpHeaders, own: PeerIdentity): 
   return isAppliance ? undefined : rejections.clusterIdMismatch;
 }
 
-/** Only a member of the same cluster can say that this one was removed from it. */
+/** Whether a response comes from this cluster. Only then is its claim that this member was removed believed. */
 export function isSameCluster(headers: IncomingHttpHeaders, own: PeerIdentity): boolean {
   return readHeader(headers, clusterIdHeader) === formatHexId(own.clusterId);
 }
 
-// The appliance's own headers say in which form a member accepts a store. They are sent with requests for streams, on
-// the streams themselves and with single messages, so that they are known after any contact with the member. On `POST
-// /raft/snapshot` the first one says that the store is sent as the files of its database. Upstream members ignore them.
+// These appliance-only headers announce the snapshot format that a member accepts. They are sent with stream requests,
+// stream responses and single messages, so any contact reveals them. On `POST /raft/snapshot`, `snapshotFormatHeader`
+// means that the body consists of database files. Upstream members ignore these headers.
 
 export const snapshotFormatHeader = "X-Etcd-Appliance-Snapshot";
-/** Release 1.0 does not send this one. Its files have data format 2, and are migrated on arrival. */
+/** Release 1.0 does not send this header. Its files have data format 2, and are migrated on arrival. */
 const dataFormatHeader = "X-Etcd-Appliance-Data-Format";
 
 /** The version of the frames in which files are sent. */
@@ -101,12 +101,12 @@ export function parseStoreKind(headers: IncomingHttpHeaders): StoreKind {
   return readHeader(headers, dataFormatHeader) === dataFormat ? "same-format" : "other-format";
 }
 
-/** Sent with a snapshot. */
+/** Returns the headers that declare the format of a snapshot upload. */
 export function formatHeader(format: SnapshotFormat): Readonly<Record<string, string>> {
   return format === "files" ? storeKindHeaders : {};
 }
 
-/** undefined for an unknown format */
+/** Returns the format of a snapshot upload, or undefined if the header names an unknown format. */
 export function parseFormat(headers: IncomingHttpHeaders): SnapshotFormat | undefined {
   const text = readHeader(headers, snapshotFormatHeader);
   if (text === undefined) return "bolt";

@@ -20,8 +20,8 @@ interface Connection {
 }
 
 /**
- * HTTP/1.1 on sockets that others accept. node:http checks for slow heads and idle connections only on sockets of its
- * own listeners, so this is done here: a connection is in a request, or has limited time to start one.
+ * Serves HTTP/1.1 on sockets that were accepted elsewhere. node:http enforces header and idle timeouts only on sockets
+ * of its own listeners, so this class closes connections that stay too long without a request.
  */
 export class HttpServer {
   readonly #server: Server;
@@ -36,14 +36,14 @@ export class HttpServer {
   ) {
     this.#clock = clock;
     this.#logLimiter = logLimiter;
-    // This class enforces the timeouts; a stream or a large snapshot may take longer than any of Node's.
+    // Node's timeouts are disabled, because a stream or a large snapshot may outlast them. This class has its own.
     const times = { headersTimeout: 0, requestTimeout: 0, keepAliveTimeout: 0 };
     this.#server = createServer({ ...times, maxHeaderSize: requestHeadBytesMax }, (request, response) => {
       this.#begun(request.socket, response);
       listener(request, response);
     });
     this.#server.on("clientError", (error: NodeJS.ErrnoException, socket: Socket) => {
-      // A broken connection says nothing about its requests; their handlers report the loss.
+      // Only parse errors are logged here. A broken connection is reported by the handlers of its requests.
       const isMalformed = error.code?.startsWith("HPE_") === true;
       if (isMalformed) {
         this.#warn("received a malformed HTTP request", socket, error.message);
@@ -136,7 +136,7 @@ export class PeerLogLimiter {
     this.#log("warn", { message, about, fields });
   }
 
-  /** The same for events that are not problems. */
+  /** Like `warn`, but logs at the info level. */
   info(message: string, about: string, fields: LogFields): void {
     this.#log("info", { message, about, fields });
   }
@@ -167,7 +167,7 @@ export class PeerLogLimiter {
   }
 }
 
-// Go's net/http in etcd responds with errors as one line of plain text.
+// Errors are sent as one line of plain text, as Go's net/http does in etcd.
 
 /** Ends a request early; `message` is sent to the other side. */
 export class RequestError extends Error {
@@ -198,7 +198,7 @@ export function respondNoContent(response: ServerResponse): void {
   response.writeHead(204).end();
 }
 
-/** The rest of the request is not read: the connection ends with the response. */
+/** Sends an error response. If the request is incomplete, the connection is closed instead of reading the rest. */
 export function respondError(
   { complete }: IncomingMessage,
   response: ServerResponse,

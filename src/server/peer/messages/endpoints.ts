@@ -19,12 +19,12 @@ import { messageBytesMax } from "../limits.ts";
 import type { PeerCandidate, PeerHandler, PeerMetrics, ProbeListener, StoreKind } from "../port.ts";
 import type { StreamKind } from "./stream-reader.ts";
 
-/** Receives the requests of other members. */
+/** The part of the transport that the endpoints use to look up members and to pass on their traffic. */
 export interface PeerDirectory {
   isMember(id: bigint): boolean;
-  /** The member now reads a stream; the head of `response` has been sent. */
+  /** Uses `response` as the outgoing stream to the member. Its headers must have been sent. */
   attach(id: bigint, kind: StreamKind, response: ServerResponse): void;
-  /** The member said whether it accepts files: see `PeerTransport`. */
+  /** Records the kind of store that the member has announced. See `StoreKind`. */
   setStoreKind(id: bigint, kind: StoreKind): void;
   /** Passes a message for this member on. */
   receive(message: ReceivedMessage): void;
@@ -73,7 +73,7 @@ export function rememberSender(directory: PeerDirectory, { headers }: IncomingMe
   if (from !== undefined && urls.length > 0) directory.addRemote(from, urls);
 }
 
-/** Requests that a member forwards for another one: they keep their first sender. */
+/** The message types that a member may forward for another member. Their `from` may differ from the stream's sender. */
 const forwarded: ReadonlySet<number> = new Set<number>([
   MessageType.prop,
   MessageType.readIndex,

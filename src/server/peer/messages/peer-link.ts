@@ -40,9 +40,9 @@ interface LinkOptions {
   readonly peerId: bigint;
   readonly frames: EntryFrames;
   readonly receive: (message: ReceivedMessage) => void;
-  /** Messages were dropped. */
+  /** Called when messages to the member were dropped. */
   readonly onUnreachable: () => void;
-  /** The member has no running process. */
+  /** Called when the member's process has exited. See `PeerHandler.gone`. */
   readonly onGone: () => void;
   readonly onRemoved: () => void;
   readonly deps: LinkDeps;
@@ -57,9 +57,9 @@ export class PeerLink {
   readonly #pipeline: Pipeline;
   #isStopping = false;
   readonly #readers: readonly StreamReader[];
-  /** Whether the member last reported that it accepts files: see `PeerTransport`. */
+  /** The kind of store that the member last announced. It decides the format of snapshots sent to it. */
   storeKind: StoreKind = "upstream";
-  /** When it last requested a vote, and where its log ended. */
+  /** When the member last requested a vote, and where its log ended. */
   lastVoteRequest: { readonly atMs: MonotonicMs; readonly index: number; readonly term: number } | undefined;
 
   constructor(urls: readonly string[], options: LinkOptions) {
@@ -105,7 +105,7 @@ export class PeerLink {
     this.#writers.message.flush();
   }
 
-  /** The member reads a stream; the head of `response` has been sent. */
+  /** Uses `response` as the outgoing stream to the member. Its headers must have been sent. */
   attach(kind: StreamKind, response: ServerResponse): void {
     this.#writers[kind].attach(response);
     const { deps } = this.#options;
@@ -120,7 +120,7 @@ export class PeerLink {
     this.#pipeline.stop();
   }
 
-  /** Appends have their own stream. Messages for a stream that is not being read are sent as single requests. */
+  /** Appends prefer the msgapp stream. Otherwise the message stream is used or, if that is closed, the pipeline. */
   #add(message: Message): boolean {
     assert(message.type !== MessageType.snap, "a snapshot is not sent as a message");
     const { msgapp, message: other } = this.#writers;
@@ -141,7 +141,7 @@ export class PeerLink {
       clock: deps.clock,
       onSent: (bytes) => deps.metrics.sentBytes(formatHexId(peerId), bytes),
       onClosed: (reason, lost) => {
-        // A close by this member is not a loss.
+        // No warning is needed if this member closed the stream because the link is stopping.
         deps.logLimiter[this.#isStopping ? "info" : "warn"](
           "lost TCP streaming connection with remote peer",
           `${kind} ${formatHexId(peerId)}`,
@@ -181,7 +181,7 @@ export class PeerLink {
   }
 }
 
-/** A response has at most a reason. */
+/** The size limit for a response to `POST /raft`, which contains at most an error message. */
 const responseBytesMax = 64 * 1024;
 
 interface PipelineOptions {
@@ -189,18 +189,22 @@ interface PipelineOptions {
   readonly picker: UrlPicker;
   readonly onSent: (bytes: number) => void;
   readonly onFailed: (reason: string) => void;
-  /** The member says that this one was removed from the cluster. */
+  /** Called when a peer reports that the local member was removed from the cluster. */
   readonly onRemoved: () => void;
   readonly deps: { readonly clock: Clock; readonly dial: PeerDialer };
 }
 
-/** Later versions of 3.5 also respond with 403 to a message for another member. */
+/**
+ * Whether a response means that this member was removed. The status alone is not enough, because later versions of 3.5
+ * also respond with 403 to a message that is addressed to another member.
+ */
 export function isRemoval(status: number, reason: string): boolean {
   return status === 403 && reason.includes("removed member");
 }
 
 /**
- * Messages as single requests, a few at a time, for a member that does not read a stream yet. Their order is not kept.
+ * Sends messages as single `POST /raft` requests, a few at a time, to a member that has no open stream. The messages
+ * may arrive out of order.
  */
 export class Pipeline {
   readonly #options: PipelineOptions;
@@ -242,7 +246,7 @@ export class Pipeline {
     this.#inFlight--;
   }
 
-  /** @returns what went wrong */
+  /** @returns the reason for the failure, or undefined if the message was delivered */
   async #post(body: Buffer): Promise<string | undefined> {
     const { own, picker, deps, onRemoved } = this.#options;
     const url = picker.pick();

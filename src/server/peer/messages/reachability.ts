@@ -2,7 +2,7 @@ import type { Clock, Logger, MonotonicMs } from "../../../platform/base/index.ts
 import type { UrlPicker } from "../http/client.ts";
 import type { PeerMetrics } from "../port.ts";
 
-/** Both streams that this member reads. */
+/** A member is reachable while both of its streams, msgapp and message, are open. */
 const streamsWhenReachable = 2;
 
 interface ReachabilityDeps {
@@ -10,13 +10,13 @@ interface ReachabilityDeps {
   readonly logger: Logger;
   readonly metrics: PeerMetrics;
   readonly picker: UrlPicker;
-  /** The member has no running process. */
+  /** Called when the member's process has exited. See `PeerHandler.gone`. */
   readonly onGone: () => void;
 }
 
 /**
- * Whether a member is reachable, that is, whether both streams from it are open. And whether it is gone: it was there,
- * its streams broke, and nobody listens at any of its URLs. Each change is logged once.
+ * Tracks whether a member is reachable, which means that both streams from it are open. It also detects that the
+ * member's process is gone: its streams broke, and all its URLs refuse connections. Each change is logged once.
  */
 export class Reachability {
   readonly #peerId: string;

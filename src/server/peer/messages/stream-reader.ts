@@ -41,9 +41,9 @@ interface StreamReaderOptions {
   readonly timeoutMs: number;
   readonly deliver: (message: ReceivedMessage) => void;
   readonly onReceived: (bytes: number) => void;
-  /** With the stream, the member says whether it accepts files: see `PeerTransport`. */
+  /** Receives the kind of store that the member announces in the stream's response headers. */
   readonly onStoreKind: (kind: StoreKind) => void;
-  /** The member says that this one was removed from the cluster. */
+  /** Called when a peer reports that the local member was removed from the cluster. */
   readonly onRemoved: () => void;
   readonly deps: { readonly clock: Clock; readonly logger: Logger; readonly dial: PeerDialer };
 }
@@ -122,7 +122,7 @@ export class StreamReader {
     request.end();
   }
 
-  /** undefined if this URL cannot be used: the next one is tried */
+  /** Creates the stream request. If the URL is unusable, schedules a retry at the next URL and returns undefined. */
   #request(url: string): ClientRequest | undefined {
     const { kind, own, peerId, picker, deps } = this.#options;
     try {
@@ -207,7 +207,7 @@ export class StreamReader {
     }
   }
 
-  /** If this process was suspended, whatever has arrived meanwhile is read before the stream counts as silent. */
+  /** The check is deferred with `soon`, so that data that arrived while this process was suspended is read first. */
   #silenceTimer(attempt: Attempt, waitMs: number): Timer {
     const { clock } = this.#options.deps;
     return clock.after(waitMs, () => clock.soon(() => this.#checkIdle(attempt)));
@@ -241,7 +241,7 @@ export class StreamReader {
     reachability.dialFailed(attempt.url, cause);
   }
 
-  /** Dialling at once soon shows whether the member is still there. */
+  /** Handles the loss of an open stream. Redialling at once quickly reveals whether the member's process is gone. */
   #broke(openedMs: MonotonicMs, reason: string, retryMs: number): void {
     const { deps, reachability } = this.#options;
     deps.logger.warn("lost TCP streaming connection with remote peer", { ...this.#fields(), error: reason });
@@ -255,7 +255,7 @@ export class StreamReader {
     this.#dial();
   }
 
-  /** The other process may not have started to listen yet. */
+  /** Whether a refused connection is still expected, because the other member may not have started yet. */
   #isExpected(): boolean {
     const { clock } = this.#options.deps;
     return !this.#wasOpen && clock.monotonicMs() - this.#sinceMs < firstContactMs;

@@ -18,7 +18,7 @@ interface StreamWriterOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
   readonly onSent: (bytes: number) => void;
-  /** The connection is closed; `lost`: while messages were waiting for it. */
+  /** Called when the connection has closed. `lost` is true if queued messages were dropped with it. */
   readonly onClosed: (reason: string, lost: boolean) => void;
 }
 
@@ -76,7 +76,7 @@ export class StreamWriter {
     });
   }
 
-  /** False if the queue is full: the message is dropped. Only while the stream is open. */
+  /** Queues a message. The stream must be open. Returns false, and drops the message, if the queue is full. */
   add(message: Message): boolean {
     const bytes = estimatedBytes(message);
     if (this.#queue.length >= streamQueueMessagesMax || this.#queueBytes + bytes > streamQueueBytesMax) {
@@ -119,7 +119,7 @@ export class StreamWriter {
     this.#options.onSent(sent);
   }
 
-  /** Ends the stream like any response, as far as the socket accepts this at once. */
+  /** Ends the HTTP response and destroys the connection, without waiting for the socket to drain. */
   close(reason: string): void {
     const response = this.#connection?.response;
     if (response === undefined) return;
@@ -160,9 +160,9 @@ export class StreamWriter {
 // A chunk of a body in chunked coding (RFC 9112, 7.1): its size in hexadecimal digits, CRLF, the bytes, CRLF.
 
 /**
- * Writes the `bytes` of all pieces as one chunk of an HTTP response whose head has been sent. The response's own
- * `write` does the same in several pieces and at several times the cost: for every request of a single client, a leader
- * writes one chunk to each follower. Small pieces are joined into one buffer; the others must not be changed.
+ * Writes all pieces, `bytes` in total, as one chunk of an HTTP response whose headers have been sent. It bypasses
+ * `ServerResponse.write`, which costs several times as much. That matters because a leader with a single client writes
+ * one chunk per request and follower. The pieces of a large chunk are not copied, and must not be modified.
  */
 export function writeChunk(socket: Socket, pieces: readonly Buffer[], bytes: number): void {
   const size = `${bytes.toString(16)}\r\n`;

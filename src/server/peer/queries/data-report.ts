@@ -54,7 +54,7 @@ export function createRepairingServer(deps: { readonly clock: Clock; readonly lo
   return new HttpServer(listener, { clock: deps.clock, logLimiter: new PeerLogLimiter(deps) });
 }
 
-/** Never rejects. */
+/** Requests a member's data report. It never rejects: a failed request yields "silent". */
 export async function fetchDataReport(
   urls: readonly string[],
   query: DataQuery,

@@ -168,7 +168,7 @@ export async function serveLeaseTimeToLive(
   response.end();
 }
 
-/** A LeaseInternalResponse. */
+/** Encodes a LeaseInternalResponse in parts, with pauses in between, because a lease may have very many keys. */
 async function leaseParts(
   id: bigint,
   { ttl, grantedTtl, keys }: PeerLease,
@@ -213,7 +213,8 @@ function decoded<T>(decode: () => T): T {
 type FailureTable = Partial<Record<EtcdErrorKind, { readonly status: number; readonly message: string }>>;
 
 /**
- * The result of `call`. Errors that are not in the table keep their text, as another member may understand it.
+ * Runs `call`, and translates an EtcdError into an HTTP error through `table`. An error that is not in the table gets
+ * status 500 and keeps its text, which the other member may recognize.
  * @throws {RequestError} for a rejection
  */
 async function callHandler<T>(table: FailureTable, call: () => T | Promise<T>): Promise<T> {

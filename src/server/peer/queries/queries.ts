@@ -84,7 +84,7 @@ function formatPeerId(id: bigint): string {
   return `member ${formatHexId(id)}`;
 }
 
-/** @throws {EtcdError} The member's own error, if it is one. */
+/** @throws {EtcdError} if the response has the text of a known etcd error */
 async function queryMember(
   { own, urlsOf, ...deps }: ToMember,
   id: bigint,
@@ -128,7 +128,7 @@ async function leaseFrom(body: Buffer, leaseId: bigint, pause: () => Promise<voi
   return { ttl: found.ttl, grantedTtl: found.grantedTtl, keys };
 }
 
-/** Go omits zeros. */
+/** Parses a hash response. An absent field counts as 0, because Go omits zero values. */
 function hashFrom(body: Buffer): PeerHash {
   const parsed: unknown = JSON.parse(body.toString());
   return {
@@ -217,7 +217,7 @@ export class Prober {
       metrics.roundTrip(formatHexId(id), (clock.monotonicMs() - startMs) / 1000);
       probes?.probed(id, parseProbe(body, { sentMs, receivedMs: clock.wallMs() }));
     } catch {
-      // The streams show whether the member is reachable.
+      // A failed probe is ignored, because reachability is derived from the streams.
     }
   }
 }

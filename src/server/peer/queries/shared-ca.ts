@@ -1,5 +1,5 @@
 // Appliance members send each other their copies of the CA. The key is only ever sent to the peer URL of a member, and
-// never in a response: `GET` returns a digest of the receiver's copy, and `POST` brings it the sender's.
+// never in a response: `GET` returns a digest of the receiver's copy, and `POST` delivers the sender's copy.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { identifyCaller } from "../http/caller.ts";
 import { type QueryDeps, queryAny } from "../http/client.ts";

@@ -24,7 +24,10 @@ class SnapshotHead {
   readonly #queue = new ByteQueue();
   #messageBytes: number | undefined;
 
-  /** undefined: more chunks are needed. @throws {PeerProtocolError} */
+  /**
+   * Consumes a chunk. Returns the message once it is complete, or undefined if more chunks are needed.
+   * @throws {PeerProtocolError}
+   */
   take(chunk: Buffer): { readonly message: ReceivedMessage; readonly rest: Buffer } | undefined {
     const queue = this.#queue;
     queue.push(chunk);
@@ -42,7 +45,7 @@ class SnapshotHead {
   }
 }
 
-/** `POST /raft/snapshot`: responds once the handler has stored it. */
+/** Serves `POST /raft/snapshot`. The response is sent once the handler has stored the snapshot. */
 export class SnapshotEndpoint {
   readonly #options: SnapshotEndpointOptions;
   readonly #senders = new Set<bigint>();

@@ -12,11 +12,11 @@ import type { SnapshotBody } from "../port.ts";
 
 interface UploaderOptions {
   readonly own: PeerIdentity;
-  /** undefined if it is not a member */
+  /** Returns a member's URLs, or undefined if the id is not that of a known member. */
   readonly urlsOf: (id: bigint) => UrlPicker | undefined;
   readonly deps: LinkDeps;
   readonly onSent: (id: bigint, ok: boolean) => void;
-  /** The member says that this one was removed from the cluster. */
+  /** Called when a peer reports that the local member was removed from the cluster. */
   readonly onRemoved: () => void;
 }
 
@@ -31,7 +31,7 @@ interface Delivery {
 }
 
 /**
- * Sends snapshots, one at a time to each member: `POST /raft/snapshot` with the message after its length, then the
+ * Sends snapshots, one at a time to each member: `POST /raft/snapshot` with the length-prefixed raft message, then the
  * store's bytes in a form that the member accepts. The other side responds once it has stored them.
  */
 export class SnapshotUploader {
@@ -76,14 +76,14 @@ export class SnapshotUploader {
     await Promise.all(deliveries.map(({ ended }) => ended));
   }
 
-  /** undefined if the member has no usable URL */
+  /** Opens the upload request, or returns undefined if the member has no usable URL. */
   #request(url: string | undefined, { head, body: { format, sizeBytes } }: Parts): ClientRequest | undefined {
     const { own, deps } = this.#options;
     if (url === undefined) return undefined;
     const headers = {
       ...requestHeaders(own),
       "Content-Type": "application/octet-stream",
-      // Without it, the body has chunked coding.
+      // A body of unknown size is sent with chunked transfer coding.
       ...(sizeBytes !== undefined && { "Content-Length": head.length + sizeBytes }),
       ...formatHeader(format),
     };
@@ -154,7 +154,7 @@ class SnapshotUpload {
   readonly #response: Promise<UploadResponse>;
   #hasResponse = false;
   #bodyBytes = 0;
-  /** Continues the upload, which waits for its last write. */
+  /** Ends the wait for the current write, so that an early response or an error does not leave the upload blocked. */
   #wake: (() => void) | undefined;
 
   constructor(request: ClientRequest, clock: Clock) {
@@ -163,7 +163,7 @@ class SnapshotUpload {
       this.abort("the receiver makes no progress");
     });
     this.#response = this.#listen();
-    // The upload is awaited only at its end.
+    // Avoid an unhandled rejection: the response is awaited only after the body has been sent.
     this.#response.catch(() => {});
     request.setSocketKeepAlive(true, snapshotKeepAliveMs);
   }
